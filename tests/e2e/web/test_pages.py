@@ -24,8 +24,8 @@ from ports import Ports
 from waiting import wait_for
 
 SCREENSHOTS = ROOT / "build" / "screenshots"
-ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "map", "sites", "paths", "policies", "state", "state/demo",
-             "state/demo/binary", "backups", "access", "settings"]
+ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "applications", "map", "sites", "paths", "policies", "state",
+             "state/demo", "state/demo/binary", "backups", "access", "settings"]
 REVERSED = "evil\u202egnp.exe"  # looks like evilexe.png in a browser that is not careful
 MARKUP = "<img src=x onerror=document.title='broken'>"
 LONG = "Regional distribution centre of the north-east, building 4, second floor, rack 17"
@@ -370,7 +370,7 @@ class Pages(PagesCase):
         self.saw(f"{len(paths)} files, {loaded} bytes compressed")
 
     def test_the_menu_leads_to_each_page(self) -> None:
-        groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["State", "Locks"],
+        groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["Applications", "State", "Locks"],
                   "Network": ["Map", "Sites", "Paths", "Policies"], "Administration": ["Backups", "Access", "Settings"]}
         shown = "[...document.querySelectorAll('nav a')].filter(link => link.checkVisibility()).map(link => link.innerText)"
         page = self.open()

@@ -7,7 +7,8 @@ import { ask_live, invalid, needs_version_2 } from "./forms.js";
 import { factors_card, own_factors } from "./factors.js";
 import { login_help } from "./installation.js";
 import { expire } from "./poll.js";
-import { ago, button, card, command, duration, empty, pending, quoted, search, state, table, time_of, title, under } from "./ui.js";
+import { expiry, last_use, revoke } from "./tokens.js";
+import { ago, button, card, command, empty, pending, quoted, search, table, time_of, title, under } from "./ui.js";
 
 const ROLES = [
   ["member", "member: may use applications, and what grants permit"],
@@ -199,19 +200,6 @@ const add_token = () =>
       return [h("p", {}, "Copy the token now. It is shown only once."), command(made.token)];
     },
   });
-const revoke = token =>
-  ask({
-    title: `Revoke ${token.name}`,
-    danger: true,
-    label: "Revoke token",
-    confirm: token.name,
-    text: "The program that uses this token is refused at once.",
-    command: `patronusctl token revoke ${token.id}`,
-    run: async () => {
-      await write("DELETE", `tokens/${token.id}`, undefined, { keyed: false });
-      expire("tokens");
-    },
-  });
 const end_session = one =>
   ask({
     title: "End this session",
@@ -272,21 +260,12 @@ const scope_of = (token, unlimited) =>
       ]
         .filter(Boolean)
         .join(", ") || unlimited;
-function expiry({ expires_at: time }) {
-  if (!time) return "never";
-  const left = Date.parse(time) - Date.now() - contact.ahead_ms;
-  if (left <= 0) return state("critical", "expired", time_of(time));
-  if (left < 7 * DAY_MS) return state("warning", `in ${duration(left)}`, time_of(time));
-  return h("time", { datetime: time, title: time_of(time) }, time.slice(0, 10));
-}
 const invitation_badge = until =>
   h(
     "span",
     { class: "badge", title: time_of(until) },
     Date.parse(until) > Date.now() + contact.ahead_ms ? "invited" : "link expired",
   );
-// Nodes of release 20a673b don't record it.
-const last_use = token => (token.last_used_at === undefined ? "unknown" : ago(token.last_used_at));
 const list = name => app.data[name]?.value?.items;
 const loading = name => h("div", { class: "body" }, pending(name));
 

@@ -7,7 +7,7 @@ import { editor, indented, is_json, json_fault } from "./editor.js";
 import { elements_table, line_of, summary } from "./elements.js";
 import { list_folder } from "./folders.js";
 import { ask_live, invalid } from "./forms.js";
-import { all_namespaces, namespace_list, namespace_needs, namespace_summary } from "./namespaces.js";
+import { namespace_list, namespace_list_needs, namespace_needs, namespace_summary } from "./namespaces.js";
 import { expire, wake } from "./poll.js";
 import { button, bytes, card, count, duration, empty, facts, pending, quoted, sentence, table, title, under } from "./ui.js";
 
@@ -136,7 +136,7 @@ export const keys = {
   title: () => app.id || "State",
   needs: () => {
     const { namespace, key, folder } = place();
-    if (!namespace) return [all_namespaces];
+    if (!namespace) return namespace_list_needs();
     if (key) {
       const page = here().cursors.length ? `&cursor=${here().cursors.at(-1)}` : "";
       return [{ name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale${page}`, every: 1, of: app.id }];

@@ -2,6 +2,7 @@
 import { h } from "./view.js";
 import { app, update } from "./state.js";
 import { may, read_all, write } from "./api.js";
+import { all_applications, application_link } from "./application_list.js";
 import { ask } from "./dialog.js";
 import { ask_live, confirm_losses, invalid, needs_version_2 } from "./forms.js";
 import { login_help } from "./installation.js";
@@ -24,6 +25,7 @@ const read_namespaces = () =>
     return (await read_all("state")).map(one => ({ name: one.namespace, usage: { keys: one.keys } }));
   });
 export const all_namespaces = { name: "namespaces", every: 3, load: read_namespaces };
+export const namespace_list_needs = () => [all_namespaces, all_applications(5)];
 
 let shows_settings = false;
 /** @type {(name: string) => object[]} */
@@ -73,17 +75,44 @@ const COLUMNS = [
     value: one => one.name,
     view: one => [h("a", { href: `#/state/${encodeURIComponent(one.name)}` }, one.name), badges_of(one), under(size_of(one))],
   },
-  { name: "Size", class: "middle", width: "30%", value: one => one.usage.bytes, view: size_of },
+  {
+    name: "Application",
+    class: "middle",
+    width: "18%",
+    value: one => one.owner,
+    view: one => (one.owner ? application_link(one.owner) : "–"),
+  },
+  { name: "Size", class: "middle", width: "22%", value: one => one.usage.bytes, view: size_of },
   { name: "History", class: "wide end", width: "18%", value: one => one.usage.history_bytes, view: history_of },
   { name: "Grants", class: "wide end", width: "10%", value: one => one.grants?.length || null },
   { name: "Keys", class: "end tight", width: "12%", value: one => one.usage.keys, view: one => one.usage.keys.toLocaleString("en") },
 ];
 
+/** @type {{sources: unknown[], rows?: Namespace[]}} */
+let listed = { sources: [] };
+// The namespaces with their applications. Of an application's numbered databases, only those in use are listed.
+function listed_namespaces() {
+  const sources = [known("namespaces"), known("applications")];
+  if (sources.every((source, at) => source === listed.sources[at])) return listed.rows;
+  /** @type {Namespace[][]} */
+  const [all, applications = []] = sources;
+  const owners = new Map(applications.flatMap(one => [one.name, one.etcd_namespace].map(name => [name, one])));
+  const rows = all?.flatMap(one => {
+    const numbered = owners.get(/^(.*)-(?:[1-9]|1[0-5])$/.exec(one.name)?.[1] ?? "");
+    const owner = owners.get(one.name) ?? (numbered?.redis ? numbered : undefined);
+    const is_unused = owner && owner === numbered && !one.usage.keys && !owner.usage.namespaces.some((/** @type {Namespace} */ { name }) => name === one.name);
+    return is_unused ? [] : [{ ...one, owner: owner?.name }];
+  });
+  listed = { sources, rows };
+  return rows;
+}
+
 export function namespace_list() {
-  const all = known("namespaces");
+  const all = listed_namespaces() ?? [];
   return [
-    title("State", all?.length > 0 && search("namespaces", "namespaces"), button("Open namespace", open, { role: "" })),
+    title("State", all.length > 0 && search("namespaces", "namespaces"), button("Open namespace", open, { role: "" })),
     pending("namespaces") ??
+      (app.data.applications ? null : pending("applications")) ??
       h(
         "section",
         { class: "card", key: "namespaces" },
@@ -97,7 +126,7 @@ export function namespace_list() {
 const UNITS = ["B", "KiB", "MiB", "GiB"];
 // Exact, so that a form that is saved unchanged changes nothing.
 /** @type {(size: number | null, unit?: number) => string} */
-const size_text = (size, unit = 0) =>
+export const size_text = (size, unit = 0) =>
   size == null ? "" : size && size % 1024 === 0 && unit < 3 ? size_text(size / 1024, unit + 1) : size + UNITS[unit];
 /** @type {(field: string, text: string) => number | null} */
 export function parse_size(field, text) {
@@ -128,13 +157,15 @@ export function losses_of(one, cluster_quota) {
   ].filter(Boolean);
 }
 
+/** @type {(one: Namespace) => string} */
+const quota_hint = one => (one.application ? "that of its application" : "the cluster's, or with eviction half of it");
 /** @type {(one: Namespace) => void} */
 const edit = one =>
   ask_live({
     title: `Settings of ${one.name}`,
     label: "Save",
     fields: [
-      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "Such as 64MiB. Empty: the cluster's, or with eviction half of it." },
+      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: `Such as 64MiB. Empty: ${quota_hint(one)}.` },
       { name: "eviction", label: "When it is full", value: one.eviction, options: Object.entries(WHEN_FULL) },
       { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
       { name: "private", label: `Private: ${PRIVATE}`, type: "checkbox", value: one.private },
@@ -154,7 +185,7 @@ const edit = one =>
     },
   });
 /** @type {Grant} */
-const WHEN_FULL = {
+export const WHEN_FULL = {
   none: "writes are refused",
   oldest: "keys that were written least recently are evicted",
   expiring: "keys that expire soonest are evicted",
@@ -227,6 +258,12 @@ function grant_row(one, grant, names) {
   );
 }
 
+/** @type {(one: Namespace) => string} */
+function quota_of(one) {
+  if (one.shares_quota) return "that of its application";
+  return one.quota_bytes ? bytes(one.quota_bytes) : evicts(one) ? "half of the cluster's" : "only the cluster's";
+}
+
 // The usage in one line, and on request the settings and grants.
 export function namespace_summary() {
   const one = known("namespace");
@@ -243,6 +280,7 @@ export function namespace_summary() {
       { class: "row", key: "usage" },
       h("span", { class: "soft" }, count(one.usage.keys, "key")),
       h("span", { class: "soft" }, size_of(one), badges_of(one)),
+      one.application && h("span", { class: "soft" }, "of the application ", application_link(one.application)),
       h("button", { type: "button", class: "plain", "aria-expanded": `${shows_settings}`, onclick: toggle }, "Settings and grants"),
     ),
     shows_settings &&
@@ -255,7 +293,7 @@ export function namespace_summary() {
             "div",
             { class: "body" },
             facts([
-              ["Quota", one.quota_bytes ? bytes(one.quota_bytes) : evicts(one) ? "half of the cluster's" : "only the cluster's"],
+              ["Quota", quota_of(one)],
               ["When it is full", WHEN_FULL[one.eviction]],
               ["History", `${history_of(one)}, from revision ${one.usage.oldest_revision}`],
               ["Open to", one.private ? PRIVATE : "all viewers and operators, and grants"],

@@ -4,6 +4,7 @@ import { app } from "./state.js";
 import { drill, last_drill } from "./drill.js";
 import { transfer } from "./transfer.js";
 import { alarm_card, all_alarms, known_alarms } from "./alarms.js";
+import { application_card, list_needs } from "./application_list.js";
 import { all_policies, arrow, is_broken, named } from "./network.js";
 import { ask_nodes, read, who_answers } from "./api.js";
 import { chart_of, charts, past, range_buttons } from "./past.js";
@@ -22,6 +23,7 @@ export const overview = {
     { name: "summary", path: "metrics/summary", every: 3 },
     { name: "backup", path: "backup/status", every: 5 },
     disks,
+    ...list_needs(15),
     { name: "worst", every: 5, load: worst_path },
     app.data.summary?.value?.policies > 0 && { ...all_policies, every: 10 },
     is_rest_shown() && who_answers().length > 0 && past(`requests ${who_answers()}`, requests),
@@ -38,6 +40,7 @@ export const overview = {
       ),
       alarms(),
       status?.nodes && h("section", { class: "card", key: "nodes", "aria-label": "Nodes" }, node_table(status)),
+      application_card(),
       changes &&
         card(
           `Leader, last ${duration(window_of(changes))}`,
@@ -240,6 +243,7 @@ const first_steps = () =>
   );
 const is_new = () =>
   app.data.summary?.value?.sites.total === 0 &&
+  !app.data.applications?.value?.length &&
   app.data.drill?.value?.never &&
   app.data.backup?.value &&
   places(app.data.backup.value).length === 0;

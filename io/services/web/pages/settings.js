@@ -20,6 +20,8 @@ import { ago, button, bytes, card, empty, pending, quoted, table, title, under }
 const MEANINGS = {
   app_hosts: "Hosts of applications that use this login, with commas",
   election_timeout: "A leader that is silent for longer is replaced",
+  etcd_listener: "Serves etcd clients over gRPC: on, off or a port",
+  etcd_url: "Where applications are told to find the etcd port",
   heartbeat_interval: "At most a fifth of the election timeout",
   leader_zone: "Leadership moves to a voter in this zone",
   second_factor_roles: "Users with these roles need a second factor, such as admin,operator",
@@ -27,7 +29,9 @@ const MEANINGS = {
   probe_interval: "How often sites are probed; 0: never",
   public_url: "Where browsers find this dashboard",
   quota_bytes: "For all keys, users and tables, such as 2GiB",
+  redis_listener: "Serves Redis clients: on, off or a port",
   redis_scripts: "Whether Redis clients may run Lua scripts: on or off",
+  redis_url: "Where applications are told to find the Redis port",
   session_idle: "A session that is unused for so long ends",
   session_life: "Every session ends after this time",
   trusted_proxies: "Load balancers whose X-Forwarded-For counts",

@@ -83,7 +83,9 @@ export const bytes = size =>
     ? `${size} B`
     : size < 1_048_576
       ? `${(size / 1024).toFixed(1)} KiB`
-      : `${(size / 1_048_576).toFixed(1)} MiB`;
+      : size < 1_073_741_824
+        ? `${(size / 1_048_576).toFixed(1)} MiB`
+        : `${(size / 1_073_741_824).toFixed(1)} GiB`;
 
 async function copy(text) {
   try {
@@ -265,7 +267,7 @@ function element_keys(id, row_keys) {
   return elements;
 }
 
-// Columns: {name, value(row) for sorting and filtering, view(row), class, width}.
+// Columns: {name, value(row) for sorting and filtering, view(row), class, width, starts_down: the largest value comes first}.
 export function table(id, rows, columns, key = row => row.id, by = "") {
   const order = table_state(id);
   order.by ??= by;
@@ -287,7 +289,7 @@ export function table(id, rows, columns, key = row => row.id, by = "") {
       h("td", { class: "space", colspan: columns.length, style: { height: `${number * ROW_PX}px` } }),
     );
   const sort = column => () => {
-    Object.assign(order, { by: column.name, down: order.by === column.name && !order.down });
+    Object.assign(order, { by: column.name, down: order.by === column.name ? !order.down : Boolean(column.starts_down) });
     update();
   };
   return h(

@@ -1,0 +1,137 @@
+// What one application does: why it stands out, its figures and their charts.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { client_card, clients_at, command_card, command_text, key_cards, key_name, slow_card } from "./application_tables.js";
+import { certain, known, latency, memory_of, missing_note, number, path_of, signs_of, survey_every, window_text } from "./application_list.js";
+import { plot_view } from "./plot.js";
+import { chosen_range } from "./range.js";
+import { bytes, card, count, icon, pending, sentence } from "./ui.js";
+
+/** @typedef {import("./application_list.js").Values} Values */
+
+const BUCKETS_MIN = 30; // of a chart
+
+export const activity_needs = () =>
+  /** @type {[string, string, number][]} */ ([
+    ["application_activity", "activity", 2],
+    ["clients", "clients?limit=1000", 5],
+    ["slow", "slow", 5],
+    ["survey", "keys", survey_every(known("application")?.usage.keys ?? 0)],
+  ]).map(([name, part, every]) => ({ name, path: `${path_of(app.id)}/${part}`, every, of: app.id }));
+
+/** @type {(rows: Values[] | undefined, member: string) => Values | undefined} */
+const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > best[member] ? row : best), rows[0]);
+
+/** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (one: Values, activity: Values) => unknown>} */
+const CAUSES = {
+  full: one => `Writes are refused at ${bytes(one.usage.limit_bytes)}. Delete keys, or raise the quota.`,
+  errors(_, activity) {
+    const worst = highest(activity.commands, "errors");
+    return worst?.errors > 0 && ["Most errors are those of ", h("code", {}, worst?.command), "."];
+  },
+  slow(_, activity) {
+    const worst = highest(known("slow")?.items.slice(0, activity.recent.slow), "work_ms");
+    return worst && [command_text(worst), ` took ${latency(worst.duration_ms)}, from ${worst.address}${worst.client_name && ` (${worst.client_name})`}.`];
+  },
+  key() {
+    const [key] = known("survey").largest;
+    return ["It is the ", key.type, " ", key_name(key), key.length != null && ` with ${count(key.length, "element")}`, ` in ${key.namespace}.`];
+  },
+  message() {
+    const worst = highest(known("slow")?.items, "bytes");
+    return worst && [command_text(worst), ` had ${bytes(worst.bytes)}.`];
+  },
+  connections() {
+    const source = known("clients")?.sources[0];
+    if (!source) return null;
+    const { kinds } = clients_at(source.address);
+    return `${number(source.connections)} come from ${source.address}${kinds && ` (${kinds})`}. The program there may be leaking them.`;
+  },
+};
+
+/** @type {(one: Values, activity: Values | undefined, figures: Values) => unknown} */
+const sign_notes = (one, activity, figures) =>
+  signs_of(one, figures, known("survey")).map(({ code, kind, text }) =>
+    h(
+      "div",
+      { class: `note sign ${kind}`, key: `sign ${code}` },
+      icon(kind),
+      h("span", {}, h("b", {}, `${sentence(text)}. `), CAUSES[code](one, activity ?? {})),
+    ),
+  );
+
+/** @type {(one: Values, activity: Values | undefined, figures: Values) => unknown} */
+function figure_card(one, activity, figures) {
+  /** @type {(member: string, text?: (value: number) => string) => string} */
+  const shown = (member, text = number) => (figures[member] == null ? "–" : text(figures[member]));
+  const reads = (figures.hits ?? 0) + (figures.misses ?? 0);
+  const pairs = [
+    ["Requests", shown("requests_per_second", value => `${number(value)} /s`)],
+    ["Errors", shown("errors")],
+    ["Latency p99", shown("latency_p99_ms", latency)],
+    ["Share of the load", shown("work_percent", value => `${Math.round(value)} %`)],
+    ["Connections", shown("connections")],
+    ["Hits", reads ? `${number((100 * (figures.hits ?? 0)) / reads)} %` : "–"],
+    ["Evictions", shown("evictions")],
+    [`Memory, ${count(one.usage.keys, "key")}`, memory_of(one)],
+  ];
+  return card(
+    activity ? sentence(window_text(activity)) : "Now",
+    h("dl", { class: "body figures" }, pairs.map(([name, value]) => h("div", {}, h("dt", { class: "soft small" }, name), h("dd", {}, value)))),
+  );
+}
+
+/** @type {(one: Values, activity: Values) => unknown} */
+function charts(one, activity) {
+  const step = activity.bucket_seconds * 1000;
+  const range = chosen_range();
+  /** @type {Values[]} */
+  const all = activity.buckets.map((/** @type {Values} */ bucket) => ({ ...certain(bucket, activity), at: Date.parse(bucket.time) }));
+  // A node forgets its figures when it stops, so nothing is known of the time before the first request or connection.
+  const first = all.findIndex(bucket => bucket.requests || bucket.connections);
+  if (first < 0) return h("p", { class: "soft", key: "idle" }, "The nodes know of no request or connection in the last 15 minutes.");
+  const zoomed = range.id ? [] : all.filter(({ at }) => at + step > range.from && at < range.to);
+  const buckets = zoomed.length > 0 ? zoomed : all.slice(Math.max(0, Math.min(first, all.length - BUCKETS_MIN)));
+  /** @type {(title: string, unit: string, members: Record<string, string>, gap?: string) => object} */
+  const chart = (title, unit, members, gap = "unknown") => {
+    const series = Object.entries(members).map(([member, name]) => ({
+      name,
+      values: buckets.map(bucket => (bucket.at < all[first].at ? undefined : value_of(bucket, member))),
+    }));
+    return card(title, plot_view({ title, unit, step, series, gap, times: buckets.map(({ at }) => at), marks: [] }));
+  };
+  const has_reads = all.some(bucket => bucket.hits || bucket.misses || bucket.evictions) || one.eviction !== "none";
+  return [
+    zoomed.length > 0 && h("p", { key: "whole" }, h("a", { href: `#/${path_of(one.name)}` }, "Show the last 15 minutes")),
+    h(
+      "div",
+      { class: "columns even charts", key: "charts" },
+      chart("Requests", "/s", { requests: "all", errors: "errors" }),
+      chart("Latency", "ms", { latency_p50_ms: "median", latency_p99_ms: "p99" }, "no requests"),
+      chart("Connections", "", { connections: "" }),
+      has_reads && chart("Hits and evictions", "/s", { hits: "hits", misses: "misses", evictions: "evictions" }),
+    ),
+  ];
+
+  /** Counts become rates. The last bucket is shorter, which its own rate tells. @type {(bucket: Values, member: string) => number | undefined} */
+  function value_of(bucket, member) {
+    const value = bucket[member] ?? undefined;
+    if (value === undefined || member === "connections" || member.startsWith("latency")) return value;
+    return value * (bucket.requests ? bucket.requests_per_second / bucket.requests : 1000 / step);
+  }
+}
+
+/** @type {(one: Values) => unknown} */
+export function activity_view(one) {
+  const activity = known("application_activity");
+  const figures = certain(activity?.recent, activity);
+  return [
+    sign_notes(one, activity, figures),
+    missing_note(activity, known("clients"), known("slow")),
+    figure_card(one, activity, figures),
+    pending("application_activity") ?? charts(one, activity),
+    client_card(),
+    slow_card(),
+    h("div", { class: "columns", key: "keys" }, key_cards(), command_card()),
+  ];
+}

@@ -1,0 +1,149 @@
+// How programs connect to an application: the URL with a new token, and settings for common frameworks.
+import { h } from "./view.js";
+import { update } from "./state.js";
+import { base } from "./api.js";
+import { known } from "./application_list.js";
+import { completed } from "./installation.js";
+import { card, command, icon, pending, quoted } from "./ui.js";
+
+/**
+ * @typedef {import("./application_list.js").Values} Values
+ * @typedef {{user: string, url: string, host: string, port: string, tls: boolean}} Redis
+ */
+
+const TOKEN = "TOKEN";
+const literal = JSON.stringify; // also a string of Python, and of Ruby for a URL, which has no "#"
+
+export const connect_needs = () => [{ name: "access_points", path: "access-points", every: 10 }];
+
+/** @type {(point: Values, user: string, token: string) => Redis} */
+function redis_of({ url, tls }, user, token) {
+  const { protocol, hostname: host, port } = new URL(url);
+  return { user, host, tls, port: port || "6379", url: `${protocol}//${encodeURIComponent(user)}:${token}@${host}:${port || 6379}` };
+}
+
+// These are the settings of deploy/docs/redis.md, with which the tests kill nodes.
+/** @type {Record<string, (redis: Redis) => string>} */
+const REDIS_SNIPPETS = {
+  "redis-cli": ({ url, tls }) => `redis-cli -u ${quoted(url)}${tls ? " --cacert ca.crt" : ""} PING`,
+  "Django, Celery": ({ url, tls }) => {
+    const database = (/** @type {number} */ number) => literal(`${url}/${number}${tls ? "?ssl_cert_reqs=required&ssl_ca_certs=ca.crt" : ""}`);
+    return `# settings.py. Without retries, Django logs users out when a node fails.
+from redis.backoff import ConstantBackoff
+from redis.exceptions import ConnectionError, ResponseError, TimeoutError
+from redis.retry import Retry
+
+SESSION_ENGINE = "django.contrib.sessions.backends.cache"
+CACHES = {"default": {
+    "BACKEND": "django.core.cache.backends.redis.RedisCache",
+    "LOCATION": ${database(0)},
+    "OPTIONS": {"socket_timeout": 15, "retry": Retry(ConstantBackoff(0.25), 60),
+                "retry_on_error": [ConnectionError, TimeoutError, ResponseError]},
+}}
+CELERY_BROKER_URL = ${database(1)}`;
+  },
+  Express: ({ url, tls }) => `// With connect-redis, express-session and redis.${tls ? " Start Node.js with NODE_EXTRA_CA_CERTS=ca.crt." : ""}
+const client = createClient({ url: ${literal(url)} });
+client.on("error", console.error); // without this, a lost connection ends the program
+await client.connect();
+app.use(session({ store: new RedisStore({ client }), secret, resave: false, saveUninitialized: false }));`,
+  BullMQ: ({ user, host, port, tls }) => `${tls ? "// Start Node.js with NODE_EXTRA_CA_CERTS=ca.crt.\n" : ""}const connection = {
+  host: ${literal(host.replace(/^\[|\]$/g, ""))}, port: ${port}, username: ${literal(user)}, password: "${TOKEN}",${tls ? " tls: {}," : ""}
+};
+const queue = new Queue("jobs", { connection }).on("error", console.error);
+const worker = new Worker("jobs", async job => console.log(job.data), { connection }).on("error", console.error);`,
+  Sidekiq: ({ url, tls }) => `# config/initializers/sidekiq.rb
+redis = { url: ${literal(url)}${tls ? ', ssl_params: { ca_file: "ca.crt" }' : ""} }
+Sidekiq.configure_server { |config| config.redis = redis }
+Sidekiq.configure_client { |config| config.redis = redis }`,
+  PHP: ({ user, host, port, tls }) => `; php.ini
+session.save_handler = redis
+session.save_path = "${tls ? "tls" : "tcp"}://${host}:${port}?auth[user]=${encodeURIComponent(user)}&auth[pass]=${TOKEN}"${tls ? "\nopenssl.cafile = ca.crt" : ""}`,
+};
+
+/** @type {(point: Values, user: string, token: string) => string} */
+const etcdctl = ({ endpoints, tls }, user, token) =>
+  `etcdctl --endpoints ${quoted(endpoints.join(","))}${tls ? " --cacert ca.crt" : ""} --user ${quoted(`${user}:${token}`)} put greeting hello`;
+
+/** @type {(point: Values, name: string, token: string) => unknown} */
+const kubernetes = ({ endpoints }, name, token) => [
+  h("p", {}, "The API server authenticates by a certificate. This command writes it and its key:"),
+  command(`patronusctl token certificate ${quoted(token)} --out ${quoted(name)}`),
+  h("p", {}, "Give kube-apiserver these flags:"),
+  snippet(
+    [
+      `--etcd-servers=${quoted(endpoints.join(",").replaceAll("http://", "https://"))} --etcd-cafile=ca.crt`,
+      `--etcd-certfile=${quoted(`${name}.crt`)} --etcd-keyfile=${quoted(`${name}.key`)}`,
+    ].join(" "),
+  ),
+];
+
+/** @type {(text: string) => object} */
+const snippet = text => command(text, { is_elsewhere: true });
+/** @type {(kind: string, text: string) => object} */
+const note = (kind, text) => h("div", { class: `note ${kind}` }, icon(kind), h("span", {}, completed(text)));
+/** What is still to be done for a port. @type {(name: string, point: Values) => unknown} */
+const port_notes = (name, { on, how_to_turn_on, advice }) => [
+  !on && note("warning", `The port for ${name} is off. ${how_to_turn_on}`),
+  advice && note("advice", advice),
+];
+
+/** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Values, one: Values, points: ?Values) => unknown} */
+export const secret_view = ({ user, token }, one, points) => [
+  h("p", {}, "Copy the token now. It is shown only once. Its user name is ", h("b", {}, h("bdi", {}, user)), "."),
+  snippet(token),
+  one.redis &&
+    points && [points.redis.on && [h("p", {}, "The URL for Redis clients:"), snippet(redis_of(points.redis, user, token).url)], port_notes("Redis", points.redis)],
+  one.etcd && points && [points.etcd.on && [h("p", {}, "To try etcd:"), snippet(etcdctl(points.etcd, user, token))], port_notes("etcd", points.etcd)],
+];
+
+/** The chosen snippet of each card. @type {Record<string, string>} */
+const chosen = {};
+
+/** @type {(title: string, point: Values, snippets: Record<string, () => unknown>) => object} */
+function port_card(title, point, snippets) {
+  const names = point.on ? Object.keys(snippets) : [];
+  const current = chosen[title] ?? names[0];
+  const choice = (/** @type {string} */ name) => {
+    const onclick = () => {
+      chosen[title] = name;
+      update();
+    };
+    return h("button", { type: "button", class: name === current ? "" : "plain", "aria-pressed": `${name === current}`, onclick }, name);
+  };
+  return card(
+    title,
+    h(
+      "div",
+      { class: "body stack" },
+      point.on && [h("div", { class: "row ranges", role: "group", "aria-label": `Clients of ${title}` }, names.map(choice)), snippets[current]()],
+      point.on && point.tls && h("p", { class: "soft small" }, "ca.crt is the certificate of the authority that signed this address's certificate."),
+      port_notes(title, point),
+    ),
+  );
+}
+
+/** @type {(one: Values) => unknown} */
+export function connect_view(one) {
+  const points = known("access_points");
+  // The newest token that may write. Only administrators see tokens.
+  const [token] = /** @type {Values[]} */ (one.tokens ?? [])
+    .filter(({ role }) => role !== "viewer")
+    .sort((a, b) => Date.parse(b.created_at) - Date.parse(a.created_at));
+  const user = token?.name ?? (one.adopted ? one.name : "USER");
+  const redis_snippets = Object.entries(REDIS_SNIPPETS).map(([name, text]) => [name, () => snippet(text(redis_of(points.redis, user, TOKEN)))]);
+  const key = new URL(`state/${encodeURIComponent(one.name)}/greeting`, base).href;
+  return [
+    h("p", { key: "token" }, `Replace ${TOKEN} by the application's token. It was shown when it was made; if it is lost, rotate it.`),
+    (one.redis || one.etcd) &&
+      (pending("access_points") ?? [
+        one.redis && port_card("Redis", points.redis, Object.fromEntries(redis_snippets)),
+        one.etcd &&
+          port_card("etcd", points.etcd, {
+            etcdctl: () => snippet(etcdctl(points.etcd, user, TOKEN)),
+            Kubernetes: () => kubernetes(points.etcd, one.name, token?.id ?? user),
+          }),
+      ]),
+    card("HTTP", h("div", { class: "body" }, snippet(`curl${base.protocol === "https:" ? " --cacert ca.crt" : ""} -H 'Authorization: Bearer ${TOKEN}' -X PUT -d hello ${quoted(key)}`))),
+  ];
+}

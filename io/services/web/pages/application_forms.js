@@ -1,0 +1,190 @@
+// The dialogs that add, change, rotate, adopt and remove an application.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { read, write } from "./api.js";
+import { secret_view } from "./application_connect.js";
+import { known, number, path_of } from "./application_list.js";
+import { ask } from "./dialog.js";
+import { ask_live, confirm_losses, invalid } from "./forms.js";
+import { WHEN_FULL, parse_size, size_text } from "./namespaces.js";
+import { expire } from "./poll.js";
+import { button, bytes, count, list, quoted, time_of } from "./ui.js";
+
+/** @typedef {import("./application_list.js").Values} Values */
+
+const HOUR_SECONDS = 3600;
+const OVERLAPS = [["24", "for 1 day"], ["1", "for 1 hour"], ["168", "for 7 days"], ["0", "no longer"]];
+const KUBERNETES_HISTORY_BYTES = 256 * 1_048_576;
+/** What `app add` makes of its options, by use. @type {Record<string, {text: string, options: string, settings: Values}>} */
+const USES = {
+  redis: { text: "Redis: sessions, queues, locks", options: "--redis", settings: { redis: true } },
+  cache: { text: "Redis: a cache, which evicts old keys", options: "--redis --cache", settings: { redis: true, eviction: "oldest", history_bytes: 0 } },
+  etcd: { text: "etcd", options: "--etcd", settings: { etcd: true } },
+  kubernetes: { text: "etcd for Kubernetes", options: "--etcd --preset kubernetes", settings: { etcd: true, history_bytes: KUBERNETES_HISTORY_BYTES } },
+  other: { text: "only login, or keys by HTTP", options: "", settings: {} },
+};
+
+/** The options of a button that changes applications. @returns {any} */
+export const for_admin = () => ({
+  role: "admin",
+  why_not: known("status")?.cluster_version >= 3 ? "" : "This needs cluster version 3: finish the upgrade of all nodes.",
+});
+
+/** @type {(verb: string, name: string, ...options: unknown[]) => string} */
+function line(verb, name, ...options) {
+  const words = name.startsWith("-") ? [...options, "--", quoted(name)] : [quoted(name), ...options];
+  return ["patronusctl app", verb, ...words].filter(Boolean).join(" ");
+}
+const word = (/** @type {string} */ text) => quoted(text.replaceAll(" ", "") || "none");
+
+/** @type {(method: string, path: string, body?: object, options?: object) => Promise<any>} */
+const send = (method, path, body, options) =>
+  write(method, path, body, options).finally(() => expire("applications", "application", "namespaces", "tokens"));
+/** @type {(one: Values) => object} */
+const if_unchanged = one => ({ headers: { "If-Match": `"${one.mod_revision}"` } });
+
+/** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(one: Values, changes: Values) => Promise<void>} */
+export async function change(one, changes) {
+  await send("PUT", path_of(one.name), { ...one, usage: undefined, tokens: undefined, ...changes }, if_unchanged(one));
+}
+
+/** @type {(made: Values, one: Values) => Promise<unknown>} */
+const made_view = async (made, one) => secret_view(made, one, await read("access-points").catch(() => null));
+
+const add = () =>
+  ask_live({
+    title: "Add an application",
+    label: "Add application",
+    fields: [
+      { name: "name", label: "Name", required: true, autocomplete: "off", spellcheck: "false", hint: "Also its user name in Redis and etcd." },
+      { name: "use", label: "It uses", value: "redis", options: Object.entries(USES).map(([id, { text }]) => [id, text]) },
+      { name: "quota_bytes", label: "Quota", hint: "Such as 64MiB, for all its databases together. Empty: the cluster's, or for a cache half of it." },
+      { name: "host", label: "Host, for login", placeholder: "wiki.example.org", hint: "Empty: it has no pages that need a login." },
+      { name: "group", label: "Only for the group", class: "half" },
+      { name: "upstream", label: "Its server", class: "half", placeholder: "10.0.0.7:3000" },
+    ],
+    command: ({ name, use, quota_bytes, host, group, upstream }) =>
+      line(
+        "add",
+        name.trim() || "NAME",
+        USES[use].options,
+        quota_bytes.trim() && `--quota ${word(quota_bytes)}`,
+        ...Object.entries({ host, group, upstream }).map(([option, text]) => text.trim() && `--${option} ${quoted(text.trim())}`),
+      ),
+    run: async (/** @type {Record<string, string>} */ values) => {
+      const [name, host, group, upstream] = [values.name, values.host, values.group, values.upstream].map(text => text.trim());
+      if (!host && (group || upstream)) throw invalid("host", "is needed for a group or a server");
+      const hosts = host ? [{ host, upstreams: upstream ? [upstream] : [], rules: group ? [{ path: "/", groups: [group] }] : [] }] : [];
+      const wanted = { name, ...USES[values.use].settings, quota_bytes: parse_size("quota_bytes", values.quota_bytes), hosts };
+      const made = await send("POST", "applications", wanted, { keyed: false });
+      location.hash = `#/${path_of(made.name)}?show=connect`;
+      return made_view(made, wanted);
+    },
+  });
+
+/** What these settings destroy or refuse. @type {(one: Values, wanted: Values) => string[]} */
+function losses_of(one, { quota_bytes, eviction, history_bytes }) {
+  const used = one.usage.counted_bytes;
+  const limit = quota_bytes ?? (eviction === "none" ? Infinity : known("status")?.state_quota_bytes / 2);
+  const is_new_limit = quota_bytes !== one.quota_bytes || eviction !== one.eviction;
+  const when_over = eviction === "none" ? `refuse new keys, since ${one.name} has ${bytes(used)}` : `delete keys of ${one.name}, until its ${bytes(used)} fit`;
+  return [
+    is_new_limit && used > limit ? when_over : "",
+    (history_bytes ?? Infinity) < (one.history_bytes ?? Infinity) && one.usage.keys > 0 ? "limit the history, which ends watches that lag" : "",
+  ].filter(Boolean);
+}
+
+/** @type {(one: Values) => void} */
+const edit = one =>
+  ask_live({
+    title: `Limits of ${one.name}`,
+    label: "Save",
+    text: "A database with settings of its own keeps them.",
+    fields: [
+      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "Such as 64MiB. Empty: the cluster's, or with eviction half of it." },
+      { name: "eviction", label: "When it is full", value: one.eviction, options: Object.entries(WHEN_FULL) },
+      { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
+      { name: "connections_max", label: "Connections at each node", type: "number", min: 1, class: "half", value: one.connections_max },
+      { name: "work_percent", label: "Percent of a node's time", type: "number", min: 1, max: 100, class: "half", value: one.work_percent },
+    ],
+    command: values =>
+      line(
+        "set",
+        one.name,
+        `--quota ${word(values.quota_bytes)} --eviction ${values.eviction} --history ${word(values.history_bytes)}`,
+        `--connections-max ${word(`${values.connections_max}`)} --work-percent ${word(`${values.work_percent}`)}`,
+      ),
+    run: async (/** @type {Values} */ values) => {
+      for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
+      confirm_losses(losses_of(one, values));
+      await change(one, values);
+    },
+  });
+
+/** @type {(one: Values) => void} */
+const rotate = one =>
+  ask_live({
+    title: `Rotate the token of ${one.name}`,
+    label: "Rotate token",
+    text: "You get a new token with the same rights. Give it to the application before the former one ends.",
+    fields: [{ name: "hours", label: "The former token stays valid", value: OVERLAPS[0][0], options: OVERLAPS }],
+    command: ({ hours }) => line("rotate", one.name, `--overlap ${hours}h`),
+    run: async (/** @type {Values} */ { hours }) => {
+      const made = await send("POST", `${path_of(one.name)}/rotate`, { overlap_seconds: hours * HOUR_SECONDS }, { keyed: false });
+      return [
+        await made_view(made, one),
+        made.replaced.map((/** @type {Values} */ { name, expires_at }) =>
+          h("p", {}, "The former token ", h("bdi", {}, name), Number(hours) ? ` ends on ${time_of(expires_at)}.` : " has ended."),
+        ),
+        made.lost_grants.length > 0 && h("p", {}, `The new token lacks the former one's grants for ${list(made.lost_grants)}. Add them under State.`),
+      ];
+    },
+  });
+
+/** @type {(one: Values) => void} */
+const adopt = one =>
+  ask({
+    title: `Adopt ${one.name}`,
+    label: "Adopt",
+    text:
+      "It can then have one quota, limits and login rules. No key moves, its tokens keep working, and its databases keep their settings. " +
+      "Those without settings become private.",
+    command: line("adopt", one.name),
+    run: async () => {
+      await send("POST", `${path_of(one.name)}/adopt`, undefined, { keyed: false });
+    },
+  });
+
+/** @type {(one: Values) => void} */
+const remove = one =>
+  ask({
+    title: `Remove ${one.name}`,
+    danger: true,
+    label: "Remove application",
+    confirm: one.name,
+    text: "This deletes its keys, tokens and login rules. Its programs are refused at once. Only a backup brings the keys back.",
+    effects: [
+      ["Keys", `${number(one.usage.keys)} (${bytes(one.usage.bytes)})`, "deleted"],
+      ["Namespaces in use", list(one.usage.namespaces.map((/** @type {Values} */ { name }) => name)) || "none", "deleted"],
+      ["Tokens", one.tokens?.length ?? "unknown", "revoked"],
+      ...(one.hosts.length ? [["Login rules of", list(one.hosts.map((/** @type {Values} */ { host }) => host)), "deleted"]] : []),
+    ],
+    command: line("remove", one.name),
+    run: async () => {
+      const done = await send("DELETE", path_of(one.name), undefined, if_unchanged(one));
+      if (app.id === one.name) location.hash = "#/applications";
+      return h("p", {}, `${one.name} is removed, with ${count(done.deleted_keys, "key")}.`);
+    },
+  });
+
+export const add_button = () => button("Add application", add, { ...for_admin(), kind: "main" });
+
+/** @type {(one: Values) => object[]} */
+export const application_buttons = one =>
+  one.adopted
+    ? [
+        button("Change limits", () => edit(one), for_admin()),
+        button("Rotate token", () => rotate(one), for_admin()),
+        button("Remove", () => remove(one), for_admin()),
+      ]
+    : [button("Adopt", () => adopt(one), { ...for_admin(), kind: "main" })];

@@ -1,0 +1,134 @@
+// The hosts at which users log in to an application, and who may open each path.
+import { h } from "./view.js";
+import { update } from "./state.js";
+import { change, for_admin } from "./application_forms.js";
+import { ask, field } from "./dialog.js";
+import { button, card, table } from "./ui.js";
+
+/**
+ * @typedef {import("./application_list.js").Values} Values
+ * @typedef {{path: string, public: boolean, role: string, groups: string[]}} Rule
+ * @typedef {{host: string, upstreams: string[], rules: Rule[]}} Host
+ */
+
+/** @type {Record<string, string>} */
+const AUDIENCES = {
+  public: "everybody, without a login",
+  member: "every account",
+  viewer: "viewers and above",
+  operator: "operators and above",
+  admin: "administrators",
+};
+/** @type {Rule} */
+const DEFAULT_RULE = { path: "/", public: false, role: "member", groups: [] };
+
+const audience_of = (/** @type {Rule} */ rule) => (rule.public ? "public" : rule.role);
+const split = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolean);
+
+/** A field of a dialog, with a row for each rule. @param {Rule[]} rules */
+function rule_rows(rules) {
+  let rows = rules.map((rule, key) => ({ ...rule, key }));
+  let next_key = rows.length;
+  const add = () => {
+    rows.push({ ...DEFAULT_RULE, path: "", key: next_key++ });
+    update();
+  };
+  /** @type {(row: typeof rows[0], at: number) => object} */
+  const row_view = (row, at) => {
+    /** @type {(name: string, label: string, more: object) => object} */
+    const input = (name, label, more) =>
+      field(/** @type {any} */ ({ name: `${name}_${row.key}`, label, "aria-label": `${label} of rule ${at + 1}`, ...more }));
+    const remove = () => {
+      rows = rows.filter(other => other !== row);
+      /** @type {?HTMLElement} */ (document.querySelector(".rules > button"))?.focus();
+      update();
+    };
+    const mounted = (/** @type {HTMLElement} */ node) => row.key >= rules.length && node.focus();
+    return h(
+      "div",
+      { key: row.key },
+      input("path", "Path", { value: row.path, required: true, placeholder: "/admin", mounted }),
+      input("who", "Open to", { value: audience_of(row), options: Object.entries(AUDIENCES) }),
+      input("groups", "Groups", { value: row.groups.join(", "), placeholder: "any" }),
+      h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove rule ${at + 1}` }, "Remove"),
+    );
+  };
+  return {
+    name: "rules",
+    view: () =>
+      h(
+        "fieldset",
+        { class: "endpoints rules", key: "rules" },
+        h("legend", {}, "Rules"),
+        h("p", { class: "hint" }, "The rule with the longest path decides. Separate groups by commas; a user must be in one of them."),
+        rows.map(row_view),
+        button("Add rule", add, { role: "" }),
+      ),
+    read: (/** @type {HTMLFormElement} */ form) =>
+      rows.map(({ key }) => {
+        const who = form[`who_${key}`].value;
+        const is_public = who === "public";
+        return { path: form[`path_${key}`].value.trim(), public: is_public, role: is_public ? "member" : who, groups: split(form[`groups_${key}`].value) };
+      }),
+  };
+}
+
+/** Without a host, it adds one. @type {(one: Values, host?: Host) => void} */
+const edit_host = (one, host) =>
+  ask({
+    title: host ? `Login at ${host.host}` : `Add a host to ${one.name}`,
+    label: "Save",
+    text: "A change takes effect at once, without a restart of the load balancer.",
+    fields: [
+      { name: "host", label: "Host", value: host?.host, required: true, placeholder: "wiki.example.org", autocomplete: "off" },
+      {
+        name: "upstreams",
+        label: "Servers",
+        value: host?.upstreams.join(", "),
+        hint: "Such as 10.0.0.7:3000, separated by commas. Only for the HAProxy that comes with Patronus.",
+      },
+      rule_rows(host?.rules ?? [DEFAULT_RULE]),
+    ],
+    run: async (/** @type {Values} */ values) => {
+      const wanted = { host: values.host.trim(), upstreams: split(values.upstreams), rules: values.rules };
+      await change(one, { hosts: host ? one.hosts.map((/** @type {Host} */ each) => (each === host ? wanted : each)) : [...one.hosts, wanted] });
+    },
+  });
+
+/** @type {(one: Values, host: Host) => void} */
+const remove_host = (one, host) =>
+  ask({
+    title: `Remove ${host.host}`,
+    danger: true,
+    label: "Remove host",
+    confirm: host.host,
+    text: "Its rules and servers are deleted. If the host stays in the setting app_hosts, only the load balancer's own rules protect it.",
+    run: () => change(one, { hosts: one.hosts.filter((/** @type {Host} */ each) => each !== host) }),
+  });
+
+/** @type {{name: string, class?: string, value: (rule: Rule) => string}[]} */
+const COLUMNS = [
+  { name: "Path", value: rule => rule.path },
+  { name: "Open to", class: "wrap", value: rule => AUDIENCES[audience_of(rule)] ?? rule.role },
+  { name: "In any of the groups", class: "wrap", value: rule => rule.groups.join(", ") || "–" },
+];
+
+/** @type {(one: Values, host: Host) => object} */
+function host_card(one, host) {
+  const rules = host.rules.some(rule => rule.path === "/") ? host.rules : [DEFAULT_RULE, ...host.rules];
+  return card(
+    `Login at ${host.host}`,
+    table(`rules of ${host.host}`, rules, COLUMNS, rule => rule.path, "Path"),
+    host.upstreams.length > 0 && h("span", { class: "soft small" }, `served by ${host.upstreams.join(", ")}`),
+    button("Edit", () => edit_host(one, host), { ...for_admin(), name: `Edit ${host.host}` }),
+    button("Remove", () => remove_host(one, host), { ...for_admin(), name: `Remove ${host.host}` }),
+  );
+}
+
+/** @type {(one: Values) => unknown} */
+export function host_cards(one) {
+  const add = button("Add host", () => edit_host(one), for_admin());
+  return one.hosts.length
+    ? [one.hosts.map((/** @type {Host} */ host) => host_card(one, host)), h("div", { key: "add host" }, add)]
+    : card("Login", h("p", { class: "body soft" }, "With a host, the load balancer lets only this cluster's users open the application's pages."), add);
+}

@@ -1,0 +1,185 @@
+// The applications with their figures, and the signs that make one stand out. The Overview shows the first few.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { read, read_all } from "./api.js";
+import { bytes, card, count, duration, icon, list, state, table } from "./ui.js";
+
+/**
+ * @typedef {Record<string, any>} Values A body of the API.
+ * @typedef {{code: string, kind: string, text: string}} Sign
+ * @typedef {Values & {figures: Values, signs: Sign[]}} Row
+ */
+
+const ROWS_IN_OVERVIEW = 5;
+const SURVEYED = 3; // of the largest applications, since a survey goes through all keys
+const SURVEYED_KEYS_PER_SECOND = 5000;
+const HUGE_KEY_BYTES = 1_048_576;
+const HUGE_MESSAGE_BYTES = 524_288;
+const MANY_CONNECTIONS = 100;
+const IDLE_SECONDS = 10; // between two requests of a connection
+const ERRORS_MIN = 5;
+const ERROR_SHARE = 0.05;
+const NEARLY_FULL = 0.9;
+
+/** @type {(name: string) => any} */
+export const known = name => app.data[name]?.value;
+/** @type {(name: string) => string} */
+export const path_of = name => `applications/${encodeURIComponent(name)}`;
+/** @type {(name: string) => object} */
+export const application_link = name => h("a", { href: `#/${path_of(name)}` }, name);
+
+/** @type {(every: number) => object} */
+export const all_applications = every => ({ name: "applications", every, load: () => read_all("applications?consistency=stale") });
+
+/** How often so many keys may be surveyed, in seconds. @type {(keys: number) => number} */
+export const survey_every = keys => 10 + keys / SURVEYED_KEYS_PER_SECOND;
+
+/** @type {(every: number) => object[]} */
+export function list_needs(every) {
+  if (!known("applications")?.length) return [all_applications(every)];
+  const large = /** @type {Values[]} */ (known("applications"))
+    .filter(one => one.usage.bytes >= HUGE_KEY_BYTES)
+    .sort((a, b) => b.usage.bytes - a.usage.bytes)
+    .slice(0, SURVEYED);
+  const names = large.map(one => one.name).sort();
+  const keys = large.reduce((sum, one) => sum + one.usage.keys, 0);
+  const survey = async (/** @type {string} */ name) => [name, await read(`${path_of(name)}/keys`).catch(() => null)];
+  return [
+    all_applications(every),
+    { name: "activity", path: "activity", every: 3 },
+    {
+      name: "surveys",
+      path: `${names}`,
+      every: Math.max(every, survey_every(keys)),
+      load: async () => new Map(/** @type {any} */ (await Promise.all(names.map(survey)))),
+    },
+  ];
+}
+
+/** @type {(value: number) => string} */
+export const number = value => value.toLocaleString("en", { maximumFractionDigits: value < 1 ? 2 : value < 100 ? 1 : 0 });
+/** @type {(ms: number) => string} */
+export const latency = ms => (ms < 10_000 ? `${number(ms)} ms` : duration(ms));
+
+/**
+ * The figures that are certain. If a node is missing, a zero says nothing, and is left out like everything that hasn't arrived.
+ * @type {(figures: Values | undefined, response: Values | undefined) => Values}
+ */
+export function certain(figures, response) {
+  if (!response) return {};
+  const all = figures ?? { requests_per_second: 0, errors: 0, work_percent: 0, connections: 0 };
+  return response.missing_nodes.length ? Object.fromEntries(Object.entries(all).filter(([, value]) => value !== 0)) : all;
+}
+
+/** Names the nodes that one of these responses lacks. @type {(...responses: (Values | undefined)[]) => unknown} */
+export function missing_note(...responses) {
+  const nodes = [...new Set(responses.flatMap(one => one?.missing_nodes ?? []))];
+  return (
+    nodes.length > 0 &&
+    h(
+      "div",
+      { class: "note warning", key: "missing" },
+      icon("warning"),
+      h("span", {}, `${list(nodes)} didn't answer, so requests and clients there are missing. A dash means unknown.`),
+    )
+  );
+}
+
+/** @type {(one: Values) => boolean} */
+const is_nearly_full = ({ usage, eviction }) => eviction === "none" && usage.counted_bytes > NEARLY_FULL * (usage.limit_bytes ?? Infinity);
+
+/** Why an application stands out. @type {(one: Values, figures: Values, survey?: Values) => Sign[]} */
+export function signs_of(one, { requests, requests_per_second = 0, errors, slow, largest_bytes, connections }, survey) {
+  const key_bytes = survey?.largest[0]?.bytes;
+  const is_leaking = connections >= MANY_CONNECTIONS && requests_per_second < connections / IDLE_SECONDS;
+  return [
+    is_nearly_full(one) && ["full", "critical", `${Math.round((100 * one.usage.counted_bytes) / one.usage.limit_bytes)} % of its quota`],
+    errors >= ERRORS_MIN && errors >= ERROR_SHARE * requests && ["errors", "critical", `${count(errors, "request")} failed`],
+    slow > 0 && ["slow", "warning", count(slow, "slow command")],
+    key_bytes >= HUGE_KEY_BYTES
+      ? ["key", "warning", `a key of ${bytes(key_bytes)}`]
+      : largest_bytes >= HUGE_MESSAGE_BYTES && ["message", "warning", `a request or response of ${bytes(largest_bytes)}`],
+    is_leaking && ["connections", "warning", `${count(connections, "connection")}, mostly idle`],
+  ].flatMap(sign => (sign ? [{ code: sign[0], kind: sign[1], text: sign[2] }] : []));
+}
+
+/** @type {{sources: unknown[], rows: Row[]}} */
+let latest = { sources: [], rows: [] };
+/** Those that stand out come first, then the busiest. Tables sort again only if they get another array. */
+export function application_rows() {
+  const sources = ["applications", "activity", "surveys"].map(known);
+  if (sources.every((source, at) => source === latest.sources[at])) return latest.rows;
+  const [all = [], activity, surveys] = sources;
+  const active = new Map(activity?.items.map((/** @type {Values} */ one) => [one.name, one]));
+  /** @type {Row[]} */
+  const rows = all.map((/** @type {Values} */ one) => {
+    const figures = certain(active.get(one.name), activity);
+    return { ...one, figures, signs: signs_of(one, figures, surveys?.get(one.name)) };
+  });
+  rows.sort((a, b) => b.signs.length - a.signs.length || (b.figures.work_percent ?? 0) - (a.figures.work_percent ?? 0));
+  latest = { sources, rows };
+  return rows;
+}
+
+/** @type {(one: Values) => unknown} */
+export function memory_of(one) {
+  const { bytes: all, counted_bytes, limit_bytes } = one.usage;
+  if (!limit_bytes) return bytes(all);
+  return [
+    `${bytes(counted_bytes)} of ${bytes(limit_bytes)}`,
+    all > counted_bytes && ` + ${bytes(all - counted_bytes)}`,
+    h("progress", { class: is_nearly_full(one) ? "after critical" : "after", max: limit_bytes, value: counted_bytes, "aria-hidden": "true" }),
+  ];
+}
+
+/** @type {(one: Values) => unknown} */
+export const badges_of = one =>
+  [one.redis && "Redis", one.etcd && "etcd", one.hosts.length > 0 && "login", one.eviction !== "none" && "evicts", !one.adopted && "not adopted"].map(
+    word => word && [" ", h("span", { class: "badge" }, word)],
+  );
+
+/** @type {(name: string, member: string, text: (value: number) => string, more: object) => Values} */
+const figure_column = (name, member, text, more) => ({
+  name,
+  starts_down: true,
+  value: (/** @type {Row} */ row) => row.figures[member] ?? -1,
+  view: (/** @type {Row} */ { figures }) => (figures[member] == null ? "–" : text(figures[member])),
+  ...more,
+});
+const signs_view = (/** @type {Row} */ { signs }) => signs.map(({ kind, text }) => [state(kind, text), " "]);
+/** @type {Values[]} */
+export const COLUMNS = [
+  {
+    name: "Application",
+    value: (/** @type {Row} */ row) => [row.name, ...row.hosts.map((/** @type {Values} */ one) => one.host)].join(" "),
+    view: (/** @type {Row} */ row) => [application_link(row.name), badges_of(row), h("div", { class: "signs small" }, signs_view(row))],
+  },
+  figure_column("Requests", "requests_per_second", value => `${number(value)} /s`, { class: "end tight", width: "10%" }),
+  figure_column("Load", "work_percent", value => `${Math.round(value)} %`, { class: "end middle", width: "9%" }),
+  figure_column("Errors", "errors", number, { class: "end middle", width: "9%" }),
+  figure_column("Latency p99", "latency_p99_ms", latency, { class: "end wide", width: "11%" }),
+  figure_column("Connections", "connections", number, { class: "end middle", width: "116px" }),
+  { name: "Memory", class: "end middle", width: "240px", starts_down: true, value: (/** @type {Row} */ row) => row.usage.bytes, view: memory_of },
+];
+
+/** The window grows and shrinks by a few seconds. @type {(activity: Values) => string} */
+export const window_text = ({ window_seconds }) => `last ${count(Math.ceil(window_seconds / 60), "minute").replace(/^1 /, "")}`;
+
+/** Says what the figures cover. */
+export function period_text() {
+  const activity = known("activity");
+  return activity ? window_text(activity) : app.data.activity?.problem && "no figures: the nodes don't report them";
+}
+
+/** For the Overview. Nothing if there are no applications. */
+export function application_card() {
+  const rows = application_rows();
+  if (rows.length === 0) return null;
+  const unusual = rows.filter(row => row.signs.length > 0).length;
+  return card(
+    "Applications",
+    [missing_note(known("activity")), table("busiest applications", rows.slice(0, ROWS_IN_OVERVIEW), COLUMNS, row => row.name)],
+    h("span", { class: "soft small" }, unusual > 0 && `${count(unusual, "stands", "stand")} out · `, period_text()),
+    h("a", { href: "#/applications" }, rows.length > ROWS_IN_OVERVIEW ? `All ${number(rows.length)}` : "All"),
+  );
+}

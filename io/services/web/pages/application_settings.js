@@ -1,0 +1,97 @@
+// What one application owns: limits, databases, tokens and login rules.
+import { h } from "./view.js";
+import { may } from "./api.js";
+import { WHEN_FULL } from "./namespaces.js";
+import { host_cards } from "./application_hosts.js";
+import { number } from "./application_list.js";
+import { expiry, last_use, revoke } from "./tokens.js";
+import { ago, button, bytes, card, facts, table, under } from "./ui.js";
+
+/**
+ * @typedef {import("./application_list.js").Values} Values
+ * @typedef {import("./application_tables.js").Column} Column
+ */
+
+/** @type {(one: Values) => object} */
+const limit_card = one =>
+  card(
+    "Limits",
+    h(
+      "div",
+      { class: "body" },
+      one.adopted
+        ? facts([
+            ["Quota", one.usage.limit_bytes ? `${bytes(one.usage.limit_bytes)}${one.quota_bytes ? "" : ", half of the cluster's"}` : "only the cluster's"],
+            ["When it is full", WHEN_FULL[one.eviction]],
+            ["History", one.history_bytes == null ? "a shared budget" : one.history_bytes ? `${bytes(one.history_bytes)} for each namespace` : "none"],
+            ["Connections", one.connections_max ? `${number(one.connections_max)} at each node` : "only the node's limit"],
+            ["Share of a node's time", one.work_percent ? `at most ${one.work_percent} %` : "all that the others leave"],
+            ["Added", one.created_at && ago(one.created_at)],
+          ])
+        : h("p", {}, "It consists of tokens only. Adopt it to give it one quota, limits and login rules. No key moves, and no token changes."),
+    ),
+  );
+
+/** @type {Column[]} */
+const NAMESPACE_COLUMNS = [
+  {
+    name: "Namespace",
+    value: row => row.name,
+    view: row => [
+      h("a", { href: `#/state/${encodeURIComponent(row.name)}` }, row.name),
+      [row.database != null && `database ${row.database}`, !row.private && "not private", row.has_settings && "own settings"].map(
+        word => word && [" ", h("span", { class: "badge" }, word)],
+      ),
+    ],
+  },
+  {
+    name: "Size",
+    class: "end middle",
+    width: "30%",
+    value: row => row.bytes,
+    view: row => `${bytes(row.bytes)}${row.quota_bytes ? ` of ${bytes(row.quota_bytes)}` : ""}`,
+  },
+  { name: "Keys", class: "end tight", width: "100px", value: row => row.keys, view: row => number(row.keys) },
+];
+
+/** @type {(one: Values) => object} */
+const namespace_card = ({ usage, redis, name }) =>
+  card(
+    redis ? "Databases" : "Namespaces",
+    usage.namespaces.length
+      ? table("owned namespaces", usage.namespaces, NAMESPACE_COLUMNS, row => row.name)
+      : h("p", { class: "body soft" }, "It has no keys yet."),
+    redis && h("span", { class: "soft small" }, `0 is ${name}, 15 is ${name}-15; empty ones aren't listed`),
+  );
+
+/** @type {Column[]} */
+const TOKEN_COLUMNS = [
+  { name: "Token", value: row => row.name, view: row => [h("bdi", {}, row.name), under(["expires ", expiry(row)])] },
+  { name: "Role", class: "wide", value: row => row.role },
+  { name: "Created", class: "middle", value: row => row.created_at, view: row => ago(row.created_at) },
+  { name: "Last used", class: "middle", value: row => row.last_used_at, view: last_use },
+  { name: "Expires", class: "middle", value: row => row.expires_at, view: expiry },
+  {
+    name: "Action",
+    class: "end tight",
+    width: "112px",
+    value: () => "",
+    view: row => button("Revoke", () => revoke(row), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke ${row.name}` })),
+  },
+];
+
+/** @type {(one: Values) => object} */
+const token_card = ({ tokens }) =>
+  card(
+    "Tokens",
+    tokens?.length
+      ? table("own tokens", tokens, TOKEN_COLUMNS)
+      : h("p", { class: "body soft" }, may("admin") ? "It has none. Rotate token creates one." : "Only administrators see them."),
+  );
+
+/** @type {(one: Values) => unknown} */
+export const settings_view = one => [
+  h("div", { class: "columns", key: "limits" }, limit_card(one), namespace_card(one)),
+  token_card(one),
+  one.adopted && host_cards(one),
+];

@@ -1,0 +1,104 @@
+// The list of applications, and the frame of one application's page.
+import { h } from "./view.js";
+import { app, update } from "./state.js";
+import { activity_needs, activity_view } from "./application_activity.js";
+import { connect_needs, connect_view } from "./application_connect.js";
+import { add_button, application_buttons } from "./application_forms.js";
+import { COLUMNS, application_rows, badges_of, known, list_needs, missing_note, path_of, period_text } from "./application_list.js";
+import { settings_view } from "./application_settings.js";
+import { login_help } from "./installation.js";
+import { card, command, count, empty, pending, search, table, title } from "./ui.js";
+
+/** @typedef {import("./application_list.js").Values} Values */
+
+// A narrow window has room for one figure, which is the one that the list is sorted by.
+const chosen_column = () => COLUMNS.slice(1).find(({ name }) => name === app.tables.applications?.by);
+function columns() {
+  const shown = chosen_column() ?? COLUMNS[1];
+  return COLUMNS.map((column, at) => (at ? { ...column, class: column === shown ? "end" : column.class.replace("tight", "middle") } : column));
+}
+const sort_choice = () =>
+  h(
+    "select",
+    {
+      class: "narrow",
+      "aria-label": "Order",
+      value: chosen_column()?.name ?? "",
+      onchange(/** @type {{target: HTMLSelectElement}} */ { target }) {
+        Object.assign(app.tables.applications, { by: target.value, down: true });
+        update();
+      },
+    },
+    h("option", { value: "" }, "Those that stand out first"),
+    COLUMNS.slice(1).map(({ name }) => h("option", { value: name }, `By ${name.toLowerCase()}`)),
+  );
+
+const none_yet = () =>
+  empty(
+    "No applications yet",
+    "An application has its own token, Redis databases, keys of etcd and login rules, with one quota over all of them.",
+    login_help(),
+    command("patronusctl app add shop --redis --quota 64MiB"),
+  );
+
+function list_view() {
+  const rows = application_rows();
+  if (app.data.applications?.problem?.status === 404)
+    return [title("Applications"), card("This node's release has no applications", h("p", { class: "body" }, "Finish the upgrade of all nodes."))];
+  return [
+    title("Applications", rows.length > 0 && search("applications", "applications"), add_button()),
+    missing_note(known("activity")),
+    pending("applications") ??
+      (rows.length === 0
+        ? h("section", { class: "card", key: "none" }, none_yet())
+        : h(
+            "section",
+            { class: "card", key: "list" },
+            h(
+              "div",
+              { class: "head" },
+              h("h2", { class: "grow" }, count(rows.length, "application")),
+              h("span", { class: "soft small" }, period_text()),
+              sort_choice(),
+            ),
+            table("applications", rows, columns(), row => row.name),
+          )),
+  ];
+}
+
+/** The parts of an application's page, chosen by ?show=. @type {{id: string, name: string, needs: () => object[], view: (one: Values) => unknown}[]} */
+const PARTS = [
+  { id: "activity", name: "Activity", needs: activity_needs, view: activity_view },
+  { id: "settings", name: "Settings", needs: () => [], view: settings_view },
+  { id: "connect", name: "Connect", needs: connect_needs, view: connect_view },
+];
+const current_part = () => PARTS.find(({ id }) => id === app.query.get("show")) ?? PARTS[0];
+
+function application_view() {
+  const up = h("p", { key: "up" }, h("a", { href: "#/applications" }, "Applications"));
+  const one = known("application");
+  if (app.data.application?.problem?.status === 404)
+    return [up, title(app.id), h("section", { class: "card", key: "none" }, empty("No such application", "It may have been removed."))];
+  if (!one) return [up, title(app.id), pending("application")];
+  return [
+    up,
+    title([one.name, badges_of(one)], ...application_buttons(one)),
+    h(
+      "div",
+      { class: "tabs", key: "parts", role: "navigation", "aria-label": "Parts of this page" },
+      PARTS.map(part =>
+        h("a", { href: `#/${path_of(one.name)}?show=${part.id}`, "aria-current": part === current_part() ? "page" : null }, part.name),
+      ),
+    ),
+    current_part().view(one),
+  ];
+}
+
+export const applications = {
+  title: () => app.id || "Applications",
+  needs: () =>
+    app.id
+      ? [{ name: "application", path: `${path_of(app.id)}?consistency=stale`, every: 3, of: app.id }, ...current_part().needs()]
+      : list_needs(5),
+  view: () => (app.id ? application_view() : list_view()),
+};
