@@ -34,7 +34,7 @@ void Ledger::count(const Served& request) {
   present_.work += request.work;
   present_.hits += request.hits;
   present_.misses += request.misses;
-  present_.largest_bytes = std::max(present_.largest_bytes, std::max(request.bytes_in, request.bytes_out));
+  present_.largest_bytes = std::max({present_.largest_bytes, request.bytes_in, request.bytes_out});
   if (request.has_failed) {
     ++command.errors;
     ++present_.errors;

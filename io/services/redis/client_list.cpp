@@ -68,7 +68,7 @@ bool ClientFilter::selects(const Connection& one, const Address& own, uint64_t c
          (!type || type == (one.subscriptions.empty() ? "normal" : "pubsub")) &&
          (!address || address == one.client.address.text()) &&
          (!local_address || local_address == own.text()) && (!user || user == one.session.user) &&
-         !(skips_caller && one.session.id == caller_id);
+         (!skips_caller || one.session.id != caller_id);
 }
 
 std::variant<ClientFilter, std::string> read_list_filter(Words words) {
