@@ -142,7 +142,7 @@ class Applications(Case):
             self.look_at("application", width, theme)
             if (width, theme) in ((1440, "light"), (390, "dark")):
                 for name, address, text in (("applications", "applications", "3 applications"),
-                                            ("application-settings", "applications/shop?show=settings", "staff, sales"),
+                                            ("application-settings", "applications/shop?show=settings", "group staff or sales"),
                                             ("application-connect", "applications/reports?show=connect", "redis-cli -u")):
                     go(page, address, text)
                     self.look_at(name, width, theme)

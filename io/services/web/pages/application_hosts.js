@@ -106,11 +106,14 @@ const remove_host = (one, host) =>
     run: () => change(one, { hosts: one.hosts.filter((/** @type {Host} */ each) => each !== host) }),
   });
 
-/** @type {{name: string, class?: string, value: (rule: Rule) => string}[]} */
+/** @type {{name: string, class?: string, width?: string, value: (rule: Rule) => string}[]} */
 const COLUMNS = [
-  { name: "Path", value: rule => rule.path },
-  { name: "Open to", class: "wrap", value: rule => AUDIENCES[audience_of(rule)] ?? rule.role },
-  { name: "In any of the groups", class: "wrap", value: rule => rule.groups.join(", ") || "–" },
+  { name: "Path", width: "33%", value: rule => rule.path },
+  {
+    name: "Open to",
+    class: "wrap",
+    value: rule => `${AUDIENCES[audience_of(rule)] ?? rule.role}${rule.groups.length ? ` in the group ${rule.groups.join(" or ")}` : ""}`,
+  },
 ];
 
 /** @type {(one: Values, host: Host) => object} */

@@ -15,7 +15,8 @@ import { card, command, count, empty, pending, search, table, title } from "./ui
 const chosen_column = () => COLUMNS.slice(1).find(({ name }) => name === app.tables.applications?.by);
 function columns() {
   const shown = chosen_column() ?? COLUMNS[1];
-  return COLUMNS.map((column, at) => (at ? { ...column, class: column === shown ? "end" : column.class.replace("tight", "middle") } : column));
+  const shown_class = shown.name === "Memory" || shown.name === "Connections" ? "end" : "end tight";
+  return COLUMNS.map((column, at) => (at ? { ...column, class: column === shown ? shown_class : column.class.replace("tight", "middle") } : column));
 }
 const sort_choice = () =>
   h(
