@@ -369,6 +369,15 @@ class Pages(PagesCase):
         self.assertIn("settings.js", [Path(path).name for path in page.run(FILES_LOADED) if path not in paths])
         self.saw(f"{len(paths)} files, {loaded} bytes compressed")
 
+    def test_a_page_of_another_release_reloads_the_dashboard(self) -> None:
+        page = self.open_own()
+        # For the node, this dashboard is then one of the release 0123.
+        page.run("{ const usual = fetch; fetch = (url, more) => usual(`${url}`.replace(/assets.\\w+/, 'assets/0123'), more) } 0")
+        page.run("window.is_first_document = true; location.hash = '#/nodes'")
+        page.call("waitForFunction", "!window.is_first_document")
+        page.wait_text("Add node", "Log out")
+        self.assert_no_faults(page)
+
     def test_the_menu_leads_to_each_page(self) -> None:
         groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["Applications", "State", "Locks"],
                   "Network": ["Map", "Sites", "Paths", "Policies"], "Administration": ["Backups", "Access", "Settings"]}
