@@ -3,8 +3,8 @@
 #
 #   PATRONUS_ETCD_PORT   2379   the port of this machine for them
 #
-# It is for clients on this machine: their TLS ends at the nodes, whose certificates have no public name. Containers of the project
-# connect to dashboard1:2379, dashboard2:2379 and dashboard3:2379.
+# It is for clients on this machine: their TLS ends at the nodes, whose certificates have no public name. Containers of
+# the project connect to dashboard1:2379, dashboard2:2379 and dashboard3:2379.
 x-node: &node
   environment:
     PATRONUS_ETCD_LISTENER: "on"

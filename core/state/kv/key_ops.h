@@ -189,7 +189,7 @@ struct BatchOp {
     ar(branches, limits::kBatchOpsMax, 12);
     if (ns == kConfigNamespace || ns == kGroupNamespace || ns == kSettingsNamespace)
       ar.needs(protocol::kNamespaces);
-    ar.check(ns != kApplicationNamespace);  // they have operations of their own
+    if (ns == kApplicationNamespace) ar.needs(protocol::kApplications);
   }
   friend bool operator==(const BatchOp&, const BatchOp&) = default;
 };

@@ -179,7 +179,7 @@ int rotate_application(Cluster& cluster, const AppGiven& given) {
     return kUsage;
   const int64_t seconds = (in_ms(*overlap) + 999) / 1000;
   const auto token = call(cluster, to(contract::kRotateApplication, given.name).with({seconds}));
-  contract::ApplicationSettings settings = *application;
+  contract::Application settings = *application;
   settings.etcd = settings.etcd || files;
   return print_credentials(cluster, settings, *token, files);
 }
