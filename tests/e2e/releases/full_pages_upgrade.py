@@ -46,8 +46,8 @@ class Data(Case):
             go(page, "nodes/n1", "Components")
             self.assertIn("cluster version 2", why_not(page, "Weight"))
             # A page that the browser doesn't have yet comes with the whole dashboard of the node's release.
-            page.run("window.is_first_document = true; location.hash = '#/sites'")
-            page.call("waitForFunction", "!window.is_first_document")
+            page.run("document.documentElement.id = 'first'; location.hash = '#/sites'")
+            page.call("waitForSelector", "html:not(#first)")
             page.wait_text("Log out", "Add site")
             self.assertEqual(page.faults(), [])
 

@@ -373,8 +373,8 @@ class Pages(PagesCase):
         page = self.open_own()
         # For the node, this dashboard is then one of the release 0123.
         page.run("{ const usual = fetch; fetch = (url, more) => usual(`${url}`.replace(/assets.\\w+/, 'assets/0123'), more) } 0")
-        page.run("window.is_first_document = true; location.hash = '#/nodes'")
-        page.call("waitForFunction", "!window.is_first_document")
+        page.run("document.documentElement.id = 'first'; location.hash = '#/nodes'")
+        page.call("waitForSelector", "html:not(#first)")
         page.wait_text("Add node", "Log out")
         self.assert_no_faults(page)
 
