@@ -12,7 +12,7 @@
 #include "tests/core/state/store_copies.h"
 #include "tests/core/state/tenants.h"
 
-namespace patronus::test::applications_test {
+namespace patronus::test::application_state_test {
 namespace {
 
 // What a key with a name of one byte and a value of 807 counts.
@@ -239,4 +239,4 @@ RC_GTEST_PROP(ApplicationBudgets, ARestartedNodeEvictsTheSameKeys, (uint64_t see
 }
 
 }  // namespace
-}  // namespace patronus::test::applications_test
+}  // namespace patronus::test::application_state_test
