@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <cstdlib>
 #include <memory>
+#include <utility>
 
 #include "io/base/text.h"
 
@@ -73,7 +74,7 @@ std::string folded(std::string_view text) {
         point == kInvalidByte
             ? -1
             : utf8proc_decompose_char(utf8proc_toupper(point), parts.data(), parts.size(), kOptions, nullptr);
-    if (count < 0 || static_cast<size_t>(count) > parts.size()) {
+    if (count < 0 || std::cmp_greater(count, parts.size())) {
       result += bytes;
       return;
     }

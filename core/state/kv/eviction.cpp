@@ -28,8 +28,8 @@ std::vector<Victim> choose_victims(const Keys& keys, const Budget& budget,
                                    SortedList<Item, Order> Space::* list, const EvictionGoal& wanted) {
   struct Cursor {
     std::string_view ns;
-    const Space* space;
-    typename SortedList<Item, Order>::Position at;
+    const Space* space = nullptr;
+    SortedList<Item, Order>::Position at;
   };
   std::vector<Cursor> cursors;
   keys.for_each_space(budget, [&](std::string_view ns, const Space& space) {

@@ -9,8 +9,9 @@ namespace patronus {
 
 std::vector<std::string> Application::namespaces(std::string_view name) const {
   std::vector<std::string> all;
-  for (int64_t number = 0; number < (has_redis ? limits::kRedisDatabases : 1); ++number)
-    all.push_back(redis_database(name, number));
+  const int64_t databases = has_redis ? limits::kRedisDatabases : 1;
+  all.reserve(static_cast<size_t>(databases) + 1);
+  for (int64_t number = 0; number < databases; ++number) all.push_back(redis_database(name, number));
   if (!etcd_namespace.empty() && std::ranges::count(all, etcd_namespace) == 0) all.push_back(etcd_namespace);
   std::ranges::sort(all);
   return all;

@@ -44,9 +44,9 @@ int list_applications(Cluster& cluster) {
   const bool is_table = cluster.format() != Format::kJson;
   const auto activity =
       is_table ? attempt(cluster, to(contract::kGetActivity)) : Answer<contract::ActivitySummary>({});
-  std::map<std::string, contract::ActivityFigures> figures;
+  std::map<std::string, contract::ActivityRow> figures;
   for (const contract::ActivityRow& row : activity->items) figures[row.name] = row;
-  const auto known = [&](std::string text) { return is_success(activity) ? text : "-"; };
+  const auto known = [&](const std::string& text) { return is_success(activity) ? text : "-"; };
   const int code =
       print_list(cluster, to(contract::kListApplications), [&](const contract::Application& one) {
         const contract::ActivityFigures& own = figures[one.name];
