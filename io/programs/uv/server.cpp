@@ -192,10 +192,11 @@ bool Server::ask_backup(const backup::Requests& requests) {
 
 int Server::run() {
   ask_for_short_slices();
+  // Whoever sees a port open, or its line in the log, may send SIGTERM at once.
+  start_signals();
   if (!listen()) exit_code_ = 1;
   if (exit_code_ == 0) {
     start_handles();
-    start_signals();
     driver_->node().store().meter().report_progress_to([this] { show_progress(); });
     // First, since the driver begins to apply the log, and systemd limits the time of a start.
     start_service();
