@@ -78,7 +78,7 @@ std::string folded(std::string_view text) {
       result += bytes;
       return;
     }
-    for (size_t i = 0; i < static_cast<size_t>(count); ++i) {
+    for (size_t i = 0; std::cmp_less(i, count); ++i) {
       std::array<utf8proc_uint8_t, 4> encoded{};
       result.append(encoded.begin(), encoded.begin() + utf8proc_encode_char(parts[i], encoded.data()));
     }
