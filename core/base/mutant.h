@@ -182,6 +182,9 @@ enum class Mutant {
   kAdmitEverything,   // writes get into the log as they come, whatever work is there already
   kRestoreMissesWrites,      // restored keys continue from what the present ones were when they were staged
   kCheckpointKeepsReplaced,  // the checkpoint after a restore has only what was written since
+  kSecretForBalancers,       // a load balancer's invitation admits a node, which gets the cluster secret
+  kNotifyAtMostOnce,         // a notification counts as delivered once its sending has begun
+  kOtherIdForRepeat,         // a notification that a new leader repeats has another id
 };
 
 #ifdef PATRONUS_MUTANTS

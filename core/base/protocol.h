@@ -49,5 +49,7 @@ inline constexpr Version kUnknownCosts = 3;    // a line's cost may be unknown
 inline constexpr Version kAuditedValues = 3;   // records of sites and policies have old and new values
 inline constexpr Version kUnscopedLeases = 3;  // any writer ends a lease of version 1 without private keys
 inline constexpr Version kApplications = 3;    // applications own namespaces, tokens and login rules
+inline constexpr Version kBalancers = 3;       // enrolled load balancers; invitations with a kind and a count
+inline constexpr Version kEvents = 3;          // a history of findings, and notifications of them
 
 }  // namespace patronus::protocol

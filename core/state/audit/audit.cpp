@@ -1,10 +1,12 @@
 #include "core/state/audit/audit.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 
 #include "core/base/mutant.h"
 #include "core/state/accounts/api_token.h"
+#include "core/state/kv/access_keys.h"
 #include "core/state/operation_table.h"
 #include "core/state/rights/registry.h"
 
@@ -19,6 +21,41 @@ std::string listed(const std::vector<std::string>& words) {
 
 std::string shortened(const std::string& text, size_t bytes_max) {
   return text.size() <= bytes_max ? text : text.substr(0, bytes_max - 3) + "...";
+}
+
+// Keys of the system whose values apply() doesn't read. The rest of the key is the record's object.
+struct AuditedKeys {
+  std::string_view ns;
+  std::string_view prefix;
+  const char* put;
+  const char* deletion;
+};
+constexpr std::array<AuditedKeys, 6> kAuditedKeys{{
+    {kJoinNamespace, "token.", "node.invite", "node.uninvite"},
+    {kJoinNamespace, "balancer.", "balancer.add", "balancer.remove"},
+    {kJoinNamespace, "front.settings", "balancer.set", "balancer.set"},
+    {kJoinNamespace, "front.certificate", "balancer.certificate.set", "balancer.certificate.unset"},
+    {kNotificationNamespace, "target.", "notify.add", "notify.remove"},
+    {kNotificationNamespace, "pause", "notify.pause", "notify.resume"},
+}};
+
+// The first step says what a batch is about.
+const AuditedKeys* audited_keys(const WriteOp& op) {
+  const auto* batch = std::get_if<BatchOp>(&op);
+  if (batch == nullptr || batch->then.empty()) return nullptr;
+  const auto row = std::ranges::find_if(kAuditedKeys, [&](const AuditedKeys& keys) {
+    return batch->ns == keys.ns && batch->then.front().key.starts_with(keys.prefix);
+  });
+  return row == kAuditedKeys.end() ? nullptr : &*row;
+}
+
+// Nodes write these keys too, which is no action of an operator.
+Audited audit_keys(const Command& command, protocol::Version version) {
+  const AuditedKeys* keys = audited_keys(command.op);
+  if (keys == nullptr || !command.authority || version < protocol::kBalancers) return std::nullopt;
+  const BatchStep& step = std::get<BatchOp>(command.op).then.front();
+  return audited(step.kind == StepKind::kDelete ? keys->deletion : keys->put,
+                 shortened(step.key.substr(keys->prefix.size()), limits::kAuditObjectBytesMax));
 }
 
 // As many grants as fit.
@@ -216,6 +253,7 @@ std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& r
   Audited done = visit_operation(command.op, [&](const auto& op, const auto& row) {
     return row.audit != nullptr ? row.audit(op, result) : std::nullopt;
   });
+  if (!done) done = audit_keys(command, version);
   if (!done) return std::nullopt;
   AuditRecord record;
   record.index = result.revision;
@@ -232,7 +270,8 @@ std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& r
 }
 
 bool may_be_audited(const WriteOp& op) {
-  if (const auto* batch = std::get_if<BatchOp>(&op)) return is_in_registry(batch->ns);
+  if (const auto* batch = std::get_if<BatchOp>(&op))
+    return is_in_registry(batch->ns) || audited_keys(op) != nullptr;
   return visit_operation(op, [](const auto&, const auto& row) { return row.audit != nullptr; });
 }
 

@@ -50,6 +50,8 @@ inline constexpr std::string_view kKeyEventsNamespace = "_redis_events";
 inline constexpr std::string_view kScriptsNamespace = "_redis_scripts";
 // Processes that hold something for Redis clients (core/state/redis/holdings.h).
 inline constexpr std::string_view kHoldersNamespace = "_redis_holders";
+// Targets of notifications, and what they have received.
+inline constexpr std::string_view kNotificationNamespace = "_notifications";
 
 // The content type of values that clients store without naming one.
 inline constexpr std::string_view kValueType = "application/octet-stream";
