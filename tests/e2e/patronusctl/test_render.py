@@ -38,7 +38,7 @@ class Render(Case):
                 self.assertIn(f" {node.address}\n", nodes.read_text())
 
             configuration = place / "prometheus.yml"
-            configuration.write_text(render("prometheus", "--haproxy", "10.0.0.5:8404"))
+            configuration.write_text(render("prometheus", "--haproxy", "10.0.0.5:8404", "--litestream", "10.0.0.1:9190"))
             done = subprocess.run(["promtool", "check", "config", "--syntax-only", str(configuration)], capture_output=True, text=True,
                                   check=False, timeout=30)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

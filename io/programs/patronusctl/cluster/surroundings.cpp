@@ -12,29 +12,22 @@ namespace {
 
 constexpr std::string_view kAddress = "    setenv FRONT_NODE";
 
-std::string host_of(const std::string& address) { return address.substr(0, address.rfind(':')); }
-
-std::string targets(const NodeAddresses& nodes,
-                    const std::function<std::string(const std::string&)>& target_of) {
+// Nothing if there are no targets.
+std::string plain_job(const std::string& name, const std::string& about,
+                      const std::vector<std::string>& targets) {
   std::string text;
-  for (const auto& [id, address, zone] : nodes)
-    text += (text.empty() ? "" : ", ") + ("'" + target_of(address) + "'");
-  return "      - targets: [" + text + "]\n";
+  for (const std::string& target : targets) text += "      - targets: ['" + target + "']\n";
+  return text.empty() ? "" : "\n  # " + about + "\n  - job_name: " + name + "\n    static_configs:\n" + text;
 }
-
-struct PrometheusGiven {
-  std::vector<std::string> balancers;
-  std::string alertmanager;
-};
 
 int render_haproxy(Cluster& cluster) {
   print_bytes(haproxy_nodes(members_in(call(cluster, to(contract::kListNodes))->nodes)));
   return kOk;
 }
 
-int render_prometheus(Cluster& cluster, const PrometheusGiven& given) {
+int render_prometheus(Cluster& cluster, const PrometheusPeers& given) {
   const NodeAddresses nodes = members_in(call(cluster, to(contract::kListNodes))->nodes);
-  print_bytes(prometheus_config(nodes, given.balancers, given.alertmanager));
+  print_bytes(prometheus_config(nodes, given));
   return kOk;
 }
 
@@ -84,42 +77,39 @@ std::vector<std::string> addresses_in(const std::string& haproxy_nodes) {
   return found;
 }
 
-std::string prometheus_config(const NodeAddresses& nodes, const std::vector<std::string>& balancers,
-                              const std::string& alertmanager) {
+std::string prometheus_config(const NodeAddresses& nodes, const PrometheusPeers& others) {
   std::string text =
       "# Put the cluster's ca.crt and the rules from /usr/share/patronus/prometheus beside this file.\n"
       "global:\n  scrape_interval: 15s\n  evaluation_interval: 15s\n\n"
       "rule_files: [alerts.yml, recording.yml]\n\n";
-  if (!alertmanager.empty())
-    text += "alerting: {alertmanagers: [{static_configs: [{targets: ['" + alertmanager + "']}]}]}\n\n";
+  if (!others.alertmanager.empty())
+    text += "alerting: {alertmanagers: [{static_configs: [{targets: ['" + others.alertmanager + "']}]}]}\n\n";
   text +=
       "scrape_configs:\n"
       "  - job_name: patronus\n    scheme: https\n    tls_config: {ca_file: ca.crt}\n    static_configs:\n";
-  text += targets(nodes, [](const std::string& address) { return address; });
-  if (!balancers.empty()) {
-    text += "\n  # FRONT_STATS of HAProxy\n  - job_name: patronus-haproxy\n    static_configs:\n";
-    for (const std::string& balancer : balancers) text += "      - targets: ['" + balancer + "']\n";
-  }
-  text +=
-      "\n  # PATRONUS_BACKUP_METRICS_ADDR of the nodes, if copies go off site\n"
-      "  - job_name: patronus-litestream\n    static_configs:\n";
-  text += targets(nodes, [](const std::string& address) { return host_of(address) + ":9190"; });
-  return text;
+  std::string addresses;
+  for (const ListedNode& node : nodes) addresses += (addresses.empty() ? "'" : ", '") + node.address + "'";
+  return text + "      - targets: [" + addresses + "]\n" +
+         plain_job("patronus-haproxy", "FRONT_STATS of HAProxy", others.balancers) +
+         plain_job("patronus-litestream", "PATRONUS_BACKUP_METRICS_ADDR of the nodes", others.litestream);
 }
 
 void add_render_cluster_commands(const Verb& top) {
-  auto& given = top.keep<PrometheusGiven>();
+  auto& given = top.keep<PrometheusPeers>();
   const Verb render = top.group("render");
   render.add("haproxy",
              "The nodes of this cluster for HAProxy, which reads it before the haproxy.cfg of Patronus. "
              "balancer setup does all of this.",
              render_haproxy);
-  render.add("prometheus", "The configuration of Prometheus for this cluster's nodes.",
-             {render_prometheus, given},
-             {Option("--haproxy", given.balancers,
-                     "host:port of HAProxy's metrics, which FRONT_STATS sets; may be repeated")
-                  .repeated(),
-              {"--alertmanager", given.alertmanager, "host:port of the Alertmanager that notifies you"}});
+  render.add(
+      "prometheus", "The configuration of Prometheus for this cluster's nodes.", {render_prometheus, given},
+      {Option("--haproxy", given.balancers,
+              "host:port of HAProxy's metrics, which FRONT_STATS sets; may be repeated")
+           .repeated(),
+       Option("--litestream", given.litestream,
+              "host:port of Litestream's metrics, which PATRONUS_BACKUP_METRICS_ADDR sets; may be repeated")
+           .repeated(),
+       {"--alertmanager", given.alertmanager, "host:port of the Alertmanager that notifies you"}});
 }
 
 }  // namespace patronus::ctl

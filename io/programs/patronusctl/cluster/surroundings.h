@@ -21,10 +21,16 @@ using NodeAddresses = std::vector<ListedNode>;
 [[nodiscard]] std::string haproxy_nodes(const NodeAddresses& nodes);
 // The addresses in such a file.
 [[nodiscard]] std::vector<std::string> addresses_in(const std::string& haproxy_nodes);
+
+// Each is host:port. The metrics of HAProxy and Litestream are on loopback by default, so only an operator
+// knows whether Prometheus can reach them.
+struct PrometheusPeers {
+  std::vector<std::string> balancers = {};
+  std::vector<std::string> litestream = {};
+  std::string alertmanager = {};
+};
 // The configuration of Prometheus. It expects the files in deploy/prometheus and the cluster's ca.crt beside
-// itself. All addresses are host:port; `alertmanager` may be empty.
-[[nodiscard]] std::string prometheus_config(const NodeAddresses& nodes,
-                                            const std::vector<std::string>& balancers,
-                                            const std::string& alertmanager);
+// itself.
+[[nodiscard]] std::string prometheus_config(const NodeAddresses& nodes, const PrometheusPeers& others);
 
 }  // namespace patronus::ctl

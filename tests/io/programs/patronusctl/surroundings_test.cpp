@@ -34,15 +34,19 @@ TEST(Surroundings, OtherSettingsOfHaproxyStay) {
 }
 
 TEST(Surroundings, PrometheusAsksEachNode) {
-  const std::string text = prometheus_config(kTwo, {"10.0.0.5:8404", "10.0.0.6:8404"}, "localhost:9093");
+  const std::string text =
+      prometheus_config(kTwo, {{"10.0.0.5:8404", "10.0.0.6:8404"}, {"10.0.0.1:9190"}, "localhost:9093"});
   EXPECT_NE(text.find("['10.0.0.1:8443', '[fd00::2]:8443']"), std::string::npos) << text;
-  EXPECT_NE(text.find("['10.0.0.1:9190', '[fd00::2]:9190']"), std::string::npos);
+  EXPECT_NE(text.find("['10.0.0.1:9190']"), std::string::npos);
   EXPECT_NE(text.find("      - targets: ['10.0.0.5:8404']\n      - targets: ['10.0.0.6:8404']\n"),
             std::string::npos)
       << text;
   EXPECT_NE(text.find("targets: ['localhost:9093']"), std::string::npos) << text;
-  EXPECT_EQ(prometheus_config(kTwo, {}, "").find("haproxy"), std::string::npos);
-  EXPECT_EQ(prometheus_config(kTwo, {}, "").find("alerting"), std::string::npos);
+}
+
+TEST(Surroundings, PrometheusAsksNothingThatIsOnLoopbackByDefault) {
+  for (const char* absent : {"haproxy", "litestream", "9190", "alerting"})
+    EXPECT_EQ(prometheus_config(kTwo, {}).find(absent), std::string::npos) << absent;
 }
 
 }  // namespace
