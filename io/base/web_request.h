@@ -17,6 +17,14 @@ struct WebRequest {
   std::string proxy = {};                 // empty: as the environment says
   Duration patience{};
   uint64_t ticket = 0;  // returned with the answer
+  // Notifications have a queue and threads of their own, and never go to a link-local address. Their answers
+  // have no body, and their errors name nothing of the URL.
+  bool is_notification = false;
+  std::string user = {};  // of a notification's login
+  std::string password = {};
+  // With recipients, `form` is a mail for the smtp or smtps server at `url`.
+  std::string sender = {};
+  std::vector<std::string> recipients = {};
 };
 
 // Redirects are not followed.

@@ -103,6 +103,8 @@ struct ClusterStatus : PublicStatus {
   std::vector<std::string> overlapping_names = {};
   std::vector<std::string> tokens_without_hosts = {};
   std::vector<ExportStatus> exports = {};
+  std::vector<std::string> failing_notifications = {};
+  bool notifications_unconfirmed = false;
   std::vector<NodeView> nodes = {};
 
   bool is_complete() const { return quorum || !nodes.empty(); }
@@ -153,6 +155,10 @@ struct ClusterStatus : PublicStatus {
          {"tokens_without_hosts", tokens_without_hosts, kSome,
           "Names of members' tokens that pass the login of every application. Missing if there are none."},
          {"exports", exports, kOptional, "To PostgreSQL, with --follow. Missing if there are none."},
+         {"failing_notifications", failing_notifications, kOptional,
+          "Names of targets that have taken no notification for minutes. Missing if there are none."},
+         {"notifications_unconfirmed", notifications_unconfirmed, kOptional,
+          "The cluster was restored or forked, and sends nothing to its earlier targets. Missing otherwise."},
          {"nodes", nodes, kDefaulted}},
         "degraded");
     all.name = "ClusterStatus";
