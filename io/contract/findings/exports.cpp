@@ -14,6 +14,7 @@ void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>
             (one.age_seconds > 0 ? plural(one.age_seconds / 60, "minute") : "an unknown time"),
         {"check that the exporter runs; its log says what fails. Only if the export has ended for good",
          "patronusctl state delete " + std::string(kExportNamespace) + " " + one.key, true}));
+    findings.back().subject = {contract::SubjectKind::kExport, one.key};
   }
 }
 

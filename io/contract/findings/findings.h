@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "io/contract/cluster/cluster_status.h"
+#include "io/contract/cluster/events.h"
 
 namespace patronus::findings {
 
@@ -52,6 +53,7 @@ struct Finding {
   std::string command;
   bool is_last_resort = false;
   std::string alarm = {};
+  contract::EventSubject subject = {};  // for its event, if it is about something other than a node
 
   contract::Object table() {
     return {
