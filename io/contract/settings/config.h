@@ -50,6 +50,7 @@ struct Config {
   std::optional<TlsPaths> https_tls;
   std::optional<Address> listen_plain;
   std::optional<Address> listen_redis;  // uses https_tls, unless it is a loopback address
+  size_t redis_own_port = 0;            // instead of the one that `live` switches on; 0: that one
   bool redis_reads_stale = false;
   // Uses https_tls if there is one. On a loopback address clients may also do without.
   std::optional<Address> listen_etcd;
@@ -140,6 +141,9 @@ struct Config {
         {"REDIS_ADDR", port(listen_redis),
          "where the Redis protocol is served, with the certificate of HTTPS: such as 0.0.0.0:6379; on a "
          "loopback address it is plain"},
+        {"REDIS_OWN_PORT", setting::unless_empty(setting::number(redis_own_port, 0, UINT16_MAX)),
+         "while PATRONUS_REDIS_LISTENER is on, this node opens this port, and leaves that one to a load "
+         "balancer on its machine; 0: it opens that one"},
         {"REDIS_READS", setting::either(redis_reads_stale, "linearizable", "stale"),
          "linearizable: a Redis client reads what any other one wrote before; stale: it may miss the latest "
          "writes, but no node is asked"},

@@ -54,7 +54,9 @@ bool Server::listen() {
 
 void Server::take_listener_settings(const LiveSettings& settings) {
   streams_->trust(settings.trusted_proxies);
-  redis_listener_.wanted_port = settings.redis_port;
+  const bool has_own_port = settings.redis_port != 0 && config_.redis_own_port != 0;
+  redis_listener_.wanted_port =
+      has_own_port ? static_cast<uint16_t>(config_.redis_own_port) : settings.redis_port;
   etcd_listener_.wanted_port = settings.etcd_port;
 }
 
