@@ -36,7 +36,7 @@ patronus_library(redis protocols/resp/* PUBLIC patronus_base)
 patronus_library(grpc protocols/grpc/* PRIVATE lib::protozero PUBLIC lib::nghttp2 patronus_io_base)
 patronus_library(websocket protocols/websocket/* PRIVATE OpenSSL::Crypto PUBLIC patronus_http lib::wslay)
 patronus_library(sheets protocols/sheets/* PUBLIC patronus_io_base patronus_json)
-patronus_library(tls protocols/tls/* PUBLIC OpenSSL::SSL OpenSSL::Crypto patronus_core patronus_io_base)
+patronus_library(tls protocols/tls/* PRIVATE patronus_json PUBLIC OpenSSL::SSL OpenSSL::Crypto patronus_core patronus_io_base)
 
 # The first is shared with the simulator. The second has what only production uses: system randomness, and threads that hash passwords.
 patronus_library(auth protocols/auth/* protocols/oidc/* WITHOUT "openssl_crypto|password|password_queue|password_workers"

@@ -2,6 +2,7 @@
 // can compare what a machine asked for with what it got.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -49,6 +50,23 @@ class SimIssuer final : public auth::NodeIssuer {
     }
     return all;
   }
+
+  [[nodiscard]] std::string key_name(const std::string& request) override {
+    return request.starts_with("bad") ? "" : request;
+  }
+  [[nodiscard]] std::variant<tls::Served, std::string> check_served(const std::string& chain,
+                                                                    const std::string& key,
+                                                                    int64_t now_s) override {
+    if (key != "key of " + chain) return std::string("the key belongs to no certificate in the chain");
+    return tls::Served{chain, key, {chain, "an authority", {"www.sim"}, now_s, now_s + kCertificateSeconds}};
+  }
+  [[nodiscard]] std::optional<tls::AccountKey> make_account_key() override {
+    const std::string number = std::to_string(++account_keys_);
+    return tls::AccountKey{"account key " + number, "thumbprint " + number};
+  }
+
+ private:
+  int account_keys_ = 0;
 };
 
 }  // namespace patronus::sim

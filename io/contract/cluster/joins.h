@@ -1,17 +1,57 @@
 // How nodes and load balancers get their certificates from the cluster.
 #pragma once
 
+#include "io/contract/cluster/balancer_limits.h"
 #include "io/contract/fields.h"
 #include "io/contract/limits.h"
 #include "io/contract/route.h"
 
 namespace patronus::contract {
 
-struct Invitation {
-  std::string token = {};
+// A node's invitation also admits a load balancer.
+enum class InvitationKind : uint8_t { kNode, kBalancer };
+inline constexpr Schema kInvitationKind = one_of("node balancer");
+
+// Without a field, the request needs no body, which nodes of release 0.2.0 would refuse.
+struct InvitationWanted {
+  InvitationKind kind = InvitationKind::kNode;
+  std::optional<uint64_t> count = {};
+  std::optional<uint64_t> expires_in_seconds = {};
+
+  Object table() {
+    return {{"kind", kind, since(protocol::kBalancers, optional(kInvitationKind)),
+             "node, the default, also admits load balancers. balancer never yields the cluster secret."},
+            {"count", count, since(protocol::kBalancers, optional(integer(1, limits::kJoinCountMax, 1))),
+             "How many machines it admits."},
+            {"expires_in_seconds", expires_in_seconds,
+             since(protocol::kBalancers, optional(integer(in_ms(limits::kJoinTokenLifeMin) / 1000,
+                                                          in_ms(limits::kJoinTokenLifeMax) / 1000,
+                                                          in_ms(limits::kJoinTokenLife) / 1000)))}};
+  }
+};
+
+struct InvitationView {
+  std::string id = {};
+  InvitationKind kind = InvitationKind::kNode;
+  uint64_t count = 1;
+  std::vector<std::string> used_by = {};
   Time expires_at = {};
 
-  Object table() { return {{"token", token}, {"expires_at", expires_at}}; }
+  Object table() {
+    return {"JoinToken",
+            {{"id", id},
+             {"kind", kind, kInvitationKind},
+             {"count", count, "How many machines it admits."},
+             {"used_by", used_by, "Their names. Before cluster version 3, a name is an empty text."},
+             {"expires_at", expires_at}}};
+  }
+};
+
+struct Invitation : InvitationView {
+  std::string token = {};
+
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
+  Object table() { return joined_tables(InvitationView::table(), {{"token", token}}); }
 };
 
 struct JoinRequest {
@@ -86,7 +126,9 @@ struct JoinAnswer {
   }
 };
 
-constexpr Route<Invitation> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};
+constexpr Route<Invitation, InvitationWanted> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};
+constexpr Route<List<InvitationView>> kListJoinTokens{"/api/v1/cluster/join-tokens"};
+constexpr Route<> kRevokeJoinToken{"/api/v1/cluster/join-tokens/{id}", Method::kDelete};
 constexpr Route<JoinAnswer, JoinRequest> kJoinCluster{"/api/v1/cluster/join", Method::kPost};
 constexpr Route<JoinAnswer, JoinRequest> kRenewOwnCertificate{"/api/v1/cluster/renewal", Method::kPost};
 constexpr Route<> kGetAuthorities{"/pki/ca.crt"};

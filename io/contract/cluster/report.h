@@ -8,6 +8,7 @@
 
 #include "core/base/types.h"
 #include "core/node/health/health.h"
+#include "io/contract/cluster/balancer_views.h"
 #include "io/contract/route.h"
 
 namespace patronus::contract {
@@ -87,6 +88,7 @@ struct NodeReport : ShortReport {
   std::optional<bool> has_backups = {};
   std::string backup_problem = {};
   std::string backup_advice = {};
+  std::optional<BalancerList> balancers = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
@@ -122,7 +124,8 @@ struct NodeReport : ShortReport {
          {"reload_error", reload_error, kOptional, "Why its last reload changed nothing."},
          {"has_backups", has_backups, kOptional},
          {"backup_problem", backup_problem, kOrNull},
-         {"backup_advice", backup_advice, kOptional, "Why a target of its copies has no archive."}},
+         {"backup_advice", backup_advice, kOptional, "Why a target of its copies has no archive."},
+         {"balancers", balancers, kOptional, "What it has heard itself. Missing if it knows of none."}},
         &table_of<ShortReport>()};
   }
 };

@@ -1,5 +1,6 @@
 #include "io/node/operations/settings_in_use.h"
 
+#include <optional>
 #include <utility>
 
 #include "io/contract/limits.h"
@@ -19,6 +20,19 @@ SettingsInUse::SettingsInUse(OwnSettings own, const StateView& store) : own_(std
 
 void SettingsInUse::follow(const StateView& store) {
   resolved_ = resolve_settings(own_, cluster_texts(store));
+  LiveSettings& values = resolved_.values;
+  if (values.public_url.empty()) values.public_url = implied_.public_url;
+  for (const std::string& text : implied_.proxies) {
+    const std::optional<auth::IpAddress> address = auth::parse_ip(text);
+    if (!address || values.trusted_proxies.contains(*address)) continue;
+    values.trusted_proxies.add(*address);
+    values.trusted_proxies_text += (values.trusted_proxies_text.empty() ? "" : ", ") + text;
+  }
+}
+
+void SettingsInUse::set_implied(ImpliedSettings implied, const StateView& store) {
+  implied_ = std::move(implied);
+  follow(store);
 }
 
 void SettingsInUse::set_own(OwnSettings own, const StateView& store) {

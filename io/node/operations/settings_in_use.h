@@ -19,6 +19,12 @@ struct ReloadOutcome {
   std::string error;                       // why nothing was changed; empty after a success
 };
 
+// What follows from the set-up of the load balancers.
+struct ImpliedSettings {
+  std::vector<std::string> proxies;  // IP addresses that are trusted besides those of the setting
+  std::string public_url;            // counts if neither the node nor the cluster sets it
+};
+
 class SettingsInUse {
  public:
   SettingsInUse(OwnSettings own, const StateView& store);
@@ -26,17 +32,20 @@ class SettingsInUse {
   // The cluster's settings may have changed.
   void follow(const StateView& store);
   void set_own(OwnSettings own, const StateView& store);
+  void set_implied(ImpliedSettings implied, const StateView& store);
   void note_reload(ReloadOutcome outcome) { reload_ = std::move(outcome); }
 
   // The reference stays valid, and shows every change.
   [[nodiscard]] const LiveSettings& values() const { return resolved_.values; }
   [[nodiscard]] const OwnSettings& own() const { return own_; }
+  [[nodiscard]] const ImpliedSettings& implied() const { return implied_; }
 
   // Adds what differs from the cluster, and how the last reload ended, to a node's report.
   void fill_report(contract::NodeReport& report, const StateView& store) const;
 
  private:
   OwnSettings own_;
+  ImpliedSettings implied_;
   ResolvedSettings resolved_;
   ReloadOutcome reload_;
 };

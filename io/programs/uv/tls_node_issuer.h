@@ -8,6 +8,7 @@
 
 #include "io/contract/settings/config.h"
 #include "io/protocols/auth/node_issuer.h"
+#include "io/protocols/tls/served.h"
 #include "io/services/cluster/join_settings.h"
 
 namespace patronus::uv {
@@ -19,6 +20,15 @@ class TlsNodeIssuer final : public auth::NodeIssuer {
  public:
   [[nodiscard]] std::variant<Issued, std::string> issue(const Asked& asked) override;
   [[nodiscard]] std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override;
+  [[nodiscard]] std::string key_name(const std::string& request) override {
+    return tls::requested_key_name(request);
+  }
+  [[nodiscard]] std::variant<tls::Served, std::string> check_served(const std::string& chain,
+                                                                    const std::string& key,
+                                                                    int64_t now_s) override {
+    return tls::check_served(chain, key, now_s);
+  }
+  [[nodiscard]] std::optional<tls::AccountKey> make_account_key() override { return tls::make_account_key(); }
 };
 
 // True if PATRONUS_NODE_CA names a missing file. That is no error once the cluster has the authority. It is

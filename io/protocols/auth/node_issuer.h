@@ -3,11 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "core/base/types.h"
+#include "io/protocols/tls/served.h"
 
 namespace patronus::auth {
 
@@ -45,6 +47,14 @@ class NodeIssuer {
   // A load balancer doesn't know the cluster secret. It may renew its certificate because it has its key.
   // Returns the names in the certificate, or why it can't be renewed.
   [[nodiscard]] virtual std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) = 0;
+  // A name of at most 64 bytes for the public key in a signing request; empty if the request is invalid.
+  [[nodiscard]] virtual std::string key_name(const std::string& request) = 0;
+
+  // As in io/protocols/tls/served.h.
+  [[nodiscard]] virtual std::variant<tls::Served, std::string> check_served(const std::string& chain,
+                                                                            const std::string& key,
+                                                                            int64_t now_s) = 0;
+  [[nodiscard]] virtual std::optional<tls::AccountKey> make_account_key() = 0;
 };
 
 }  // namespace patronus::auth

@@ -37,6 +37,7 @@ class TrustedProxies {
   // be accepted.
   [[nodiscard]] static std::variant<TrustedProxies, std::string> parse(std::string_view text);
 
+  void add(const IpAddress& address) { blocks_.push_back({address}); }
   [[nodiscard]] bool contains(const IpAddress& address) const;
 
  private:

@@ -108,7 +108,9 @@ Step create_join_token(ClusterService& node, Call& call, Now now) {
   const int64_t expires_ms = now_ms + in_ms(limits::kJoinTokenLife);
   op.then.push_back(
       put(token_key(auth::join_token_id(token.secret, node.crypto)), encode(StoredToken{expires_ms, ""})));
-  const contract::Invitation body{auth::format_join_token(token), {expires_ms}};
+  const contract::Invitation body{
+      {.id = auth::join_token_id(token.secret, node.crypto), .expires_at = {expires_ms}},
+      auth::format_join_token(token)};
   return Write{write_by(*call.caller, std::move(op)),
                [response = respond_with(body, 201)](const WriteResult& result, Now) -> Step {
                  return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
@@ -275,6 +277,7 @@ const Operation kJoinOperations[] = {
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
+     .body = {},
      .results = {{201, "The token. It is shown only now."}},
      .errors = {409},
      .handler = create_join_token},

@@ -5,6 +5,7 @@
 
 #include "io/node/operations/view.h"
 #include "io/services/backups/backups.h"
+#include "io/services/balancers/watch.h"
 #include "io/services/cluster/join_settings.h"
 #include "io/services/cluster/node_reports.h"
 
@@ -29,6 +30,7 @@ struct ClusterService : View {
   std::string revocations_pem = {};              // all lists in PEM form
   std::string openapi = {};                      // openapi_document(), once somebody has asked for it
   const activity::Activity* activity = nullptr;  // null only in tests
+  BalancerWatch balancers = {};
 };
 
 }  // namespace patronus::api

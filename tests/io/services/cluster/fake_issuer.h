@@ -2,26 +2,51 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "io/base/text.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/services/cluster/joins.h"
 
 namespace patronus::test {
+
+inline constexpr int64_t kServedSeconds = int64_t{90} * 24 * 3600;
 
 class FakeIssuer final : public auth::NodeIssuer {
  public:
   std::variant<Issued, std::string> issue(const Asked& asked) override {
     if (asked.request == "bad") return std::string("certificate_request is bad");
     const std::string& name = asked.node.empty() ? asked.names.front() : asked.node;
+    last_names = asked.names;
     return Issued{"certificate of " + name + " by " + asked.key + "\n", asked.now + 1000};
   }
   std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override {
     if (renewal.certificate != "present" || renewal.revocations != "lists") return std::string("is revoked");
     return std::vector<std::string>{"www.example.org"};
   }
+  std::string key_name(const std::string& request) override { return request == "bad" ? "" : request; }
+  std::variant<tls::Served, std::string> check_served(
+      const std::string& chain, const std::string& key,
+      int64_t now_s) override {  // A chain is a list of its fingerprint and its names.
+    if (key != "key of " + chain) return std::string("the key belongs to no certificate in the chain");
+    const std::vector<std::string> items = list_items(chain);
+    return tls::Served{
+        chain,
+        key,
+        {items.front(), "CN=Issuer", {items.begin() + 1, items.end()}, now_s, now_s + kServedSeconds}};
+  }
+  std::optional<tls::AccountKey> make_account_key() override {
+    const std::string number = std::to_string(++account_keys_);
+    return tls::AccountKey{"account key " + number, "thumbprint " + number};
+  }
+
+  std::vector<std::string> last_names;  // of the latest certificate
+
+ private:
+  int account_keys_ = 0;
 };
 
 inline api::NodeAuthority authority(int64_t not_after) {

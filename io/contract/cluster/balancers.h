@@ -1,0 +1,68 @@
+// What operators ask and set about load balancers. balancer_agent.h has the requests of their agents.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/cluster/balancer_limits.h"
+#include "io/contract/cluster/balancer_views.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+// A missing field stays as it is.
+struct BalancerSettingsChange {
+  std::optional<std::string> host = {};
+  std::optional<std::vector<std::string>> names = {};
+  std::optional<std::string> virtual_address = {};
+
+  Object table() {
+    return {{"host", host, optional(text(limits::kJoinNameBytesMax)),
+             "The name that clients use, such as dashboard.example.org. Empty: none."},
+            {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
+             "Other names and addresses that clients use."},
+            {"virtual_address", virtual_address, optional(text(limits::kJoinNameBytesMax)),
+             "An unused address in the load balancers' network: 192.0.2.10 or 192.0.2.10/24. Empty: none."}};
+  }
+};
+
+// In PEM form.
+struct ChainAndKey {
+  std::string chain = {};
+  std::string key = {};
+
+  Object table() {
+    return {{"chain", chain, text(1, limits::kSharedChainBytesMax), "The certificate, and then its issuers."},
+            {"key", key, text(1, limits::kSharedKeyBytesMax), "Its private key, not encrypted."}};
+  }
+};
+
+struct AcmeWanted {
+  std::string email = {};
+  std::string directory = {};
+  std::string ca = {};
+  bool agree_terms = false;
+  bool renew = false;
+
+  Object table() {
+    return {
+        {"email", email, text(3, limits::kJoinNameBytesMax), "Of the account."},
+        {"directory", directory, text(1, limits::kAcmeUrlBytesMax), "The URL of the authority's directory."},
+        {"ca", ca, optional(text(limits::kSharedChainBytesMax)),
+         "Verifies that server, in PEM. Without it, the authorities of the system do."},
+        {"agree_terms", agree_terms, "You accept the authority's terms of service. It must be true."},
+        {"renew", renew, kOptional, "Obtains another certificate, however long the present one lasts."}};
+  }
+};
+
+constexpr Route<BalancerList> kListBalancers{"/api/v1/cluster/balancers"};
+constexpr Route<BalancerList, BalancerSettingsChange> kChangeBalancerSettings{"/api/v1/cluster/balancers",
+                                                                              Method::kPatch};
+constexpr Route<> kRemoveBalancer{"/api/v1/cluster/balancers/{name}", Method::kDelete};
+constexpr Route<BalancerList, ChainAndKey> kPutSharedCertificate{"/api/v1/cluster/balancer-certificate",
+                                                                 Method::kPut};
+constexpr Route<> kDeleteSharedCertificate{"/api/v1/cluster/balancer-certificate", Method::kDelete};
+constexpr Route<BalancerList, AcmeWanted> kPutAcme{"/api/v1/cluster/balancer-certificate/acme", Method::kPut};
+
+}  // namespace patronus::contract
