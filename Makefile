@@ -119,6 +119,9 @@ image: ## build the container image
 	  { echo "Neither a Docker daemon nor podman is here to build the image; install one of them" >&2; exit 1; }; \
 	BUILDAH_FORMAT=docker $$engine build $(IMAGE_OPTIONS) -f deploy/container/Containerfile --target patronus -t $(IMAGE) -t $(IMAGE):$(VERSION) .
 
+manifests: ## write deploy/kubernetes from the Helm chart; needs helm
+	@deploy/helm/render.py
+
 # The three levels of tests (tests/README.md). The suite calls make for what its tests need.
 SUITE = tests/suite/run.py --only '$(value ONLY)'
 test: lint-quick ## check new code, and run all unit tests, a short swarm and an end-to-end test of each feature

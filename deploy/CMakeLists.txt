@@ -25,6 +25,7 @@ install(DIRECTORY grafana DESTINATION ${SHARED})
 install(FILES README.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
 install(FILES kubernetes/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/kubernetes)
+install(FILES helm/patronus/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/helm/patronus)
 install(FILES package/patronusd.conf package/backup.conf package/export.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY nginx caddy traefik DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 

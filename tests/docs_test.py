@@ -62,7 +62,8 @@ def link_faults(page: Path, text: str) -> Iterator[str]:
 
 def is_packaged(page: Path) -> bool:
     """As deploy/CMakeLists.txt installs them."""
-    return page in (ROOT / "deploy/README.md", ROOT / "deploy/kubernetes/README.md") or page.is_relative_to(ROOT / "deploy/docs")
+    readmes = (ROOT / folder / "README.md" for folder in ("deploy", "deploy/kubernetes", "deploy/helm/patronus"))
+    return page in readmes or page.is_relative_to(ROOT / "deploy/docs")
 
 
 def name_faults(page: Path, text: str) -> Iterator[str]:

@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # Machines are drained one at a time, each when the pod of the last one is ready again. update.sh obeys this too.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -12,17 +13,19 @@ spec:
     matchLabels: *labels
 ---
 # Only nodes reach the nodes' own port; certificates protect it as well. Outgoing connections, such as those to the
-# targets of backups, are not restricted.
+# targets of backups and notifications, are not restricted.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: dashboard
-  labels: &labels
+  labels:
     app.kubernetes.io/name: patronus
     app.kubernetes.io/component: dashboard
 spec:
   podSelector:
-    matchLabels: *labels
+    matchLabels:
+      app.kubernetes.io/name: patronus
+      app.kubernetes.io/component: dashboard
   policyTypes: [Ingress]
   ingress:
     - ports:
@@ -31,4 +34,6 @@ spec:
         - port: peers
       from:
         - podSelector:
-            matchLabels: *labels
+            matchLabels:
+              app.kubernetes.io/name: patronus
+              app.kubernetes.io/component: dashboard

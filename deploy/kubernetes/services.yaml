@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # Where nodes find each other: every pod, ready or not, since none is ready before they have met.
 apiVersion: v1
 kind: Service
@@ -23,7 +24,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: dashboard
-  labels: &labels
+  labels:
     app.kubernetes.io/name: patronus
     app.kubernetes.io/component: dashboard
 spec:
@@ -31,7 +32,9 @@ spec:
   # together. externalTrafficPolicy: Local keeps their addresses, but requests are lost when a machine's only pod stops before
   # the load balancer notices.
   type: LoadBalancer
-  selector: *labels
+  selector:
+    app.kubernetes.io/name: patronus
+    app.kubernetes.io/component: dashboard
   ports:
     - name: https
       port: 443

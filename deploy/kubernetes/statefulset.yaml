@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -8,7 +9,7 @@ metadata:
 spec:
   serviceName: dashboard-nodes
   replicas: 3
-  # A pod is ready only in a cluster, and a cluster needs all three pods: one after the other would wait for ever.
+  # A pod is ready only in a cluster, and a new cluster needs all its pods: one after the other would wait for ever.
   podManagementPolicy: Parallel
   # update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
   updateStrategy:
@@ -45,9 +46,9 @@ spec:
               labelSelector:
                 matchLabels: *labels
       topologySpreadConstraints:
-        # Not required: some clusters have a single zone, or two.
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
+          # Not required: some clusters have a single zone, or two.
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels: *labels
@@ -75,7 +76,7 @@ spec:
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: PATRONUS_PEERS
               value: dns:dashboard-nodes:7443
-            # Stays 3 when the cluster grows: it counts only while there is no cluster.
+            # A new cluster begins with exactly so many pods. Afterwards the number doesn't count.
             - name: PATRONUS_FOUNDING_NODES
               value: "3"
             # After SIGTERM the node serves this long, until no load balancer sends it clients any more.
@@ -108,17 +109,20 @@ spec:
               containerPort: 8443
             - name: peers
               containerPort: 7443
-          # The node answers once its data is open: this gives it ten minutes. The components backup and restore give it a day.
           startupProbe:
-            httpGet: &live
+            httpGet:
               path: /health/live
               port: https
               scheme: HTTPS
             periodSeconds: 2
             timeoutSeconds: 2
+            # The node answers once its data is open: this gives it ten minutes.
             failureThreshold: 300
           livenessProbe:
-            httpGet: *live
+            httpGet:
+              path: /health/live
+              port: https
+              scheme: HTTPS
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 3
@@ -132,12 +136,12 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
+          # Set no limit for the CPU: a leader that is throttled misses heartbeats and is replaced.
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: 500m
-              memory: 2Gi
-            # No limit for the CPU: a leader that is throttled misses heartbeats and is replaced.
-            limits:
               memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false

@@ -8,14 +8,16 @@ set -euo pipefail
 
 usage() {
   cat <<'END'
-Usage: update.sh [--canary] [--timeout SECONDS] [--namespace NAME] [--context NAME]
+Usage: update.sh [--canary] [--timeout SECONDS] [--release NAME] [--namespace NAME] [--context NAME]
 
-Run it after `kubectl apply -k .`. It replaces the pods that differ from the StatefulSet, one at a time and the leader last, and
-waits until all pods are ready. It stops a pod only if writes go on without it and the disruption budget allows it.
+Run it after `helm upgrade`, `helm rollback` or `kubectl apply -k .`. It replaces the pods that differ from the StatefulSet, one at
+a time and the leader last, and waits until all pods are ready. It stops a pod only if writes go on without it and the disruption
+budget allows it.
 You can interrupt it at any time, and run it again to continue. Needs kubectl and jq.
 
   --canary              stop once one pod is up to date
   --timeout SECONDS     give up if no pod could be replaced for this long (600)
+  --release NAME        the Helm release, which is also the StatefulSet's name (dashboard)
   -n, --namespace NAME  as for kubectl (that of the context)
   --context NAME        as for kubectl (the current one)
 
@@ -23,10 +25,9 @@ Exit codes: 0 done, 1 error, 2 wrong usage, 3 timed out, 130 interrupted.
 END
 }
 
-readonly NAME=dashboard
-readonly SELECTOR=app.kubernetes.io/name=patronus,app.kubernetes.io/component=dashboard
 readonly POLL_SECONDS=2
 
+release=dashboard
 canary=false
 timeout=600
 kubectl=(kubectl)
@@ -42,10 +43,15 @@ parse_arguments() {
     case $1 in
       -h | --help) usage && exit 0 ;;
       --canary) canary=true ;;
-      --timeout=* | --namespace=* | --context=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
+      --timeout=* | --release=* | --namespace=* | --context=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       --timeout)
         [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || fail 2 "--timeout needs a number of seconds, such as 600"
         timeout=$2
+        shift
+        ;;
+      --release)
+        [[ ${2:-} == [!-]* ]] || fail 2 "$1 needs a name"
+        release=$2
         shift
         ;;
       -n | --namespace | --context)
@@ -73,10 +79,11 @@ kubectl_failed() {
 
 # Sets `statefulset` and `pods`. Fails if kubectl does, and so if there is no budget: evictions would then check nothing.
 read_objects() {
-  local found
-  found=$("${kubectl[@]}" get "statefulset/$NAME" "poddisruptionbudget/$NAME" -o json 2>"$errors") || return
+  local found selector
+  found=$("${kubectl[@]}" get "statefulset/$release" "poddisruptionbudget/$release" -o json 2>"$errors") || return
   statefulset=$(jq '.items[0]' <<<"$found")
-  found=$("${kubectl[@]}" get pods --selector "$SELECTOR" -o json 2>"$errors") || return
+  selector=$(of_statefulset '.spec.selector.matchLabels | to_entries | map("\(.key)=\(.value)") | join(",")')
+  found=$("${kubectl[@]}" get pods --selector "$selector" -o json 2>"$errors") || return
   pods=$(jq --arg revision "$(of_statefulset .status.updateRevision)" '
     def condition($type): first(.status.conditions[]? | select(.type == $type)) // {};
     [.items[] | {
@@ -156,7 +163,7 @@ all_available() {
   if [ -n "$unready" ]; then
     waiting "$unready"
   elif [ "$(of_pods length)" != "$replicas" ]; then
-    waiting "$(of_pods length) of $replicas pods exist; see: kubectl describe statefulset $NAME"
+    waiting "$(of_pods length) of $replicas pods exist; see: kubectl describe statefulset $release"
   elif [ "$(of_statefulset .status.availableReplicas)" != "$replicas" ]; then
     waiting "a new pod must stay ready for $(of_statefulset '.spec.minReadySeconds // 0') s"
   else
@@ -214,8 +221,8 @@ announced=false
 reason=
 deadline=$((SECONDS + timeout))
 
-read_objects || fail 1 "can't read the StatefulSet, its disruption budget and its pods. Check the context, the namespace, and \
-that 'kubectl apply -k .' has run. kubectl says:
+read_objects || fail 1 "can't read the StatefulSet, its disruption budget and its pods. Check the context, the namespace, --release, \
+and that 'helm install' or 'kubectl apply -k .' has run. kubectl says:
 $(tail -n 2 "$errors")"
 [ "$(of_statefulset .spec.updateStrategy.type)" = OnDelete ] || fail 1 "Kubernetes replaces these pods itself (RollingUpdate), \
 and ignores the disruption budget. Apply the manifests beside this script first: see \"Move from RollingUpdate\" in README.md"

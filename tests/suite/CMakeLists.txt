@@ -82,6 +82,7 @@ find_program(PYFLAKES pyflakes3 REQUIRED)
 suite_test(computes scripts ${PYFLAKES} ${ROOT}/tests ${ROOT}/bench ${ROOT}/deploy)
 suite_test(computes deploy/units ${ROOT}/tests/deploy/units_test.sh ${DEV})
 suite_test(computes deploy/build ${PYTHON} ${ROOT}/tests/deploy/build_test.py)
+suite_test(computes deploy/manifests ${PYTHON} ${ROOT}/deploy/helm/render.py --check)
 
 suite_test(computes sim/swarm ${SIM} --seeds 1..200 --jobs 1)
 suite_test(computes sim/scenarios ${PYTHON} ${ROOT}/tests/sim/scenarios_test.py ${SIM})
@@ -180,7 +181,7 @@ e2e_test(e2e/full_upgrade full_upgrade.py MAKE build-releases ${FOR_PRODUCTION})
 e2e_test(e2e/full_pages_upgrade full_pages_upgrade.py MAKE build-releases)
 
 only_in_full(conda-forge)
-foreach(NAME archive autoscaler django etcd_kubernetes etcd_programs etcd_traefik minio providers redis_programs traefik)
+foreach(NAME archive autoscaler django etcd_kubernetes etcd_programs etcd_traefik helm helm_chart minio providers redis_programs traefik)
   e2e_test(e2e/full_${NAME} full_${NAME}.py)
 endforeach()
 e2e_test(e2e/full_kubernetes full_kubernetes.py MAKE build-releases)
@@ -224,4 +225,4 @@ set_tests_properties(e2e/dev e2e/site_files e2e/spreadsheet e2e/local release/de
 # Those that take longest begin first, or the others would have ended long before them.
 set_tests_properties(sim/swarm unit/model_test sim/minimise sim/asan e2e/pages e2e/litestream e2e/local e2e/company_login e2e/alerts
   e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/procedures e2e/postgres_failover e2e/patroni_beside_etcd
-  e2e/full_kubernetes e2e/full_autoscaler e2e/full_failover_drills PROPERTIES COST 1000)
+  e2e/full_kubernetes e2e/full_helm e2e/full_autoscaler e2e/full_failover_drills PROPERTIES COST 1000)

@@ -96,10 +96,10 @@ def installed(package: str, version: str, *others: str) -> Path:
     return home
 
 
-def from_conda(*packages: str) -> Path:
-    """The directory with the programs of these packages of conda-forge."""
+def from_conda(*packages: str, variant: str = "") -> Path:
+    """The directory with the programs of these packages of conda-forge. `variant` keeps versions of the same package apart."""
     micromamba = require_program("micromamba", "see https://mamba.readthedocs.io")
-    home = PLACE / ("conda-" + packages[0].split("=")[0])
+    home = PLACE / ("conda-" + packages[0].split("=")[0] + variant)
     with alone():
         if not (home / "bin").is_dir():
             done = subprocess.run([micromamba, "create", "--yes", "--quiet", "--prefix", str(home), "--override-channels",

@@ -44,14 +44,14 @@ class ControlPlane:
         self.key = self.directory / "apiserver.key"
         self.ports = Ports()
         self._programs = programs
-        self._kubeconfig = self.directory / "kubeconfig"
+        self.kubeconfig = self.directory / "kubeconfig"
         self._api = Client(self.ports.take())
         self._api.token = secrets.token_hex(16)
         self._running = contextlib.ExitStack()
         self._server: Optional[Program] = None
         self._server_flags: tuple[str, ...] = ()
         # For everything that runs kubectl: it must never reach a cluster of the developer's.
-        self.environment = clean_environment({"KUBECONFIG": str(self._kubeconfig), "KUBECACHEDIR": str(self.directory / "cache"),
+        self.environment = clean_environment({"KUBECONFIG": str(self.kubeconfig), "KUBECACHEDIR": str(self.directory / "cache"),
                                               "PATH": f"{programs}:{os.environ['PATH']}"})
 
     def start(self, *storage: str) -> None:
@@ -72,7 +72,7 @@ class ControlPlane:
             f"--service-account-key-file={account_key}", f"--service-account-signing-key-file={account_key}",
             f"--feature-gates={','.join(FEATURE_GATES)}", "--disable-admission-plugins=TaintNodesByCondition")
         self.restart_api_server()
-        common = (f"--kubeconfig={self._kubeconfig}", "--secure-port=0", "--leader-elect=false")
+        common = (f"--kubeconfig={self.kubeconfig}", "--secure-port=0", "--leader-elect=false")
         # The machines send no heartbeats, so the controller that expects them is off, like the taint that it would remove.
         self._run("kube-controller-manager", *common, f"--service-account-private-key-file={account_key}",
                   f"--root-ca-file={self.certificate}", "--controllers=*,-node-lifecycle-controller",
@@ -137,7 +137,7 @@ class ControlPlane:
 
     def _write_kubeconfig(self) -> None:
         cluster = {"server": f"https://127.0.0.1:{self._api.port}", "certificate-authority": str(self.certificate)}
-        self._kubeconfig.write_text(json.dumps({
+        self.kubeconfig.write_text(json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "test",
             "clusters": [{"name": "test", "cluster": cluster}],
             "users": [{"name": "admin", "user": {"token": self._api.token}}],

@@ -163,8 +163,15 @@ class KubernetesCase(Case):
 
     @contextlib.contextmanager
     def installation(self, source: Path = SOURCE) -> Iterator[None]:
-        """Gives the operator a copy of these manifests. Shows the commands' output and the pods' logs if the test fails."""
+        """Gives the operator a copy of these manifests."""
         self.kustomization = Kustomization(self.directory, source)
+        self.authority = self.kustomization.tls / "ca.crt"
+        with self.explained():
+            yield
+
+    @contextlib.contextmanager
+    def explained(self) -> Iterator[None]:
+        """Shows the commands' output and the pods' logs if the test fails."""
         try:
             yield
             self.assertEqual(self.kubelets.all_faults(), [])
@@ -239,13 +246,17 @@ class KubernetesCase(Case):
 
     # Clients.
 
+    def logged_in(self) -> Balanced:
+        client = Balanced(self.kubelets, self.authority)
+        login = self.assert_status(client.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}), 200)
+        client.token = login.json()["access_token"]
+        return client
+
     @contextlib.contextmanager
     def load(self) -> Iterator[Writing]:
         """Meanwhile at least two pods must serve, no write may fail, and none may be lost."""
         self.wait_for("the client service to lead to all pods", lambda: len(self.kubelets.endpoints(SERVICE)) == 3)
-        client = Balanced(self.kubelets, self.kustomization.tls / "ca.crt")
-        login = self.assert_status(client.post("/api/v1/auth/login", {"email": ADMIN, "password": PASSWORD}), 200)
-        client.token = login.json()["access_token"]
+        client = self.logged_in()
         self._majority_since = time.monotonic()
         with Writing(client) as writing:
             yield writing

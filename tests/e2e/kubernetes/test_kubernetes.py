@@ -70,23 +70,34 @@ class Manifests(Case):
 
     def test_prometheus_takes_what_the_readme_says(self) -> None:
         configuration = self.directory / "prometheus.yml"
-        configuration.write_text((SOURCE / "README.md").read_text().split("```yaml\n")[1].split("```")[0])
+        configuration.write_text((SOURCE / "README.md").read_text().split("## Prometheus\n")[1].split("```yaml\n")[1].split("```")[0])
         done = subprocess.run(["promtool", "check", "config", "--syntax-only", str(configuration)], capture_output=True, text=True,
                               timeout=60)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.saw("promtool finds no fault")
 
     def test_the_update_script_explains_its_usage(self) -> None:
+        self._assert_usage("update.sh", [
+            (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["--timeout"], 2, "number of seconds"),
+            (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace needs a name"),
+            (["--release"], 2, "--release needs a name"),
+            (["--canary", "--timeout=5", "-n", "patronus", "--release=other"], 1, "kubectl is missing")])
+
+    def test_the_script_for_keys_explains_its_usage(self) -> None:
+        self._assert_usage("keys.sh", [
+            (["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["dashboard"], 2, "the release and a directory"),
+            (["dashboard", ""], 2, "the release and a directory"), (["./keys", "dashboard"], 2, "can't name a release"),
+            (["dashboard", "keys", "--name", "https://example.org"], 2, "--name needs a host name"),
+            (["dashboard", "keys", "--name=example.org", "-n", "patronus"], 1, "kubectl is missing")])
+
+    def _assert_usage(self, script: str, cases: list[tuple[list[str], int, str]]) -> None:
         """Its PATH has no kubectl, so it reaches no cluster."""
         programs = self.directory / "programs"
         programs.mkdir()
         for name in ("bash", "cat"):
             (programs / name).symlink_to(require_program(name))
-        cases = [(["--help"], 0, "Exit codes:"), (["--all"], 2, "unknown argument '--all'"), (["--timeout"], 2, "number of seconds"),
-                 (["--timeout=5m"], 2, "number of seconds"), (["--namespace", "--canary"], 2, "--namespace needs a name"),
-                 (["--canary", "--timeout=5", "-n", "patronus"], 1, "kubectl is missing")]
         for arguments, code, message in cases:
-            done = subprocess.run([str(SOURCE / "update.sh"), *arguments], env={"PATH": str(programs)}, capture_output=True, text=True,
+            done = subprocess.run([str(SOURCE / script), *arguments], env={"PATH": str(programs)}, capture_output=True, text=True,
                                   timeout=60)
             self.assertEqual(done.returncode, code, f"{arguments}: {done.stderr}")
             self.assertIn(message, done.stderr if code else done.stdout)

@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-import re
 import shutil
 import tempfile
 from pathlib import Path
 
 from case import Case, main
-from manifests import SOURCE, Kustomization, Manifest, check, find, provide_kubectl, secrets
+from manifests import Kustomization, Manifest, check, find, provide_kubectl, secrets
 from replica_manifests import REPLICAS, use_replicas
 
 
@@ -62,9 +61,9 @@ class Replicas(Case):
         voter = rendered.voter["spec"]
         selectors = [find(manifests, "PodDisruptionBudget")["spec"]["selector"], voter["topologySpreadConstraints"][0]["labelSelector"],
                      voter["affinity"]["podAntiAffinity"]["requiredDuringSchedulingIgnoredDuringExecution"][0]["labelSelector"]]
-        of_update = dict(term.split("=") for term in re.findall(r"SELECTOR=(\S+)", (SOURCE / "update.sh").read_text())[0].split(","))
-        for labels in [of_update, *(one["matchLabels"] for one in selectors)]:
-            self.assertEqual(rendered.selected(labels), {"voter"})
+        of_update = find(manifests, "StatefulSet")["spec"]["selector"]
+        for selector in [of_update, *selectors]:
+            self.assertEqual(rendered.selected(selector["matchLabels"]), {"voter"})
         self.saw(f"{len(manifests)} objects")
 
     def test_they_serve_redis_and_etcd_clients_like_voters(self) -> None:

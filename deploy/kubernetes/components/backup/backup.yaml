@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -15,7 +16,7 @@ spec:
               memory: 64Mi
             limits:
               memory: 64Mi
-          securityContext: &confined
+          securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities:
@@ -45,7 +46,11 @@ spec:
               memory: 128Mi
             limits:
               memory: 1Gi
-          securityContext: *confined
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
           volumeMounts:
             - name: data
               mountPath: /data
@@ -54,17 +59,17 @@ spec:
               readOnly: true
             - name: tmp
               mountPath: /tmp
-      # The node archives to the same targets, and reads them for PATRONUS_RESTORE.
       containers:
         - name: patronusd
+          # The node archives to the targets, and reads them for PATRONUS_RESTORE.
           envFrom:
             - secretRef:
                 name: dashboard-backup
           env:
             - name: PATRONUS_LITESTREAM
               value: /programs/litestream
-          # A day. A restore that is cut short would begin again, and never end.
           startupProbe:
+            # A day. A restore that is cut short would begin again, and never end.
             failureThreshold: 43200
           volumeMounts:
             - name: programs

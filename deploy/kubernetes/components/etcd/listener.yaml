@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

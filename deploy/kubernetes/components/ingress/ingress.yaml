@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # What nodes count is no business of the public: Prometheus asks the pods themselves.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -12,7 +13,7 @@ spec:
   ingressClassName: haproxy
   tls:
     - hosts: [dashboard.example.org]
-      secretName: dashboard-public
+      secretName: dashboard-public # certificate and key for clients
   rules:
     - host: dashboard.example.org
       http:

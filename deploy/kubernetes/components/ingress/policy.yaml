@@ -1,5 +1,4 @@
-# Only the controller's pods and the nodes reach the nodes' HTTPS port. Any other pod could claim to be any client, which counts for wrong
-# passwords. Name the controller's namespace here, and that of Prometheus if it runs in this cluster.
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -9,6 +8,8 @@ spec:
     - ports:
         - port: https
       from:
+        # Any other pod could claim to be any client, which counts for wrong passwords. So only the namespace of the Ingress's
+        # controller is named here, and that of Prometheus if it runs in this cluster.
         - namespaceSelector:
             matchLabels:
               kubernetes.io/metadata.name: haproxy-controller

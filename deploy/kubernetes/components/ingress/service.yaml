@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: v1
 kind: Service
 metadata:
@@ -12,4 +13,7 @@ metadata:
     haproxy.org/timeout-server: 1h
     haproxy.org/cookie-persistence: PATRONUS_SERVER
 spec:
+  # Clients may arrive under the address of one of the cluster's machines. Nodes then count wrong passwords for all of them
+  # together. externalTrafficPolicy: Local keeps their addresses, but requests are lost when a machine's only pod stops before
+  # the load balancer notices.
   type: ClusterIP

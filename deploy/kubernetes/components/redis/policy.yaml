@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # Like the port for HTTPS, this one is open to all, and every client needs a token.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # Needs metrics-server. Clients are spread over voters and replicas alike, so a replica's CPU tells how busy all are.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
@@ -12,11 +13,11 @@ spec:
     kind: Deployment
     name: dashboard-replicas
   maxReplicas: 8 # a cluster admits 64
-  minReplicas: 1 # for 0, see ../../README.md
+  minReplicas: 1 # 0 needs an external metric
   metrics:
     - type: Resource
       resource:
         name: cpu
         target:
           type: Utilization
-          averageUtilization: 80 # percent of the request in deployment.yaml
+          averageUtilization: 80 # percent of the pod's request

@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -6,7 +7,7 @@ metadata:
     app.kubernetes.io/name: patronus
     app.kubernetes.io/component: replica
 spec:
-  # No `replicas`: each `kubectl apply` would undo what the autoscaler has set.
+  # No `replicas`: each change would undo what the autoscaler has set.
   # Load balancers send clients to a new pod before an old one stops.
   minReadySeconds: 5
   selector:
@@ -79,7 +80,7 @@ spec:
               containerPort: 7443
           # Ten minutes to receive the state and load it. It doesn't answer while it loads, and after a restart it would begin empty.
           startupProbe:
-            httpGet: &ready
+            httpGet:
               path: /health/ready
               port: https
               scheme: HTTPS
@@ -97,16 +98,19 @@ spec:
             # A process that doesn't answer won't drain either.
             terminationGracePeriodSeconds: 5
           readinessProbe:
-            httpGet: *ready
+            httpGet:
+              path: /health/ready
+              port: https
+              scheme: HTTPS
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2
           # It has the whole state, so it needs a voter's memory.
           resources:
+            limits:
+              memory: 2Gi
             requests:
               cpu: 500m
-              memory: 2Gi
-            limits:
               memory: 2Gi
           securityContext:
             allowPrivilegeEscalation: false

@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # A replica dials the voters, and they dial it back. The policy `dashboard` allows the latter.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

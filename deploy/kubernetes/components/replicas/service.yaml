@@ -1,3 +1,4 @@
+# `make manifests` writes this file from the chart in deploy/helm/patronus.
 # The addresses of the replicas that are ready: for Prometheus, and for FRONT_REPLICAS_DNS of an HAProxy of your own.
 apiVersion: v1
 kind: Service

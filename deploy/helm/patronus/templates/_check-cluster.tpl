@@ -1,0 +1,105 @@
+{{/*
+Refuses what doesn't fit the objects that exist, before anything is changed. `lookup` finds nothing under `helm template`, so it
+only ever refuses: no manifest depends on it.
+*/}}
+{{- define "patronus.checkCluster" }}
+{{- if lookup "v1" "ServiceAccount" .Release.Namespace "default" }}
+  {{- include "patronus.checkSecrets" . }}
+  {{- include "patronus.checkNeighbours" . }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+    {{- include "patronus.checkShrinking" (list $ .) }}
+    {{- include "patronus.checkStorage" (list $ .) }}
+  {{- else }}
+    {{- include "patronus.checkVolumes" $ }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "patronus.checkSecrets" }}
+{{- $name := .Release.Name }}
+{{- $keys := list "cluster-secret" }}
+{{- range until (int .Values.replicas) }}
+  {{- $keys = concat $keys (list (printf "%s-%d.crt" $name .) (printf "%s-%d.key" $name .)) }}
+{{- end }}
+{{- $needed := dict (print $name "-keys") $keys (print $name "-authority") (list "ca.crt" "ca.crl") }}
+{{- if .Values.readReplicas.enabled }}
+  {{- $_ := set $needed (print $name "-replica-keys") (list "cluster-secret" "replicas.crt" "replicas.key") }}
+{{- end }}
+{{- range $secret, $files := $needed }}
+  {{- $data := (lookup "v1" "Secret" $.Release.Namespace $secret).data | default dict }}
+  {{- range $files }}
+    {{- if not (hasKey $data .) }}
+      {{- fail (printf "There is no Secret %s with %s in the namespace %s. Make the certificates and the cluster secret first:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- with .Values.backup.secret }}
+  {{- if not (lookup "v1" "Secret" $.Release.Namespace .) }}
+    {{- fail (printf "backup.secret is %s, but the namespace %s has no such Secret. No pod would start." . $.Release.Namespace) }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The selectors of the plain manifests name no release, so they would take the pods of any other one for their own. */}}
+{{- define "patronus.checkNeighbours" }}
+{{- range (lookup "apps/v1" "StatefulSet" .Release.Namespace "").items }}
+  {{- $labels := .spec.selector.matchLabels | default dict }}
+  {{- if eq (get $labels "app.kubernetes.io/name") "patronus" }}
+    {{- $isPlain := not (hasKey $labels "app.kubernetes.io/instance") }}
+    {{- if eq .metadata.name $.Release.Name }}
+      {{- if ne $isPlain $.Values.likeManifests }}
+        {{- fail (printf "Set likeManifests=%t: the StatefulSet %s was made that way, and its labels can't change." $isPlain .metadata.name) }}
+      {{- end }}
+    {{- else if or $isPlain $.Values.likeManifests }}
+      {{- fail (printf "The namespace %s has the cluster %s already, and one with the labels of the plain manifests must be alone. Use another namespace." $.Release.Namespace .metadata.name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* A pod may go if it isn't ready while others are: its node was removed, or is missed already. Takes the context and the StatefulSet. */}}
+{{- define "patronus.checkShrinking" }}
+{{- $top := first . }}
+{{- $set := last . }}
+{{- $name := $top.Release.Name }}
+{{- $commands := "" }}
+{{- range untilStep (int $top.Values.replicas) (int $set.spec.replicas) 1 | toStrings | reverse }}
+  {{- $pod := printf "%s-%s" $name . }}
+  {{- $status := (lookup "v1" "Pod" $top.Release.Namespace $pod).status | default dict }}
+  {{- if and (eq ($status.phase | default "") "Running") (not $set.status.readyReplicas) }}
+    {{- fail (printf "No pod is ready, so %s may be needed for the majority. Keep replicas=%d until the cluster works." $pod (int $set.spec.replicas)) }}
+  {{- end }}
+  {{- range $status.conditions }}
+    {{- if and (eq .type "Ready") (eq .status "True") }}
+      {{- $commands = printf "%s\n  %s exec %s-0 -- patronusctl --yes node remove %s" $commands (include "patronus.kubectl" $top) $name $pod }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if $commands }}
+  {{- fail (printf "replicas=%d would stop nodes that still count for the majority. Keep replicas=%d, or remove them from the cluster first:%s" (int $top.Values.replicas) (int $set.spec.replicas) $commands) }}
+{{- end }}
+{{- end }}
+
+{{/* Takes the context and the StatefulSet. */}}
+{{- define "patronus.checkStorage" }}
+{{- $top := first . }}
+{{- $claim := (first (last .).spec.volumeClaimTemplates).spec }}
+{{- $size := $claim.resources.requests.storage }}
+{{- $class := $claim.storageClassName | default "" }}
+{{- if or (ne (include "patronus.gibibytes" $size) (include "patronus.gibibytes" $top.Values.storage.size)) (ne $class $top.Values.storage.className) }}
+  {{- fail (printf "Kubernetes can't change the volumes of a StatefulSet. Keep storage.size=%s and storage.className=%q, or see \"Larger volumes\" in deploy/kubernetes/README.md." $size $class) }}
+{{- end }}
+{{- end }}
+
+{{/* The API server turns 1024Gi into 1Ti. */}}
+{{- define "patronus.gibibytes" -}}
+{{ mul (regexFind "^[0-9]+" .) (ternary 1024 1 (hasSuffix "Ti" .)) }}
+{{- end }}
+
+{{/* The volumes outlive the StatefulSet, and the cluster on them still has all its members. */}}
+{{- define "patronus.checkVolumes" }}
+{{- $claim := printf "data-%s-%d" .Release.Name (int .Values.replicas) }}
+{{- if lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
+  {{- fail (printf "The volume %s is left from a cluster with more than %d nodes. Set replicas to the number that it had. If that node was removed, delete its PersistentVolumeClaim." $claim (int .Values.replicas)) }}
+{{- end }}
+{{- end }}

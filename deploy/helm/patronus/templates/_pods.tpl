@@ -1,0 +1,159 @@
+{{/* What the pods of voters and of read replicas have in common. */}}
+
+{{- define "patronus.podSettings" -}}
+automountServiceAccountToken: false
+enableServiceLinks: false
+{{- with .Values.serviceAccountName }}
+serviceAccountName: {{ . | quote }}
+{{- end }}
+{{- with .Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ . | quote }}
+  {{- end }}
+{{- end }}
+{{- with .Values.nodeSelector }}
+nodeSelector: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with .Values.tolerations }}
+tolerations: {{- toYaml . | nindent 2 }}
+{{- end }}
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 10001
+  runAsGroup: 10001
+  fsGroup: 10001
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile:
+    type: RuntimeDefault
+{{- end }}
+
+{{- define "patronus.zoneAffinity" -}}
+nodeAffinity:
+  requiredDuringSchedulingIgnoredDuringExecution:
+    nodeSelectorTerms:
+      - matchExpressions:
+          - key: topology.kubernetes.io/zone
+            operator: In
+            values: {{ toJson .Values.zones.names }}
+{{- end }}
+
+{{- define "patronus.containerImage" -}}
+image: {{ include "patronus.image" . }}
+{{- with .Values.image.pullPolicy }}
+imagePullPolicy: {{ . }}
+{{- end }}
+{{- end }}
+
+{{- define "patronus.confined" -}}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+{{- end }}
+
+{{- define "patronus.commonEnv" -}}
+- name: PATRONUS_CLUSTER_SECRET_FILE
+  value: /tls/cluster-secret
+- name: PATRONUS_PEER_CA
+  value: /authority/ca.crt
+- name: PATRONUS_TLS_CRL
+  value: /authority/ca.crl
+# For patronusctl, run by `kubectl exec`.
+- name: PATRONUS_CA
+  value: /authority/ca.crt
+- name: XDG_STATE_HOME
+  value: /tmp
+{{- end }}
+
+{{/* The variables that follow from values. POD_NAMESPACE must stand before them. */}}
+{{- define "patronus.chosenEnv" -}}
+# For the commands that the dashboard shows. All pods name the same one, since each has a login of its own.
+- name: PATRONUS_CTL_COMMAND
+  value: kubectl -n $(POD_NAMESPACE) exec -it {{ .Release.Name }}-0 -- patronusctl
+{{- if .Values.ingress.enabled }}
+# Behind an Ingress the nodes tell clients apart by X-Forwarded-For. They believe it only from these addresses: those of
+# the controller's pods. With wrong ones all clients count as one, and one's wrong passwords slow down the others' logins.
+- name: PATRONUS_TRUSTED_PROXIES
+  value: {{ join "," .Values.ingress.trustedProxies | toYaml }}
+{{- if not (or .Values.likeManifests (hasKey .Values.settings "PATRONUS_PUBLIC_URL")) }}
+- name: PATRONUS_PUBLIC_URL
+  value: https://{{ .Values.ingress.host }}
+{{- end }}
+{{- end }}
+{{- range include "patronus.listeners" . | fromYamlArray }}
+- name: PATRONUS_{{ upper .name }}_LISTENER
+  value: "on"
+# What patronusctl app add prints. For applications outside Kubernetes, use a public name that the certificates have.
+- name: PATRONUS_{{ upper .name }}_URL
+  value: {{ .url }}
+{{- end }}
+{{- range $name, $value := .Values.settings }}
+- name: {{ $name }}
+  {{- if kindIs "bool" $value }}{{/* YAML reads `on` as true. */}}
+  value: {{ ternary "on" "off" $value | quote }}
+  {{- else if kindIs "string" $value }}
+  value: {{ quote $value }}
+  {{- else }}{{/* Helm would write 1000000 as 1e+06. */}}
+  value: {{ int64 $value | quote }}
+  {{- end }}
+{{- end }}
+{{- end }}
+
+{{/* The ports for Redis and etcd that are on, as a list in YAML. */}}
+{{- define "patronus.listeners" -}}
+{{- $host := printf "%s.%s.svc" .Release.Name .Release.Namespace }}
+{{- if .Values.redis.enabled }}
+- {name: redis, port: 6379, url: {{ .Values.redis.url | default (printf "rediss://%s:6379" $host) | quote }}}
+{{- end }}
+{{- if .Values.etcd.enabled }}
+- {name: etcd, port: 2379, url: {{ .Values.etcd.url | default (printf "https://%s:2379" $host) | quote }}}
+{{- end }}
+{{- end }}
+
+{{- define "patronus.ports" -}}
+ports:
+  - name: https
+    containerPort: 8443
+  - name: peers
+    containerPort: 7443
+  {{- range include "patronus.listeners" . | fromYamlArray }}
+  - name: {{ .name }}
+    containerPort: {{ .port }}
+  {{- end }}
+{{- end }}
+
+{{/* Takes the path. */}}
+{{- define "patronus.probe" -}}
+httpGet:
+  path: {{ . }}
+  port: https
+  scheme: HTTPS
+{{- end }}
+
+{{- define "patronus.laterProbes" -}}
+livenessProbe:
+  {{- include "patronus.probe" "/health/live" | nindent 2 }}
+  periodSeconds: 10
+  timeoutSeconds: 5
+  failureThreshold: 3
+  # A process that doesn't answer won't drain either.
+  terminationGracePeriodSeconds: 5
+readinessProbe:
+  {{- include "patronus.probe" "/health/ready" | nindent 2 }}
+  periodSeconds: 2
+  timeoutSeconds: 2
+  failureThreshold: 2
+{{- end }}
+
+{{- define "patronus.commonVolumes" -}}
+- name: authority
+  secret:
+    secretName: {{ .Release.Name }}-authority
+    defaultMode: 0444
+- name: tmp
+  emptyDir:
+    medium: Memory
+    sizeLimit: 16Mi
+{{- end }}

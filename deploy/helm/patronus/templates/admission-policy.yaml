@@ -1,0 +1,38 @@
+{{- if and .Values.admissionPolicy (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") -}}
+# `helm rollback`, and tools that use `helm template`, never run the chart's checks of the cluster. So the API server has this one.
+# A node that was removed from the cluster is not ready.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: {{ include "patronus.clusterWideName" . }}
+  labels:
+    {{- include "patronus.labels" . | nindent 4 }}
+spec:
+  matchConstraints:
+    namespaceSelector:
+      matchLabels:
+        kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
+    resourceRules:
+      - apiGroups: [apps]
+        apiVersions: [v1]
+        operations: [UPDATE]
+        resources: [statefulsets]
+        resourceNames: [{{ .Release.Name }}]
+  validations:
+    - expression: >-
+        object.spec.replicas >= oldObject.spec.replicas ||
+        !has(oldObject.status.readyReplicas) || object.spec.replicas >= oldObject.status.readyReplicas
+      message: >-
+        Fewer replicas would stop nodes that still count for the majority. Remove each of them first, the highest number first:
+        {{ include "patronus.kubectl" . }} exec {{ .Release.Name }}-0 -- patronusctl --yes node remove {{ .Release.Name }}-NUMBER
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: {{ include "patronus.clusterWideName" . }}
+  labels:
+    {{- include "patronus.labels" . | nindent 4 }}
+spec:
+  policyName: {{ include "patronus.clusterWideName" . }}
+  validationActions: [Deny]
+{{- end }}

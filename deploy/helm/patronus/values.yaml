@@ -1,0 +1,82 @@
+# README.md describes each value.
+
+replicas: 3
+
+image:
+  repository: ""
+  tag: ""
+  pullPolicy: ""
+  pullSecrets: []
+
+storage:
+  size: 10Gi
+  className: ""
+
+# No limit for the CPU: a leader that is throttled misses heartbeats and is replaced.
+resources:
+  requests:
+    cpu: 500m
+    memory: 2Gi
+  limits:
+    memory: 2Gi
+
+zones:
+  spread: preferred
+  names: []
+
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+serviceAccountName: ""
+
+drainSeconds: 15
+settings: {}
+
+service:
+  type: ""
+  annotations: {}
+  loadBalancerSourceRanges: []
+
+ingress:
+  enabled: false
+  host: ""
+  className: haproxy
+  tlsSecret: ""
+  annotations: {}
+  controllerNamespace: haproxy-controller
+  trustedProxies: []
+
+redis:
+  enabled: false
+  url: ""
+
+etcd:
+  enabled: false
+  url: ""
+
+backup:
+  targets: []
+  secret: ""
+  litestream:
+    enabled: false
+    image: litestream/litestream:0.3.13 # the version that patronusctl works with
+  restore:
+    enabled: false
+    from: ""
+    at: latest
+
+readReplicas:
+  enabled: false
+  min: 1
+  max: 8
+  cpuPercent: 80
+  metrics: []
+
+serviceMonitor:
+  enabled: false
+  labels: {}
+  interval: 15s
+  prometheusNamespace: monitoring
+
+admissionPolicy: true
+likeManifests: false

@@ -1,0 +1,211 @@
+"""The Helm chart on the real control plane, with the commands of deploy/kubernetes/README.md and of the chart's notes. For make test-full.
+
+The pods are real processes, as in full_kubernetes.py. Not tried: what that file leaves out, Prometheus' operator, and a restore."""
+
+from __future__ import annotations
+
+import json
+import re
+import shlex
+import shutil
+import tempfile
+from pathlib import Path
+
+from case import main
+from certificates import patronusctl
+from cluster import ROOT
+from helm import Helm, of_release
+from kubelets import OBJECTS
+from kubernetes_case import SERVICE, Command, KubernetesCase
+from manifests import LATER_TAG, SOURCE, TAG
+
+PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
+MACHINES = [f"machine-{number}" for number in range(1, 6)]
+QUICK = "drainSeconds=8"  # kube-proxy takes 5 s here
+
+
+class HelmCase(KubernetesCase):
+    major = 4
+
+    def setUp(self) -> None:
+        self.helm = Helm(self.major, Path(self.enterContext(tempfile.TemporaryDirectory(prefix="patronus-helm-"))))
+        super().setUp()
+        self.helm.kubeconfig = self.plane.kubeconfig
+        self.plane.environment["PATH"] = f"{patronusctl().parent}:{self.plane.environment['PATH']}"
+        self.keys = self.directory / "keys"
+        self.authority = self.keys / "tls" / "ca.crt"
+
+    def make_keys(self, release: str, directory: Path, *options: str, exit_code: int = 0) -> str:
+        return self.finish(self.start(str(SOURCE / "keys.sh"), release, str(directory), *options), exit_code).output()
+
+    def follow(self, text: str, program: str) -> list[Command]:
+        """Runs the commands of a note or a refusal that have this word."""
+        lines = [shlex.split(line) for line in re.findall(r"^  (\S.*)$", text, re.MULTILINE) if program in line]
+        self.assertTrue(lines, text)
+        return [self.finish(self.start(str(ROOT / first) if "/" in first else first, *others)) for first, *others in lines]
+
+    def install(self, release: str, *values: str) -> None:
+        self.follow(self.helm.run("install", *of_release(release, QUICK, *values)), "update.sh")
+
+    def upgrade(self, *values: str) -> str:
+        return self.helm.run("upgrade", *of_release("dashboard", QUICK, *values))
+
+    def refused_upgrade(self, *values: str) -> str:
+        return self.helm.refusal("upgrade", *of_release("dashboard", QUICK, *values))
+
+    def secrets(self) -> dict[str, str]:
+        """Their versions, without those in which Helm keeps its releases."""
+        return {one["metadata"]["name"]: one["metadata"]["resourceVersion"] for one in self.plane.get(f"{OBJECTS}/secrets")["items"]
+                if one["type"] == "Opaque"}
+
+    def uids(self) -> dict[str, str]:
+        return {one["metadata"]["name"]: one["metadata"]["uid"] for one in self.plane.get(f"{OBJECTS}/pods")["items"]
+                if "deletionTimestamp" not in one["metadata"]}
+
+    def wait_for_tolerance(self, nodes: int) -> None:
+        self.wait_for(f"{nodes} nodes to be spare", lambda: self.status().get("failure_tolerance") == nodes)
+
+
+class Helm4(HelmCase):
+    def test_install_upgrade_roll_back_and_install_again(self) -> None:
+        self.add_machines(*MACHINES[:3])
+        with self.explained():
+            self.assertIn("keys.sh -n patronus dashboard", self.helm.refusal("install", *of_release("dashboard")))
+            self.make_keys("dashboard", self.keys)
+            secrets = self.secrets()
+            self.install("dashboard")
+            self.create_admin()
+            with self.load() as writing:
+                before = self.uids()
+                notes = self.upgrade(f"image.tag={LATER_TAG}", "settings.PATRONUS_LEADER_PRIORITY=1")
+                self.assertEqual(self.uids(), before)
+                self.assertCountEqual(self.follow(notes, "update.sh")[0].replaced(), PODS)
+                self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
+                self.assertEqual(self.exec("dashboard-1", "printenv", "PATRONUS_LEADER_PRIORITY"), "1\n")
+                self._break_and_roll_back()
+                self.assertIn("Keep storage.size=10Gi", self.refused_upgrade("storage.size=20Gi"))
+                self.assertIn("no such Secret", self.refused_upgrade("backup.secret=missing"))
+                self.assertIn("Set likeManifests=false", self.refused_upgrade("likeManifests=true"))
+
+            self.helm.run("uninstall", "dashboard")
+            self.wait_for("the pods to end", lambda: not self.kubelets.pods() and not self.kubelets.endpoints(SERVICE))
+            self.install("dashboard")
+            self.wait_for("the service to lead to the pods", lambda: self.kubelets.endpoints(SERVICE))
+            self.assertEqual(set(self.logged_in().list_all("load")), set(writing.written))
+            self.assertEqual(self.secrets(), secrets)
+        self.saw(f"an upgrade, a broken one and its rollback: {len(writing.written)} writes, all at the first attempt, and all there "
+                 "after helm uninstall and helm install")
+
+    def _break_and_roll_back(self) -> None:
+        self.upgrade(f"image.tag={LATER_TAG}", "settings.PATRONUS_LOG_LEVEL=loud")
+        update = self.start_update()
+        self.wait_for_output(update, "is not ready (CrashLoopBackOff)")
+        update.kill()
+        self.assertEqual(len(update.replaced()), 1)
+        self.helm.run("rollback", "dashboard")
+        self.assertEqual(self.update().replaced(), update.replaced())
+
+    def test_it_grows_and_shrinks_only_after_the_nodes_are_removed(self) -> None:
+        self.add_machines(*MACHINES)
+        with self.explained():
+            self.make_keys("dashboard", self.keys)
+            self.install("dashboard")
+            self.create_admin()
+            with self.load() as writing:
+                self.upgrade("replicas=5")
+                self.wait_for_tolerance(2)
+                self.plane.kubectl("wait", "--for=jsonpath={.status.readyReplicas}=5", "statefulset/dashboard", "--timeout=2m")
+                self.assertIn("still count for the majority", self.helm.refusal("rollback", "dashboard", "1"))
+                refusal = self.refused_upgrade()
+                self.assertEqual(len(self.uids()), 5)
+                self.assertEqual(len(self.follow(refusal, "node remove")), 2)
+                self.plane.kubectl("wait", "--for=jsonpath={.status.readyReplicas}=3", "statefulset/dashboard", "--timeout=2m")
+                notes = self.upgrade()
+                self.follow(notes, "update.sh")
+                self.assertCountEqual([node["id"] for node in self.status()["nodes"]], PODS)
+                self.wait_for_tolerance(1)
+            self.helm.run("uninstall", "dashboard")
+            self.assertIn("data-dashboard-3 is left", self.helm.refusal("install", *of_release("dashboard")))
+            self.follow(notes, "delete pvc")
+            self.helm.run("install", *of_release("dashboard"), "--dry-run=server")
+        self.saw(f"three pods, five, a refused rollback, a refused upgrade, three: {len(writing.written)} writes, all at the first attempt")
+
+    def test_an_installation_moves_from_the_plain_manifests(self) -> None:
+        self.add_machines(*MACHINES[:3])
+        with self.installation():
+            self.kustomization.edit('value: "15"', 'value: "8"', "statefulset.yaml")
+            self.kustomization.use(["redis"])
+            self.deploy()
+            self.make_keys("other", self.keys)
+            self.assertIn("Use another namespace", self.helm.refusal("install", *of_release("other")))
+            with self.load() as writing:
+                self.make_keys("dashboard", self.directory)  # It has authority/, as the manifests' folder has.
+                options = ["--take-ownership", *(["--server-side=false"] if self.major > 3 else [])]
+                notes = self.helm.run("install", *of_release("dashboard", QUICK, "likeManifests=true", "redis.enabled=true"), *options)
+                self.assertCountEqual(self.follow(notes, "update.sh")[0].replaced(), PODS)
+                self.assertIn('"secretName": "dashboard-keys"', json.dumps(self.pod("dashboard-0")))
+                self.upgrade("likeManifests=true")
+                self.assertNotIn("REDIS", self.plane.kubectl("get", "statefulset/dashboard", "-o", "jsonpath={.spec}"))
+        self.saw(f"{len(writing.written)} writes, all at the first attempt")
+
+
+class Helm3(Helm4):
+    major = 3
+
+
+class Neighbours(HelmCase):
+    def test_two_releases_in_one_namespace_and_their_keys(self) -> None:
+        self.add_machines(*MACHINES[:4])
+        with self.explained():
+            self.assertIn("that the namespace exists", self.make_keys("dashboard", self.keys, "-n", "missing", exit_code=1))
+            self.make_keys("dashboard", self.keys)
+            self.assertIn("keys of another release", self.make_keys("other", self.keys, exit_code=1))
+            self.make_keys("other", self.directory / "other keys")
+            self.helm.run("install", *of_release("other", QUICK, "redis.enabled=true", "etcd.enabled=true", "readReplicas.enabled=true",
+                                                 "resources.requests.cpu=100m", "backup.targets={file:///data/archive}"))
+            self.install("dashboard")
+            self.update("--release", "other")
+            self.create_admin()
+            self.wait_for("the other release's service to lead to its replica too", lambda: len(self.kubelets.endpoints("other")) == 4)
+            self.assertCountEqual([node["id"] for node in self.status()["nodes"]], PODS)
+            self._refuse_other_keys()
+            self._add_a_name()
+        self.saw("two clusters; other keys were refused, and new certificates replaced the pods of one")
+
+    def _refuse_other_keys(self) -> None:
+        secrets = self.secrets()
+        self.assertIn("new keys would lock its nodes out", self.make_keys("dashboard", self.directory / "typo", exit_code=1))
+        self.assertIn("another cluster secret", self.make_keys("dashboard", self.directory / "other keys", exit_code=1))
+        mixed = shutil.copytree(self.directory / "other keys", self.directory / "mixed")
+        shutil.copy(self.keys / "authority/cluster-secret", mixed / "authority")
+        self.assertIn("another authority", self.make_keys("dashboard", mixed, exit_code=1))
+        self.assertIn("made no certificates", self.make_keys("dashboard", self.keys, "--name", "two..dots", exit_code=1))
+        self.assertEqual(self.make_keys("dashboard", self.keys).count("is up to date"), 3)
+        self.assertEqual(self.secrets(), secrets)
+
+    def _add_a_name(self) -> None:
+        others = {name: uid for name, uid in self.uids().items() if name not in PODS}
+        with self.load():
+            self.assertIn("update.sh --release dashboard", self.make_keys("dashboard", self.keys, "--name", "Dashboard.example.org"))
+            self.assertCountEqual(self.update().replaced(), PODS)
+        self.assertIn("dashboard.example.org", self.exec("dashboard-1", "patronusctl", "tls", "show", "/tls/node.crt"))
+        self.assertLessEqual(others.items(), self.uids().items())
+        self.assertEqual(self.make_keys("dashboard", self.keys).count("is up to date"), 3)
+
+
+class Zones(HelmCase):
+    def test_five_nodes_begin_in_the_named_zones(self) -> None:
+        """The scheduler would prefer the large machines."""
+        for number, zone in enumerate("aaaabbcd"):
+            self.kubelets.add_machine(f"machine-{number}", zone, cpus=64 if zone in "ad" else 2)
+        with self.explained():
+            self.make_keys("dashboard", self.keys)
+            self.install("dashboard", "replicas=5", "zones.spread=required", "zones.names={a,b,c}")
+            self.create_admin()
+            self.wait_for_tolerance(2)
+            self.assertCountEqual([node["zone"] for node in self.status()["nodes"]], "aabbc")
+            self.assertEqual(set(self.image_tags().values()), {TAG})
+
+
+if __name__ == "__main__":
+    main()
