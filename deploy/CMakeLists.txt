@@ -18,6 +18,7 @@ install(FILES ${MANUALS}/patronusctl.fish DESTINATION ${CMAKE_INSTALL_DATADIR}/f
 
 set(SHARED ${CMAKE_INSTALL_DATADIR}/patronus)
 install(FILES haproxy/haproxy.cfg haproxy/login.lua haproxy/postgres.cfg DESTINATION ${SHARED}/haproxy)
+install(PROGRAMS haproxy/check.sh DESTINATION ${SHARED}/haproxy)
 install(FILES prometheus/alerts.yml prometheus/recording.yml DESTINATION ${SHARED}/prometheus)
 install(DIRECTORY grafana DESTINATION ${SHARED})
 

@@ -59,7 +59,8 @@ std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const st
 }
 
 bool says_node_is_up(const HttpReply& reply) {
-  return reply.status == 409 && problem_of(reply).code == "node_is_up";
+  const std::string code = reply.status == 409 ? problem_of(reply).code : "";
+  return code == "node_is_up" || code == "balancer_is_up";
 }
 
 // The machine that this one replaces may have been switched off only a moment ago. The cluster says how long
@@ -72,7 +73,8 @@ HttpReply ask_until_node_is_down(HttpClient& client, const std::string& endpoint
   std::from_chars(told.data(), told.data() + told.size(), seconds);
   const auto wait = std::min(std::chrono::seconds(seconds), kNodeUpWaitMax);
   const auto end = std::chrono::steady_clock::now() + wait;
-  print_warning("a node of this name was up a moment ago; waiting up to " + std::to_string(wait.count()) +
+  const std::string kind = problem_of(reply).code == "node_is_up" ? "a node" : "a load balancer";
+  print_warning(kind + " of this name was up a moment ago; waiting up to " + std::to_string(wait.count()) +
                 " s for the cluster to notice if it is gone");
   while (says_node_is_up(reply) && std::chrono::steady_clock::now() < end) {
     std::this_thread::sleep_for(kNodeUpPause);
@@ -99,7 +101,19 @@ Joined join_cluster(const auth::JoinToken& token, const NodeSpot& spot, const st
 
 contract::JoinAnswer send_join(const auth::JoinToken& token, const contract::JoinRequest& body,
                                Duration timeout) {
-  Question request = to(contract::kJoinCluster).with(body);
+  const Answer<contract::JoinAnswer> reply(
+      ask_with_token(token, to(contract::kJoinCluster).with(body), timeout));
+  if (reply.status != 200) throw refusal_of(reply);
+  return *reply;
+}
+
+Stop refusal_of(const HttpReply& reply) {
+  if (reply.status == 0) return {kError, "the node does not answer: " + reply.error};
+  const int code = reply.status == 401 ? kNotAllowed : reply.status == 409 ? kConflict : kError;
+  return {reply.status == 503 ? kNoQuorum : code, shown(problem_of(reply).detail)};
+}
+
+HttpReply ask_with_token(const auth::JoinToken& token, Question request, Duration timeout) {
   request.headers = {"Authorization: Join " + json::base64url_encode(token.secret)};
   const Scratch scratch;
   const std::string ca_file = scratch.path() + "/root.crt";
@@ -116,12 +130,9 @@ contract::JoinAnswer send_join(const auth::JoinToken& token, const contract::Joi
       }
       or_stop(write_file(ca_file, std::get<std::string>(root), kPrivate, IfThere::kReplace));
       HttpClient client(ca_file, timeout);
-      const Answer<contract::JoinAnswer> reply(
-          ask_until_node_is_down(client, "https://" + endpoint, request));
-      if (reply.status == 200) return *reply;
+      HttpReply reply = ask_until_node_is_down(client, "https://" + endpoint, request);
+      if (reply.status != 0 && reply.status != 503 && reply.status != 504) return reply;
       const std::string detail = shown(problem_of(reply).detail);
-      if (reply.status != 0 && reply.status != 503 && reply.status != 504)
-        throw Stop{reply.status == 401 ? kNotAllowed : reply.status == 409 ? kConflict : kError, detail};
       // A response may have been lost, so this endpoint is asked again.
       may_have_answered = may_have_answered || reply.was_sent;
       last = reply.status == 0 ? Stop{kError, endpoint + " does not answer: " + reply.error}

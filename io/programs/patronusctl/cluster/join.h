@@ -8,7 +8,9 @@
 
 #include "core/base/time.h"
 #include "io/contract/cluster/joins.h"
+#include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/client/http_client.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/tls/signing_request.h"
 
@@ -19,9 +21,11 @@ struct Joined {
   std::string proxies;                                     // for PATRONUS_TRUSTED_PROXIES, see NodeSpot
   std::vector<std::pair<std::string, std::string>> peers;  // id and address of each other node
 };
-// Sends the request with the token's secret and returns the cluster's response. Asks the nodes one after the
-// other, and again if a response may have been lost. If a node of the same name counts as up, waits until the
-// cluster would have noticed its end.
+// Sends the request with the token's secret and returns the cluster's response, also a refusal. Asks the
+// nodes one after the other, and again if a response may have been lost. If a machine of the same name counts
+// as up, waits until the cluster would have noticed its end.
+[[nodiscard]] HttpReply ask_with_token(const auth::JoinToken& token, Question request, Duration timeout);
+[[nodiscard]] Stop refusal_of(const HttpReply& reply);
 [[nodiscard]] contract::JoinAnswer send_join(const auth::JoinToken& token, const contract::JoinRequest& body,
                                              Duration timeout);
 // `names` are additional names that clients use for the node. `own` is the machine's key and request. Store

@@ -29,20 +29,6 @@ namespace {
 
 constexpr int64_t kRenewNodeDays = 120;  // renew when fewer days are left, of about 400
 
-Config read_node(const std::string& path) {
-  Sources sources;
-  std::vector<std::string> errors;
-  read_config_file(path, sources, errors);
-  sources.host_name = uv::host_name();
-  sources.own_addresses = uv::own_addresses();
-  if (!errors.empty()) throw Stop{kError, errors.front()};
-  LoadedConfig loaded = make_config(sources);
-  if (!loaded.errors.empty()) throw Stop{kError, loaded.errors.front()};
-  if (!loaded.config.peer_tls || !loaded.config.listen_https)
-    throw Stop{kError, "'" + path + "' names no certificate for other nodes, so there is none to renew"};
-  return std::move(loaded.config);
-}
-
 std::string body_of(const NodeId& node, const tls::CertificateInfo& before, const std::string& request) {
   contract::JoinRequest body{.id = node, .names = before.names, .certificate_request = request};
   std::erase(body.names, node);
@@ -59,13 +45,16 @@ std::string pin_of(const X509* certificate) {
   return "sha256//" + json::base64_encode(digest);
 }
 
-// If HTTPS uses another certificate than the one for nodes, that must be signed by one of the system's
-// authorities. If the cluster can't answer, the node on this machine signs by itself; it is known by its key,
-// since its certificate may have expired.
+bool shows_node_certificate(const Config& config) {
+  return config.https_tls->certificate.path == config.peer_tls->certificate.path;
+}
+
+// If the cluster can't answer, the node on this machine signs by itself; it is known by its key, since its
+// certificate may have expired.
 HttpReply ask_node(const Config& config, const std::string& endpoint, const X509* own,
                    const std::string& body, Duration timeout) {
-  const bool shows_it = config.https_tls->certificate.path == config.peer_tls->certificate.path;
-  HttpClient client(shows_it ? config.peer_tls->authority.path : "", timeout);
+  const bool shows_it = shows_node_certificate(config);
+  HttpClient client = client_of_own_node(config, timeout);
   auth::OpensslCrypto crypto(config.cluster_secrets.back());
   Question request = to(contract::kJoinCluster);
   request.headers = {"Authorization: Renewal " + auth::renewal_token(body, crypto)};
@@ -80,6 +69,24 @@ HttpReply ask_node(const Config& config, const std::string& endpoint, const X509
 }
 
 }  // namespace
+
+Config read_node(const std::string& path) {
+  Sources sources;
+  std::vector<std::string> errors;
+  read_config_file(path, sources, errors);
+  sources.host_name = uv::host_name();
+  sources.own_addresses = uv::own_addresses();
+  if (!errors.empty()) throw Stop{kError, errors.front()};
+  LoadedConfig loaded = make_config(sources);
+  if (!loaded.errors.empty()) throw Stop{kError, loaded.errors.front()};
+  if (!loaded.config.peer_tls || !loaded.config.listen_https)
+    throw Stop{kError, "'" + path + "' names no certificate for other nodes, which this command needs"};
+  return std::move(loaded.config);
+}
+
+HttpClient client_of_own_node(const Config& config, Duration timeout) {
+  return {shows_node_certificate(config) ? config.peer_tls->authority.path : "", timeout};
+}
 
 int renew_node(const Connection& connection, const RenewOptions& options) {
   const Config config = read_node(options.config_file);

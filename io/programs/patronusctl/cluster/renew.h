@@ -3,9 +3,18 @@
 
 #include <string>
 
+#include "core/base/time.h"
+#include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/client/http_client.h"
 
 namespace patronus::ctl {
+
+// The settings of a node that has TLS. Throws Stop.
+[[nodiscard]] Config read_node(const std::string& path);
+// If HTTPS uses another certificate than the one for nodes, that must be signed by one of the system's
+// authorities.
+[[nodiscard]] HttpClient client_of_own_node(const Config& config, Duration timeout);
 
 struct RenewOptions {
   std::string config_file;

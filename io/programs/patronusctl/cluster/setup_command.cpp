@@ -14,10 +14,14 @@
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/joins.h"
+#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/balancer/set_up.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
@@ -27,6 +31,7 @@
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/renew.h"
+#include "io/programs/patronusctl/cluster/start_node.h"
 #include "io/programs/uv/own_addresses.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/remote.h"
@@ -38,10 +43,17 @@ namespace {
 
 constexpr const char* kAboutSetup =
     "Makes this machine a node: the first of a new cluster, or with --join one more of a cluster.\n"
-    "Writes certificates and configuration; then systemctl enable --now patronusd starts the node.\n\n"
+    "Writes certificates and configuration. --start also starts the node, and --balancer a load balancer "
+    "beside "
+    "it.\n\n"
     "  patronusctl setup                   on the first machine\n"
     "  patronusctl node invite             there, once the node runs: prints a token\n"
     "  patronusctl setup --join TOKEN      on the next machine";
+
+constexpr const char* kBesideBalancer =
+    "# While the cluster serves Redis clients, HAProxy on this machine has their port, and the node this "
+    "one.\n"
+    "PATRONUS_REDIS_OWN_PORT=16379\n";
 
 struct SetupGiven {
   std::string token;
@@ -50,6 +62,10 @@ struct SetupGiven {
   NodePlace place;
   std::string authority;
   std::string program;  // run this program after the setup; empty for none
+  std::string host;     // as typed: what it means depends on has_balancer
+  bool starts = false;
+  bool has_balancer = false;
+  balancer::Front front;
 };
 
 // The address where other machines most likely reach this one. An IP address is better than a name, which
@@ -70,31 +86,111 @@ std::string ask(const std::string& question, const std::string& otherwise, bool 
   return line.empty() ? otherwise : line;
 }
 
+bool agrees_to(const std::string& question, bool may_ask) {
+  while (may_ask) {
+    const std::string answer = ascii_lower(trimmed(ask(question + " (yes or no)", "yes", true)));
+    // The end of the input is no consent.
+    if (!std::cin || answer == "n" || answer == "no") return false;
+    if (answer == "y" || answer == "yes") return true;
+  }
+  return false;
+}
+
+// With a load balancer, --host is the name that clients use. But an address of this machine can't be that
+// of all load balancers.
+void place_host(SetupGiven& given) {
+  if (given.host.empty()) return;
+  const bool is_own = balancer::interface_with(balancer::interfaces_here(), given.host) != nullptr;
+  if (given.has_balancer && !(is_own && given.spot.host.empty())) {
+    given.front.host = given.host;
+  } else if (given.spot.host.empty()) {
+    given.spot.host = given.host;
+  } else {
+    throw Stop{kUsage, "without --balancer, --host and --address mean the same; give one of them"};
+  }
+}
+
+auth::JoinToken token_of(const SetupGiven& given) {
+  return or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+}
+
+std::string usual_host(const SetupGiven& given) {
+  if (!given.has_balancer) return likely_host();
+  const std::string found = balancer::address_for(
+      given.front, given.token.empty() ? std::vector<std::string>() : token_of(given).endpoints);
+  return found.empty() ? likely_host() : found;
+}
+
+void ask_about_front(SetupGiven& given, bool may_ask) {
+  if (!given.has_balancer || !given.token.empty()) return;
+  balancer::Front& front = given.front;
+  if (front.host.empty())
+    front.host = ask("Name that clients use, such as dashboard.example.org", "", may_ask);
+  if (front.virtual_address.empty()) {
+    front.virtual_address =
+        ask("Unused IP address that moves between the load balancers; nothing: none", "", may_ask);
+  }
+}
+
 void ask_for_rest(SetupGiven& given, bool may_ask) {
-  const bool knows_nothing = given.token.empty() && given.spot.id.empty() && given.spot.host.empty();
+  const bool knows_nothing =
+      given.token.empty() && given.spot.id.empty() && given.spot.host.empty() && given.host.empty();
   if (knows_nothing)
     given.token = ask("Join token of a cluster, from patronusctl node invite; nothing begins a new cluster",
                       "", may_ask);
+  place_host(given);
+  const bool may_offer = may_ask && !given.starts && given.program.empty() && has_service_for(given.place);
+  if (!given.has_balancer && !find_program("haproxy").empty())
+    given.has_balancer = agrees_to("Run a load balancer beside the node, and start both", may_offer);
+  ask_about_front(given, may_ask);
   if (given.spot.id.empty()) given.spot.id = ask("Name of this node", uv::host_name(), may_ask);
   if (given.spot.host.empty())
     given.spot.host =
-        ask("Name or address under which other machines reach this one", likely_host(), may_ask);
-  // Joining nodes get this from the cluster.
-  if (given.token.empty() && given.spot.proxies.empty())
+        ask("Name or address under which other machines reach this one", usual_host(given), may_ask);
+  // Joining nodes get this from the cluster, which also knows its enrolled load balancers.
+  if (given.token.empty() && given.spot.proxies.empty() && !given.has_balancer)
     given.spot.proxies = ask("Addresses of load balancers in front, with commas; nothing: none", "", may_ask);
+  given.starts = given.starts || given.has_balancer || agrees_to("Start the node now", may_offer);
+}
+
+// What does the rest once the node's files are written.
+std::string completing_command(const SetupGiven& given) {
+  if (!given.has_balancer) return "systemctl enable --now patronusd";
+  std::string command = "patronusctl balancer setup";
+  if (!given.front.host.empty()) command += " --host " + shell_quoted(given.front.host);
+  if (!given.front.virtual_address.empty())
+    command += " --virtual-address " + shell_quoted(given.front.virtual_address);
+  for (const std::string& name : given.front.names) command += " --name " + shell_quoted(name);
+  return command;
 }
 
 void check(const SetupGiven& given) {
   if (!is_node_id(given.spot.id) || given.spot.id == "." || given.spot.id == "..")
     refuse_node_id(given.spot.id);
   if (!tls::is_alternative_name(given.spot.host) || given.spot.host.starts_with("*"))
-    throw Stop{kUsage, "--host '" + given.spot.host + "' is neither a host name nor an IP address"};
+    throw Stop{kUsage, (given.host == given.spot.host ? "--host '" : "--address '") + given.spot.host +
+                           "' is neither a host name nor an IP address"};
   check_names("--name", given.names);
   or_stop(auth::TrustedProxies::parse(given.spot.proxies), "--proxy '" + given.spot.proxies + "' ", kUsage);
   if (is_there(given.place.config_file())) {
     throw Stop{kUsage, "this machine is set up already; '" + given.place.config_file() +
-                           "' has its settings, and without that file it can be set up again"};
+                           "' has its settings, and without that file it can be set up again" +
+                           (given.starts ? "; to go on instead, run " + completing_command(given) : "")};
   }
+}
+
+// Before anything is written, and before the invitation is used.
+void check_services(const SetupGiven& given, Duration timeout) {
+  if (given.has_balancer) balancer::check_front(given.front);
+  if (given.starts) check_node_can_start(given.place, given.spot);
+  if (!given.has_balancer) return;
+  balancer::check_programs(true);
+  or_stop(balancer::busy_port());
+  if (given.spot.api_port == 443 || given.spot.api_port == 80)
+    throw Stop{kUsage, "--port can't be " + std::to_string(given.spot.api_port) + ", which HAProxy needs"};
+  if (given.token.empty()) return;
+  if (const std::optional<std::string> why = balancer::too_old(token_of(given), timeout))
+    throw Stop{kConflict, *why + "; use --start instead of --balancer, and later patronusctl balancer setup"};
 }
 
 // Additional names in the certificate, for programs on this machine.
@@ -130,21 +226,20 @@ NodeFiles found_cluster(const SetupGiven& given) {
   return files;
 }
 
-void set_up_first(const SetupGiven& given, Format format) {
+void write_files(const SetupGiven& given, const NodeFiles& files,
+                 const std::vector<std::pair<std::string, std::string>>& peers) {
+  const std::string text = configuration_of(given.place, given.spot, files, peers);
+  or_stop(write_node(given.place, files, given.has_balancer ? text + kBesideBalancer : text));
+}
+
+Rows set_up_first(const SetupGiven& given) {
   const NodeFiles files = found_cluster(given);
   or_stop(make_first_data_directory(given.place));
-  or_stop(write_node(given.place, files, configuration_of(given.place, given.spot, files, {})));
-  report({{given.place.config_file(), "settings of node " + given.spot.id + ", the first of a new cluster"},
+  write_files(given, files, {});
+  return {{given.place.config_file(), "settings of node " + given.spot.id + ", the first of a new cluster"},
           {given.authority,
            "the cluster's authority: move it to a safe place off this machine; it renews and revokes "
-           "certificates"}},
-         format);
-  // A container continues without the operator.
-  if (format == Format::kTable && given.program.empty()) {
-    print_line(
-        "\nNext:\n  systemctl enable --now patronusd\n  patronusctl init-admin --email you@example.org\n"
-        "  patronusctl node invite             prints the command for the next machine");
-  }
+           "certificates"}};
 }
 
 // Creates the joining node's key and request, and stores them before the token is used. The token then works
@@ -161,19 +256,42 @@ tls::KeyAndRequest own_request(const NodePlace& place) {
   return fresh;
 }
 
-void set_up_joining(SetupGiven& given, Duration timeout, Format format) {
-  const auto token = or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+Rows set_up_joining(SetupGiven& given, Duration timeout) {
+  const auth::JoinToken token = token_of(given);
   or_stop(clear_joining_data_directory(given.place));
   const Joined joined = join_cluster(token, given.spot, all_names(given), own_request(given.place), timeout);
   if (given.spot.proxies.empty()) given.spot.proxies = joined.proxies;
-  const std::string text = configuration_of(given.place, given.spot, joined.files, joined.peers);
-  or_stop(write_node(given.place, joined.files, text));
+  write_files(given, joined.files, joined.peers);
   for (const char* name : {"joining.key", "joining.csr"}) ::unlink(given.place.tls(name).c_str());
-  report({{given.place.config_file(), "settings of node " + given.spot.id + ", which joins " +
-                                          std::to_string(joined.peers.size()) + " others"}},
-         format);
-  if (format == Format::kTable && given.program.empty())
-    print_line("\nNext:\n  systemctl enable --now patronusd");
+  return {{given.place.config_file(), "settings of node " + given.spot.id + ", which joins " +
+                                          std::to_string(joined.peers.size()) + " others"}};
+}
+
+void start_services(const SetupGiven& given, const Connection& connection, Rows& written) {
+  try {
+    start_node(given.place.config_file());
+    if (!given.has_balancer) return;
+    const Rows more =
+        balancer::enrol_beside_node(given.front, given.place.config_file(), connection.request_timeout());
+    written.insert(written.end(), more.begin(), more.end());
+  } catch (const Stop& stop) {
+    report(written, connection.format);
+    flush_output();
+    throw Stop{stop.code, stop.message + "\nThe node's files are written. When that is mended, go on with: " +
+                              completing_command(given)};
+  }
+}
+
+void print_next_steps(const SetupGiven& given) {
+  std::string steps = given.starts ? "" : "\n  systemctl enable --now patronusd";
+  if (given.token.empty()) {
+    steps += "\n  patronusctl init-admin --email you@example.org\n";
+    steps +=
+        given.has_balancer
+            ? "  patronusctl node invite --count 2   prints the command for two more machines; add --balancer"
+            : "  patronusctl node invite             prints the command for the next machine";
+  }
+  if (!steps.empty()) print_line("\nNext:" + steps);
 }
 
 // In a container: replaces this process with the node. The setup runs only at the first start.
@@ -188,11 +306,15 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
   SetupGiven given = typed;
   if (!given.program.empty() && is_there(given.place.config_file())) return become_node(given);
   ask_for_rest(given, connection.format == Format::kTable && !connection.yes && isatty(STDIN_FILENO) == 1);
+  given.front.names = given.names;
   check(given);
-  if (given.token.empty())
-    set_up_first(given, connection.format);
-  else
-    set_up_joining(given, connection.request_timeout(), connection.format);
+  check_services(given, connection.request_timeout());
+  Rows written =
+      given.token.empty() ? set_up_first(given) : set_up_joining(given, connection.request_timeout());
+  if (given.starts) start_services(given, connection, written);
+  report(written, connection.format);
+  // A container continues without the operator.
+  if (connection.format == Format::kTable && given.program.empty()) print_next_steps(given);
   return given.program.empty() ? kOk : become_node(given);
 }
 
@@ -218,8 +340,16 @@ void add_setup_commands(const Verb& top) {
       "setup", kAboutSetup, {set_up, given},
       {{"--join", given.token, "the token that patronusctl node invite printed"},
        {"--node", given.spot.id, "the node's name in the cluster [the host's name]"},
-       {"--host", given.spot.host,
+       {"--address", given.spot.host,
         "name or address under which other machines reach this one [its IP address]"},
+       {"--host", given.host,
+        "with --balancer: the name that clients use, such as dashboard.example.org; otherwise the same as "
+        "--address"},
+       {"--start", given.starts, "also enable and start the node, and wait until it is ready"},
+       {"--balancer", given.has_balancer, "also make this machine a load balancer, and start both"},
+       Option("--virtual-address", given.front.virtual_address,
+              "an unused IP address that moves between the load balancers")
+           .needs("--balancer"),
        Option("--name", given.names, "another name or address that clients use; may be repeated").repeated(),
        {"--proxy", given.spot.proxies,
         "addresses of load balancers in front, with commas between them: nodes believe what these say of "
@@ -228,9 +358,10 @@ void add_setup_commands(const Verb& top) {
        Option("--peer-port", given.spot.peer_port, "for the other nodes").with_default(),
        Option("--config-dir", given.place.configuration, "for settings and certificates").with_default(),
        Option("--data", given.place.data, "for the node's data").with_default(),
-       {"--then-run", given.program,
-        "become this program once the machine is set up, at once if it was before: patronusd, in a "
-        "container"},
+       Option("--then-run", given.program,
+              "become this program once the machine is set up, at once if it was before: patronusd, in a "
+              "container")
+           .excludes("--start --balancer"),
        Option("--authority", given.authority,
               "of a new cluster: where its authority is, or is made if it is not there")
            .with_default()});

@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/cluster/balancer_ports.h"
+#include "io/programs/patronusctl/balancer/balancer_ports.h"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,9 @@
-// The part of /etc/haproxy/patronus.cfg that opens the ports for Redis and etcd clients.
+// The part of /etc/haproxy/patronus.cfg that opens the ports for Redis, etcd and plain HTTP.
 #pragma once
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,10 +18,22 @@ struct BalancerPorts {
   std::vector<std::string> warnings;  // about ports that stay closed
 };
 
+// What only an enrolled load balancer heeds.
+struct PortsAround {
+  bool has_http = false;                          // port 80
+  std::vector<contract::Machine> own_nodes = {};  // on this machine; they keep their ports
+};
+
 // `defaults` is the content of /etc/default/haproxy, whose variables win, and `present` that of patronus.cfg.
 // HAProxy doesn't start if one of its ports is in use, so such a port is left out.
 [[nodiscard]] BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::string& defaults,
                                            const std::string& present,
-                                           const std::function<bool(const Address&)>& is_free);
+                                           const std::function<bool(const Address&)>& is_free,
+                                           const PortsAround& around = {});
+
+// The value of a variable in such `defaults`.
+[[nodiscard]] std::optional<std::string> variable_in(const std::string& defaults, const std::string& name);
+// Of the first address in FRONT_BIND. Empty: all interfaces.
+[[nodiscard]] std::string host_of_https(const std::string& defaults);
 
 }  // namespace patronus::ctl

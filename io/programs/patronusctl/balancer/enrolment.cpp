@@ -1,0 +1,63 @@
+#include "io/programs/patronusctl/balancer/enrolment.h"
+
+#include <utility>
+
+#include "io/contract/codec.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/client/calls.h"
+
+namespace patronus::ctl::balancer {
+
+std::optional<Enrolment> stored_enrolment(const char* path) {
+  if (!is_there(path)) return std::nullopt;
+  auto self = contract::from_json<Enrolment>(std::string_view(content_of(read_small_file(path))));
+  if (self.credential.empty() || self.key.empty()) {
+    throw Stop{kError,
+               "'" + std::string(path) + "' is damaged; delete it, and run patronusctl balancer setup"};
+  }
+  return self;
+}
+
+contract::BalancerConfiguration stored_configuration() {
+  return contract::from_json<contract::BalancerConfiguration>(
+      std::string_view(read_small_file(kClusterFile).content));
+}
+
+Question signed_by(const Enrolment& self, Question question) {
+  question.headers.push_back("Authorization: Balancer " + self.credential);
+  question.is_safe_to_repeat = true;
+  return question;
+}
+
+std::vector<std::string> node_addresses(const contract::BalancerConfiguration& cluster) {
+  std::vector<std::string> addresses;
+  addresses.reserve(cluster.nodes.size());
+  for (const contract::Machine& node : cluster.nodes) addresses.push_back(node.address);
+  return addresses;
+}
+
+bool says_removed(const HttpReply& reply) {
+  return reply.status == 401 && problem_of(reply).code == "balancer_removed";
+}
+
+std::string failure_of(const HttpReply& reply) {
+  if (reply.status == 0) return reply.error;
+  const std::string detail = problem_of(reply).detail;
+  return detail.empty() ? "a node answers with the status " + std::to_string(reply.status) : detail;
+}
+
+HttpReply Nodes::ask(const Question& question) const {
+  HttpReply last;
+  last.error = std::string(kNodesFile) + " names no node; run patronusctl balancer setup";
+  HttpClient client(kAuthoritiesFile, timeout);
+  for (const std::string& address : addresses) {
+    last = client.ask("https://" + address, question);
+    if (last.status == 0) last.error = address + " does not answer: " + last.error;
+    if (last.status != 0 && last.status < 500 && problem_of(last).code != "unknown_balancer") break;
+  }
+  return last;
+}
+
+}  // namespace patronus::ctl::balancer

@@ -1,0 +1,50 @@
+// What an enrolled load balancer remembers, and how it asks the nodes.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/fields.h"
+#include "io/programs/patronusctl/client/http_client.h"
+
+namespace patronus::ctl::balancer {
+
+struct Enrolment {
+  std::string name = {};
+  std::string address = {};
+  std::string node = {};  // on this machine; may be empty
+  std::string credential = {};
+  // Of its own certificate, in PEM form.
+  std::string key = {};
+  std::string request = {};
+
+  contract::Object table() {
+    return {{"name", name}, {"address", address}, {"node", node}, {"credential", credential},
+            {"key", key},   {"request", request}};
+  }
+};
+
+// nullopt if there is no such file. Throws Stop if it can't be read.
+[[nodiscard]] std::optional<Enrolment> stored_enrolment(const char* path);
+// The configuration that the files follow; without nodes if there is none.
+[[nodiscard]] contract::BalancerConfiguration stored_configuration();
+
+[[nodiscard]] Question signed_by(const Enrolment& self, Question question);
+[[nodiscard]] std::vector<std::string> node_addresses(const contract::BalancerConfiguration& cluster);
+// Whether a node says so for certain. One that lags may only not know this load balancer.
+[[nodiscard]] bool says_removed(const HttpReply& reply);
+// What has gone wrong with a request, in one line.
+[[nodiscard]] std::string failure_of(const HttpReply& reply);
+
+// Asks nodes one after the other, until one gives an answer that another wouldn't change.
+struct Nodes {
+  std::vector<std::string> addresses;
+  Duration timeout;
+
+  [[nodiscard]] HttpReply ask(const Question& question) const;
+};
+
+}  // namespace patronus::ctl::balancer

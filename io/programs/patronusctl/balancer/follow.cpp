@@ -1,0 +1,164 @@
+#include "io/programs/patronusctl/balancer/follow.h"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <utility>
+
+#include "io/contract/codec.h"
+#include "io/programs/dev/loopback.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/protocols/tls/served.h"
+
+namespace patronus::ctl::balancer {
+namespace {
+
+Site site_of(const Enrolment& self) {
+  return {.self = self,
+          .defaults = text_of(kHaproxyDefaults),
+          .present = text_of(kNodesFile),
+          .interfaces = interfaces_here(),
+          .is_free = dev::is_free};
+}
+
+// Without what changes all the time or has a file of its own.
+Wanted lasting_part(Wanted cluster) {
+  cluster.authorities.clear();
+  cluster.revocations.clear();
+  cluster.acme_due = false;
+  return cluster;
+}
+
+// So that after a restart the agent knows the nodes, and none that lags can turn the files back.
+void remember(const Wanted& cluster) {
+  Wanted stored = stored_configuration();
+  stored.revision = cluster.revision;
+  const std::string text = contract::to_json(lasting_part(cluster));
+  if (text != contract::to_json(stored)) or_stop(write_file(kClusterFile, text, kPublic, IfThere::kReplace));
+}
+
+template <typename Result>
+Result fetched_from(const Nodes& nodes, const Question& question, const std::string& what) {
+  const Answer<Result> answer(nodes.ask(question));
+  if (answer.status == 200) return *answer;
+  throw Stop{answer.status == 401 ? kNotAllowed : kError, "can't get " + what + ": " + failure_of(answer)};
+}
+
+void mark_keepalived_due() { or_stop(write_file(kKeepalivedReloadDue, "", kPublic, IfThere::kReplace)); }
+
+void write_keepalived_file(const std::string& text) {
+  const std::string program = find_program("keepalived");
+  if (program.empty())
+    throw Stop{kError, "it can't take the virtual address; run apt-get install keepalived nftables"};
+  or_stop(write_file(kKeepalivedDraft, text, kPublic, IfThere::kReplace));
+  run_program({program, "--config-test", std::string("--use-file=") + kKeepalivedDraft},
+              "keepalived refuses its new configuration: ");
+  mark_keepalived_due();
+  or_stop(write_file(kKeepalivedFile, text, kPublic, IfThere::kReplace));
+  ::unlink(kKeepalivedDraft);
+}
+
+// Also completes what an earlier call has left undone.
+void set_keepalived_file(const std::string& text, Rows& written) {
+  if (text != text_of(kKeepalivedFile)) {
+    if (text.empty()) {
+      mark_keepalived_due();
+      ::unlink(kKeepalivedFile);
+    } else {
+      write_keepalived_file(text);
+    }
+    written.emplace_back(kKeepalivedFile, text.empty() ? "deleted" : "the virtual address");
+  }
+  if (!is_there(kKeepalivedReloadDue)) return;
+  systemctl({text.empty() ? "stop" : "reload-or-restart", kKeepalivedService}, "keepalived doesn't follow: ");
+  ::unlink(kKeepalivedReloadDue);
+}
+
+}  // namespace
+
+File lock_files() {
+  File lock = or_stop(File::open(kOwnDirectory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  while (::flock(lock.fd(), LOCK_EX) != 0) {
+    if (errno != EINTR) throw Stop{kError, "'" + std::string(kOwnDirectory) + "' can't be locked"};
+  }
+  return lock;
+}
+
+bool lacks_own_certificate(const Wanted& cluster) {
+  return needs_own_certificate(tls::served_info(text_of(kOwnPem)), cluster.certificate_names, ctl::now());
+}
+
+bool lacks_shared_certificate(const Wanted& cluster) {
+  if (cluster.shared_certificate.empty()) return false;
+  const std::optional<tls::ServedInfo> present = tls::served_info(text_of(kSharedPem));
+  return !present || present->fingerprint != cluster.shared_certificate;
+}
+
+contract::OwnCertificate fetch_own_certificate(const Enrolment& self, const Nodes& nodes) {
+  return fetched_from<contract::OwnCertificate>(
+      nodes, signed_by(self, to(contract::kRenewBalancer).with({self.request})), "its own certificate");
+}
+
+contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, const Nodes& nodes) {
+  return fetched_from<contract::SharedCertificate>(
+      nodes, signed_by(self, to(contract::kFetchSharedCertificate)), "the shared certificate");
+}
+
+void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fetched& fetched,
+                         Followed& result) {
+  or_stop(fault_of(cluster));
+  std::string shared = fetched.shared ? fetched.shared->chain + fetched.shared->key : text_of(kSharedPem);
+  if (cluster.shared_certificate.empty()) shared.clear();
+  Site site = site_of(self);
+  site.has_shared_certificate = !shared.empty();
+  const HaproxyPlan plan = plan_haproxy(cluster, site);
+  const std::string revocations =
+      newest_revocations(text_of(kRevocationsFile), cluster.revocations, cluster.authorities);
+  std::vector<Content> all{
+      {kAuthoritiesFile, cluster.authorities, kPublic, "authority of the nodes' certificates"},
+      {kRevocationsFile, revocations, kPublic, "revoked certificates"}};
+  if (fetched.own) {
+    all.push_back({kOwnPem, fetched.own->certificate + self.key, kPrivate,
+                   "certificate for clients, until " + shown(fetched.own->not_after)});
+  }
+  // A file exists for as long as patronus.cfg names it, whenever the machine may lose its power.
+  const auto place = static_cast<ptrdiff_t>(all.size());
+  all.push_back({kNodesFile, plan.text, kPublic, std::to_string(cluster.nodes.size()) + " nodes"});
+  all.insert(shared.empty() ? all.end() : all.begin() + place,
+             {{kSharedPem, shared, kPrivate, "the shared certificate"},
+              {kCertificateList, shared.empty() ? "" : certificate_list(), kPublic, "both certificates"}});
+  const Rows written = write_checked(all);
+  remember(cluster);
+  result.written.insert(result.written.end(), written.begin(), written.end());
+  result.problems.insert(result.problems.end(), plan.problems.begin(), plan.problems.end());
+  result.redis_port = plan.redis_port;
+}
+
+void follow_with_keepalived(const Enrolment& self, const Wanted& cluster, Followed& result) {
+  or_stop(fault_of(cluster));
+  const KeepalivedPlan plan = plan_keepalived(cluster, site_of(self));
+  if (!plan.problem.empty()) result.problems.push_back(plan.problem);
+  if (!plan.text) return;
+  set_keepalived_file(*plan.text, result.written);
+  if (!plan.text->empty() && find_program("nft").empty())
+    result.problems.emplace_back("a restart of this machine can fail requests; run apt-get install nftables");
+}
+
+void leave_cluster() {
+  Rows ignored;
+  set_keepalived_file("", ignored);
+  ::unlink(kEnrolmentFile);
+  ::unlink(kClusterFile);
+}
+
+}  // namespace patronus::ctl::balancer

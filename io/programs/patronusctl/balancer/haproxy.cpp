@@ -1,0 +1,181 @@
+#include "io/programs/patronusctl/balancer/haproxy.h"
+
+#include <netdb.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <charconv>
+#include <chrono>
+#include <memory>
+#include <sstream>
+#include <string_view>
+
+#include "io/base/text.h"
+#include "io/programs/patronusctl/balancer/balancer_ports.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/http_client.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/openssl.h"
+#include "io/storage/file.h"
+
+namespace patronus::ctl::balancer {
+namespace {
+
+constexpr std::chrono::seconds kStatePatience{2};
+constexpr std::chrono::seconds kReloadPatience{5};
+
+constexpr const char* kUnitDirectory = "/etc/systemd/system/haproxy.service.d";
+constexpr const char* kUnitFile = "/etc/systemd/system/haproxy.service.d/patronus.conf";
+// Debian's service gives up after five failed starts within ten seconds, for example if the address that
+// HAProxy listens on comes late when the machine boots.
+constexpr const char* kUnitText = "[Unit]\nStartLimitIntervalSec=0\n\n[Service]\nRestartSec=1\n";
+// A restart of HAProxy alone must be quick, since it refuses clients meanwhile.
+constexpr const char* kUnitSoftStop =
+    "# When the machine shuts down, requests get two seconds to finish.\n"
+    "ExecStop=-/bin/sh -c '[ \"$$(systemctl is-system-running)\" = stopping ] && kill -USR1 ${MAINPID} && "
+    "timeout 2 tail --pid=${MAINPID} -s 0.1 -f /dev/null || true'\n";
+
+// haproxy -c with the variables that the service has.
+std::vector<std::string> check_command() {
+  const std::string program = find_program("haproxy");
+  if (program.empty()) throw Stop{kError, "HAProxy is not installed; run apt-get install haproxy"};
+  const std::string defaults = text_of(kHaproxyDefaults);
+  std::vector<std::string> command{"env", std::string("CONFIG=") + kNodesFile};
+  std::istringstream lines(defaults);
+  for (std::string line; std::getline(lines, line);) {
+    const std::string name(trimmed(line).substr(0, trimmed(line).find('=')));
+    const std::optional<std::string> value = variable_in(defaults, name);
+    if (value && name.starts_with("FRONT_")) command.push_back(name + "=" + *value);
+  }
+  command.insert(command.end(), {program, "-c", "-W", "-f", kNodesFile, "-f", kPackagedConfiguration});
+  return command;
+}
+
+void store(const Content& one) {
+  if (one.text.empty())
+    ::unlink(one.path.c_str());
+  else
+    or_stop(write_file(one.path, one.text, one.mode, IfThere::kReplace));
+}
+
+File connected_to(const Address& address) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found) != 0) return {};
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(found, freeaddrinfo);
+  File socket(::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
+  const timeval patience{kStatePatience.count(), 0};
+  for (const int option : {SO_SNDTIMEO, SO_RCVTIMEO})
+    setsockopt(socket.fd(), SOL_SOCKET, option, &patience, sizeof(patience));
+  if (::connect(socket.fd(), found->ai_addr, found->ai_addrlen) != 0) socket.close();
+  return socket;
+}
+
+}  // namespace
+
+std::string text_of(const std::string& path) {
+  return is_there(path) ? content_of(read_small_file(path)) : "";
+}
+
+Rows write_changed(const std::vector<Content>& all) {
+  Rows written;
+  for (const Content& one : all) {
+    if (read_small_file(one.path).content == one.text) continue;
+    or_stop(write_file(kHaproxyReloadDue, "", kPublic, IfThere::kReplace));
+    store(one);
+    written.emplace_back(one.path, one.text.empty() ? "deleted" : one.about);
+  }
+  return written;
+}
+
+Rows write_checked(const std::vector<Content>& all) {
+  const bool was_due = is_there(kHaproxyReloadDue);
+  std::vector<Content> former;
+  for (const Content& one : all) {
+    std::string text = read_small_file(one.path).content;
+    if (text != one.text) former.insert(former.begin(), {one.path, std::move(text), one.mode});
+  }
+  if (former.empty()) return {};
+  try {
+    Rows written = write_changed(all);
+    run_program(check_command(), "HAProxy refuses its new configuration: ");
+    return written;
+  } catch (const Stop&) {
+    for (const Content& one : former) store(one);
+    if (!was_due) ::unlink(kHaproxyReloadDue);
+    throw;
+  }
+}
+
+Rows configure_service(bool is_enrolled, bool listens_on_ipv6) {
+  std::string defaults = text_of(kHaproxyDefaults);
+  if (listens_on_ipv6 && !variable_in(defaults, "FRONT_BIND")) defaults += "\nFRONT_BIND=:::443\n";
+  std::vector<Content> all{
+      {kHaproxyDefaults, with_our_configuration(defaults), kPublic, "settings of HAProxy's service"}};
+  if (has_systemd()) {
+    or_stop(make_directory(kUnitDirectory, 0755));
+    all.push_back({kUnitFile, std::string(kUnitText) + (is_enrolled ? kUnitSoftStop : ""), kPublic,
+                   "makes systemd start HAProxy until it succeeds"});
+  }
+  Rows written = write_changed(all);
+  if (has_systemd()) systemctl({"daemon-reload"}, "systemd doesn't read '" + std::string(kUnitFile) + "': ");
+  return written;
+}
+
+Address https_listener(const std::string& defaults) {
+  const std::string binds = variable_in(defaults, "FRONT_BIND").value_or(":443");
+  const std::string first = binds.substr(0, binds.find(','));
+  Address listener{host_of_https(defaults), 443};
+  std::from_chars(first.data() + first.rfind(':') + 1, first.data() + first.size(), listener.port);
+  std::erase_if(listener.host, [](char c) { return c == '[' || c == ']'; });
+  if (listener.host.empty() || listener.host == "0.0.0.0") listener.host = "127.0.0.1";
+  if (listener.host == "::") listener.host = "::1";
+  return listener;
+}
+
+std::optional<HaproxyState> haproxy_state() {
+  const HttpReply reply =
+      HttpClient("", kStatePatience).ask("http://127.0.0.1:" + std::to_string(kStatePort) + "/", Question());
+  HaproxyState state{std::string(reply.header("x-worker"))};
+  const std::string_view count = reply.header("x-ready-nodes");
+  std::from_chars(count.data(), count.data() + count.size(), state.ready_nodes);
+  return state.worker.empty() ? std::nullopt : std::optional(state);
+}
+
+bool is_replaced_soon(const HaproxyState& before) {
+  return happens_within(kReloadPatience,
+                        [&] { return haproxy_state().value_or(before).worker != before.worker; });
+}
+
+void reload_haproxy() {
+  flush_output();
+  const std::optional<HaproxyState> before = is_there(kEnrolmentFile) ? haproxy_state() : std::nullopt;
+  systemctl({"reload", "haproxy"}, "HAProxy isn't reloaded: ");
+  // systemctl only sends a signal, which HAProxy ignores during another reload.
+  if (before && !is_replaced_soon(*before))
+    throw Stop{kError, "HAProxy goes on with its former configuration; journalctl -u haproxy says why"};
+  ::unlink(kHaproxyReloadDue);
+}
+
+std::optional<tls::ServedInfo> certificate_shown(const Address& listener, const std::string& host) {
+  const File socket = connected_to(listener);
+  const tls::ContextHandle context(socket.is_open() ? SSL_CTX_new(TLS_client_method()) : nullptr);
+  const tls::SslHandle session(context ? SSL_new(context.get()) : nullptr);
+  if (!session) return std::nullopt;
+  SSL_set_fd(session.get(), socket.fd());
+  std::string name = host;
+  if (tls::is_dns_name(name))
+    SSL_ctrl(session.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
+  const X509* shown = SSL_connect(session.get()) == 1 ? SSL_get0_peer_certificate(session.get()) : nullptr;
+  if (shown != nullptr) SSL_shutdown(session.get());
+  ERR_clear_error();
+  return shown == nullptr ? std::nullopt : tls::served_info(tls::to_pem(shown));
+}
+
+}  // namespace patronus::ctl::balancer

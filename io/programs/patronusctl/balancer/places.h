@@ -1,0 +1,33 @@
+// The files and services of a load balancer's machine.
+#pragma once
+
+namespace patronus::ctl::balancer {
+
+inline constexpr const char* kHaproxyDirectory = "/etc/haproxy";
+inline constexpr const char* kHaproxyDefaults = "/etc/default/haproxy";
+inline constexpr const char* kNodesFile = "/etc/haproxy/patronus.cfg";
+inline constexpr const char* kPackagedConfiguration = "/usr/share/patronus/haproxy/haproxy.cfg";
+inline constexpr const char* kCheckScript = "/usr/share/patronus/haproxy/check.sh";
+
+inline constexpr const char* kCertificatesDirectory = "/etc/haproxy/certs";
+inline constexpr const char* kOwnPem = "/etc/haproxy/certs/dashboard.pem";  // these two have their keys
+inline constexpr const char* kSharedPem = "/etc/haproxy/certs/public.pem";
+inline constexpr const char* kCertificateList = "/etc/haproxy/certs/list";
+inline constexpr const char* kAuthoritiesFile = "/etc/haproxy/certs/ca.crt";
+inline constexpr const char* kRevocationsFile = "/etc/haproxy/certs/ca.crl";
+// Stays until HAProxy has read the files; it ignores this one.
+inline constexpr const char* kHaproxyReloadDue = "/etc/haproxy/certs/.reload";
+
+// Only an enrolled load balancer has these.
+inline constexpr const char* kOwnDirectory = "/etc/haproxy/patronus";
+inline constexpr const char* kEnrolmentFile = "/etc/haproxy/patronus/enrolment.json";
+inline constexpr const char* kPendingEnrolmentFile = "/etc/haproxy/patronus/enrolling.json";
+inline constexpr const char* kClusterFile = "/etc/haproxy/patronus/cluster.json";
+inline constexpr const char* kKeepalivedFile = "/etc/haproxy/patronus/keepalived.conf";
+inline constexpr const char* kKeepalivedDraft = "/etc/haproxy/patronus/keepalived.draft";
+inline constexpr const char* kKeepalivedReloadDue = "/etc/haproxy/patronus/.reload";
+
+inline constexpr const char* kAgentService = "patronus-agent";
+inline constexpr const char* kKeepalivedService = "patronus-keepalived";
+
+}  // namespace patronus::ctl::balancer

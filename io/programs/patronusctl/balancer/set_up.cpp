@@ -1,0 +1,240 @@
+#include "io/programs/patronusctl/balancer/set_up.h"
+
+#include <openssl/rand.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <functional>
+#include <thread>
+#include <utility>
+
+#include "core/base/types.h"
+#include "io/base/json/base64.h"
+#include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/codec.h"
+#include "io/contract/settings/config.h"
+#include "io/programs/dev/loopback.h"
+#include "io/programs/patronusctl/balancer/balancer_ports.h"
+#include "io/programs/patronusctl/balancer/enrolment.h"
+#include "io/programs/patronusctl/balancer/follow.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/balancer/unenrolled.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/cluster/join.h"
+#include "io/programs/patronusctl/cluster/renew.h"
+#include "io/programs/uv/own_addresses.h"
+#include "io/protocols/auth/openssl_crypto.h"
+#include "io/protocols/auth/renewal_token.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/signing_request.h"
+
+namespace patronus::ctl::balancer {
+namespace {
+
+constexpr size_t kCredentialRandomBytes = 32;
+// A new cluster needs a moment for its version and its authority.
+constexpr std::chrono::seconds kYoungClusterPatience{15};
+constexpr std::chrono::milliseconds kEnrolPause{250};
+constexpr std::chrono::seconds kServePatience{30};
+
+using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
+
+// Key and credential are stored before the request, since a used invitation works only for the same ones.
+Enrolment pending_enrolment() {
+  if (std::optional<Enrolment> earlier = stored_enrolment(kPendingEnrolmentFile)) return std::move(*earlier);
+  auto own = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  std::string random(kCredentialRandomBytes, '\0');
+  if (RAND_bytes(reinterpret_cast<unsigned char*>(random.data()), static_cast<int>(random.size())) != 1)
+    throw Stop{kError, "OpenSSL made no random number"};
+  Enrolment self{.credential = json::base64url_encode(random), .key = own.key, .request = own.request};
+  or_stop(write_file(kPendingEnrolmentFile, contract::to_json(self), kPrivate, IfThere::kReplace));
+  return self;
+}
+
+// Returns the answer, and what it is for.
+std::pair<Enrolment, contract::OwnCertificate> ask_to_enrol(const Front& front, const std::string& node,
+                                                            const SendEnrolment& send) {
+  if (!is_node_id(front.name))
+    throw Stop{kUsage, "'" + front.name + "' can't be the name of a load balancer; choose one with --as"};
+  if (front.address.empty()) throw Stop{kError, "this machine has no route to the nodes"};
+  std::vector<std::string> names = front.names;
+  if (tls::is_dns_name(front.name)) names.push_back(front.name);
+  for (bool is_first = true;; is_first = false) {
+    Enrolment self = pending_enrolment();
+    self.name = front.name;
+    self.address = front.address;
+    self.node = node;
+    const Answer<contract::OwnCertificate> answer(
+        send({self.name, self.address, node, self.credential, self.request, names, front.host,
+              front.virtual_address}));
+    if (answer.status == 200) return {self, *answer};
+    if (!says_removed(answer) || !is_first) throw refusal_of(answer);
+    ::unlink(kPendingEnrolmentFile);
+  }
+}
+
+void start_services(const Enrolment& self, const Wanted& cluster, Followed& result) {
+  systemctl({"enable", "haproxy", kAgentService, kKeepalivedService}, "the services can't be enabled: ");
+  systemctl({"restart", "haproxy"}, "HAProxy doesn't start: ");
+  ::unlink(kHaproxyReloadDue);
+  try {
+    follow_with_keepalived(self, cluster, result);
+  } catch (const Stop& stop) {
+    result.problems.push_back(stop.message);
+  }
+  systemctl({"restart", kAgentService}, "the agent doesn't start: ");
+}
+
+void wait_for_service(const Wanted& cluster) {
+  wait_until("HAProxy has a ready node", "haproxy", kServePatience,
+             [] { return haproxy_state().value_or(HaproxyState{}).ready_nodes > 0; });
+  const std::optional<IpAddress> shared = IpAddress::parse(cluster.virtual_address);
+  if (!shared || !is_there(kKeepalivedFile)) return;
+  const Address listener{shared->text(), https_listener(text_of(kHaproxyDefaults)).port};
+  wait_until("the virtual address " + shared->text() + " answers", kKeepalivedService, kServePatience,
+             [&] { return certificate_shown(listener, "").has_value(); });
+}
+
+Rows enrol(const Front& front, const std::string& node, Duration timeout, const SendEnrolment& send) {
+  or_stop(make_directory(kOwnDirectory));
+  or_stop(make_directory(kCertificatesDirectory));
+  File lock = lock_files();
+  const auto [self, answer] = ask_to_enrol(front, node, send);
+  const Wanted& cluster = answer.configuration;
+  require_revocations(cluster.revocations);
+  Followed result;
+  result.written = configure_service(true, self.address.find(':') != std::string::npos);
+  Fetched fetched{.own = answer};
+  if (!cluster.shared_certificate.empty()) {
+    write_changed({{kAuthoritiesFile, cluster.authorities}});
+    fetched.shared = fetch_shared_certificate(self, {node_addresses(cluster), timeout});
+  }
+  write_haproxy_files(self, cluster, fetched, result);
+  or_stop(write_file(kEnrolmentFile, contract::to_json(self), kPrivate, IfThere::kReplace));
+  result.written.emplace_back(kEnrolmentFile, "enrolled as " + self.name + ", at " + self.address);
+  start_services(self, cluster, result);
+  lock.close();
+  for (const std::string& problem : result.problems) print_warning(problem);
+  wait_for_service(cluster);
+  // Until here the same command can be repeated.
+  ::unlink(kPendingEnrolmentFile);
+  return result.written;
+}
+
+bool is_young_cluster(const HttpReply& reply) {
+  const std::string code = problem_of(reply).code;
+  return reply.status == 503 || code == "upgrade_pending" || code == "no_node_authority" ||
+         code == "balancer_is_up";
+}
+
+}  // namespace
+
+void check_front(const Front& front) {
+  check_names("--name", front.names);
+  if (!front.host.empty()) check_names("--host", {front.host});
+  const std::vector<Interface> here = interfaces_here();
+  if (!front.address.empty() &&
+      (interface_with(here, front.address) == nullptr || !tls::is_ip_address(front.address)))
+    throw Stop{kUsage, "--address '" + front.address + "' is no IP address of this machine"};
+  if (front.virtual_address.empty()) return;
+  const std::string option = "--virtual-address '" + front.virtual_address + "' ";
+  const std::optional<IpAddress> shared = IpAddress::parse(front.virtual_address);
+  if (!shared) throw Stop{kUsage, option + "is no IP address, such as 192.0.2.10 or 192.0.2.10/24"};
+  const std::optional<IpAddress> held = IpAddress::parse(stored_configuration().virtual_address);
+  if (interface_with(here, shared->text()) != nullptr && (!held || held->bytes != shared->bytes))
+    throw Stop{kUsage, option + "belongs to this machine; choose one that no machine has"};
+  if (interface_beside(here, *shared) == nullptr && !shared->prefix) {
+    throw Stop{kUsage, option +
+                           "is in no network of this machine; choose an unused one there, or add the "
+                           "length of its prefix"};
+  }
+}
+
+void check_programs(bool with_keepalived) {
+  std::string missing;
+  if (!is_there(kHaproxyDirectory) || find_program("haproxy").empty()) missing += " haproxy";
+  if (with_keepalived && find_program("keepalived").empty()) missing += " keepalived";
+  if (with_keepalived && find_program("nft").empty()) missing += " nftables";
+  if (!missing.empty())
+    throw Stop{kError, "a load balancer needs more programs; run apt-get install" + missing};
+  if (::access(kHaproxyDirectory, W_OK) != 0)
+    throw Stop{kError, "'" + std::string(kHaproxyDirectory) + "' can't be written; run this as root"};
+  if (!is_there(kPackagedConfiguration) || !systemctl_agrees({"cat", kAgentService}))
+    throw Stop{kError, "a load balancer needs the files and services of the Debian package patronus"};
+}
+
+std::optional<std::string> busy_port() {
+  // Then HAProxy may have them itself.
+  if (is_there(kNodesFile)) return std::nullopt;
+  const std::string defaults = text_of(kHaproxyDefaults);
+  Address https = https_listener(defaults);
+  if (host_of_https(defaults).empty()) https.host = "0.0.0.0";
+  const auto in_use = [](const Address& address, const std::string& remedy) {
+    return "HAProxy needs " + address.text() + ", which is in use; stop the program that ss -ltnp shows" +
+           remedy;
+  };
+  if (!dev::is_free(https)) return in_use(https, ", or set FRONT_BIND in /etc/default/haproxy");
+  if (const Address stats{"127.0.0.1", 8404}; !variable_in(defaults, "FRONT_STATS") && !dev::is_free(stats))
+    return in_use(stats, ", or set FRONT_STATS in /etc/default/haproxy");
+  if (const Address state{"127.0.0.1", kStatePort}; !dev::is_free(state)) return in_use(state, "");
+  return std::nullopt;
+}
+
+// An empty request, which uses up nothing.
+std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeout) {
+  Question question = to(contract::kEnrolBalancer);
+  question.body = "{}";
+  const HttpReply reply = ask_with_token(token, question, timeout);
+  if (reply.status != 404 && problem_of(reply).code != "upgrade_pending") return std::nullopt;
+  return "the cluster enrols load balancers only once all its nodes are upgraded (cluster version 3)";
+}
+
+std::string address_for(const Front& front, const std::vector<std::string>& endpoints) {
+  if (!front.address.empty()) return front.address;
+  const std::vector<Interface> here = interfaces_here();
+  const std::optional<IpAddress> shared = IpAddress::parse(front.virtual_address);
+  if (const Interface* beside = shared ? interface_beside(here, *shared) : nullptr;
+      beside && endpoints.empty())
+    return beside->address.text();
+  std::string found;
+  for (const std::string& endpoint : endpoints) {
+    if (found.empty()) found = source_towards(endpoint);
+  }
+  // A host's own name often leads to loopback.
+  const std::vector<std::string> own = uv::own_addresses();
+  return Address{found, 0}.is_loopback() && !own.empty() ? own.front() : found;
+}
+
+Rows enrol_with_token(Front front, const auth::JoinToken& token, Duration timeout) {
+  front.address = address_for(front, token.endpoints);
+  if (front.name.empty()) front.name = uv::host_name();
+  return enrol(front, "", timeout, [&](const contract::BalancerEnrolment& body) {
+    return ask_with_token(token, to(contract::kEnrolBalancer).with(body), timeout);
+  });
+}
+
+Rows enrol_beside_node(Front front, const std::string& config_file, Duration timeout) {
+  const Config config = read_node(config_file);
+  front.address = address_for(front, {config.advertised_api});
+  if (front.name.empty()) front.name = config.node_id;
+  HttpClient client = client_of_own_node(config, timeout);
+  auth::OpensslCrypto crypto(config.cluster_secrets.back());
+  return enrol(front, config.node_id, timeout, [&](const contract::BalancerEnrolment& body) {
+    Question question = to(contract::kEnrolBalancer).with(body);
+    question.headers = {"Authorization: Renewal " + auth::renewal_token(contract::to_json(body), crypto)};
+    const auto end = std::chrono::steady_clock::now() + kYoungClusterPatience;
+    while (true) {
+      HttpReply reply = client.ask("https://" + config.advertised_api, question);
+      if (!is_young_cluster(reply) || std::chrono::steady_clock::now() >= end) return reply;
+      std::this_thread::sleep_for(kEnrolPause);
+    }
+  });
+}
+
+}  // namespace patronus::ctl::balancer

@@ -1,0 +1,39 @@
+// Enrols this machine as a load balancer, and starts its services. The functions throw Stop.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/time.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/protocols/auth/join_token.h"
+
+namespace patronus::ctl::balancer {
+
+// What the operator has typed. Each may be empty.
+struct Front {
+  std::string host = {};  // that clients use
+  std::vector<std::string> names = {};
+  std::string virtual_address = {};
+  std::string address = {};  // of this machine
+  std::string name = {};     // of this load balancer
+};
+
+// These change nothing.
+void check_front(const Front& front);
+void check_programs(bool with_keepalived);
+// Returns what keeps HAProxy from starting, if anything.
+[[nodiscard]] std::optional<std::string> busy_port();
+// Why the cluster takes no enrolment, if it is too old for that.
+[[nodiscard]] std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeout);
+// The address of this machine in the network of the virtual address, or else the one from which it reaches
+// the endpoints; empty if there is none.
+[[nodiscard]] std::string address_for(const Front& front, const std::vector<std::string>& endpoints);
+
+// These return the files that they have written, once HAProxy serves.
+[[nodiscard]] Rows enrol_with_token(Front front, const auth::JoinToken& token, Duration timeout);
+// The node must run.
+[[nodiscard]] Rows enrol_beside_node(Front front, const std::string& config_file, Duration timeout);
+
+}  // namespace patronus::ctl::balancer

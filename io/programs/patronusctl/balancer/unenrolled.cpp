@@ -1,0 +1,123 @@
+#include "io/programs/patronusctl/balancer/unenrolled.h"
+
+#include "io/base/time_text.h"
+#include "io/contract/cluster/joins.h"
+#include "io/programs/dev/loopback.h"
+#include "io/programs/patronusctl/balancer/balancer_ports.h"
+#include "io/programs/patronusctl/balancer/enrolment.h"
+#include "io/programs/patronusctl/balancer/follow.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/balancer/plan.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/cluster/join.h"
+#include "io/programs/patronusctl/cluster/surroundings.h"
+#include "io/protocols/tls/certificate.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/signing_request.h"
+
+namespace patronus::ctl::balancer {
+namespace {
+
+BalancerPorts ports_of(const contract::JoinAnswer& answer) {
+  BalancerPorts ports = balancer_ports(answer, text_of(kHaproxyDefaults), text_of(kNodesFile), dev::is_free);
+  for (const std::string& warning : ports.warnings) print_warning(warning);
+  return ports;
+}
+
+// What the cluster sent. The certificate comes last, so that an interrupted renewal is repeated.
+std::vector<Content> contents_of(const contract::JoinAnswer& answer, const BalancerPorts& ports,
+                                 const std::string& key, bool with_certificate) {
+  NodeAddresses nodes;
+  for (const contract::Machine& node : answer.nodes)
+    nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
+  const std::string revocations =
+      newest_revocations(read_small_file(kRevocationsFile).content, answer.revocations, answer.authorities);
+  std::vector<Content> all{
+      {kAuthoritiesFile, answer.authorities, kPublic, "authority of the nodes' certificates"},
+      {kRevocationsFile, revocations, kPublic, "revoked certificates"},
+      {kNodesFile, haproxy_nodes(nodes) + ports.text, kPublic,
+       std::to_string(nodes.size()) + " nodes" +
+           (ports.redis_port == 0 ? "" : ", Redis clients on port " + std::to_string(ports.redis_port))}};
+  if (with_certificate) {
+    all.push_back({kOwnPem, answer.certificate + key, kPrivate,
+                   "certificate for clients, until " + shown(answer.not_after)});
+  }
+  return all;
+}
+
+// Asks the nodes that HAProxy knows.
+HttpReply ask_known_nodes(const contract::JoinRequest& body, Duration timeout) {
+  const Nodes nodes{addresses_in(read_small_file(kNodesFile).content), timeout};
+  return nodes.ask(to(contract::kJoinCluster).with(body));
+}
+
+// patronusctl app add gives applications this address. Nodes of release 0.2.0 name no port, so they get no
+// such request.
+int report_redis_port(const Connection& connection, const contract::JoinAnswer& answer, uint16_t port,
+                      contract::JoinRequest renewal) {
+  if (answer.served_redis_port.value_or(0) == port) return kOk;
+  renewal.served_redis_port = port;
+  const Answer<contract::JoinAnswer> reply(ask_known_nodes(renewal, connection.request_timeout()));
+  return reply.status == 200 ? kOk : explain(reply);
+}
+
+}  // namespace
+
+void require_revocations(const std::string& revocations) {
+  if (!revocations.empty()) return;
+  throw Stop{kError,
+             "the nodes have no list of revoked certificates, which HAProxy needs; make one with patronusctl "
+             "tls crl and name it in PATRONUS_TLS_CRL"};
+}
+
+int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token, const std::string& host,
+                      const std::vector<std::string>& names) {
+  const auto own = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  const contract::JoinRequest body{.balancer = host, .names = names, .certificate_request = own.request};
+  const contract::JoinAnswer answer = send_join(token, body, connection.request_timeout());
+  require_revocations(answer.revocations);
+  if (is_there(kEnrolmentFile)) {
+    const File lock = lock_files();
+    leave_cluster();
+  }
+  const BalancerPorts ports = ports_of(answer);
+  or_stop(make_directory(kCertificatesDirectory));
+  Rows written = write_changed(contents_of(answer, ports, own.key, true));
+  for (const auto& row : configure_service(false, false)) written.push_back(row);
+  report(written, connection.format);
+  if (connection.format == Format::kTable) print_line("\nNext:\n  systemctl restart haproxy");
+  return report_redis_port(connection, answer, ports.redis_port,
+                           {.certificate = answer.certificate, .certificate_request = own.request});
+}
+
+int renew_unenrolled(const Connection& connection, bool always) {
+  const std::string pem = content_of(read_small_file(kOwnPem), "; run patronusctl balancer setup first");
+  const tls::Certificate certificate = certificate_in(pem, kOwnPem);
+  const X509* present = certificate.get();
+  const auto key = or_stop(tls::parse_private_key_of(present, pem), "'" + std::string(kOwnPem) + "' ");
+  // With the same key, since the request's signature proves that this machine has it.
+  const auto own = or_stop(tls::make_signing_request_for(key.get()), "OpenSSL made no request: ");
+  const contract::JoinRequest body{.certificate = tls::to_pem(present), .certificate_request = own.request};
+  const Answer<contract::JoinAnswer> reply(ask_known_nodes(body, connection.request_timeout()));
+  if (reply.status == 401) throw Stop{kNotAllowed, shown(problem_of(reply).detail)};
+  if (reply.status != 200) return explain(reply);
+  const bool is_due = always || needs_own_certificate(tls::served_info(pem), {}, ctl::now());
+  const BalancerPorts ports = ports_of(*reply);
+  const Rows written = write_changed(contents_of(*reply, ports, own.key, is_due));
+  if (written.empty() && !is_there(kHaproxyReloadDue)) {
+    report({{kOwnPem, "lasts until " + rfc3339_seconds(tls::not_after(present)) + "; nothing has changed"}},
+           connection.format);
+  } else {
+    report(written, connection.format);
+    reload_haproxy();
+  }
+  return report_redis_port(connection, *reply, ports.redis_port, body);
+}
+
+}  // namespace patronus::ctl::balancer

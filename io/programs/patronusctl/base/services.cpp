@@ -1,0 +1,77 @@
+#include "io/programs/patronusctl/base/services.h"
+
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdlib>
+#include <sstream>
+#include <thread>
+#include <variant>
+
+#include "io/base/text.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/services/backups/offsite/child.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr Duration kProgramPatience = std::chrono::seconds(90);  // as systemd waits
+constexpr Duration kLookAgainAfter = std::chrono::milliseconds(50);
+constexpr Duration kStillWaitingAfter = std::chrono::seconds(10);
+
+std::vector<std::string> systemctl_with(std::vector<std::string> arguments) {
+  arguments.insert(arguments.begin(), "systemctl");
+  return arguments;
+}
+
+}  // namespace
+
+std::string find_program(const std::string& name) {
+  const char* path = std::getenv("PATH");
+  std::istringstream directories(std::string(path == nullptr ? "/usr/bin" : path) + ":/usr/sbin");
+  for (std::string place; std::getline(directories, place, ':');) {
+    if (!place.empty() && ::access(place.append("/").append(name).c_str(), X_OK) == 0) return place;
+  }
+  return "";
+}
+
+void run_program(const std::vector<std::string>& command, const std::string& failure) {
+  const backup::Ended done = or_stop(backup::run_child(command, kProgramPatience), failure);
+  if (done.code != 0) throw Stop{kError, failure + std::string(trimmed(done.output))};
+}
+
+bool has_systemd() { return is_there("/run/systemd/system"); }
+
+void systemctl(const std::vector<std::string>& arguments, const std::string& failure) {
+  run_program(systemctl_with(arguments), failure);
+}
+
+bool systemctl_agrees(const std::vector<std::string>& arguments) {
+  const auto done = backup::run_child(systemctl_with(arguments), kProgramPatience);
+  return done.index() == 0 && std::get<backup::Ended>(done).code == 0;
+}
+
+bool happens_within(Duration patience, const std::function<bool()>& has_happened) {
+  const auto end = std::chrono::steady_clock::now() + patience;
+  while (!has_happened()) {
+    if (std::chrono::steady_clock::now() >= end) return false;
+    std::this_thread::sleep_for(kLookAgainAfter);
+  }
+  return true;
+}
+
+void wait_until(const std::string& what, const std::string& service, Duration patience,
+                const std::function<bool()>& has_happened) {
+  flush_output();
+  const auto end = std::chrono::steady_clock::now() + patience;
+  print_error("waiting until " + what);
+  while (!happens_within(kStillWaitingAfter, has_happened)) {
+    if (std::chrono::steady_clock::now() >= end || systemctl_agrees({"is-failed", "--quiet", service}))
+      throw Stop{kError, "gave up waiting until " + what + "; journalctl -u " + service + " says why"};
+    print_error("still waiting; journalctl -u " + service + " shows what happens");
+  }
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,261 @@
+#include "io/programs/patronusctl/balancer/plan.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "io/programs/patronusctl/balancer/acme.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/openssl.h"
+#include "io/protocols/tls/sign_list.h"
+
+namespace patronus::ctl::balancer::plan_test {
+namespace {
+
+Wanted three() {
+  return {.cluster_id = "c",
+          .revision = Index{10},
+          .authorities = "root",
+          .nodes = {{"a", "10.0.0.1:8443"}, {"b", "10.0.0.2:8443"}, {"c", "node-c.example.org:8443"}},
+          .balancers = {{"a", "10.0.0.1"}, {"b", "10.0.0.2"}, {"c", "10.0.0.3"}},
+          .virtual_address = "10.0.0.100"};
+}
+
+Interface at(const std::string& name, const std::string& address) {
+  return {name, IpAddress::parse(address).value_or(IpAddress{})};
+}
+
+Site site(const std::string& name = "a", const std::string& address = "10.0.0.1") {
+  return {.self = {.name = name, .address = address, .node = name},
+          .interfaces = {at("lo", "127.0.0.1/8"), at("eth0", "192.0.2.7/24"), at("eth1", address + "/24")},
+          .is_free = [](const Address&) { return true; }};
+}
+
+testing::AssertionResult has(const std::string& text, const std::string& part) {
+  return testing::AssertionResult(text.find(part) != std::string::npos) << text;
+}
+
+std::string keepalived(const Wanted& cluster, const Site& here) {
+  return plan_keepalived(cluster, here).text.value_or("unchanged");
+}
+
+int number_after(const std::string& text, const std::string& word) {
+  return std::stoi(text.substr(text.find(word) + word.size()));
+}
+
+Wanted answer(const std::string& id, uint64_t revision) {
+  Wanted one = three();
+  one.cluster_id = id;
+  one.revision = Index{revision};
+  return one;
+}
+
+uint64_t chosen(const std::vector<Wanted>& answers) {
+  return newest_of(answers, three()).value_or(Wanted{}).revision.value;
+}
+
+TEST(BalancerPlan, TextThatCouldBeASettingIsRefused) {
+  EXPECT_EQ(fault_of(three()), std::nullopt);
+  const std::vector<std::function<std::string&(Wanted&)>> places{
+      [](Wanted& one) -> std::string& { return one.nodes[0].id; },
+      [](Wanted& one) -> std::string& { return one.nodes[2].address; },
+      [](Wanted& one) -> std::string& { return one.nodes[0].redis_address = "a:1"; },
+      [](Wanted& one) -> std::string& { return one.nodes[0].etcd_address = "a:1"; },
+      [](Wanted& one) -> std::string& { return one.balancers[1].address; },
+      [](Wanted& one) -> std::string& { return one.virtual_address; },
+      [](Wanted& one) -> std::string& { return one.acme_thumbprint; }};
+  for (const auto& place : places) {
+    for (const std::string more : {"\n", " ", "\"", "${A}", "#", "%"}) {
+      Wanted before = three();
+      Wanted after = three();
+      place(before).insert(0, more);
+      place(after) += more;
+      EXPECT_TRUE(fault_of(before) && fault_of(after)) << place(after);
+    }
+  }
+  Wanted empty = three();
+  empty.nodes.clear();
+  EXPECT_TRUE(fault_of(empty));
+}
+
+TEST(BalancerPlan, ANodeThatLagsTurnsNothingBack) {
+  EXPECT_EQ(chosen({}), 0);
+  EXPECT_EQ(chosen({answer("c", 9)}), 0);
+  EXPECT_EQ(chosen({answer("c", 9), answer("c", 12), answer("c", 10)}), 12);
+}
+
+TEST(BalancerPlan, ARestoredClusterCountsOnceTheFormerOneIsSilent) {
+  EXPECT_EQ(chosen({answer("restored", 3), answer("c", 10)}), 10);
+  EXPECT_EQ(chosen({answer("restored", 3)}), 3);
+  EXPECT_EQ(chosen({answer("recovered", 11), answer("c", 10)}), 11);
+}
+
+TEST(BalancerPlan, WhatWasRevokedStaysSo) {
+  const tls::Validity validity{1'700'000'000, 1'900'000'000};
+  const auto root = std::get<tls::KeyAndCertificate>(tls::make_authority("root", validity));
+  const auto authority = std::get<tls::Authority>(tls::parse_authority(root.key, root.certificate));
+  const auto list = [&](int64_t number) {
+    const tls::ListRequest request{number, validity.not_before, validity.not_after, {}};
+    return tls::to_pem(std::get<tls::Crl>(tls::sign_list(authority, request)).get());
+  };
+  const std::string first = list(1);
+  const std::string second = list(2);
+  EXPECT_EQ(newest_revocations(first, second, root.certificate), second);
+  for (const std::string& offered : {first, std::string(), std::string("junk")})
+    EXPECT_EQ(newest_revocations(second, offered, root.certificate), second);
+  const std::string other = list(2);
+  EXPECT_EQ(newest_revocations(second, other, root.certificate),
+            newest_revocations(other, second, root.certificate));
+
+  Wanted leader = answer("c", 12);
+  Wanted follower = answer("c", 9);
+  leader.authorities = root.certificate;
+  leader.revocations = first;
+  follower.revocations = second;
+  EXPECT_EQ(newest_of({leader, follower}, three()).value_or(Wanted{}).revocations, second);
+}
+
+TEST(BalancerPlan, ItsOwnCertificateIsRenewedForANewNameAndBeforeItsEnd) {
+  constexpr int64_t kDays = int64_t{24} * 3600;
+  const tls::ServedInfo own{"", "", {"a.example.org", "2001:db8::1"}, 0, 400 * kDays};
+  EXPECT_FALSE(needs_own_certificate(own, {"A.example.org", "2001:DB8:0::1"}, 279 * kDays));
+  EXPECT_TRUE(needs_own_certificate(own, {}, 280 * kDays));
+  EXPECT_TRUE(needs_own_certificate(own, {"10.0.0.100"}, 0));
+  EXPECT_TRUE(needs_own_certificate(std::nullopt, {}, 0));
+}
+
+TEST(BalancerPlan, AReloadForgetsTheSharedCertificateAndTheAccount) {
+  Wanted cluster = three();
+  Site here = site();
+  EXPECT_TRUE(
+      has(plan_haproxy(cluster, here).text, "unsetenv CERTIFICATE_LIST\n    unsetenv ACME_THUMBPRINT"));
+  cluster.acme_thumbprint = "x-_1";
+  here.has_shared_certificate = true;
+  const HaproxyPlan plan = plan_haproxy(cluster, here);
+  EXPECT_TRUE(
+      has(plan.text, " setenv CERTIFICATE_LIST /etc/haproxy/certs/list\n    setenv ACME_THUMBPRINT x-_1"));
+  EXPECT_TRUE(plan.problems.empty());
+  here.defaults = "FRONT_CERT=/etc/ssl/own.pem\n";
+  EXPECT_EQ(plan_haproxy(cluster, here).problems.size(), 1);
+}
+
+TEST(BalancerPlan, Port80IsOpenedIfItIsFreeOrItsOwn) {
+  Site here = site();
+  const std::string open = plan_haproxy(three(), here).text;
+  EXPECT_TRUE(has(open, "setenv FRONT_HTTP \":80\""));
+  here.is_free = [](const Address&) { return false; };
+  EXPECT_FALSE(has(plan_haproxy(three(), here).text, "FRONT_HTTP"));
+  EXPECT_EQ(plan_haproxy(three(), here).problems.size(), 1);
+  here.present = open;
+  EXPECT_EQ(plan_haproxy(three(), here).text, open);
+}
+
+TEST(BalancerPlan, TheNodeOnItsMachineKeepsItsPorts) {
+  Wanted cluster = three();
+  cluster.redis_port = 6379;
+  cluster.etcd_port = 2379;
+  cluster.nodes[0].redis_address = "10.0.0.1:6379";
+  cluster.nodes[0].etcd_address = "10.0.0.1:2379";
+  Site here = site();
+  here.self.node.clear();
+  HaproxyPlan plan = plan_haproxy(cluster, here);
+  EXPECT_EQ(plan.redis_port, 0);
+  ASSERT_EQ(plan.problems.size(), 1);
+  EXPECT_TRUE(has(plan.problems[0], "PATRONUS_REDIS_OWN_PORT"));
+
+  cluster.nodes[0].redis_address = "10.0.0.1:16379";
+  plan = plan_haproxy(cluster, here);
+  EXPECT_EQ(plan.redis_port, 6379);
+  EXPECT_FALSE(has(plan.text, "setenv FRONT_ETCD "));
+  EXPECT_TRUE(plan.problems.empty());
+  EXPECT_TRUE(has(plan_haproxy(cluster, site("front", "10.0.0.9")).text, "setenv FRONT_ETCD "));
+}
+
+TEST(BalancerPlan, KeepalivedTalksToTheOthersOnTheInterfaceOfItsAddress) {
+  const std::string text = keepalived(three(), site("b", "10.0.0.2"));
+  EXPECT_TRUE(has(text, "interface eth1\n"));
+  EXPECT_TRUE(
+      has(text, "unicast_src_ip 10.0.0.2\n    unicast_peer {\n        10.0.0.1\n        10.0.0.3\n    }"));
+  EXPECT_TRUE(has(text, "10.0.0.100/32 dev eth1\n"));
+  Wanted alone = three();
+  alone.balancers.resize(1);
+  alone.virtual_address = "192.0.2.10/24";
+  EXPECT_TRUE(has(keepalived(alone, site()), "unicast_peer {\n        127.0.0.1\n"));
+  EXPECT_TRUE(has(keepalived(alone, site()), "192.0.2.10/24 dev eth0\n"));
+}
+
+TEST(BalancerPlan, AllHaveOneRouterIdAndRanksThatCannotOutbidTheHolder) {
+  Wanted cluster = three();
+  cluster.balancers.clear();
+  for (int number = 1; number <= 16; ++number) {
+    cluster.balancers.push_back({"b" + std::to_string(number), "10.0.0." + std::to_string(number)});
+    std::set<int> ids;
+    std::set<int> ranks;
+    for (const contract::EnrolledBalancer& one : cluster.balancers) {
+      const std::string text = keepalived(cluster, site(one.name, one.address));
+      ids.insert(number_after(text, "virtual_router_id "));
+      ranks.insert(number_after(text, "    priority "));
+      ASSERT_LT(*ranks.rbegin(), number_after(text.substr(text.find("vrrp_script holds")), "weight "));
+    }
+    EXPECT_EQ(ids.size(), 1);
+    EXPECT_EQ(ranks.size(), cluster.balancers.size());
+    EXPECT_GE(*ranks.begin(), 1);
+  }
+}
+
+TEST(BalancerPlan, KeepalivedRunsOnlyWhereTheAddressWouldServe) {
+  Wanted cluster = three();
+  EXPECT_EQ(keepalived(cluster, site("removed")), "");
+  Site bound = site();
+  bound.defaults = "FRONT_BIND=10.0.0.1:443\n";
+  EXPECT_EQ(keepalived(cluster, bound), "");
+  EXPECT_EQ(keepalived(cluster, site("a", "10.0.0.77")), "unchanged");
+  for (const std::string address : {"", "172.16.0.1", "2001:db8::1"}) {
+    cluster.virtual_address = address;
+    EXPECT_EQ(keepalived(cluster, site()), "");
+    EXPECT_EQ(plan_keepalived(cluster, site()).problem.empty(), address.empty());
+  }
+}
+
+TEST(BalancerPlan, FindsHttpsOnItsOwnMachine) {
+  EXPECT_EQ(https_listener("").text(), "127.0.0.1:443");
+  EXPECT_EQ(https_listener("FRONT_BIND=\"10.0.0.5:444,10.0.0.6:443\"\n").text(), "10.0.0.5:444");
+  EXPECT_EQ(https_listener("FRONT_BIND=:::443\n").text(), "[::1]:443");
+}
+
+contract::AcmeTask task() {
+  return {
+      .directory = "https://ca.example.org:14000/dir", .email = "me@example.org", .names = {"A.example.org"}};
+}
+
+TEST(BalancerAcme, LegoGetsTheAccountsKeyWhereItLooksForIt) {
+  const auto run = std::get<LegoRun>(lego_run(task(), "lego", "/d"));
+  EXPECT_EQ(run.account_key_file, "/d/accounts/ca.example.org_14000/me@example.org/keys/me@example.org.key");
+  EXPECT_EQ(run.result_files, "/d/certificates/a.example.org");
+  EXPECT_EQ(run.command.front(), "lego");
+}
+
+TEST(BalancerAcme, NoTextLeavesTheDirectoryOrBecomesAnOption) {
+  std::vector<contract::AcmeTask> tasks(6, task());
+  tasks[0].email = "../../me@example.org";
+  tasks[1].directory = "https://../dir";
+  tasks[2].directory = "http://ca.example.org/dir";
+  tasks[3].names = {"a.example.org,b.example.org"};
+  tasks[4].names = {"*.example.org"};
+  tasks[5].names = {};
+  for (const contract::AcmeTask& one : tasks) EXPECT_EQ(lego_run(one, "lego", "/d").index(), 1);
+}
+
+TEST(BalancerAcme, TheCauseIsLegosLastEntry) {
+  EXPECT_EQ(cause_in("2026/01/02 03:04:05 [INFO] acme: Registering account\n!!!! HEADS UP !!!!\n"
+                     "2026/01/02 03:04:06 Could not obtain certificates:\n\terror: 403 \x1b[1m\n"),
+            "Could not obtain certificates: error: 403 ?[1m");
+}
+
+}  // namespace
+}  // namespace patronus::ctl::balancer::plan_test
