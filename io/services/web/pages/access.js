@@ -286,7 +286,7 @@ export const access = {
       "Access",
       !session.user?.provider && button("Change password", change_password, { role: "viewer" }),
       may("admin") && button("Replace signing key", rotate, { role: "admin" }),
-      may("admin") && h("a", { class: "button", href: "#/history" }, "Audit log"),
+      may("admin") && h("a", { class: "button", href: "#/history?show=actions,logins" }, "Audit log"),
     ),
     may("admin") &&
       card(

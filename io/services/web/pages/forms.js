@@ -26,8 +26,10 @@ export const input = field;
 export const invalid = (field, reason) => new Problem(422, { errors: [{ field, reason }] });
 
 // Nodes of release 20a673b report no version.
-export const needs_version_2 = () =>
-  /** @type {any} */ (app).data.status?.value?.cluster_version >= 2 ? "" : "This needs cluster version 2: finish the upgrade of all nodes.";
+const needs_version = (/** @type {number} */ version) =>
+  app.data.status?.value?.cluster_version >= version ? "" : `This needs cluster version ${version}: finish the upgrade of all nodes.`;
+export const needs_version_2 = () => needs_version(2);
+export const needs_version_3 = () => needs_version(3);
 
 /** Shows what a form would destroy, and lets it pass when it is sent again. @param {string[]} losses */
 export function confirm_losses(losses) {

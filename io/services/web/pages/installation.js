@@ -69,7 +69,7 @@ export function file_command(verb, direction, file) {
 // or a machine of their own, and stay as they are: their sentences say where they run.
 /** @type {(text: string) => string} */
 export const completed = text =>
-  text.replace(/patronusctl (?!setup|balancer|backup run)(tls \w+|node recover)?/g, (all, verb) => {
+  text.replace(/patronusctl (?!setup|balancer (?:setup|renew|certificate set)|backup run)(tls \w+|node recover)?/g, (all, verb) => {
     if (verb?.startsWith("tls")) return installed({ usual: all, local: `build/${all} --dir .run/tls` });
     return as_installed(all) + (verb ? installed({ usual: "", local: " --cluster-secret-file .run/tls/cluster-secret" }) : "");
   });

@@ -39,6 +39,7 @@ const GROUPS = /** @type {[string, {letter: string, id: string, name: string, mo
     [
       { letter: "b", id: "backups", name: "Backups" },
       { letter: "a", id: "access", name: "Access" },
+      { letter: "t", id: "notifications", name: "Notifications" },
       { letter: "c", id: "settings", name: "Settings" },
     ],
   ],

@@ -2,10 +2,12 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { request, write } from "./api.js";
+import { balancer_card, balancer_need } from "./balancers.js";
 import { chart, charts, past, range_buttons } from "./past.js";
 import { ask } from "./dialog.js";
 import { ask_live, needs_version_2 } from "./forms.js";
 import { installed, log_command, start_command } from "./installation.js";
+import { invitation_card, invitation_needs, invite } from "./invitations.js";
 import { behind, condition, disks, node_table, outcome, verdict, why_no_transfer, zone_outlook } from "./status.js";
 import { tolerance, transfer } from "./transfer.js";
 import { button, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
@@ -90,27 +92,15 @@ const weigh = node =>
     run: async body => void (await write("PUT", `cluster/nodes/${encodeURIComponent(node.id)}/weight`, body)),
   });
 
-const add_node = () =>
-  ask({
-    title: "Add a node",
-    text: "This creates a token with which one new machine can join. The node receives the state and then gets a vote.",
-    label: "Create token",
-    command: "patronusctl node invite",
-    run: async () => {
-      const { token } = await write("POST", "cluster/join-tokens", undefined, { keyed: false });
-      return [
-        h("p", {}, "Install Patronus on the new machine, and run this there within an hour:"),
-        command(`patronusctl setup --yes --join '${token}'\nsystemctl enable --now patronusd`, { is_elsewhere: true }),
-      ];
-    },
-  });
-
 // Containers are added by their own files, and need no token.
 function add_button(status) {
   const [text, line] = installed({
     usual: [],
     compose: ["In deploy/compose, this adds a fourth node. The file says how to add more.", "docker compose -f compose.yml -f fourth-node.yml up -d"],
-    kubernetes: ["In deploy/kubernetes, raise count in kustomization.yaml. Each node needs a machine of its own.", "kubectl apply -k ."],
+    kubernetes: [
+      "Raise replicas in the chart's values, upgrade, and run update.sh. With the plain manifests, raise count in kustomization.yaml. Each node needs a machine of its own.",
+      "helm upgrade RELEASE deploy/helm/patronus --reuse-values --set replicas=5",
+    ],
   });
   if (text) return button("Add node", () => ask({ title: "Add a node", text, command: line }), { role: "" });
   const why_not = installed({
@@ -120,7 +110,7 @@ function add_button(status) {
     local: "make run always has three nodes.",
     dev: "A development node stays alone.",
   });
-  return button("Add node", add_node, { role: "admin", why_not });
+  return button("Add node", () => invite("node"), { role: "admin", why_not });
 }
 
 const is_down = id => app.data.status?.value?.nodes?.find(node => node.id === id)?.healthy === false;
@@ -134,7 +124,7 @@ export const nodes = {
           { name: "node", path: `cluster/nodes/${encodeURIComponent(app.id)}`, every: 2, of: app.id },
           !is_down(app.id) && past(`metrics/timeseries?node=${encodeURIComponent(app.id)}`),
         ].filter(Boolean)
-      : [disks]),
+      : [disks, balancer_need, ...invitation_needs()]),
   ],
   view() {
     const status = app.data.status?.value;
@@ -161,6 +151,8 @@ export const nodes = {
         ),
         node_table(status),
       ),
+      balancer_card(),
+      invitation_card(),
     ];
   },
 };

@@ -8,11 +8,10 @@ import { application_card, list_needs } from "./application_list.js";
 import { all_policies, arrow, is_broken, named } from "./network.js";
 import { ask_nodes, read, who_answers } from "./api.js";
 import { chart_of, charts, past, range_buttons } from "./past.js";
-import { completed } from "./installation.js";
 import { latest } from "./live.js";
-import { answer, disks, node_table, places, verdict, why_no_transfer } from "./status.js";
+import { answer, disks, finding_text, help_for, node_table, places, verdict, why_no_transfer } from "./status.js";
 import { timeline, window_of } from "./timeline.js";
-import { ago, button, card, command, count, duration, isolated, line, since, state } from "./ui.js";
+import { ago, button, card, command, count, duration, line, since, state } from "./ui.js";
 
 export const overview = {
   title: () => "Overview",
@@ -214,8 +213,6 @@ function backup_state(backup) {
   ];
 }
 
-const sentence = (text, name) => (name && text.startsWith(name) ? text : text.charAt(0).toUpperCase() + text.slice(1));
-const with_code = text => completed(text).split("`").map((part, at) => (at % 2 ? h("code", {}, part) : part));
 const SEVERITIES = { ok: "advice", warning: "warning", critical: "critical" };
 
 // What to try on a new cluster.
@@ -267,20 +264,14 @@ function to_do() {
     h(
       "ul",
       { class: "body stack", role: "list" },
-      findings.map(({ severity, code, node, text, remedy, command: line, last_resort }) => {
-        // The command has a line of its own, to copy it.
-        // completed() has adapted it to the installation already.
-        // A last resort, such as to remove a node, is not for copying in a hurry.
-        const has_line = line && !last_resort;
-        const rest = has_line && remedy.endsWith(line) ? remedy.slice(0, -line.length) : remedy;
-        return h(
+      findings.map(finding =>
+        h(
           "li",
-          { key: `${code} ${node} ${text}` },
-          h("p", {}, state(SEVERITIES[severity], isolated(sentence(text, node)))),
-          rest && h("p", { class: "soft small" }, with_code(sentence(rest, "patronusctl"))),
-          has_line && command(completed(line), { is_elsewhere: true }),
-        );
-      }),
+          { key: `${finding.code} ${finding.node} ${finding.text}` },
+          h("p", {}, state(SEVERITIES[finding.severity], finding_text(finding.text, finding.node))),
+          help_for(finding),
+        ),
+      ),
       trouble,
     ),
   );

@@ -3,7 +3,7 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { ask_nodes, contact, who_answers } from "./api.js";
 import { completed, installed, start_command } from "./installation.js";
-import { command, count, duration, icon, list, since, state, table } from "./ui.js";
+import { command, count, duration, icon, isolated, list, sentence, since, state, table } from "./ui.js";
 
 const NUMBERS = ["No", "One", "Two", "Three"];
 
@@ -132,6 +132,25 @@ function leading(status) {
   if (status.leader && change?.leader === status.leader)
     parts[0] = h("span", {}, `${status.leader} has led for `, since(change.time));
   return h("p", { class: "soft" }, parts, ` · term ${status.term} · page served by ${app.node ?? contact.node}`);
+}
+
+// A name at the beginning keeps its case.
+const capitalized = (text, name) => (name && text.startsWith(name) ? text : sentence(text));
+const with_code = text => completed(text).split("`").map((part, at) => (at % 2 ? h("code", {}, part) : part));
+
+// The text of a finding or an event about `name`.
+export const finding_text = (text, name) => isolated(capitalized(text, name));
+
+// Its remedy. The command has a line of its own, to copy it, unless it is a last resort, such as to remove a node: that is
+// not for copying in a hurry.
+export function help_for({ remedy, command: line, last_resort = false }) {
+  const has_line = line && !last_resort;
+  const rest = has_line && remedy.endsWith(line) ? remedy.slice(0, -line.length) : remedy;
+  return [
+    rest && h("p", { class: "soft small" }, with_code(capitalized(rest, "patronusctl"))),
+    // completed() has adapted it to the installation already.
+    has_line && command(completed(line), { is_elsewhere: true }),
+  ];
 }
 
 // Why leadership can't move now; empty if it can.

@@ -32,7 +32,7 @@ function lost_at(now, measured = new Map()) {
   return Math.min(app.leaderless_since, now - Math.max(0, ...latest));
 }
 
-// Who led when, on one axis with marks for other events.
+// Who led when, on one axis with marks {key, at, title} for what else happened.
 export function timeline(changes, window_ms, measured, marks = []) {
   const now = Date.now();
   const begin = now - window_ms;
@@ -89,9 +89,9 @@ export function timeline(changes, window_ms, measured, marks = []) {
         .filter(mark => Date.parse(mark.at) > begin)
         .map(mark =>
           h("div", {
-            key: `mark ${mark.revision}`,
+            key: `mark ${mark.key}`,
             class: "mark",
-            title: `${mark.action} ${mark.object}`,
+            title: mark.title,
             style: { left: at(Date.parse(mark.at)) },
           }),
         ),

@@ -1,0 +1,201 @@
+// The load balancers, their one address and their certificate, on the Nodes page.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { may, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { needs_version_3 } from "./forms.js";
+import { installed } from "./installation.js";
+import { invite } from "./invitations.js";
+import { cluster_now, named } from "./network.js";
+import { expire } from "./poll.js";
+import { button, card, command, count, duration, empty, facts, isolated, list, pending, quoted, state, table, time_of, under } from "./ui.js";
+
+/**
+ * @typedef {{fingerprint: string, issuer: string, names?: string[], not_before: string, not_after: string}} Certificate
+ * @typedef {{name: string, address: string, node: ?string, enrolled: boolean, state: string, silent_ms: ?number, checks: boolean,
+ *   haproxy_runs: ?boolean, ready_nodes: ?number, holds_address: ?boolean, error?: string, certificate: ?Certificate,
+ *   certificate_current: ?boolean, certificate_overdue?: boolean}} Balancer
+ * @typedef {{due: boolean, renewing: ?string, error: ?string, retry_at: ?string}} Acme
+ * @typedef {{items: Balancer[], host: ?string, names: string[], virtual_address: ?string, settling?: boolean,
+ *   certificate: ?Certificate, uncovered_names?: string[], acme: ?Acme}} Balancers
+ */
+
+// Certificates are renewed when a third of their life is left, so with a sixth something has gone wrong.
+const LIFE_LEFT_MIN = 1 / 6;
+
+export const balancer_need = { name: "balancers", path: "cluster/balancers", every: 2 };
+
+/** @type {(one: Balancer) => [string, string]} */
+function condition(one) {
+  if (one.state === "down") return ["critical", one.silent_ms == null ? "down" : `down for ${duration(one.silent_ms)}`];
+  if (!one.enrolled) return ["advice", "checks the nodes"];
+  if (one.state !== "up") return ["unknown", "not heard yet"];
+  if (one.haproxy_runs === false) return ["critical", "HAProxy doesn't run"];
+  if (one.ready_nodes === 0) return ["critical", "finds no ready node"];
+  return one.error ? ["warning", "up, with an error"] : ["ok", "up"];
+}
+
+/** @param {Certificate} certificate */
+function expiry({ not_before, not_after }) {
+  const left = Date.parse(not_after) - cluster_now();
+  if (left <= 0) return state("critical", "expired", time_of(not_after));
+  const text = `expires in ${duration(left)}`;
+  const is_late = left < (Date.parse(not_after) - Date.parse(not_before)) * LIFE_LEFT_MIN;
+  return is_late ? state("warning", text, time_of(not_after)) : h("time", { datetime: not_after, title: time_of(not_after) }, text);
+}
+
+/** @param {Balancer} one */
+function certificate_view({ certificate, certificate_current, certificate_overdue }) {
+  if (!certificate) return "–";
+  return [
+    certificate_current === false && [certificate_overdue ? state("warning", "outdated") : state("unknown", "being replaced"), ", "],
+    expiry(certificate),
+    h("span", { class: "soft small line", title: `SHA-256 ${certificate.fingerprint}` }, "from ", named(certificate.issuer)),
+  ];
+}
+
+/** @type {(all: Balancers, one: Balancer) => void} */
+function remove(all, one) {
+  const working = all.items.filter(each => ["ok", "warning", "advice"].includes(condition(each)[0]));
+  ask({
+    title: `Remove the load balancer ${one.name}`,
+    danger: true,
+    label: "Remove load balancer",
+    confirm: one.name,
+    text: `The cluster forgets it, and revokes its credential and its certificate.${one.node ? ` The node ${one.node} on its machine stays.` : ""} To come back, it must be set up again.`,
+    effects: [["Load balancers that work", working.length, working.filter(each => each !== one).length]],
+    command: `patronusctl balancer remove ${quoted(one.name)}`,
+    run: async () => {
+      await write("DELETE", `cluster/balancers/${encodeURIComponent(one.name)}`, undefined, { keyed: false });
+      expire("balancers");
+    },
+  });
+}
+
+/** @param {Balancer} one */
+const state_view = one => [state(...condition(one), undefined), one.error && h("span", { class: "soft small line" }, isolated(one.error))];
+
+/** @type {(all: Balancers) => {name: string, class?: string, width?: string, value: (row: Balancer) => unknown, view?: (row: Balancer) => unknown}[]} */
+const columns = all => [
+  {
+    name: "Load balancer",
+    class: "wrap",
+    width: "20%",
+    value: one => one.name,
+    view: one => [
+      named(one.name),
+      " ",
+      one.holds_address && h("span", { class: "badge leader" }, "virtual address"),
+      !one.enrolled && h("span", { class: "badge" }, "not enrolled"),
+      h("span", { class: "narrow" }, state_view(one)),
+      one.enrolled && under([one.address, one.ready_nodes != null && ` · ${count(one.ready_nodes, "ready node")}`]),
+      one.certificate && under(["Certificate: ", certificate_view(one)]),
+    ],
+  },
+  { name: "State", class: "middle wrap", value: one => condition(one)[1], view: state_view },
+  {
+    name: "Address",
+    class: "middle wrap",
+    width: "14%",
+    value: one => one.address,
+    view: one => [one.address, one.node && h("span", { class: "soft small line" }, `beside ${one.node}`)],
+  },
+  { name: "Ready nodes", class: "middle end", width: "11%", value: one => one.ready_nodes },
+  { name: "Certificate", class: "middle wrap", width: "21%", value: one => one.certificate?.not_after, view: certificate_view },
+  ...(may("admin") && all.items.some(one => one.enrolled)
+    ? [
+        {
+          name: "Actions",
+          class: "end tight",
+          width: "112px",
+          value: () => "",
+          view: (/** @type {Balancer} */ one) =>
+            one.enrolled && button("Remove", () => remove(all, one), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Remove ${one.name}` })),
+        },
+      ]
+    : []),
+];
+
+/** @param {Balancers} all */
+function holder_of({ items, settling }) {
+  const holders = items.filter(one => one.holds_address).map(one => one.name);
+  if (holders.length === 1) return state("ok", `${holders[0]} has it`, undefined);
+  if (settling || items.some(one => one.state === "unknown")) return state("unknown", "it may be moving", undefined);
+  return state("critical", holders.length ? `${list(holders)} have it at once` : "no load balancer reports that it has it", undefined);
+}
+
+/** @param {Acme} acme */
+function renewal_of({ due, renewing, error, retry_at }) {
+  if (renewing) return state("advice", `${renewing} is asking for a certificate`, undefined);
+  if (!error) return due ? state("advice", "by ACME, due", undefined) : "by ACME";
+  return [
+    state("warning", `ACME has failed${retry_at ? `; the next attempt is at ${time_of(retry_at)}` : ""}`, undefined),
+    h("span", { class: "soft small line" }, isolated(error)),
+  ];
+}
+
+/** What the enrolled ones share. @param {Balancers} all */
+function shared_facts(all) {
+  const { host, names, virtual_address, certificate, uncovered_names = [], acme } = all;
+  const own = ["Each has its own, which the cluster signs. ", h("code", {}, "patronusctl balancer certificate"), " gives them one that browsers trust."];
+  return facts([
+    ["Clients use", [host, ...names].filter(Boolean).join(", ") || null],
+    ["Virtual address", virtual_address ? [virtual_address, " · ", holder_of(all)] : "none"],
+    [
+      "Certificate",
+      certificate
+        ? [
+            `for ${certificate.names?.join(", ") || "no name"} from `,
+            named(certificate.issuer),
+            " · ",
+            expiry(certificate),
+            uncovered_names.length > 0 && [" · ", state("warning", `it lacks ${list(uncovered_names)}`, undefined)],
+          ]
+        : own,
+    ],
+    ["Renewal", acme ? renewal_of(acme) : certificate && "by hand"],
+  ]);
+}
+
+const none_yet = () =>
+  empty(
+    "No load balancer checks the nodes",
+    ...installed({
+      usual: /** @type {[string, object?]} */ ([
+        "A load balancer sends clients to the nodes that are ready. To put one beside a node, run this as root on the node's machine:",
+        command("patronusctl balancer setup --host dashboard.example.org", { is_elsewhere: true }),
+      ]),
+      kubernetes: ["In Kubernetes, the Service sends clients to the nodes that are ready."],
+    }),
+  );
+
+/** @param {Balancers} all */
+function content(all) {
+  if (all.items.length === 0) return none_yet();
+  const enrol = installed({
+    usual: /** @type {unknown} */ ([" ", h("code", {}, "patronusctl balancer setup"), " on its machine enrols it."]),
+    local: null,
+    compose: null,
+    kubernetes: null,
+  });
+  return [
+    all.items.some(one => one.enrolled) && h("div", { class: "body above", key: "shared" }, shared_facts(all)),
+    table("balancers", all.items, columns(all), one => `${one.enrolled} ${one.name}`),
+    all.items.some(one => !one.enrolled) &&
+      h("p", { class: "body below soft small", key: "others" }, "A load balancer that isn't enrolled is known only by its health checks.", enrol),
+  ];
+}
+
+export function balancer_card() {
+  const { value, problem } = app.data.balancers ?? {};
+  const is_old = !value && problem && (problem.status === 404 || needs_version_3());
+  const waiting = is_old ? h("p", { class: "soft" }, "They appear when the nodes are upgraded.") : pending("balancers");
+  const why_not = app.data.status?.value?.signs_certificates ? needs_version_3() : "This cluster doesn't sign certificates, so it can't invite a machine.";
+  return card(
+    "Load balancers",
+    value ? content(value) : h("div", { class: "body" }, waiting),
+    // Other installations bring their load balancers along.
+    installed({ usual: true, local: false, compose: false, kubernetes: false, dev: false }) &&
+      button("Add load balancer", () => invite("balancer"), { role: "admin", why_not }),
+  );
+}

@@ -1,0 +1,160 @@
+// The history of findings and alarms: those that are open, and the one that a notification links to.
+import { h } from "./view.js";
+import { app, notify, update } from "./state.js";
+import { explain, read_all, write } from "./api.js";
+import { start_command } from "./installation.js";
+import { cluster_now, named } from "./network.js";
+import { expire } from "./poll.js";
+import { finding_text, help_for } from "./status.js";
+import { button, card, command, count, duration, icon, pending, sentence, state, time_of } from "./ui.js";
+
+/**
+ * @typedef {{kind: string, id: ?string, name: ?string}} Subject
+ * @typedef {{id: string, code: string, subject: Subject, severity: string, text: string, remedy: string, command: ?string,
+ *   last_resort?: boolean, began_at: string, ended_at: ?string, flaps: number, in_maintenance: boolean,
+ *   acknowledged: ?{name: string, at: string}}} ClusterEvent
+ */
+
+const OPEN_SHOWN = 5;
+/** The page that has a subject's id in its address, by the subject's kind. @type {Record<string, string>} */
+const SUBJECT_PAGES = { node: "nodes", application: "applications", namespace: "state", site: "sites", policy: "policies" };
+
+const linked_id = () => app.query.get("event");
+const path_of = (/** @type {string} */ id) => `cluster/events/${encodeURIComponent(id)}`;
+
+export const event_needs = () => [
+  { name: "open_events", every: 2, load: () => read_all("cluster/events?state=open", false) },
+  ...(linked_id() ? [{ name: "event", path: path_of(linked_id()), every: 2 }] : []),
+];
+
+/** @type {(event: ClusterEvent, row: ?HTMLElement) => Promise<void>} */
+async function acknowledge(event, row) {
+  try {
+    Object.assign(event, await write("POST", `${path_of(event.id)}/acknowledge`, undefined, { keyed: false }));
+    row?.focus(); // the button disappears
+  } catch (problem) {
+    notify("critical", explain(problem, true));
+  }
+  expire("open_events", "events", "event");
+  update();
+}
+
+/** @param {ClusterEvent} event */
+export const severity_of = ({ severity }) => h("b", { class: severity }, icon(severity), " ", sentence(severity));
+
+/** @param {ClusterEvent} event */
+export const text_of = ({ text, subject }) => finding_text(text, subject.name);
+
+/** @param {ClusterEvent} event */
+export function length_of({ began_at, ended_at }) {
+  const length = duration((ended_at ? Date.parse(ended_at) : cluster_now()) - Date.parse(began_at));
+  return ended_at ? `lasted ${length}` : `open for ${length}`;
+}
+
+/** @param {Subject} subject */
+function subject_link({ kind, id, name }) {
+  if (kind === "balancer") return h("a", { href: "#/nodes" }, "Load balancers");
+  if (!id || !SUBJECT_PAGES[kind]) return null;
+  return h("a", { href: `#/${SUBJECT_PAGES[kind]}/${encodeURIComponent(id)}` }, `${sentence(kind)} `, named(name ?? id));
+}
+
+/** The line below an event's text. `times` says when it began or ended. @type {(event: ClusterEvent, times: ?string) => object} */
+export function facts_of({ subject, flaps, in_maintenance, acknowledged }, times) {
+  const parts = [
+    times,
+    flaps > 0 && h("b", {}, `flapped ${flaps === 1 ? "once" : count(flaps, "time")}`),
+    in_maintenance && "in maintenance",
+    acknowledged && h("span", { title: time_of(acknowledged.at) }, "acknowledged by ", named(acknowledged.name)),
+    subject_link(subject),
+  ];
+  return h("p", { class: "soft small" }, parts.filter(Boolean).map((part, at) => [at > 0 && " · ", part]));
+}
+
+/** The command of a dead node's finding is a last resort, so the one that starts the node comes first. @param {ClusterEvent} event */
+export const help_of = event => [
+  event.code === "silent" && event.subject.id && command(start_command([event.subject.id])),
+  help_for(event),
+];
+
+/** @param {ClusterEvent} event */
+function event_row(event) {
+  const { id, began_at, ended_at, acknowledged } = event;
+  const onclick = (/** @type {{target: HTMLElement}} */ { target }) => acknowledge(event, target.closest("li"));
+  return h(
+    "li",
+    { key: id, tabindex: -1 },
+    severity_of(event),
+    h(
+      "div",
+      {},
+      h("p", {}, text_of(event)),
+      facts_of(event, `Began ${time_of(began_at)}${ended_at ? ` · ended ${time_of(ended_at)}` : ""}`),
+      !ended_at && h("div", { class: "help" }, help_of(event)),
+    ),
+    h(
+      "span",
+      { class: "aside" },
+      ended_at ? state("ok", `over, ${length_of(event)}`) : h("span", { class: "soft" }, length_of(event)),
+      !ended_at && !acknowledged && button("Acknowledge", onclick, /** @type {any} */ ({ name: `Acknowledge: ${event.text}` })),
+    ),
+  );
+}
+
+/** @param {ClusterEvent[]} events */
+const event_list = events => h("ul", { class: "alarms events", role: "list" }, events.map(event_row));
+/** @param {unknown} content */
+const body = content => h("div", { class: "body" }, content);
+
+/** Null until it has arrived: the data may still be those of another link. @returns {?{value?: ClusterEvent, problem?: {status: number}}} */
+const linked = () => (linked_id() && app.data.event?.path === path_of(linked_id()) ? app.data.event : null);
+
+export function linked_event_card() {
+  const data = linked();
+  if (!data) return null;
+  const missing = "The cluster doesn't have this event. It keeps only the latest ones.";
+  const content = data.value
+    ? event_list([data.value])
+    : body(data.problem?.status === 404 ? h("p", { class: "soft" }, missing) : pending("event"));
+  return h(
+    "div",
+    { class: "linked", key: `event ${linked_id()}`, mounted: () => scrollTo(0, 0) },
+    card("Linked event", content, h("a", { href: "#/history" }, "Close")),
+  );
+}
+
+/** @type {(a: ClusterEvent, b: ClusterEvent) => number} */
+const by_urgency = (a, b) =>
+  Number(b.severity === "critical") - Number(a.severity === "critical") || Date.parse(b.began_at) - Date.parse(a.began_at);
+
+export function open_events_card() {
+  const { value, problem } = app.data.open_events ?? {};
+  const status = app.data.status?.value;
+  /** @type {(content: unknown) => object} */
+  const only = content => card("Open events", body(content));
+  if (status?.cluster_version < 3 || (!value && problem?.status === 404))
+    return only(h("p", { class: "soft" }, "The cluster records events once the upgrade of all nodes is finished."));
+  if (!value) return only(pending("open_events"));
+  const others = value.filter((/** @type {ClusterEvent} */ event) => event.id !== linked()?.value?.id).sort(by_urgency);
+  const is_blind = status?.healthy === false;
+  const blind = ["No event begins or ends while nobody can write. The ", h("a", { href: "#/overview" }, "Overview"), " shows what is wrong."];
+  if (others.length === 0) {
+    if (is_blind) return only(h("p", {}, blind));
+    return value.length > 0 ? null : only(h("p", {}, state("ok", "None."), h("span", { class: "soft" }, " A problem appears here once it has lasted a few seconds.")));
+  }
+  const shows_all = Boolean(app.shows_all_events);
+  const toggle = () => {
+    app.shows_all_events = !shows_all;
+    update();
+  };
+  return card(
+    others.length < value.length ? "Other open events" : "Open events",
+    event_list(shows_all ? others : others.slice(0, OPEN_SHOWN)),
+    is_blind && h("span", { class: "soft small" }, blind),
+    others.length > OPEN_SHOWN &&
+      h(
+        "button",
+        { type: "button", class: "plain", "aria-expanded": String(shows_all), onclick: toggle },
+        shows_all ? "Show the most serious" : `Show all ${count(others.length, "event")}`,
+      ),
+  );
+}

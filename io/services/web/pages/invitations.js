@@ -1,0 +1,126 @@
+// Invitations, with which machines join as nodes or load balancers.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { may, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { ask_live, needs_version_3 } from "./forms.js";
+import { cluster_now } from "./network.js";
+import { expire } from "./poll.js";
+import { button, card, command, count, duration, quoted, table, time_of, under } from "./ui.js";
+
+/** @typedef {{id: string, kind: string, count: number, used_by: string[], expires_at: string}} Invitation */
+
+const PATH = "cluster/join-tokens";
+/** @type {Record<string, string>} */
+const KINDS = { node: "Node", balancer: "Load balancer" };
+/** By the value of --expires. @type {Record<string, {name: string, seconds: number}>} */
+const LIFETIMES = {
+  "10m": { name: "10 minutes", seconds: 600 },
+  "1h": { name: "1 hour", seconds: 3600 },
+  "24h": { name: "1 day", seconds: 86_400 },
+  "168h": { name: "7 days", seconds: 604_800 },
+};
+
+export const invitation_needs = () => (may("admin") ? [{ name: "invitations", path: PATH, every: 3 }] : []);
+
+/** A new machine is set up like the others: with a load balancer if they have one. @type {(kind: string, token: string) => string} */
+function join_command(kind, token) {
+  if (kind === "balancer") return `patronusctl balancer setup --join '${token}'`;
+  const has_balancers = app.data.balancers?.value?.items.some((/** @type {{node: ?string}} */ one) => one.node);
+  return `patronusctl setup --yes ${has_balancers ? "--balancer" : "--start"} --join '${token}'`;
+}
+
+/** Nodes of release 0.2.0 take no body, and answer with the token and its expiry only. @param {object} [wanted] */
+async function create(wanted) {
+  const { token, expires_at, kind = "node", count: machines = 1 } = await write("POST", PATH, wanted, { keyed: false });
+  expire("invitations");
+  const where = machines === 1 ? "the new machine" : `each of the ${machines} machines`;
+  return [
+    h("p", {}, `Install Patronus on ${where}, and run this there as root before ${time_of(expires_at)}. It is shown only once.`),
+    command(join_command(kind, token), { is_elsewhere: true }),
+  ];
+}
+
+/** @param {string} kind */
+export function invite(kind) {
+  if (needs_version_3())
+    return ask({
+      title: "Add a node",
+      text: "With this invitation, one new machine can join within an hour. The node receives the state and then gets a vote.",
+      label: "Create invitation",
+      command: "patronusctl node invite",
+      run: () => create(),
+    });
+  ask_live({
+    title: "Invite machines",
+    text: "A node receives the cluster secret and the state, and then gets a vote. A load balancer receives neither.",
+    label: "Create invitation",
+    fields: [
+      { name: "kind", label: "They join as", value: kind, options: Object.entries(KINDS) },
+      { name: "count", label: "Machines", type: "number", value: 1, min: 1, required: true, class: "half" },
+      { name: "expires", label: "Valid for", value: "1h", options: Object.entries(LIFETIMES).map(([id, { name }]) => [id, name]), class: "half" },
+    ],
+    command: values =>
+      [
+        "patronusctl node invite",
+        values.kind !== "node" && `--kind ${values.kind}`,
+        Number(values.count) > 1 && `--count ${Number(values.count)}`,
+        values.expires !== "1h" && `--expires ${values.expires}`,
+      ]
+        .filter(Boolean)
+        .join(" "),
+    run: (/** @type {Record<string, any>} */ values) =>
+      create({ kind: values.kind, count: values.count, expires_in_seconds: LIFETIMES[values.expires].seconds }),
+  });
+}
+
+/** @param {Invitation} invitation */
+const revoke = ({ id }) =>
+  ask({
+    title: `Revoke the invitation ${id}`,
+    danger: true,
+    label: "Revoke invitation",
+    text: "No other machine can join with it. Those that have joined stay.",
+    command: `patronusctl node uninvite ${quoted(id)}`,
+    run: async () => {
+      await write("DELETE", `${PATH}/${encodeURIComponent(id)}`, undefined, { keyed: false });
+      expire("invitations");
+    },
+  });
+
+/** @param {Invitation} invitation */
+function use_of({ count: machines, used_by }) {
+  const names = used_by.filter(Boolean).join(", ");
+  return `${used_by.length} of ${count(machines, "machine")}${names && `: ${names}`}`;
+}
+
+/** @param {Invitation} invitation */
+const expiry = ({ expires_at }) =>
+  h("time", { datetime: expires_at, title: time_of(expires_at) }, `in ${duration(Date.parse(expires_at) - cluster_now())}`);
+
+/** @type {{name: string, class?: string, width?: string, value: (row: Invitation) => unknown, view?: (row: Invitation) => unknown}[]} */
+const COLUMNS = [
+  {
+    name: "Invitation",
+    class: "wrap",
+    width: "20%",
+    value: one => one.id,
+    view: one => [h("code", {}, one.id), under(`${KINDS[one.kind] ?? one.kind}, used by ${use_of(one)}`), under(["expires ", expiry(one)])],
+  },
+  { name: "For", class: "middle", value: one => KINDS[one.kind] ?? one.kind },
+  { name: "Used by", class: "middle wrap", width: "30%", value: use_of },
+  { name: "Expires", class: "middle", value: one => one.expires_at, view: expiry },
+  {
+    name: "Actions",
+    class: "end tight",
+    width: "112px",
+    value: () => "",
+    view: one => button("Revoke", () => revoke(one), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke the invitation ${one.id}` })),
+  },
+];
+
+/** Nothing while there are none. */
+export function invitation_card() {
+  const items = app.data.invitations?.value?.items;
+  return may("admin") && items?.length > 0 && card("Invitations", table("invitations", items, COLUMNS));
+}

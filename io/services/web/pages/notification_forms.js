@@ -1,0 +1,188 @@
+// The dialogs of the Notifications page.
+import { h } from "./view.js";
+import { app, notify, update } from "./state.js";
+import { explain, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { ask_live } from "./forms.js";
+import { expire } from "./poll.js";
+import { command, icon, isolated, list, quoted } from "./ui.js";
+
+/**
+ * @typedef {import("./notifications.js").Target} Target
+ * @typedef {Record<string, any>} Values
+ */
+
+const TEST_TIMEOUT_MS = 20_000; // the node waits for the target, and then writes the result
+const PAUSES = [
+  { id: "30m", name: "30 minutes", seconds: 1800 },
+  { id: "2h", name: "2 hours", seconds: 7200 },
+  { id: "8h", name: "8 hours", seconds: 28_800 },
+  { id: "24h", name: "1 day", seconds: 86_400 },
+  { id: "168h", name: "7 days", seconds: 604_800 },
+];
+
+const SECRET = { name: "secret", type: "password", autocomplete: "new-password" };
+const LOGIN = [
+  { name: "user", label: "User (optional)", autocomplete: "off", class: "half" },
+  { ...SECRET, label: "Password or token", class: "half" },
+];
+/** `fields` are those that only some kinds have. @type {Record<string, {name: string, example: string, hint: string, fields: Values[]}>} */
+export const KINDS = {
+  webhook: {
+    name: "Webhook",
+    example: "https://hooks.example.org/patronus",
+    hint: "It receives signed JSON.",
+    fields: [{ ...SECRET, label: "Signing secret (optional)", hint: "Empty: the cluster makes one, and shows it once." }],
+  },
+  slack: { name: "Slack", example: "https://hooks.slack.com/services/…", hint: "That of an incoming webhook.", fields: [] },
+  teams: { name: "Teams", example: "https://….logic.azure.com/workflows/…", hint: "That of a workflow that posts to a channel.", fields: [] },
+  ntfy: { name: "ntfy", example: "https://ntfy.example.org/topic", hint: "It ends with the topic.", fields: LOGIN },
+  alertmanager: { name: "Alertmanager", example: "https://alertmanager.example.org:9093", hint: "Alertmanager's own address.", fields: LOGIN },
+  mail: {
+    name: "Mail",
+    example: "smtps://mail.example.org",
+    hint: "The mail server, with smtp:// or smtps://.",
+    fields: [
+      { name: "to", label: "To", required: true, hint: "Separate addresses by commas." },
+      { name: "from", label: "From (optional)" },
+      LOGIN[0],
+      { ...LOGIN[1], label: "Password (optional)" },
+    ],
+  },
+  heartbeat: {
+    name: "Heartbeat",
+    example: "https://watchdog.example.org/ping/…",
+    hint: "The cluster calls it regularly, so that the service there notices when all nodes are dead.",
+    fields: [],
+  },
+};
+
+const path_of = (/** @type {string} */ name) => `notifications/targets/${encodeURIComponent(name)}`;
+const addresses = (/** @type {string} */ text = "") => text.split(/[\s,;]+/).filter(Boolean);
+
+/** @type {(method: string, path: string, body?: object, options?: object) => Promise<any>} */
+const change = (method, path, body, options) => write(method, path, body, { keyed: false, ...options }).finally(() => expire("notifications"));
+
+/** Never throws, since a new secret is shown with the result. @type {(name: string) => Promise<[string, string]>} */
+async function send_test(name) {
+  try {
+    const { delivered, node, error } = await change("POST", `${path_of(name)}/test`, undefined, { timeout_ms: TEST_TIMEOUT_MS });
+    return delivered ? ["ok", `${name} has accepted the test from ${node}.`] : ["critical", `The test from ${node} didn't reach ${name}: ${error}`];
+  } catch (problem) {
+    return ["critical", `The test of ${name} has no result. ${explain(problem)}`];
+  }
+}
+
+/** @param {Target} target */
+export async function test_target({ name }) {
+  notify("advice", `Sending a test to ${name}…`, 0, `test ${name}`);
+  const [kind, text] = await send_test(name);
+  notify(kind, text, kind === "ok" ? 8 : 30, `test ${name}`);
+}
+
+/** The URL and the secret stay out of it, as they should stay out of a shell's history. @param {Values} values */
+const add_command = ({ name, kind, to, from, user, secret, authority, test }) =>
+  [
+    `patronusctl notify add ${name ? quoted(name) : "NAME"} URL --kind ${kind}`,
+    ...addresses(to).map(address => `--to ${quoted(address)}`),
+    from && `--from ${quoted(from)}`,
+    user && `--user ${quoted(user)}`,
+    secret && !user && "--secret-file FILE", // with a user, it asks for the password
+    authority && "--target-ca FILE",
+    test && "--test",
+  ]
+    .filter(Boolean)
+    .join(" ");
+
+/** What the form has, without the empty fields. @param {HTMLFormElement} form */
+const entered = form =>
+  Object.fromEntries(
+    [...new FormData(form)].map(([name, value]) => [name, name === "secret" ? value : String(value).trim()]).filter(([, value]) => value),
+  );
+
+/** @param {string} kind */
+function fields_of(kind) {
+  const { example, hint, fields } = KINDS[kind];
+  const oninput = (/** @type {{target: HTMLInputElement & {form: HTMLFormElement}}} */ { target }) => {
+    if (target.name === "kind") {
+      // A secret that was typed for one kind means something else for another.
+      if (target.form.secret) target.form.secret.value = "";
+      Object.assign(app.dialog, { fields: fields_of(target.value), problem: null });
+    }
+    app.dialog.command = add_command(entered(target.form));
+    update();
+  };
+  const authority = h(
+    "details",
+    { key: "authority", oninput },
+    h("summary", {}, "The target has a certificate of a private authority"),
+    h("label", {}, "The authority's certificate, in PEM", h("textarea", { name: "authority", spellcheck: "false" })),
+  );
+  return [
+    { name: "name", label: "Name", required: true, placeholder: "ops", autocomplete: "off", class: "half" },
+    { name: "kind", label: "Kind", value: kind, options: Object.entries(KINDS).map(([id, { name }]) => [id, name]), class: "half" },
+    { name: "url", label: "URL", required: true, placeholder: example, autocomplete: "off", spellcheck: "false", hint: `${hint} Only its host is shown again.` },
+    ...fields,
+    { name: "wanted", view: () => authority, read: entered },
+    { name: "test", label: "Send a test", type: "checkbox", value: true },
+  ].map(field => ({ ...field, oninput }));
+}
+
+export const add_target = () =>
+  ask({
+    title: "Add a target",
+    label: "Add target",
+    fields: fields_of("webhook"),
+    command: add_command({ kind: "webhook", test: true }),
+    run: async (/** @type {Values} */ { wanted: { test, to, ...wanted } }, /** @type {(text: string) => void} */ progress) => {
+      const { name, secret } = await change("POST", "notifications/targets", { ...wanted, ...(to && { to: addresses(to) }) });
+      if (test) progress("Sending a test…");
+      const [kind, text] = test ? await send_test(name) : [];
+      return [
+        h("p", {}, `${name} is added.`),
+        secret && [h("p", {}, "The receiver checks signatures with this secret. Copy it, since it is shown only once:"), command(secret, { is_elsewhere: true })],
+        kind && h("div", { class: `note ${kind}` }, icon(kind), h("span", {}, isolated(text))),
+      ];
+    },
+  });
+
+/** @param {Target} target */
+export const remove_target = ({ name }) =>
+  ask({
+    title: `Remove the target ${name}`,
+    danger: true,
+    label: "Remove target",
+    confirm: name,
+    text: "It gets no more notifications, not even the end of an event that is open. Its URL and its secret are deleted.",
+    command: `patronusctl notify remove ${quoted(name)}`,
+    run: async () => void (await change("DELETE", path_of(name))),
+  });
+
+export const pause = () =>
+  ask_live({
+    title: "Pause notifications",
+    label: "Pause",
+    text: "Use this during planned work. Heartbeats continue. Afterwards, the targets get what is still wrong.",
+    fields: [{ name: "length", label: "For", value: "2h", options: PAUSES.map(({ id, name }) => [id, name]) }],
+    command: ({ length }) => `patronusctl notify pause ${length}`,
+    run: async (/** @type {Values} */ { length }) =>
+      void (await change("PUT", "notifications/pause", { seconds: PAUSES.find(({ id }) => id === length)?.seconds })),
+  });
+
+export const resume = () =>
+  change("DELETE", "notifications/pause").then(
+    () => notify("ok", "Notifications are sent again."),
+    problem => notify("critical", explain(problem, true)),
+  );
+
+/** @param {import("./notifications.js").Notifications} all */
+export const confirm_targets = ({ targets, paused_until }) =>
+  ask({
+    title: "Confirm the targets",
+    label: "Send notifications",
+    text:
+      `This cluster then sends to ${list(targets.filter(one => one.needs_confirmation).map(one => one.name))}${paused_until ? ", and the pause ends" : ""}. ` +
+      "Confirm if it replaces the original. If it is a copy for tests, remove the targets instead.",
+    command: "patronusctl notify resume",
+    run: async () => void (await change("DELETE", "notifications/pause")),
+  });

@@ -1,0 +1,122 @@
+// The targets to which the cluster sends notifications of its events.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { may } from "./api.js";
+import { needs_version_3 } from "./forms.js";
+import { named } from "./network.js";
+import { KINDS, add_target, confirm_targets, pause, remove_target, resume, test_target } from "./notification_forms.js";
+import { ago, button, card, command, count, empty, icon, isolated, pending, since, state, table, time_of, title, under } from "./ui.js";
+
+/**
+ * @typedef {{name: string, kind: string, host: string, to?: string[], delivered_at: ?string, failing_since: ?string,
+ *   error: ?string, error_at: ?string, waiting: number, needs_confirmation: boolean}} Target
+ * @typedef {{targets: Target[], paused_until: ?string, paused_by: ?string, needs_confirmation: boolean}} Notifications
+ */
+
+/** @type {(label: string, onclick: () => unknown, more?: object) => object} */
+const admin_button = (label, onclick, more) => button(label, onclick, { role: "admin", why_not: needs_version_3(), ...more });
+
+/** @type {(all: Notifications, target: Target) => [string, unknown]} */
+function condition(all, target) {
+  if (target.needs_confirmation) return ["warning", "waits for confirmation"];
+  if (target.failing_since) return ["critical", ["failing for ", since(target.failing_since)]];
+  if (target.error) return ["warning", "the last attempt failed"];
+  if (all.paused_until && target.kind !== "heartbeat") return ["unknown", "paused"];
+  return target.delivered_at ? ["ok", "works"] : ["unknown", "not tested yet"];
+}
+
+/** @type {(all: Notifications, target: Target) => unknown} */
+const state_view = (all, target) => [
+  state(...condition(all, target), undefined),
+  target.waiting > 0 && ` · ${count(target.waiting, "notification")} to send`,
+  target.error && h("span", { class: "soft small line", title: target.error_at && `Since ${time_of(target.error_at)}` }, isolated(target.error)),
+];
+
+const kind_of = (/** @type {Target} */ { kind }) => KINDS[kind]?.name ?? kind;
+const place_of = (/** @type {Target} */ { host, to }) => (to?.length ? `${to.join(", ")} through ${host}` : host);
+// The cluster doesn't record each call of a heartbeat.
+const delivery_of = (/** @type {Target} */ { kind, delivered_at }) => (kind === "heartbeat" && delivered_at ? "not recorded" : ago(delivered_at));
+
+/** @type {(all: Notifications) => {name: string, class?: string, width?: string, value: (row: Target) => unknown, view?: (row: Target) => unknown}[]} */
+const columns = all => [
+  {
+    name: "Target",
+    class: "wrap",
+    width: "32%",
+    value: target => target.name,
+    view: target => [
+      named(target.name),
+      h("span", { class: "soft small line" }, `${kind_of(target)} · `, named(place_of(target))),
+      h("span", { class: "narrow" }, state_view(all, target)),
+      under(["Last delivery: ", delivery_of(target)]),
+    ],
+  },
+  { name: "State", class: "middle wrap", value: target => condition(all, target)[0], view: target => state_view(all, target) },
+  { name: "Last delivery", class: "middle", width: "16%", value: target => target.delivered_at, view: delivery_of },
+  {
+    name: "Actions",
+    class: "end tight wrap",
+    width: "160px",
+    value: () => "",
+    view: target => [
+      admin_button("Test", () => test_target(target), {
+        kind: "plain",
+        name: `Test ${target.name}`,
+        why_not: target.needs_confirmation ? "Confirm the targets first." : "",
+      }),
+      admin_button("Remove", () => remove_target(target), { kind: "plain", name: `Remove ${target.name}` }),
+    ],
+  },
+];
+
+/** One request ends the pause and confirms the targets, so there is never a button for only one of them. @param {Notifications} all */
+function notices(all) {
+  /** @type {(key: string, text: unknown, action: unknown) => object} */
+  const note = (key, text, action) => h("div", { class: "note warning", key }, icon("warning"), h("span", {}, text), action);
+  return [
+    all.needs_confirmation &&
+      note(
+        "confirm",
+        [h("b", {}, "This cluster was restored or forked."), " The targets of the original get nothing until you confirm them."],
+        admin_button("Confirm targets", () => confirm_targets(all)),
+      ),
+    all.paused_until &&
+      note(
+        "paused",
+        [h("b", {}, `Notifications are paused until ${time_of(all.paused_until)}`), all.paused_by && [", by ", named(all.paused_by)], "."],
+        !all.needs_confirmation && admin_button("Resume", resume),
+      ),
+  ];
+}
+
+/** @type {(heading: string, text: string, ...next: unknown[]) => object} */
+const only = (heading, text, ...next) => h("section", { class: "card", key: "none" }, empty(heading, text, ...next));
+
+export const notifications = {
+  title: () => "Notifications",
+  needs: () => (may("admin") ? [{ name: "notifications", path: "notifications", every: 2 }] : []),
+  view() {
+    /** @type {{value?: Notifications, problem?: {status: number}}} */
+    const { value: all, problem } = app.data.notifications ?? {};
+    if (!may("admin"))
+      return [title("Notifications"), only("Only administrators see the targets", "The History page has the events that are sent to them.", h("a", { href: "#/history" }, "History"))];
+    if (!all && problem && (problem.status === 404 || needs_version_3()))
+      return [title("Notifications"), only("No notifications yet", "The cluster can send them once the upgrade of all nodes is finished.")];
+    if (!all) return [title("Notifications"), pending("notifications")];
+    return [
+      title("Notifications", all.targets.length > 0 && !all.paused_until && admin_button("Pause", pause, { key: "pause" }), admin_button("Add target", add_target, { key: "add" })),
+      notices(all),
+      all.targets.length > 0
+        ? card(
+            "Targets",
+            table("targets", all.targets, columns(all), target => target.name),
+            h("span", { class: "soft small" }, "They are told when an ", h("a", { href: "#/history" }, "event"), " begins and when it ends."),
+          )
+        : only(
+            "Nobody is told of a failure",
+            "The cluster can tell a webhook, Slack, Teams, ntfy, Alertmanager or a mailbox when a problem begins and when it ends.",
+            command("patronusctl notify add ops https://hooks.example.org/patronus"),
+          ),
+    ];
+  },
+};
