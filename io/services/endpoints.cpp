@@ -25,6 +25,7 @@ std::span<const Operation> etcd_cluster_operations();
 std::span<const Operation> etcd_election_operations();
 std::span<const Operation> etcd_key_operations();
 std::span<const Operation> etcd_lease_operations();
+std::span<const Operation> event_operations();
 std::span<const Operation> factor_operations();
 std::span<const Operation> group_operations();
 std::span<const Operation> health_operations();
@@ -105,6 +106,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"cluster", config_operations},
                                    {"cluster", secret_operations},
                                    {"cluster", weight_operations},
+                                   {"cluster", event_operations},
                                    {"applications", access_point_operations},
                                    {"sites", import_operations},
                                    {"sites", alarm_operations},

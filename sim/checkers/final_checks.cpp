@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
+#include "io/services/events/limits.h"
 #include "sim/world/violation.h"
 #include "sim/world/world.h"
 
@@ -119,6 +120,14 @@ void World::pass_locks_on() {
     throw Violation("liveness", "lock client " + std::to_string(late - lockers_.begin() + 1) +
                                     " still waits for a lock after all others have released it");
   no_lock_outlives_its_lease();
+}
+
+void World::demand_ended_events() {
+  const Instant limit = events_.now() + profile_.by_slowest_clock(limits::kEventQuietMax + 1min);
+  while (!history_of_events_.must_end().empty() && events_.next() <= limit) events_.step();
+  if (!history_of_events_.must_end().empty())
+    throw Violation("events", "still open after all is healed: " + history_of_events_.must_end());
+  if (history_of_events_.events() > 0) count("worlds with events");
 }
 
 // What was popped is delivered or returns, also if its node has died.

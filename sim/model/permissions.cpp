@@ -129,6 +129,8 @@ constexpr Row kRows[] = {
     // The cluster. The status needs no credential, but one that is sent is checked.
     {kNobody,   kUnlimited, "GET",    "/api/v1/cluster/status"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/history /api/v1/cluster/findings /api/v1/cluster/upgrade"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/events /api/v1/cluster/events/{id}"},
+    {kOperator, kUnlimited, "POST",   "/api/v1/cluster/events/{id}/acknowledge"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/nodes /api/v1/cluster/nodes/{id}"},
     {kOperator, kUnlimited, "POST",   "/api/v1/admin/force-election /api/v1/admin/drain /api/v1/admin/undrain"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/upgrade/hold /api/v1/cluster/upgrade/finish"},

@@ -43,6 +43,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
       checkers_(hosts_, events_, profile_.responses,
                 [this](const Entry& entry, const Applied& applied, const Store& state) {
                   auditor_.after_commit(entry, applied, state, events_.now());
+                  history_of_events_.after_commit(state);
                   if (!workers_.empty()) work_.after_commit(entry, applied, state.kv());
                 }),
       locks_(profile_, [this]() -> const Keys& { return checkers_.keys(); }),
@@ -208,6 +209,7 @@ void World::finish() {
     demand_progress();
     if (profile_.examined) examine();
     if (profile_.trusts_reports) trust_reports();
+    demand_ended_events();
     no_lock_outlives_its_lease();
     if (archive_) archive_->demand_complete_archive();
   }

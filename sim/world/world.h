@@ -15,6 +15,7 @@
 #include "sim/checkers/calm_checker.h"
 #include "sim/checkers/change_checker.h"
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/event_checker.h"
 #include "sim/checkers/health_checker.h"
 #include "sim/checkers/lock_checker.h"
 #include "sim/checkers/loss_checker.h"
@@ -220,6 +221,7 @@ class World final : private Network::Hosts {
   void demand_rest(Instant limit);
   void compare_databases(Instant limit);
   void examine();
+  void demand_ended_events();
   void no_flapping() const;
   // trust.cpp
   void trust_reports();
@@ -283,6 +285,7 @@ class World final : private Network::Hosts {
   OpHistory history_;
   uint64_t next_value_ = 0;
   Onlooker onlooker_;
+  EventChecker history_of_events_;
   Checkers checkers_;
   LockChecker locks_;
   ChangeChecker changes_;

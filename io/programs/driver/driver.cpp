@@ -388,6 +388,7 @@ void Driver::flush() {
   recorder_.follow_leader(!node_.raft().leader().empty(), now_.mono);
   retune();
   keep_signing_key();
+  record_events();
   follow_shortage();
   drain_if_leaving();
   if (draining_) continue_drain();

@@ -24,6 +24,7 @@
 #include "io/programs/driver/gate.h"
 #include "io/services/cluster/node_status.h"
 #include "io/services/etcd/rpc/server.h"
+#include "io/services/events/recorder.h"
 #include "io/services/redis/server.h"
 #include "io/services/sdwan/recorder.h"
 #include "io/services/services.h"
@@ -250,6 +251,9 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   void drain_if_leaving();
   void continue_drain();
   void leave_as_removed(std::string reason);
+  // events.cpp
+  void record_events();
+  void keep_drain_mark();
   // keys.cpp: adds what the state lacks.
   void write_own(WriteOp&& op);
   void keep_signing_key();
@@ -336,6 +340,8 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   SettingTexts settings_told_;  // to the ports
   Retune tuned_;
   history::Recorder recorder_;
+  events::Recorder event_recorder_;
+  Instant maintenance_ends_;  // of an operator's drain
   bool told_setup_token_ = false;
   std::string shortage_;  // as last reported to the node
   struct Draining {

@@ -112,6 +112,7 @@ void add_commands(const Verb& top) {
   add_site_commands(top);
   add_policy_commands(top);
   add_audit_commands(top);
+  add_event_commands(top);
   add_api_command(top);
   add_backup_commands(top);
   add_export_commands(top);

@@ -15,7 +15,7 @@ constexpr size_t kTypingErrorsMax = 2;
 
 // A verb that no task names is listed with the last.
 constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
-    {"Check the cluster", "status doctor history"},
+    {"Check the cluster", "status doctor history event"},
     {"Set it up", "setup init-admin balancer tls render bench"},
     {"Operate it", "node leader config upgrade secret key"},
     {"Log in", "login logout session"},

@@ -27,6 +27,9 @@ void add_namespace_survey(contract::ClusterStatus& out, const StateView& store) 
     out.namespaces_near_quota.push_back({one.name, one.bytes, one.quota_bytes.value_or(0)});
   for (const ApplicationSize& one : applications_near_quota(store))
     out.applications_near_quota.push_back({one.name, one.bytes, one.quota_bytes.value_or(0)});
+}
+
+void add_namespace_advice(contract::ClusterStatus& out, const StateView& store) {
   const auto add_some = [](std::vector<std::string>& some, const auto& texts) {
     for (const std::string& one : texts | std::views::take(limits::kNamespacesInStatusMax))
       some.push_back(one);
@@ -69,7 +72,9 @@ contract::PublicStatus public_status(const ClusterService& node, const Status& s
           .ctl_command = status.needs_admin || !is_served ? node.ctl_command : ""};
 }
 
-contract::ClusterStatus complete_status(const ClusterService& node, Now now) {
+}  // namespace
+
+contract::ClusterStatus status_without_advice(const ClusterService& node, Now now) {
   const Status status = node.control.node_status();
   contract::ClusterStatus out{public_status(node, status)};
   out.ctl_command = node.ctl_command;
@@ -93,6 +98,14 @@ contract::ClusterStatus complete_status(const ClusterService& node, Now now) {
   add_namespace_survey(out, node.state);
   add_exports(out, node.state, node.cluster_stamp(now));
   out.nodes = all_nodes(node, status, now);
+  return out;
+}
+
+namespace {
+
+contract::ClusterStatus complete_status(const ClusterService& node, Now now) {
+  contract::ClusterStatus out = status_without_advice(node, now);
+  add_namespace_advice(out, node.state);
   return out;
 }
 

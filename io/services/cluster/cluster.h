@@ -17,5 +17,7 @@ namespace patronus::api {
 [[nodiscard]] ReportsById reports_with_replicas(const ClusterService& node, Now now);
 // The members and then the replicas, with what only their reports tell.
 [[nodiscard]] std::vector<NodeView> all_nodes(const ClusterService& node, const Status& status, Now now);
+// The complete status, without what only leads to advice and takes long to find.
+[[nodiscard]] contract::ClusterStatus status_without_advice(const ClusterService& node, Now now);
 
 }  // namespace patronus::api

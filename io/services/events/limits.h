@@ -14,10 +14,11 @@ inline constexpr size_t kEndedEventsKept = 400;
 inline constexpr size_t kStoredEventsMax = 2'000;  // also while dropping lags behind
 inline constexpr Duration kEndedEventAgeMax = 90 * 24h;
 inline constexpr size_t kEventTextBytesMax = 600;  // each of its texts
+inline constexpr size_t kEventKeyBytes = 512;      // more than a key counts in the quota, besides its value
 inline constexpr size_t kEventsPerWrite = 24;
 inline constexpr size_t kEventsDroppedPerWrite = 48;
 
-inline constexpr Duration kEventInterval = 1s;    // between two looks at the findings
+inline constexpr Duration kRecorderInterval = 1s;    // between two looks at the findings
 inline constexpr size_t kSitesPerSecond = 2'000;  // with more sites and paths, alarms are seen less often
 inline constexpr Duration kEventStall = 5s;       // after a longer pause, the recorder starts afresh
 
@@ -29,12 +30,14 @@ inline constexpr Duration kUpgradeHoldDown = 5min;
 // A shorter one is an event if it comes so often, each time within kEventEpisodeGap.
 inline constexpr size_t kEventEpisodes = 4;
 inline constexpr Duration kEventEpisodeGap = 2min;
+inline constexpr size_t kProblemsTrackedMax = 1'000;  // beyond it, those that went away are forgotten at once
 
 // How long a problem is away before its event ends. After a return it is twice the time that it was away.
 inline constexpr Duration kEventQuiet = 10s;
 inline constexpr Duration kAlarmQuiet = 75s;
 inline constexpr Duration kBackupQuiet = 45s;  // a new leader reports a failing target after half a minute
 inline constexpr Duration kEventQuietMax = 5min;
+inline constexpr Duration kNewLeaderQuiet = 10s;  // is added until a new leader has heard everybody
 inline constexpr Duration kFlapWriteInterval = 10s;
 
 inline constexpr Duration kOutageMin = 5s;  // beyond two election timeouts

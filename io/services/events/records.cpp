@@ -149,8 +149,8 @@ std::string identity_of(const contract::ClusterEvent& event) {
          subject.endpoint;
 }
 
-std::string new_event_id(const contract::ClusterEvent& event) {
-  return short_hash(identity_of(event) + ' ' + std::to_string(event.began_at.unix_ms));
+std::string new_event_id(const contract::ClusterEvent& event, uint64_t number) {
+  return short_hash(identity_of(event) + ' ' + std::to_string(event.began_at.unix_ms) + ' ' + to_hex(number));
 }
 
 std::string id_of_outage_after(const LeaderChange& last) {

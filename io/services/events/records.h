@@ -1,4 +1,4 @@
-// The history of findings and alarms, as keys of the state. Only the leader's recorder writes events.
+// The history of findings and alarms, as keys of the state. Only the recorder writes events.
 #pragma once
 
 #include <cstdint>
@@ -48,7 +48,7 @@ struct StoredEvent {
 
 // Equal for events about the same problem. Of those, at most one is open.
 [[nodiscard]] std::string identity_of(const contract::ClusterEvent& event);
-[[nodiscard]] std::string new_event_id(const contract::ClusterEvent& event);
+[[nodiscard]] std::string new_event_id(const contract::ClusterEvent& event, uint64_t number);
 
 // A lost majority can't be written while it lasts. The next leader records it, begun and ended at once. Its
 // id follows from the last leader before it, so nodes know it meanwhile.

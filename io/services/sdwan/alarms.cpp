@@ -7,6 +7,8 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
+#include "io/services/events/limits.h"
+#include "io/services/events/records.h"
 #include "io/services/sdwan/network_metrics.h"
 #include "io/services/sdwan/probes/alarms.h"
 #include "io/services/sdwan/probes/limits.h"
@@ -15,13 +17,59 @@
 namespace patronus::api {
 namespace {
 
-sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
+sdwan::Alarms present_alarms(const SdwanService& node, Now now,
+                             const sdwan::AlarmChoice& is_wanted = nullptr) {
   const Tables& tables = node.state.tables();
   if (tables.sites().empty()) return {};
   node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kCopiedRowWork);
   const NodeId leader = node.control.leader_id();
   const bool is_cut_off = node.is_cut_off(leader, now);
-  return sdwan::find_alarms(tables, node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId());
+  return sdwan::find_alarms(tables, node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId(),
+                            is_wanted);
+}
+
+// A site or line that keeps failing has its alarm also while it answers.
+sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
+  sdwan::Alarms alarms = present_alarms(node, now);
+  const size_t present = alarms.all.size();
+  for (const events::StoredEvent& stored : events::open_events(node.state)) {
+    const contract::ClusterEvent& event = stored.event;
+    const bool is_line = event.code == "line_down";
+    if (event.flaps == 0 || event.in_maintenance || (!is_line && event.code != "site_down")) continue;
+    const Site* site = node.state.tables().site(event.subject.id);
+    if (site == nullptr || site->fields.details.is_in_maintenance(node.cluster_stamp(now).wall_ms)) continue;
+    const std::vector<SiteEndpoint>& lines = site->fields.endpoints;
+    const auto is_meant = [&](const SiteEndpoint& line) {
+      return !is_line || line.address == event.subject.endpoint;
+    };
+    const auto answers = [&](const SiteEndpoint& line) {
+      const EndpointState* state = node.state.tables().endpoint(site->id, line.address);
+      return is_meant(line) && state != nullptr && state->reachable;
+    };
+    const auto line = std::ranges::find_if(lines, answers);
+    if (line == lines.end()) continue;
+    const std::string name = "site \"" + site->fields.name + "\"";
+    alarms.all.push_back(
+        {.code = is_line ? "line_down" : "site_down",
+         .is_critical = event.severity == contract::EventSeverity::kCritical,
+         .site = site,
+         .line = is_line ? &*line : nullptr,
+         .since_wall_ms = event.began_at.unix_ms,
+         .text = (is_line ? "the " + line->interface_type + " line of " + name + " (" + line->address + ")"
+                          : name) +
+                 " answers at the moment, but has failed " + std::to_string(event.flaps + 1) + " times",
+         .remedy = event.remedy});
+  }
+  if (alarms.all.size() > present) std::ranges::stable_partition(alarms.all, &sdwan::Alarm::is_critical);
+  return alarms;
+}
+
+contract::EventSubject subject_of_alarm(const sdwan::Alarm& alarm) {
+  if (const Policy* policy = alarm.policy())
+    return {contract::SubjectKind::kPolicy, policy->id, policy->fields.name};
+  if (alarm.site == nullptr || alarm.code == "sites_never_seen") return {contract::SubjectKind::kNetwork};
+  return {contract::SubjectKind::kSite, alarm.site->id, alarm.site->fields.name,
+          alarm.line == nullptr ? "" : alarm.line->address};
 }
 
 contract::AlarmView alarm_view(const sdwan::Alarm& alarm) {
@@ -89,6 +137,32 @@ std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now)
     one.remedy = alarm.remedy;
   }
   return found;
+}
+
+events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds& subjects, Now now) {
+  size_t others = 0;
+  sdwan::Alarms alarms = present_alarms(node, now, [&](const sdwan::Alarm& alarm) {
+    if (alarm.code == "sites_never_seen") return true;
+    return subjects.contains(alarm.site != nullptr ? alarm.site->id : alarm.policies.front()->id) ||
+           others++ <= limits::kOpenEventsMax;
+  });
+  events::Survey survey{.left_out = alarms.left_out};
+  for (sdwan::Alarm& alarm : alarms.all) {
+    const contract::EventSubject subject = subject_of_alarm(alarm);
+    const std::string command =
+        subject.kind == contract::SubjectKind::kSite     ? "patronusctl site show " + subject.id
+        : subject.kind == contract::SubjectKind::kPolicy ? "patronusctl policy show " + subject.id
+                                                         : "patronusctl alarm list";
+    survey.problems.push_back({.code = std::string(alarm.code),
+                               .subject = subject,
+                               .severity = alarm.is_critical ? contract::EventSeverity::kCritical
+                                                             : contract::EventSeverity::kWarning,
+                               .text = std::move(alarm.text),
+                               .remedy = alarm.remedy + ". This shows more: " + command,
+                               .command = command,
+                               .began_at = {alarm.code.ends_with("_down") ? alarm.since_wall_ms : 0}});
+  }
+  return survey;
 }
 
 const std::string& network_metrics(SdwanService& node, Now now) {

@@ -13,6 +13,7 @@
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/endpoints.h"
+#include "io/services/events/event_write.h"
 #include "sim/workload/authenticator.h"
 #include "tests/io/services/accounts/fake_provider.h"
 #include "tests/io/services/contract.h"
@@ -43,6 +44,12 @@ void Contract::check_node() {
 void Contract::check_cluster() {
   check("clusterStatus", "GET /api/v1/cluster/status", 200);
   check("clusterHistory", "GET /api/v1/cluster/history", 200);
+  events::EventWrite outage((*api_.node).store());
+  outage.add_outage({.id = "e", .code = "no_quorum", .began_at = {1}, .ended_at = {2}}, Index{1});
+  ASSERT_TRUE(api_.node.write(std::move(outage).finish(2).value()));
+  check("clusterEvent", "GET /api/v1/cluster/events/e", 200);
+  check("acknowledgeEvent", "POST /api/v1/cluster/events/e/acknowledge", 200);
+  check("clusterEvents", "GET /api/v1/cluster/events", 200);
   check("upgrade", "GET /api/v1/cluster/upgrade", 200);
   check("holdUpgrade", "POST /api/v1/cluster/upgrade/hold", 200);
   check("finishUpgrade", "POST /api/v1/cluster/upgrade/finish", 200);

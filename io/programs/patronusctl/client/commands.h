@@ -18,6 +18,7 @@ void add_cluster_commands(const Verb& top);
 void add_completion_command(const Verb& top);
 void add_config_commands(const Verb& top);
 void add_doctor_command(const Verb& top);
+void add_event_commands(const Verb& top);
 // export postgres
 void add_export_commands(const Verb& top);
 // init-admin

@@ -29,7 +29,7 @@ class AlarmSearch {
  public:
   AlarmSearch(const Tables& tables, int64_t now_wall_ms) : tables_(tables), now_wall_ms_(now_wall_ms) {}
 
-  Alarms run() && {
+  Alarms run(const AlarmChoice& is_wanted) && {
     for (const auto& [id, site] : tables_.sites()) look_at(site);
     std::vector<FailingPolicy> unexplained;
     for (const auto& [id, policy] : tables_.policies()) {
@@ -39,6 +39,7 @@ class AlarmSearch {
         unexplained.push_back(*failing);
     }
     group(unexplained);
+    if (is_wanted) choose(is_wanted);
     for (Alarm& alarm : found_.all) describe(alarm);
     std::ranges::stable_sort(found_.all, [](const Alarm& a, const Alarm& b) {
       return std::tuple(b.is_critical, b.policies.size(), std::string_view(a.text)) <
@@ -48,6 +49,17 @@ class AlarmSearch {
   }
 
  private:
+  void choose(const AlarmChoice& is_wanted) {
+    std::vector<Alarm> chosen;
+    for (const bool critical : {true, false}) {
+      for (const Alarm& alarm : found_.all) {
+        if (alarm.is_critical == critical && is_wanted(alarm)) chosen.push_back(alarm);
+      }
+    }
+    found_.left_out = found_.all.size() - chosen.size();
+    found_.all = std::move(chosen);
+  }
+
   void add_cause(Alarm alarm) {
     causes_.emplace(alarm.site, found_.all.size());
     found_.all.push_back(std::move(alarm));
@@ -179,8 +191,9 @@ class AlarmSearch {
 
 }  // namespace
 
-Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader) {
-  Alarms found = AlarmSearch(tables, now_wall_ms).run();
+Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader,
+                   const AlarmChoice& is_wanted) {
+  Alarms found = AlarmSearch(tables, now_wall_ms).run(is_wanted);
   if (cut_off_leader.empty() || found.sites_in_maintenance == tables.sites().size()) return found;
   found.all.insert(
       found.all.begin(),

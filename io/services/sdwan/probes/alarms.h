@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,10 +33,14 @@ struct Alarm {
 struct Alarms {
   std::vector<Alarm> all;  // the most serious first
   size_t sites_in_maintenance = 0;
+  size_t left_out = 0;
 };
 
+using AlarmChoice = std::function<bool(const Alarm&)>;
+
 // A site in maintenance raises no alarm, nor does a policy that begins or ends there. `cut_off_leader` names
-// the leader if it hears no site.
-[[nodiscard]] Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader);
+// the leader if it hears no site. `is_wanted` is asked for the critical alarms first, before they have texts.
+[[nodiscard]] Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader,
+                                 const AlarmChoice& is_wanted = nullptr);
 
 }  // namespace patronus::sdwan

@@ -1,0 +1,108 @@
+// patronusctl event.
+#include <algorithm>
+#include <cctype>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "io/base/time_text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/cluster/events.h"
+#include "io/contract/limits.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/commands.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct EventGiven {
+  std::string id;
+  std::string code;
+  std::string since;
+  bool only_open = false;
+  uint64_t limit = 100;
+};
+
+std::string start_of_events(const std::string& typed) {
+  if (typed.empty()) return "";
+  if (const std::optional<int64_t> time = parse_time(typed)) return rfc3339(*time);
+  if (const std::optional<Duration> ago = parse_duration(typed)) return rfc3339(wall_now_ms() - in_ms(*ago));
+  throw Stop{kUsage, "--since is a duration such as 2h or 7d, or a time such as 2026-03-01T12:00:00Z"};
+}
+
+std::string typed_event_id(std::string id) {
+  std::erase_if(id, [](unsigned char one) { return std::isspace(one) != 0; });
+  std::ranges::transform(id, id.begin(),
+                         [](unsigned char one) { return static_cast<char>(std::tolower(one)); });
+  if (id.empty()) throw Stop{kUsage, "ID is empty; patronusctl event list shows the ids"};
+  return id;
+}
+
+std::string event_severity(const contract::ClusterEvent& event) {
+  return event.severity == contract::EventSeverity::kCritical ? "critical" : "warning";
+}
+
+std::string event_end(const contract::ClusterEvent& event) {
+  if (!event.is_open()) return rfc3339_seconds(event.ended_at.unix_ms / 1000);
+  return event.in_maintenance ? "in maintenance" : "open";
+}
+
+int list_events(Cluster& cluster, const EventGiven& given) {
+  const auto request = to(contract::kListEvents)
+                           .query("limit", shown(given.limit))
+                           .query("state", given.only_open ? "open" : "")
+                           .query("since", start_of_events(given.since))
+                           .query("code", given.code);
+  const auto row_of = [](const contract::ClusterEvent& event) {
+    return Rows{{"ID", event.id},
+                {"BEGAN", rfc3339_seconds(event.began_at.unix_ms / 1000)},
+                {"ENDED", event_end(event)},
+                {"SEVERITY", event_severity(event)},
+                {"CODE", event.code},
+                {"FLAPS", shown(event.flaps)},
+                {"ACKNOWLEDGED", event.acknowledged ? event.acknowledged->name : "-"},
+                {"PROBLEM", event.text}};
+  };
+  return print_list(cluster, request, row_of, given.limit);
+}
+
+int show_event(Cluster& cluster, const EventGiven& given) {
+  const auto event = call(cluster, to(contract::kGetEvent, typed_event_id(given.id)));
+  const auto& by = event->acknowledged;
+  return tell_rows(cluster, event,
+                   {{"id", event->id},
+                    {"code", event->code},
+                    {"severity", event_severity(*event)},
+                    {"problem", event->text},
+                    {"remedy", event->remedy},
+                    {"began", rfc3339_seconds(event->began_at.unix_ms / 1000)},
+                    {"ended", event_end(*event)},
+                    {"flaps", shown(event->flaps)},
+                    {"acknowledged", by ? by->name + " at " + rfc3339_seconds(by->at.unix_ms / 1000) : "-"}});
+}
+
+int acknowledge_one_event(Cluster& cluster, const EventGiven& given) {
+  const auto event = call(cluster, to(contract::kAcknowledgeEvent, typed_event_id(given.id)).repeatable());
+  const contract::Acknowledgement by = event->acknowledged.value_or(contract::Acknowledgement{});
+  return tell(cluster, event, "event " + event->id + " is acknowledged by " + by.name);
+}
+
+}  // namespace
+
+void add_event_commands(const Verb& top) {
+  auto& given = top.keep<EventGiven>();
+  const Option id("ID", given.id, "from event list");
+  const Verb event = top.group("event", "What has been wrong, and when.");
+  event.add_diagnostic(
+      "list", "The latest events first.", {list_events, given},
+      {{"--open", given.only_open, "only those that have not ended"},
+       {"--since", given.since, "only those that were open within a duration such as 2h, or since a time"},
+       {"--code", given.code, "only those with this code, such as silent or site_down"},
+       Option("--limit", given.limit, "at most so many events")
+           .range(size_t{1}, limits::kListItemsMax)
+           .with_default()});
+  event.add_diagnostic("show", "One event, with what helps.", {show_event, given}, {id});
+  event.add("acknowledge", "Records that you have seen an event.", {acknowledge_one_event, given}, {id});
+}
+
+}  // namespace patronus::ctl

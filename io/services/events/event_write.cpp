@@ -1,0 +1,110 @@
+#include "io/services/events/event_write.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <functional>
+#include <string>
+#include <utility>
+
+namespace patronus::events {
+namespace {
+
+// Between two characters of UTF-8.
+void cut_event_text(std::string& text) {
+  if (text.size() <= limits::kEventTextBytesMax) return;
+  size_t end = limits::kEventTextBytesMax - 3;
+  while (end > 0 && (static_cast<uint8_t>(text[end]) & 0xC0U) == 0x80U) --end;
+  text.resize(end);
+  text += "...";
+}
+
+}  // namespace
+
+Duration quiet_after(Duration away) { return std::min<Duration>(2 * away, limits::kEventQuietMax); }
+
+const std::vector<StoredEvent>& EventWrite::stored() {
+  if (!stored_) stored_ = all_events(state_);
+  return *stored_;
+}
+
+void EventWrite::begin(contract::ClusterEvent event, Duration quiet) {
+  for (const StoredEvent& earlier : stored()) {
+    const int64_t away_ms = event.began_at.unix_ms - earlier.event.ended_at.unix_ms;
+    if (away_ms < in_ms(limits::kEventQuietMax) && identity_of(earlier.event) == identity_of(event))
+      quiet = std::max(quiet, quiet_after(std::chrono::milliseconds(std::max<int64_t>(away_ms, 0))));
+  }
+  const uint64_t number = head_.sequence + 1;
+  event.id = new_event_id(event, number);
+  head_.open.push_back(number);
+  change({number, 0, quiet, std::move(event)});
+}
+
+void EventWrite::change(StoredEvent stored) {
+  ++head_.sequence;
+  contract::ClusterEvent& event = stored.event;
+  for (std::string* text : {&event.text, &event.remedy, &event.subject.name}) cut_event_text(*text);
+  // Part of a command might do something else.
+  if (event.command.size() > limits::kEventTextBytesMax) event.command.clear();
+  changed_.push_back(std::move(stored));
+}
+
+void EventWrite::end(StoredEvent stored, int64_t at_ms) {
+  std::erase(head_.open, stored.number);
+  stored.ended = head_.sequence + 1;
+  stored.event.ended_at = {std::max({at_ms, stored.event.began_at.unix_ms, int64_t{1}})};
+  stored.event.in_maintenance = false;
+  change(std::move(stored));
+}
+
+void EventWrite::add_outage(contract::ClusterEvent event, Index index) {
+  head_.outage = index;
+  const int64_t end_ms = event.ended_at.unix_ms;
+  end({++head_.sequence, 0, {}, std::move(event)}, end_ms);
+}
+
+// Those that have ended first go first, since the end of a long event is still news.
+void EventWrite::drop_old(int64_t now_ms, BatchOp& batch) {
+  std::vector<const StoredEvent*> ended;
+  for (const auto* events : {&stored(), &std::as_const(changed_)}) {
+    for (const StoredEvent& one : *events) {
+      if (one.ended != 0) ended.push_back(&one);
+    }
+  }
+  std::ranges::sort(ended, std::greater{}, &StoredEvent::ended);
+  std::array<size_t, 2> kept{};
+  size_t dropped = 0;
+  for (const StoredEvent* one : ended) {
+    const bool is_old = now_ms - one->event.ended_at.unix_ms > in_ms(limits::kEndedEventAgeMax);
+    if (!is_old && ++kept.at(one->event.subject.is_of_network() ? 1 : 0) <= limits::kEndedEventsKept)
+      continue;
+    if (++dropped > limits::kEventsDroppedPerWrite) return;
+    batch.then.push_back({StepKind::kDelete, key_of_event(one->number), {}, ""});
+    batch.then.push_back({StepKind::kDelete, key_of_acknowledgement(one->number), {}, ""});
+  }
+}
+
+std::optional<BatchOp> EventWrite::finish(int64_t now_ms) && {
+  if (changed_.empty()) return std::nullopt;
+  BatchOp batch;
+  batch.ns = kEventNamespace;
+  batch.compare.push_back({std::string(kHeadKey),
+                           CompareTarget::kModRevision,
+                           CompareRelation::kEqual,
+                           head_.revision.value,
+                           {}});
+  size_t growth = 0;
+  const auto put = [&](std::string key, std::string value) {
+    const std::optional<KeyView> before = state_.get(kEventNamespace, key);
+    growth += before ? value.size() - std::min(value.size(), before->value.size())
+                     : value.size() + limits::kEventKeyBytes;
+    batch.then.push_back({StepKind::kPut, std::move(key), Blob(std::move(value)), ""});
+  };
+  put(std::string(kHeadKey), encode(head_));
+  for (const StoredEvent& one : changed_) put(key_of_event(one.number), encode(one));
+  if (growth > state_.rooms().system) return std::nullopt;
+  drop_old(now_ms, batch);
+  return batch;
+}
+
+}  // namespace patronus::events

@@ -1,0 +1,280 @@
+#include "io/services/events/recorder.h"
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "io/services/events/event_write.h"
+#include "io/services/events/limits.h"
+#include "io/services/events/maintenance.h"
+#include "io/services/events/records.h"
+
+namespace patronus::events {
+namespace {
+
+using contract::ClusterEvent;
+using contract::EventSeverity;
+using contract::SubjectKind;
+
+Duration first_quiet(const ClusterEvent& event) {
+  if (event.subject.is_of_network()) return limits::kAlarmQuiet;
+  return event.code == "backup" ? limits::kBackupQuiet : limits::kEventQuiet;
+}
+
+ClusterEvent rest_of(SubjectKind whole, size_t count, EventSeverity severity) {
+  const bool is_network = whole == SubjectKind::kNetwork;
+  const std::string what = is_network ? "alarms" : "findings";
+  const std::string command = is_network ? "patronusctl alarm list" : "patronusctl doctor";
+  return {.code = "more_" + what,
+          .subject = {whole},
+          .severity = severity,
+          .text = "too many " + what + " to give each an event; those without one: " + std::to_string(count),
+          .remedy = "this shows them: " + command,
+          .command = command};
+}
+
+ClusterEvent outage_between(const LeaderChange& before, const LeaderChange& change, int64_t length_ms) {
+  return {.id = id_of_outage_after(before),
+          .code = "no_quorum",
+          .severity = EventSeverity::kCritical,
+          .text = "nobody could write for " + std::to_string(length_ms / 1000) +
+                  " s, because there was no leader",
+          .remedy =
+              "find out why a majority of the nodes was down or cut off. This shows the leaders: "
+              "patronusctl history",
+          .command = "patronusctl history",
+          .began_at = {change.stamp.wall_ms - length_ms},
+          .ended_at = {change.stamp.wall_ms}};
+}
+
+}  // namespace
+
+struct Recorder::Look {
+  const RecordingNode& node;
+  Survey findings;
+  std::map<std::string, StoredEvent> open = {};  // by identity
+  std::set<std::string> seen = {};               // identities
+  SubjectIds down_sites = {};                    // these two also while their events wait for the end
+  SubjectIds sites_with_down_lines = {};
+
+  void note_cause(const ClusterEvent& event) {
+    if (event.code == "site_down") down_sites.insert(event.subject.id);
+    if (event.code == "line_down") sites_with_down_lines.insert(event.subject.id);
+  }
+  [[nodiscard]] bool touches(const ClusterEvent& event, const SubjectIds& sites) const {
+    return std::ranges::any_of(sites_of(node.state, event.subject),
+                               [&](const std::string& id) { return sites.contains(id); });
+  }
+  // The lines and paths of a site don't fail and return in the same second.
+  [[nodiscard]] bool is_consequence(const ClusterEvent& event) const {
+    if (event.code == "site_down") return false;
+    return touches(event, down_sites) || (event.code != "line_down" && touches(event, sites_with_down_lines));
+  }
+  // The problem may last although it isn't seen.
+  [[nodiscard]] bool is_hidden(const ClusterEvent& event) const {
+    if (event.subject.kind == SubjectKind::kNode) return findings.unheard.contains(event.subject.id);
+    return event.code != "site_down" && touches(event, down_sites);
+  }
+  [[nodiscard]] bool is_planned(const ClusterEvent& event) const {
+    return is_in_maintenance(node.state, event.subject, node.wall_ms);
+  }
+};
+
+std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Surveyor& surveyor) {
+  const bool has_stalled = node.now > next_look_ + limits::kEventStall;
+  next_look_ = node.now + limits::kRecorderInterval;
+  const Term term = node.state.base().term;
+  if (node.silence >= shortest_outage(node.election_timeout)) silence_ = {term, node.now - node.silence};
+  const Term led = node.leads && node.is_current ? term : Term{};
+  if (std::exchange(term_, led) != led || has_stalled) {
+    leads_since_ = node.now;
+    tracks_.clear();
+    alarms_ = {};
+    next_alarms_ = {};
+  }
+  if (!node.is_current || node.state.version() < protocol::kEvents || (!node.leads && !silence_))
+    return std::nullopt;
+  EventWrite write(node.state);
+  if (outages_checked_ != term) add_outages(node, write);
+  if (outages_checked_ == term) silence_.reset();
+  if (node.leads) follow_problems(node, surveyor, write);
+  const Index revision = write.head().revision;
+  if (revision == written_after_ && node.now < next_write_) return std::nullopt;
+  std::optional<BatchOp> batch = std::move(write).finish(node.wall_ms);
+  if (batch) {
+    written_after_ = revision;
+    next_write_ = node.now + limits::kExpiryRetry;
+  }
+  return batch;
+}
+
+// A leader that has just been started doesn't know how long there was none. A node that has waited does.
+void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
+  const std::vector<LeaderChange> changes = node.state.history().changes;
+  bool is_any = false;
+  for (size_t i = changes.size(); i > 1 && !write.is_full(); --i) {
+    const LeaderChange& before = changes[i - 1];
+    const LeaderChange& change = changes[i - 2];
+    if (change.index <= write.head().outage) continue;
+    int64_t length_ms = 0;
+    if (change.leaderless_ms) {
+      length_ms = static_cast<int64_t>(std::min<uint64_t>(*change.leaderless_ms, limits::kStampMax));
+    } else if (silence_ && silence_->after == before.term) {
+      length_ms = change.stamp.wall_ms - (node.wall_ms - in_ms(node.now - silence_->since));
+    }
+    if (length_ms < in_ms(shortest_outage(node.election_timeout))) continue;
+    write.add_outage(outage_between(before, change, length_ms), change.index);
+    is_any = true;
+  }
+  if (!is_any) outages_checked_ = node.state.base().term;
+}
+
+void Recorder::follow_problems(const RecordingNode& node, const Surveyor& surveyor, EventWrite& write) {
+  Look look{node, surveyor.findings()};
+  SubjectIds subjects;
+  for (StoredEvent& stored : open_events(node.state)) {
+    const std::string identity = identity_of(stored.event);
+    // An earlier leader has seen it until now, for all that this one knows.
+    tracks_.try_emplace(identity, Track{.seen = node.now, .flaps = stored.event.flaps});
+    look.note_cause(stored.event);
+    subjects.insert(stored.event.subject.id);
+    look.open.emplace(identity, std::move(stored));
+  }
+  if (node.now >= next_alarms_) {
+    const Tables& tables = node.state.tables();
+    const size_t seconds = (tables.sites().size() + tables.paths().size()) / limits::kSitesPerSecond;
+    next_alarms_ = node.now + std::chrono::seconds(seconds);
+    alarms_ = surveyor.alarms(subjects);
+  }
+  for (const ClusterEvent& alarm : alarms_.problems) look.note_cause(alarm);
+  take(look.findings, SubjectKind::kCluster, look);
+  take(alarms_, SubjectKind::kNetwork, look);
+
+  // The cluster's own events come first, if they don't all fit into one write.
+  for (const bool of_network : {false, true}) {
+    for (auto& [identity, track] : tracks_) {
+      const auto open = look.open.find(identity);
+      const bool is_open = open != look.open.end();
+      if ((is_open ? open->second.event : track.event).subject.is_of_network() != of_network) continue;
+      track.is_present = look.seen.contains(identity);
+      if (is_open) {
+        continue_event(open->second, track, look, write);
+      } else if (track.is_due && !write.is_full()) {
+        write.begin(track.event, first_quiet(track.event));
+      }
+    }
+  }
+  const bool are_many = tracks_.size() > limits::kProblemsTrackedMax;
+  std::erase_if(tracks_, [&](const auto& one) {
+    const Track& track = one.second;
+    if (look.open.contains(one.first) || track.is_present || track.is_due) return false;
+    return are_many || track.has_event || node.now - track.seen > limits::kEventEpisodeGap;
+  });
+}
+
+void Recorder::take(const Survey& survey, SubjectKind whole, Look& look) {
+  const auto has_place = [&](const std::string& identity) {
+    const auto track = tracks_.find(identity);
+    return look.open.contains(identity) || (track != tracks_.end() && track->second.is_due);
+  };
+  size_t places = 0;
+  for (const auto& [identity, track] : tracks_) {
+    const auto open = look.open.find(identity);
+    const ClusterEvent& event = open != look.open.end() ? open->second.event : track.event;
+    const bool is_of_whole = event.subject.is_of_network() == (whole == SubjectKind::kNetwork);
+    if (is_of_whole && has_place(identity) && !event.code.starts_with("more_")) ++places;
+  }
+  size_t rest = survey.left_out;
+  EventSeverity severity = EventSeverity::kWarning;
+  for (const ClusterEvent& problem : survey.problems) {
+    const std::string identity = identity_of(problem);
+    if (look.seen.contains(identity) || look.is_planned(problem)) continue;
+    if (!has_place(identity)) {
+      if (look.is_consequence(problem)) continue;
+      if (++places > limits::kOpenEventsMax) {
+        ++rest;
+        severity = std::max(severity, problem.severity);
+        continue;
+      }
+    }
+    see(problem, look);
+  }
+  if (rest > 0) see(rest_of(whole, rest, severity), look);
+}
+
+void Recorder::see(const ClusterEvent& problem, Look& look) {
+  const Instant now = look.node.now;
+  const std::string identity = identity_of(problem);
+  const bool is_open = look.open.contains(identity);
+  look.seen.insert(identity);
+  Track& track = tracks_[identity];
+  if (track.has_event && !is_open) track = {};
+  contract::Time began = track.event.began_at;
+  if (!track.is_present) {
+    if (is_open && track.episodes > 0 && !track.is_hidden) {
+      ++track.flaps;
+      track.quiet = std::max(track.quiet, quiet_after(now - track.seen));
+    }
+    track.since = now;
+    track.hold_down = hold_down_of(problem, look);
+    // A node may be restarted on purpose as often as anybody likes.
+    if (!is_open && !track.is_due && track.hold_down > limits::kEventHoldDown) track.episodes = 0;
+    if (track.episodes++ == 0)
+      began = problem.began_at.unix_ms > 0 ? problem.began_at : contract::Time{look.node.wall_ms};
+  }
+  track.event = problem;
+  track.event.began_at = began;
+  track.seen = now;
+  if (is_open) return;
+  track.event.flaps = track.flaps = track.episodes - 1;
+  track.is_due =
+      track.is_due || now - track.since >= track.hold_down || track.episodes >= limits::kEventEpisodes;
+}
+
+Duration Recorder::hold_down_of(const ClusterEvent& problem, const Look& look) const {
+  if (problem.code == "site_down") return limits::kSiteHoldDown;
+  if (!is_machine(problem.subject)) return limits::kEventHoldDown;
+  // A node drains before it stops, unless it fails.
+  const auto drain =
+      tracks_.find(identity_of({.code = "drains", .subject = {SubjectKind::kNode, problem.subject.id}}));
+  const bool was_stopped =
+      drain != tracks_.end() && look.node.now - drain->second.seen <= limits::kEventHoldDown;
+  if (was_stopped && look.findings.is_upgrading) return limits::kUpgradeHoldDown;
+  const bool is_usual = was_stopped || problem.code == "drains" || problem.code == "not_ready";
+  return is_usual ? limits::kRestartHoldDown : limits::kEventHoldDown;
+}
+
+void Recorder::continue_event(StoredEvent stored, Track& track, const Look& look, EventWrite& write) const {
+  const Instant now = look.node.now;
+  ClusterEvent& event = stored.event;
+  const bool is_planned = look.is_planned(event);
+  track.has_event = true;
+  track.is_due = false;
+  track.is_hidden = !track.is_present && (is_planned || look.is_hidden(event));
+  if (track.is_hidden) track.seen = now;
+  if (write.is_full()) return;
+  stored.quiet = std::max(stored.quiet, track.quiet);
+  const bool has_flapped = track.flaps > event.flaps && now >= track.written + limits::kFlapWriteInterval;
+  event.flaps = std::max(event.flaps, track.flaps);
+  if (now - std::max(track.seen, leads_since_ + limits::kNewLeaderQuiet) >= stored.quiet)
+    return write.end(std::move(stored), look.node.wall_ms - in_ms(now - track.seen));
+  // After a maintenance it keeps its mark until the problem is seen again, or it ends.
+  const bool is_marked = is_planned || (event.in_maintenance && !track.is_present);
+  const bool has_risen = track.is_present && track.event.severity > event.severity;
+  if (!has_flapped && !has_risen && is_marked == event.in_maintenance) return;
+  event.in_maintenance = is_marked;
+  if (has_risen) {
+    event.severity = track.event.severity;
+    event.text = track.event.text;
+    event.remedy = track.event.remedy;
+    event.command = track.event.command;
+    event.is_last_resort = track.event.is_last_resort;
+  }
+  track.written = now;
+  write.change(std::move(stored));
+}
+
+}  // namespace patronus::events

@@ -1,0 +1,80 @@
+// A node that records events, second by second.
+#pragma once
+
+#include <gtest/gtest.h>
+
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/services/cluster/event_survey.h"
+#include "io/services/events/recorder.h"
+#include "io/services/events/records.h"
+#include "tests/io/services/api_node.h"
+
+namespace patronus::test {
+
+class Recording : public testing::Test {
+ protected:
+  using Texts = std::vector<std::string>;
+
+  explicit Recording(protocol::Version version = protocol::kNewest) : api_({}, true, version) {}
+
+  const StateView& state() { return (*api_.node).store(); }
+  int64_t wall_ms() { return (*api_.node).cluster_stamp(api_.node.now()).wall_ms; }
+  static contract::ClusterEvent about_node(std::string code, const NodeId& id) {
+    return {.code = std::move(code), .subject = {contract::SubjectKind::kNode, id, id}, .text = "first"};
+  }
+  void pass_second() {
+    for (int i = 0; i < 5; ++i) api_.node.pass(std::chrono::milliseconds(200));
+  }
+  // With the node's own alarms, and its own findings besides findings_.
+  std::optional<BatchOp> look(events::Recorder& recorder) {
+    const events::Surveyor own = api::surveyor_of(api_.services().cluster, api_.node.now());
+    const auto all_findings = [&] {
+      events::Survey survey = findings_;
+      for (contract::ClusterEvent& one : own.findings().problems) survey.problems.push_back(std::move(one));
+      return survey;
+    };
+    return recorder.look({state(), api_.node.now().mono, wall_ms(), std::chrono::seconds(1), true, true},
+                         {all_findings, own.alarms});
+  }
+  void run(int seconds) {
+    for (int i = 0; i < seconds; ++i) {
+      pass_second();
+      std::optional<BatchOp> write = look(recorder_);
+      if (!write) continue;
+      ++writes_;
+      EXPECT_EQ(api_.node.write(std::move(*write)).value().outcome, Outcome::kOk);
+    }
+  }
+  void change_leader() { recorder_ = {}; }
+  contract::ClusterEvent latest() {
+    const std::vector<events::StoredEvent> all = events::all_events(state());
+    return all.empty() ? contract::ClusterEvent{} : all.back().event;
+  }
+  // Such as "silent b open".
+  Texts history() {
+    Texts texts;
+    for (const events::StoredEvent& stored : events::all_events(state())) {
+      const contract::ClusterEvent& event = stored.event;
+      texts.push_back(event.code + " " + event.subject.id +
+                      (event.in_maintenance ? " planned"
+                       : event.is_open()    ? " open"
+                                            : " ended"));
+    }
+    return texts;
+  }
+  ApiAnswer ask(const std::string& line, const std::string& body = {}) {
+    api_.token = api_.token_of("u", "s", "admin");
+    return api_.ask(line, body);
+  }
+
+  ApiNode api_;
+  events::Recorder recorder_;
+  events::Survey findings_;
+  int writes_ = 0;
+};
+
+}  // namespace patronus::test
