@@ -132,8 +132,20 @@ groups:
   # One alert for each cause. The nodes leave out sites in maintenance, and a node without a leader may know only old results.
   - name: patronus-network
     rules:
+      # 1 during an alarm, and 0 for a while after it, so that its returns can be counted.
+      - record: cause:patronus_alarm:present
+        expr: |
+          group by (code, severity, site, site_id, line, policy, policy_id) (patronus_alarm)
+            or 0 * group by (code, severity, site, site_id, line, policy, policy_id) (max_over_time(patronus_alarm[2m]))
+      # An alarm that has come back lasts until it has been away for two minutes. Else each gap would begin `for` again.
+      - record: cause:patronus_alarm:lasting
+        expr: |
+          max by (code, severity, site, site_id, line, policy, policy_id) (patronus_alarm and on (job, instance) patronus_has_leader == 1)
+            or (max by (code, severity, site, site_id, line, policy, policy_id) (max_over_time(patronus_alarm[2m]))
+              and changes(cause:patronus_alarm:present[4m]) >= 2)
+
       - alert: SiteDown
-        expr: max by (site, site_id) (patronus_alarm{code="site_down"} and on (job, instance) patronus_has_leader == 1)
+        expr: max by (site, site_id) (cause:patronus_alarm:lasting{code="site_down"})
         for: 1m
         labels:
           severity: critical
@@ -143,7 +155,7 @@ groups:
             Check its power, router and probe responder. The dashboard shows it at #/sites/{{ $labels.site_id }}, and so does
             `patronusctl site show {{ $labels.site_id }}`.
       - alert: LineDown
-        expr: max by (site, site_id, line, severity) (patronus_alarm{code="line_down"} and on (job, instance) patronus_has_leader == 1)
+        expr: max by (site, site_id, line, severity) (cause:patronus_alarm:lasting{code="line_down"})
         for: 1m
         annotations:
           summary: "The {{ $labels.line }} line of site {{ $labels.site }} is down; policies without a path: {{ $value }}"
@@ -153,7 +165,7 @@ groups:
       - alert: PolicyWithoutPath
         expr: |
           max by (code, site, site_id, policy, policy_id, severity) (
-            patronus_alarm{code=~"policy_no_path|policy_outside_limits"} and on (job, instance) patronus_has_leader == 1)
+            cause:patronus_alarm:lasting{code=~"policy_no_path|policy_outside_limits"})
         for: 2m
         annotations:
           summary: >-
@@ -165,8 +177,9 @@ groups:
 
   - name: patronus-nodes
     rules:
+      # Like an alarm, a failure that keeps coming back counts as one.
       - alert: NodeDown
-        expr: up{job="patronus"} == 0
+        expr: up{job="patronus"} == 0 or (min_over_time(up{job="patronus"}[2m]) == 0 and changes(up{job="patronus"}[4m]) >= 3)
         for: 5m
         labels:
           severity: warning
@@ -177,7 +190,7 @@ groups:
             other nodes hear it; if it never comes back, use `patronusctl node remove`.
 
       - alert: NodeNotReady
-        expr: patronus_ready == 0
+        expr: patronus_ready == 0 or (min_over_time(patronus_ready[2m]) == 0 and changes(patronus_ready[4m]) >= 3)
         for: 10m
         labels:
           severity: warning
@@ -336,7 +349,7 @@ groups:
 
       # Not a number, and silent, on a node with neither an archive nor Litestream's copies.
       - alert: BackupFails
-        expr: patronus_backup_ok == 0
+        expr: patronus_backup_ok == 0 or (min_over_time(patronus_backup_ok[2m]) == 0 and changes(patronus_backup_ok[4m]) >= 3)
         for: 10m
         labels:
           severity: warning

@@ -414,3 +414,50 @@ tests:
             exp_annotations:
               summary: Policy voice has no working path
               description: "The dashboard shows why at #/policies/4. `patronusctl alarm list` lists all alarms."
+
+  - name: a site that is down 30 s in every 90 fires once, and one that is down 30 s once doesn't
+    interval: 15s
+    input_series:
+      - {series: 'patronus_has_leader{job="patronus",instance="a"}', values: 1x80}
+      - series: 'patronus_alarm{job="patronus",instance="a",code="site_down",severity="critical",site="Bern",site_id="1"}'
+        values: >-
+          0 0 stale _ _ _ 0 0 stale _ _ _ 0 0 stale _ _ _ 0 0 stale _ _ _ 0 0 stale _ _ _
+          0 0 stale _ _ _ 0 0 stale _ _ _ 0 0 stale _ _ _ 0 0 stale _ _ _ 0 0 stale _ _ _
+      - series: 'patronus_alarm{job="patronus",instance="a",code="site_down",severity="critical",site="Oslo",site_id="2"}'
+        values: 0 0 stale
+    promql_expr_test:
+      # At each evaluation from 2m30s on, without a gap.
+      - eval_time: 15m
+        expr: count_over_time(ALERTS{alertname="SiteDown",alertstate="firing"}[20m])
+        exp_samples:
+          - {labels: '{alertname="SiteDown",alertstate="firing",severity="critical",site="Bern",site_id="1"}', value: 26}
+      - {eval_time: 16m, expr: 'ALERTS{alertname="SiteDown"}'}
+
+  - name: the alert of a site that has failed once ends with its alarm
+    interval: 15s
+    input_series:
+      - {series: 'patronus_has_leader{job="patronus",instance="a"}', values: 1x40}
+      - series: 'patronus_alarm{job="patronus",instance="a",code="site_down",severity="critical",site="Bern",site_id="1"}'
+        values: 0x11 stale
+    promql_expr_test:
+      - eval_time: 2m30s
+        expr: count(ALERTS{alertname="SiteDown",alertstate="firing"})
+        exp_samples: [{labels: '{}', value: 1}]
+      - {eval_time: 3m, expr: 'ALERTS{alertname="SiteDown"}'}
+
+  - name: a node or a backup that keeps failing, but not a node that is restarted twice
+    interval: 30s
+    input_series:
+      - series: 'up{job="patronus",instance="a"}'
+        values: &flaps 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 0 1 1 1x10
+      - {series: 'patronus_ready{job="patronus",instance="b"}', values: *flaps}
+      - {series: 'patronus_backup_ok{job="patronus",instance="b"}', values: *flaps}
+      - {series: 'up{job="patronus",instance="c"}', values: 1 0 1 1 0 1x35}
+    promql_expr_test:
+      - eval_time: 14m
+        expr: group by (alertname, instance) (count_over_time(ALERTS{alertname=~"Node.*|Backup.*",alertstate="firing"}[20m]))
+        exp_samples:
+          - {labels: '{alertname="NodeDown",instance="a"}', value: 1}
+          - {labels: '{alertname="NodeNotReady",instance="b"}', value: 1}
+          - {labels: '{alertname="BackupFails",instance="b"}', value: 1}
+      - {eval_time: 16m, expr: 'ALERTS{alertname=~"Node.*|Backup.*"}'}
