@@ -16,6 +16,7 @@ MUTANTS = {
     "clone-exits": ("trust-callers", "expect copy is down"),
     "clone-majority": ("trust-callers", "durable before commit"),
     "database-corruption": ("ignore-incarnation", "is wrongly told"),
+    "event-history": None,
     "leader-failure": ("no-random-timeout", "expect one of rest leads"),
     "network-partition": ("vouch-for-ever", "responds 200"),
     "raft-figure-8": ("commit-old-term", "expect no node has x = 1 for"),
