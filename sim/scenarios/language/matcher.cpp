@@ -141,7 +141,7 @@ bool Matcher::take_word(std::string_view kind, Step& step) {
   if (kind == "NAME" && is_reserved(word))
     throw BadLine("\"" + word + "\" has a meaning of its own; choose another name");
   if (kind == "KEY" && !consists_of(word, "-_")) return want("a key of letters, digits, - and _");
-  if (kind == "PATH" && !(word.starts_with('/') && consists_of(word, "/-_.?")))
+  if (kind == "PATH" && !(word.starts_with('/') && consists_of(word, "/-_.?=&")))
     return want("a path such as /health/ready");
   if (at_ == tokens_.size() || word == "=" || word == "|" || word == "," || word == "->")
     return want("a word, or a text in quotes");
