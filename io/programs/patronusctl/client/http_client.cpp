@@ -1,5 +1,7 @@
 #include "io/programs/patronusctl/client/http_client.h"
 
+#include <openssl/ssl.h>
+
 #include <algorithm>
 
 #include "io/base/limits.h"
@@ -20,6 +22,12 @@ HttpReply with_plain_error(HttpReply reply) {
     reply.error += "; --ca FILE names the authority to trust, such as tls/ca.crt";
   if (reply.certificate_expired) reply.error = "its certificate has expired";
   return reply;
+}
+
+// libcurl has no option for that. It still compares the certificate with the host of the URL.
+void send_no_server_name(const SSL* session, int event, int) {
+  if (event == SSL_CB_HANDSHAKE_START)
+    SSL_ctrl(const_cast<SSL*>(session), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, nullptr);
 }
 
 }  // namespace
@@ -45,9 +53,10 @@ curl::Request HttpClient::with_settings(const std::string& endpoint, const Quest
   if (request.body || request.method == "POST")
     full.body = request.body ? std::string_view(*request.body) : "";
   if (request.on_part) full.silence_max = std::max<Duration>(timeout, std::chrono::seconds(1));
-  if (revoked_) {
-    full.tls.set_up = [this](SSL_CTX* context) {
-      refuse_revoked_nodes(context, *revoked_);
+  if (const bool is_nameless = nameless_.contains(endpoint); is_nameless || revoked_) {
+    full.tls.set_up = [this, is_nameless](SSL_CTX* context) {
+      if (revoked_) refuse_revoked_nodes(context, *revoked_);
+      if (is_nameless) SSL_CTX_set_info_callback(context, send_no_server_name);
       return true;
     };
   }
@@ -55,7 +64,18 @@ curl::Request HttpClient::with_settings(const std::string& endpoint, const Quest
 }
 
 HttpReply HttpClient::ask(const std::string& endpoint, const Question& request) {
-  return with_plain_error(client_.ask(with_settings(endpoint, request)));
+  return or_nameless(endpoint, request, client_.ask(with_settings(endpoint, request)));
+}
+
+// A load balancer shows its public certificate to clients that name its host, and the cluster's to the
+// others.
+HttpReply HttpClient::or_nameless(const std::string& endpoint, const Question& request, HttpReply reply) {
+  if (reply.failure == curl::Failure::kUnverified && !ca_.empty() && nameless_.insert(endpoint).second) {
+    HttpReply second = client_.ask(with_settings(endpoint, request));
+    if (second.status != 0 || second.was_sent) return with_plain_error(std::move(second));
+    nameless_.erase(endpoint);
+  }
+  return with_plain_error(std::move(reply));
 }
 
 std::vector<HttpReply> HttpClient::ask_all(const std::vector<std::string>& endpoints, const Question& request,
@@ -65,7 +85,8 @@ std::vector<HttpReply> HttpClient::ask_all(const std::vector<std::string>& endpo
   for (const std::string& endpoint : endpoints) full.push_back(with_settings(endpoint, request));
   std::vector<HttpReply> replies =
       client_.ask_all(full, [&](const HttpReply& reply) { return is_enough(with_plain_error(reply)); });
-  for (HttpReply& reply : replies) reply = with_plain_error(std::move(reply));
+  for (size_t i = 0; i < replies.size(); ++i)
+    replies[i] = or_nameless(endpoints[i], request, std::move(replies[i]));
   return replies;
 }
 

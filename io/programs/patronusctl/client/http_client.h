@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -58,10 +59,12 @@ class HttpClient {
 
  private:
   curl::Request with_settings(const std::string& endpoint, const Question& request) const;
+  HttpReply or_nameless(const std::string& endpoint, const Question& request, HttpReply reply);
 
   std::string ca_;
   Duration timeout_;
   std::shared_ptr<const tls::RevocationLists> revoked_;
+  std::set<std::string> nameless_;  // endpoints that are verified only if the client doesn't name them
   curl::Client client_;
 };
 
