@@ -16,7 +16,7 @@
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
-#include "io/programs/patronusctl/certificates/validity.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/protocols/tls/served.h"
 

@@ -13,7 +13,6 @@
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
-#include "io/programs/patronusctl/certificates/validity.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/surroundings.h"
