@@ -131,7 +131,8 @@ def rendered() -> dict[str, str]:
 
 def digest() -> str:
     """Of all that the manifests are made from, and of themselves."""
-    paths = [Path(__file__).resolve(), CHART / "values.yaml", *sorted((CHART / "templates").iterdir()), *(MANIFESTS / file for file in FILES)]
+    paths = [Path(__file__).resolve(), CHART / "values.yaml", *sorted((CHART / "templates").iterdir())]
+    paths += [MANIFESTS / file for file in FILES]
     return hashlib.sha256(b"".join(hashlib.sha256(path.read_bytes()).digest() for path in paths)).hexdigest() + "\n"
 
 

@@ -27,8 +27,8 @@ S3_PROGRAM = """
 const utils = require('s3rver/lib/utils'), walk = utils.walk;
 utils.walk = directory => walk(directory);
 const S3rver = require('s3rver');
-const [directory, port, bucket] = process.argv.slice(2);
-new S3rver({address: '127.0.0.1', port: +port, directory, silent: true, configureBuckets: [{name: bucket}]}).run();
+const [directory, port, bucket, address] = process.argv.slice(2);
+new S3rver({address, port: +port, directory, silent: true, configureBuckets: [{name: bucket}]}).run();
 """
 S3_SECRETS = {"LITESTREAM_ACCESS_KEY_ID": "S3RVER", "LITESTREAM_SECRET_ACCESS_KEY": "S3RVER"}
 AZURE_ACCOUNT = "devstoreaccount1"  # of every azurite, as is its key
@@ -135,15 +135,15 @@ class Program:
 
 
 class S3(Program):
-    def __init__(self, directory: Path, port: int) -> None:
+    def __init__(self, directory: Path, port: int, address: str = "127.0.0.1") -> None:
         home = installed("s3rver", "3.7.1")
         script = home / "serve.js"
         with alone():
             script.write_text(S3_PROGRAM)
         (directory / "s3").mkdir(exist_ok=True)
-        super().__init__([node_js(), str(script), str(directory / "s3"), str(port), "backups"], {}, directory / "s3.log", home)
-        self.target = f"s3://backups/patronus?endpoint=http://127.0.0.1:{port}&region=us-east-1&force-path-style=true"
-        wait_for("s3rver to answer", lambda: answers(port))
+        super().__init__([node_js(), str(script), str(directory / "s3"), str(port), "backups", address], {}, directory / "s3.log", home)
+        self.target = f"s3://backups/patronus?endpoint=http://{address}:{port}&region=us-east-1&force-path-style=true"
+        wait_for("s3rver to answer", lambda: answers(port, address))
 
 
 class Azure(Program):
@@ -156,9 +156,11 @@ class Azure(Program):
         wait_for("azurite to answer", lambda: answers(port))
 
 
-def answers(port: int) -> bool:
+def answers(port: int, address: str = "127.0.0.1") -> bool:
+    client = Client(port)
+    client.host = address
     try:
-        return Client(port).ask("GET", "/", timeout=2).status > 0
+        return client.ask("GET", "/", timeout=2).status > 0
     except Unreachable:
         return False
 

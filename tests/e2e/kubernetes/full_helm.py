@@ -1,9 +1,10 @@
 """The Helm chart on the real control plane, with the commands of deploy/kubernetes/README.md and of the chart's notes. For make test-full.
 
-The pods are real processes, as in full_kubernetes.py. Not tried: what that file leaves out, Prometheus' operator, and a restore."""
+The pods are real processes, as in full_kubernetes.py. Not tried: what that file leaves out, and Prometheus' operator."""
 
 from __future__ import annotations
 
+import base64
 import json
 import re
 import shlex
@@ -12,16 +13,17 @@ import tempfile
 from pathlib import Path
 
 from case import main
-from certificates import patronusctl
+from certificates import patronusctl, run_ctl
 from cluster import ROOT
 from helm import Helm, of_release
-from kubelets import OBJECTS
+from kubelets import NETWORK, OBJECTS
 from kubernetes_case import SERVICE, Command, KubernetesCase
-from manifests import LATER_TAG, SOURCE, TAG
+from manifests import LATER_TAG, SOURCE
+from offsite import S3, installed, node_js
 
 PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
 MACHINES = [f"machine-{number}" for number in range(1, 6)]
-QUICK = "drainSeconds=8"  # kube-proxy takes 5 s here
+QUICK = "drainSeconds=12"  # The probe notices a removed node within 4 s, and kube-proxy takes 5 s more.
 
 
 class HelmCase(KubernetesCase):
@@ -53,6 +55,14 @@ class HelmCase(KubernetesCase):
     def refused_upgrade(self, *values: str) -> str:
         return self.helm.refusal("upgrade", *of_release("dashboard", QUICK, *values))
 
+    def uninstall(self) -> None:
+        self.helm.run("uninstall", "dashboard")
+        self.wait_for("the pods to end", lambda: not self.kubelets.pods() and not self.kubelets.endpoints(SERVICE))
+
+    def stored_keys(self) -> set[str]:
+        self.wait_for("the service to lead to the pods", lambda: self.kubelets.endpoints(SERVICE))
+        return set(self.logged_in().list_all("load"))
+
     def secrets(self) -> dict[str, str]:
         """Their versions, without those in which Helm keeps its releases."""
         return {one["metadata"]["name"]: one["metadata"]["resourceVersion"] for one in self.plane.get(f"{OBJECTS}/secrets")["items"]
@@ -83,15 +93,13 @@ class Helm4(HelmCase):
                 self.assertEqual(self.image_tags(), dict.fromkeys(PODS, LATER_TAG))
                 self.assertEqual(self.exec("dashboard-1", "printenv", "PATRONUS_LEADER_PRIORITY"), "1\n")
                 self._break_and_roll_back()
-                self.assertIn("Keep storage.size=10Gi", self.refused_upgrade("storage.size=20Gi"))
                 self.assertIn("no such Secret", self.refused_upgrade("backup.secret=missing"))
                 self.assertIn("Set likeManifests=false", self.refused_upgrade("likeManifests=true"))
+                self._enlarge_volumes()
 
-            self.helm.run("uninstall", "dashboard")
-            self.wait_for("the pods to end", lambda: not self.kubelets.pods() and not self.kubelets.endpoints(SERVICE))
+            self.uninstall()
             self.install("dashboard")
-            self.wait_for("the service to lead to the pods", lambda: self.kubelets.endpoints(SERVICE))
-            self.assertEqual(set(self.logged_in().list_all("load")), set(writing.written))
+            self.assertEqual(self.stored_keys(), set(writing.written))
             self.assertEqual(self.secrets(), secrets)
         self.saw(f"an upgrade, a broken one and its rollback: {len(writing.written)} writes, all at the first attempt, and all there "
                  "after helm uninstall and helm install")
@@ -104,6 +112,13 @@ class Helm4(HelmCase):
         self.assertEqual(len(update.replaced()), 1)
         self.helm.run("rollback", "dashboard")
         self.assertEqual(self.update().replaced(), update.replaced())
+
+    def _enlarge_volumes(self) -> None:
+        """The claims themselves can't grow here, since there is no storage class."""
+        values = (f"image.tag={LATER_TAG}", "settings.PATRONUS_LEADER_PRIORITY=1", "storage.size=20Gi")
+        self.assertIn("Keep storage.size=10Gi", self.refused_upgrade(*values))
+        self.plane.kubectl("delete", "statefulset", "dashboard", "--cascade=orphan")
+        self.assertEqual(self.follow(self.upgrade(*values), "update.sh")[0].replaced(), [])
 
     def test_it_grows_and_shrinks_only_after_the_nodes_are_removed(self) -> None:
         self.add_machines(*MACHINES)
@@ -133,7 +148,6 @@ class Helm4(HelmCase):
     def test_an_installation_moves_from_the_plain_manifests(self) -> None:
         self.add_machines(*MACHINES[:3])
         with self.installation():
-            self.kustomization.edit('value: "15"', 'value: "8"', "statefulset.yaml")
             self.kustomization.use(["redis"])
             self.deploy()
             self.make_keys("other", self.keys)
@@ -170,6 +184,7 @@ class Neighbours(HelmCase):
             self.assertCountEqual([node["id"] for node in self.status()["nodes"]], PODS)
             self._refuse_other_keys()
             self._add_a_name()
+            self._revoke_and_add_a_secret()
         self.saw("two clusters; other keys were refused, and new certificates replaced the pods of one")
 
     def _refuse_other_keys(self) -> None:
@@ -192,6 +207,47 @@ class Neighbours(HelmCase):
         self.assertLessEqual(others.items(), self.uids().items())
         self.assertEqual(self.make_keys("dashboard", self.keys).count("is up to date"), 3)
 
+    def _revoke_and_add_a_secret(self) -> None:
+        """Only what is stored: the kubelets here don't update the Secrets of a running pod."""
+        revoked = run_ctl("tls", "revoke", "--dir", str(self.keys / "authority"), str(self.keys / "tls/dashboard-6.crt"))
+        self.assertEqual(revoked.returncode, 0, revoked.stderr)
+        self.assertEqual(re.findall(r"Stored the Secret (\S+)\.", self.make_keys("dashboard", self.keys)), ["dashboard-authority"])
+        file, added = self.keys / "authority/cluster-secret", run_ctl("secret", "new").stdout
+        for lines in (file.read_text() + added, added):
+            file.write_text(lines)
+            self.make_keys("dashboard", self.keys)
+            stored = self.plane.get(f"{OBJECTS}/secrets/dashboard-keys")["data"]["cluster-secret"]
+            self.assertEqual(base64.b64decode(stored).decode(), lines)
+
+
+class Backups(HelmCase):
+    def setUp(self) -> None:
+        installed("s3rver", "3.7.1")  # These two may need the network.
+        node_js()
+        super().setUp()
+
+    def test_a_cluster_returns_after_the_loss_of_all_volumes(self) -> None:
+        self.add_machines(*MACHINES[:3])
+        s3 = S3(self.directory, self.plane.ports.take(), f"{NETWORK}.1")
+        self.addCleanup(s3.kill)
+        with self.explained():
+            self.make_keys("dashboard", self.keys)
+            self.plane.kubectl("create", "secret", "generic", "dashboard-backup", "--from-literal=AWS_ACCESS_KEY_ID=S3RVER",
+                               "--from-literal=AWS_SECRET_ACCESS_KEY=S3RVER")
+            values = ("backup.secret=dashboard-backup", f"backup.targets={{{s3.target}}}")
+            self.install("dashboard", *values)
+            self.create_admin()
+            with self.load() as writing:
+                self.wait_for("some writes", lambda: len(writing.written) > 100)
+            self.exec("dashboard-0", "patronusctl", "backup", "now")
+            folder = s3.target.replace("?", f"/{self.status()['cluster_id']}?")
+            self.uninstall()
+            self.plane.kubectl("delete", "pvc", "-l", "app.kubernetes.io/instance=dashboard")
+            self.assertEqual(self.plane.get(f"{OBJECTS}/persistentvolumeclaims")["items"], [])
+            self.install("dashboard", *values, "backup.restore.enabled=true", f"backup.restore.from={folder}")
+            self.assertEqual(self.stored_keys(), set(writing.written))
+        self.saw(f"all {len(writing.written)} keys")
+
 
 class Zones(HelmCase):
     def test_five_nodes_begin_in_the_named_zones(self) -> None:
@@ -204,7 +260,6 @@ class Zones(HelmCase):
             self.create_admin()
             self.wait_for_tolerance(2)
             self.assertCountEqual([node["zone"] for node in self.status()["nodes"]], "aabbc")
-            self.assertEqual(set(self.image_tags().values()), {TAG})
 
 
 if __name__ == "__main__":

@@ -27,7 +27,7 @@ class Helm:
         self.programs = from_conda(f"kubernetes-helm={VERSIONS[major]}", variant=f"-{major}")
         self.kubeconfig: Union[Path, str] = os.devnull
         self.environment = {name: value for name, value in clean_environment({}).items() if not name.startswith("HELM_")}
-        self.environment |= {name: str(directory / "helm") for name in ("HELM_CACHE_HOME", "HELM_CONFIG_HOME", "HELM_DATA_HOME", "KUBECACHEDIR")}
+        self.environment |= dict.fromkeys(("HELM_CACHE_HOME", "HELM_CONFIG_HOME", "HELM_DATA_HOME", "KUBECACHEDIR"), str(directory))
         self.environment["PATH"] = f"{self.programs}{os.pathsep}{os.environ['PATH']}"
 
     def attempt(self, *arguments: str) -> subprocess.CompletedProcess[str]:
