@@ -1,11 +1,13 @@
 #include "io/programs/patronusctl/balancer/enrolment.h"
 
-#include <utility>
+#include <string_view>
+#include <variant>
 
 #include "io/contract/codec.h"
 #include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/revoked_nodes.h"
 #include "io/programs/patronusctl/client/calls.h"
 
 namespace patronus::ctl::balancer {
@@ -48,10 +50,16 @@ std::string failure_of(const HttpReply& reply) {
   return detail.empty() ? "a node answers with the status " + std::to_string(reply.status) : detail;
 }
 
+HttpClient client_of_nodes(Duration timeout) {
+  // Without usable lists it must still be able to fetch others.
+  const auto revoked = read_revoked_nodes("", kAuthoritiesFile);
+  return {kAuthoritiesFile, timeout, revoked.index() == 0 ? std::get<RevokedNodes>(revoked) : nullptr};
+}
+
 HttpReply Nodes::ask(const Question& question) const {
   HttpReply last;
   last.error = std::string(kNodesFile) + " names no node; run patronusctl balancer setup";
-  HttpClient client(kAuthoritiesFile, timeout);
+  HttpClient client = client_of_nodes(timeout);
   for (const std::string& address : addresses) {
     last = client.ask("https://" + address, question);
     if (last.status == 0) last.error = address + " does not answer: " + last.error;

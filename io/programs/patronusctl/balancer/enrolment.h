@@ -39,6 +39,9 @@ struct Enrolment {
 // What has gone wrong with a request, in one line.
 [[nodiscard]] std::string failure_of(const HttpReply& reply);
 
+// It verifies the nodes as HAProxy does, with the revocations that the file has now.
+[[nodiscard]] HttpClient client_of_nodes(Duration timeout);
+
 // Asks nodes one after the other, until one gives an answer that another wouldn't change.
 struct Nodes {
   std::vector<std::string> addresses;

@@ -8,6 +8,7 @@
 
 #include "io/contract/cluster/balancer_limits.h"
 #include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/http_client.h"
 
@@ -21,7 +22,7 @@ static_assert(kReportPatience + limits::kBalancerReportInterval < limits::kBalan
 }  // namespace
 
 struct Reporters::Line {
-  HttpClient client{kAuthoritiesFile, kReportPatience};
+  HttpClient client = client_of_nodes(kReportPatience);
   std::thread thread;
   bool has_ended = false;
   std::optional<Answer<contract::BalancerConfiguration>> latest;
@@ -38,8 +39,12 @@ void Reporters::report(const std::vector<std::string>& addresses, const contract
     const std::scoped_lock lock(mutex_);
     report_ = report;
   }
+  // A node that has been revoked loses its connection too.
+  std::string trusted = read_small_file(kAuthoritiesFile).content + read_small_file(kRevocationsFile).content;
+  const bool trusts_others = trusted != trusted_;
+  trusted_ = std::move(trusted);
   std::erase_if(lines_, [&](const auto& entry) {
-    const bool is_gone = std::ranges::find(addresses, entry.first) == addresses.end();
+    const bool is_gone = trusts_others || std::ranges::find(addresses, entry.first) == addresses.end();
     if (is_gone) end(*entry.second);
     return is_gone;
   });

@@ -39,6 +39,7 @@ class Reporters {
 
   const Enrolment self_;
   std::map<std::string, std::unique_ptr<Line>> lines_;  // by address; only the owner's thread uses the map
+  std::string trusted_;                                 // what the lines verify the nodes with
   std::mutex mutex_;                                    // for what follows, and the content of lines
   std::condition_variable ended_;
   contract::BalancerReport report_;

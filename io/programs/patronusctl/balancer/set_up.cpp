@@ -11,6 +11,7 @@
 #include "core/base/types.h"
 #include "io/base/json/base64.h"
 #include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/cluster/health.h"
 #include "io/contract/codec.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/loopback.h"
@@ -42,6 +43,7 @@ constexpr size_t kCredentialRandomBytes = 32;
 constexpr std::chrono::seconds kYoungClusterPatience{15};
 constexpr std::chrono::milliseconds kEnrolPause{250};
 constexpr std::chrono::seconds kServePatience{30};
+constexpr std::chrono::seconds kServeLookPatience{2};
 
 using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
 
@@ -91,14 +93,20 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
   systemctl({"restart", kAgentService}, "the agent doesn't start: ");
 }
 
+// Nothing is sent that needs to know the server, whose certificate may be the operator's.
+bool leads_to_ready_node(const Address& listener) {
+  Question question = to(contract::kGetReady);
+  question.trusts_anyone = true;
+  return HttpClient("", kServeLookPatience).ask("https://" + listener.text(), question).status == 200;
+}
+
 void wait_for_service(const Wanted& cluster) {
-  wait_until("HAProxy has a ready node", "haproxy", kServePatience,
-             [] { return haproxy_state().value_or(HaproxyState{}).ready_nodes > 0; });
+  const Address own = https_listener(text_of(kHaproxyDefaults));
+  wait_until("HAProxy has a ready node", "haproxy", kServePatience, [&] { return leads_to_ready_node(own); });
   const std::optional<IpAddress> shared = IpAddress::parse(cluster.virtual_address);
   if (!shared || !is_there(kKeepalivedFile)) return;
-  const Address listener{shared->text(), https_listener(text_of(kHaproxyDefaults)).port};
   wait_until("the virtual address " + shared->text() + " answers", kKeepalivedService, kServePatience,
-             [&] { return certificate_shown(listener, "").has_value(); });
+             [&] { return leads_to_ready_node({shared->text(), own.port}); });
 }
 
 Rows enrol(const Front& front, const std::string& node, Duration timeout, const SendEnrolment& send) {
