@@ -92,6 +92,12 @@ build-tsan: deps
 	@deploy/deps.sh unit asan
 	@$(BUILD) tsan patronusd io_storage_tests io_protocols_tests
 
+build-arm64: deps
+	@deploy/deps.sh unit package arm64
+	@tests/arm64/libraries.sh build-arm64/libraries
+	@tests/arm64/emulated.sh $(BUILD) arm64 $(NODES) manuals $(foreach folder,base raft wal state formats snapshot node,core_$(folder)_tests)
+	@tests/arm64/package.sh > /dev/null
+
 build-fuzz: deps
 	@deploy/deps.sh fuzz
 	@$(BUILD) fuzz fuzzers

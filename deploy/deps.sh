@@ -17,6 +17,7 @@ declare -A groups=(
   [asan]="clang-19 libclang-rt-19-dev llvm-19"
   [swarm]="python3 lld-19 bolt-19 libbolt-19-dev"
   [package]="debhelper"
+  [arm64]="g++-aarch64-linux-gnu qemu-user-static"
   [dist]="dpkg-dev"
   [package-test]="debootstrap lintian systemd-container"
   [containers]="podman runc netavark aardvark-dns iptables debootstrap docker-compose"

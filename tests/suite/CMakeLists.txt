@@ -176,6 +176,16 @@ e2e_test(tsan/failover test_failover.py ${WITH_TSAN})
 e2e_test(tsan/tls test_tls.py ${WITH_TSAN})
 e2e_test(tsan/company_login test_company_login.py -k set_up ${WITH_TSAN})
 
+only_in_full(arm64)
+set(EMULATED ${ROOT}/tests/arm64/emulated.sh)
+set(ARM64 ${ROOT}/build-arm64)
+foreach(FOLDER base raft wal state formats snapshot node)
+  suite_test(computes arm64/core_${FOLDER} ${EMULATED} ${ARM64}/core_${FOLDER}_tests MAKE build-arm64 ENV RC_PARAMS=max_success=10)
+endforeach()
+suite_test(waits arm64/fixtures ${EMULATED} ${RUN_E2E} ${ROOT}/tests/e2e/releases/test_fixtures.py
+  MAKE build-arm64 ENV PATRONUSD=${ARM64}/patronusd PATRONUSCTL=${ARM64}/patronusctl)
+suite_test(waits arm64/mixed ${EMULATED} ${RUN_E2E} ${ROOT}/tests/e2e/releases/full_arm64.py MAKE build-arm64)
+
 only_in_full(earlier-releases)
 e2e_test(e2e/full_upgrade full_upgrade.py MAKE build-releases ${FOR_PRODUCTION})
 e2e_test(e2e/full_pages_upgrade full_pages_upgrade.py MAKE build-releases)

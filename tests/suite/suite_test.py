@@ -13,7 +13,7 @@ from run import HERE, LEVELS, list_tests
 
 ROOT = HERE.parents[1]
 # Why a test may be left to make test-full. The time that it takes is no reason.
-REASONS = {"packages", "containers", "thread-sanitizer", "earlier-releases", "conda-forge", "all-mutants", "soak", "fuzzing"}
+REASONS = {"packages", "containers", "thread-sanitizer", "arm64", "earlier-releases", "conda-forge", "all-mutants", "soak", "fuzzing"}
 
 
 class Levels(unittest.TestCase):
