@@ -39,6 +39,28 @@ class Doctor(Ctl):
                           self._findings(leader))
             self.saw("a follower shows another one's components")
 
+    def test_the_checklist_for_production_follows_what_is_done(self) -> None:
+        with Cluster().start() as cluster:
+            me = self.operator(cluster)
+
+            def run(*arguments: str):
+                return me.run(*arguments, *me.flags(), PATRONUS_TOKEN=str(cluster.nodes[0].token))
+
+            def done() -> set[str]:
+                return {one["item"] for one in json.loads(run("doctor", "--production", "-o", "json").stdout)["items"] if one["done"]}
+
+            told = run("doctor", "--production")
+            self.assertEqual(told.returncode, DEGRADED, told.stderr)
+            self.assertRegex(told.stdout, r"\[ \] backups: there is no backup\n +\S*patronusctl .*backup set ")
+            self.assertEqual(done(), {"nodes"})
+            (cluster.directory / "backups").mkdir()
+            self.ok(run("backup", "set", f"file://{cluster.directory}/backups"))
+            wait_for("a verified backup", lambda: done() == {"nodes", "backups"})
+            cluster.followers()[0].kill()
+            wait_for("the nodes to be an open item", lambda: "nodes" not in done())
+            self.assertEqual(me.run("doctor", "--production", *me.flags()).returncode, NOT_ALLOWED)
+            self.saw(told.stdout)
+
     def test_the_doctor_names_what_is_wrong_and_what_mends_it(self) -> None:
         with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             me = self.operator(cluster)

@@ -19,6 +19,7 @@
 #include "io/contract/findings/zones.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/cluster/production.h"
 
 namespace patronus::ctl {
 namespace {
@@ -184,7 +185,8 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
     const std::string_view rest = std::string_view(text).substr(from);
     // These need no login. `node renew` asks the node on its own machine.
     const bool is_local = rest.starts_with("tls ") || rest.starts_with("node renew") ||
-                          rest.starts_with("balancer ") || rest.starts_with("backup run");
+                          rest.starts_with("balancer renew") || rest.starts_with("balancer setup") ||
+                          rest.starts_with("backup run");
     typed += connection.program + " " + (is_local ? "" : connection.flags);
     for (const auto& [verb, option] :
          {std::pair<std::string_view, std::string>{"tls renew", " --dir " + directory_with("ca.key", ca)},
@@ -224,7 +226,10 @@ void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>&
   }
 }
 
-int doctor(Cluster& cluster, const Connection& connection) {
+int doctor(Cluster& cluster, const Connection& connection, const bool& for_production) {
+  if (for_production)
+    return check_production(cluster,
+                            [&](const std::string& text) { return as_typed(text, connection, cluster); });
   const std::vector<Examined> examined = examine_all(cluster, connection);
   const bool in_full = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
     return one.status && one.status->is_complete();
@@ -277,10 +282,14 @@ int doctor(Cluster& cluster, const Connection& connection) {
 }  // namespace
 
 void add_doctor_command(const Verb& top) {
-  top.add_diagnostic("doctor",
-                     "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
-                     "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count.",
-                     {doctor, top.connection()});
+  auto& for_production = top.keep<bool>();
+  top.add_diagnostic(
+      "doctor",
+      "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
+      "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count.",
+      {doctor, for_production},
+      {{"--production", for_production,
+        "a checklist for production instead, for administrators; exit code 3 while an item is open"}});
 }
 
 }  // namespace patronus::ctl

@@ -1,0 +1,203 @@
+#include "io/programs/patronusctl/cluster/checklist.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <utility>
+
+#include "io/base/time_text.h"
+#include "io/contract/findings/zones.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/shown.h"
+
+namespace patronus::ctl {
+namespace {
+
+constexpr size_t kProductionVoters = 3;
+constexpr size_t kProductionBalancers = 2;
+constexpr size_t kNamedUsersMax = 3;
+
+ChecklistItem done_item(std::string text) { return {"", true, std::move(text), ""}; }
+ChecklistItem open_item(std::string text, std::string command) {
+  return {"", false, std::move(text), std::move(command)};
+}
+
+bool is_in_kubernetes(const Installation& all) { return all.status.ctl_command.starts_with("kubectl "); }
+
+ChecklistItem nodes_item(const Installation& all) {
+  const size_t voters = contract::count_voters(all.status.nodes);
+  if (voters < kProductionVoters) {
+    return open_item((voters == 1 ? "one node votes" : "two nodes vote") + std::string(", so none may fail"),
+                     voters == 1 ? "patronusctl node invite --count 2" : "patronusctl node invite");
+  }
+  if (!all.status.healthy || contract::are_degraded(all.status.nodes, all.status.failure_tolerance))
+    return open_item("not all nodes are well", "patronusctl doctor");
+  return done_item(std::to_string(voters) + " nodes vote, and " + shown(all.status.failure_tolerance) +
+                   " may fail");
+}
+
+ChecklistItem zones_item(const Installation& all) {
+  const std::string sentence = findings::zone_sentence(all.status);
+  if (all.status.zone_tolerance > 0U) return done_item(sentence);
+  if (is_in_kubernetes(all))
+    return open_item(
+        "the pods are not in three zones, by the label topology.kubernetes.io/zone of their machines", "");
+  return open_item((sentence.empty() ? "it is not known which nodes may fail together" : sentence) +
+                       "; name three racks or data centres, on one node after the other",
+                   "echo PATRONUS_ZONE=NAME >> /etc/patronus/patronusd.conf && systemctl restart patronusd");
+}
+
+bool serves_clients(const contract::BalancerView& one) {
+  return one.enrolled ? one.haproxy_runs == true && one.ready_nodes > 0U : one.checks;
+}
+
+ChecklistItem balancers_item(const Installation& all) {
+  if (is_in_kubernetes(all)) return {"", std::nullopt, "in Kubernetes, a Service leads to the nodes", ""};
+  const contract::BalancerList& list = all.balancers;
+  const auto serving = static_cast<size_t>(std::ranges::count_if(list.items, serves_clients));
+  const auto failed = std::ranges::find_if(
+      list.items, [](const contract::BalancerView& one) { return one.enrolled && !serves_clients(one); });
+  if (failed != list.items.end())
+    return open_item("load balancer " + failed->name + " doesn't serve", "patronusctl balancer list");
+  if (serving < kProductionBalancers) {
+    return open_item(
+        std::string(serving == 0 ? "no load balancer is known" : "there is only one load balancer") +
+            "; put one beside each node, with this command on its machine",
+        list.host.empty() ? "patronusctl balancer setup --host NAME" : "patronusctl balancer setup");
+  }
+  const std::string count = std::to_string(serving) + " load balancers serve";
+  if (list.virtual_address.empty())
+    return done_item(count +
+                     "; they have no virtual address, so DNS or a TCP load balancer must lead to them");
+  const auto holds = [](const contract::BalancerView& one) { return one.holds_address == true; };
+  if (std::ranges::count_if(list.items, holds) != 1)
+    return open_item(count + ", but not exactly one has " + list.virtual_address,
+                     "patronusctl balancer list");
+  return done_item(count + ", and " + std::ranges::find_if(list.items, holds)->name + " has " +
+                   list.virtual_address);
+}
+
+ChecklistItem certificate_item(const Installation& all) {
+  if (is_in_kubernetes(all)) return {"", std::nullopt, "in Kubernetes, an Ingress shows it", ""};
+  const contract::BalancerList& list = all.balancers;
+  const char* acme = "patronusctl balancer certificate acme --email ADDRESS";
+  const char* show = "patronusctl balancer certificate show";
+  if (list.acme && !list.acme->error.empty()) return open_item("ACME has failed: " + list.acme->error, show);
+  if (!list.certificate) {
+    const bool has_agents = std::ranges::any_of(list.items, &contract::BalancerView::enrolled);
+    if (!has_agents && !list.items.empty())
+      return {"", std::nullopt, "the load balancers aren't enrolled, so their certificates are not known",
+              ""};
+    return open_item("the load balancers have no certificate that browsers trust", list.acme ? show : acme);
+  }
+  if (list.certificate->not_after.unix_ms <= all.now_ms)
+    return open_item("the certificate has expired", acme);
+  if (!list.uncovered_names.empty())
+    return open_item("the certificate is not for " + shown(list.uncovered_names), acme);
+  for (const contract::BalancerView& one : list.items) {
+    if (one.enrolled && one.certificate_current != true)
+      return open_item("load balancer " + one.name + " doesn't show the certificate",
+                       "patronusctl balancer list");
+  }
+  return done_item("from " + list.certificate->issuer + ", until " +
+                   rfc3339_seconds(list.certificate->not_after.unix_ms / 1000) +
+                   (list.acme ? "; ACME renews it" : "; you renew it"));
+}
+
+// Each node verifies by itself, so the latest verification of a target counts.
+ChecklistItem backups_item(const Installation& all) {
+  std::map<std::string, contract::TestRestore> latest;
+  const auto note = [&](const auto& target) {
+    contract::TestRestore& known = latest[target.url];
+    if (target.verified && target.verified->at.unix_ms > known.at.unix_ms) known = *target.verified;
+  };
+  for (const contract::BackupStatus& node : all.backups) {
+    if (node.archives.empty() && node.targets.empty()) continue;
+    if (const std::string& fault = node.problem.empty() ? node.warning : node.problem; !fault.empty())
+      return open_item("on node " + node.node + ": " + fault, "patronusctl backup status");
+    std::ranges::for_each(node.archives, note);
+    if (node.archives.empty()) std::ranges::for_each(node.targets, note);
+  }
+  if (latest.empty()) return open_item("there is no backup", "patronusctl backup set s3://BUCKET/PREFIX");
+  std::vector<std::string> urls;
+  for (const auto& [url, verified] : latest) {
+    if (!verified.ok)
+      return open_item("the backup at " + url + " is not verified", "patronusctl backup verify");
+    urls.push_back(url);
+  }
+  return done_item("verified at " + shown(urls));
+}
+
+ChecklistItem notifications_item(const Installation& all) {
+  if (all.notifications.needs_confirmation)
+    return open_item("this cluster was restored or forked, and sends nothing", "patronusctl notify resume");
+  if (all.notifications.paused_until.unix_ms != 0)
+    return open_item("notifications are paused", "patronusctl notify resume");
+  std::vector<std::string> tested;
+  for (const contract::NotifyTarget& target : all.notifications.targets) {
+    const std::string test = "patronusctl notify test " + shell_quoted(target.name);
+    if (!target.error.empty()) return open_item("target " + target.name + " fails: " + target.error, test);
+    // It tells of no finding.
+    if (target.kind == contract::NotifyKind::kHeartbeat) continue;
+    if (target.delivered_at.unix_ms == 0) return open_item("target " + target.name + " is not tested", test);
+    tested.push_back(target.name);
+  }
+  if (tested.empty())
+    return open_item("nobody is told of a failure", "patronusctl notify add NAME URL --test");
+  return done_item("delivered to " + shown(tested));
+}
+
+// The provider's users are its own concern.
+ChecklistItem second_factor_item(const Installation& all) {
+  std::vector<std::string> lacking;
+  for (const contract::User& user : all.users) {
+    if (user.role == "admin" && !user.disabled && user.provider.empty() && user.factors.empty())
+      lacking.push_back(user.email);
+  }
+  if (("," + all.factor_roles + ",").find(",admin,") != std::string::npos)
+    return done_item("administrators need one");
+  const std::string require = "patronusctl config set second_factor_roles admin" +
+                              (all.factor_roles.empty() ? "" : "," + all.factor_roles);
+  if (lacking.empty()) return open_item("new administrators need none", require);
+  if (lacking.size() > kNamedUsersMax) {
+    lacking.resize(kNamedUsersMax);
+    lacking.emplace_back("and others");
+  }
+  return open_item("a password is enough for " + shown(lacking) +
+                       "; add a factor on the dashboard's page Access, and then require it",
+                   require);
+}
+
+ChecklistItem authority_item(const Installation& all) {
+  const ThisMachine& here = all.machine;
+  if (is_in_kubernetes(all))
+    return {"", std::nullopt, "keep a copy of the cluster secret outside Kubernetes", ""};
+  if (here.is_node && !here.authority.empty()) {
+    return open_item(
+        "the cluster's authority is on a node; copy it to your own machine, and then delete it here",
+        "scp -r " + shell_quoted(here.name + ":" + here.authority) + " .");
+  }
+  if (here.is_first_node) return done_item("it is not where patronusctl setup puts it");
+  return {"", std::nullopt, "only the first node's machine shows whether it was moved away; run this there",
+          "patronusctl doctor --production"};
+}
+
+}  // namespace
+
+std::vector<ChecklistItem> checklist(const Installation& installation) {
+  std::vector<ChecklistItem> items;
+  for (const auto& [name, check] : {std::pair{"nodes", &nodes_item},
+                                    {"zones", &zones_item},
+                                    {"balancers", &balancers_item},
+                                    {"certificate", &certificate_item},
+                                    {"backups", &backups_item},
+                                    {"notifications", &notifications_item},
+                                    {"second_factor", &second_factor_item},
+                                    {"authority", &authority_item}}) {
+    items.push_back(check(installation));
+    items.back().item = name;
+  }
+  return items;
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,98 @@
+#include "io/programs/patronusctl/cluster/production.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <utility>
+#include <vector>
+
+#include "io/contract/cluster/balancers.h"
+#include "io/contract/settings/cluster_config.h"
+#include "io/contract/settings/live_settings.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/cluster/checklist.h"
+#include "io/programs/uv/own_addresses.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct ProductionReport {
+  std::vector<ChecklistItem> items;
+
+  contract::Object table() { return {{"items", items}}; }
+};
+
+ThisMachine look_at_machine() {
+  const NodePlace place;
+  ThisMachine here{.is_node = is_there(place.config_file()), .name = uv::host_name()};
+  // Other users can't look into root's home directory.
+  here.is_first_node = ::geteuid() == 0 && is_there(place.tls(kNodeAuthorityFile));
+  const char* home = std::getenv("HOME");
+  for (const std::string& directory : {below(home == nullptr ? "/root" : home, "patronus-authority"),
+                                       std::string("/root/patronus-authority"),
+                                       std::string("patronus-authority"), place.configuration + "/tls"}) {
+    if (here.authority.empty() && is_there(below(directory, kKeyFile)))
+      here.authority = std::filesystem::absolute(directory).string();
+  }
+  return here;
+}
+
+// Blank if the cluster is too old to have it.
+template <typename Result>
+Result if_offered(Cluster& cluster, const contract::Route<Result>& route) {
+  const Answer<Result> answer = attempt(cluster, to(route));
+  if (answer.status != 404 && answer.status != 409) successful(answer);
+  return *answer;
+}
+
+Installation gather_installation(Cluster& cluster) {
+  Installation all{.users = items_of(cluster, to(contract::kListUsers))};
+  all.status = *call(cluster, to(contract::kGetStatus));
+  all.balancers = if_offered(cluster, contract::kListBalancers);
+  all.notifications = if_offered(cluster, contract::kGetNotifications);
+  all.factor_roles = call(cluster, to(contract::kGetConfig))->value(kFactorRolesSetting).value_or("");
+  all.backups.push_back(if_offered(cluster, contract::kGetBackupStatus));
+  for (const contract::NodeView& node : all.status.nodes) {
+    if (!node.healthy || node.is_replica() || node.id == all.backups.front().node) continue;
+    const Answer<contract::BackupStatus> answer(
+        cluster.ask_node(node.address, to(contract::kGetBackupStatus)));
+    if (is_success(answer)) all.backups.push_back(*answer);
+  }
+  all.machine = look_at_machine();
+  all.now_ms = now() * 1000;
+  return all;
+}
+
+void print_checklist(const std::vector<ChecklistItem>& items) {
+  for (ChecklistItem item : items) {
+    std::ranges::replace(item.item, '_', ' ');
+    print_line((!item.done ? "[?] " : *item.done ? "[x] " : "[ ] ") + item.item + ": " + item.text);
+    if (!item.command.empty()) print_line("      " + item.command);
+  }
+  const auto done = std::ranges::count(items, true, &ChecklistItem::done);
+  const bool is_ready = std::cmp_equal(done, items.size());
+  print_line(is_ready ? "the cluster is ready for production"
+                      : std::to_string(done) + " of " + std::to_string(items.size()) + " are done");
+}
+
+}  // namespace
+
+int check_production(Cluster& cluster, const std::function<std::string(const std::string&)>& as_typed) {
+  ProductionReport report{checklist(gather_installation(cluster))};
+  for (ChecklistItem& item : report.items) {
+    if (item.done.has_value()) item.command = as_typed(item.command);
+  }
+  if (cluster.format() == Format::kJson)
+    print_line(contract::to_json(report));
+  else
+    print_checklist(report.items);
+  return std::ranges::count(report.items, false, &ChecklistItem::done) == 0 ? kOk : kDegraded;
+}
+
+}  // namespace patronus::ctl

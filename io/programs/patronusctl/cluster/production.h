@@ -1,0 +1,14 @@
+// patronusctl doctor --production: gathers what the checklist needs, and prints it.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl {
+
+// `as_typed` completes a command with the options that reach this cluster. Returns the exit code.
+int check_production(Cluster& cluster, const std::function<std::string(const std::string&)>& as_typed);
+
+}  // namespace patronus::ctl
