@@ -45,8 +45,7 @@ class Helm:
         return done.stderr
 
     def template(self, release: str, *values: str) -> list[Manifest]:
-        text = self.run("template", *of_release(release, *values), "--kube-version=1.30.0",
-                        "--api-versions=admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy")
+        text = self.run("template", *of_release(release, *values), "--kube-version=1.30.0")
         return [one for one in yaml.safe_load_all(text) if one]
 
 

@@ -29,7 +29,7 @@ only ever refuses: no manifest depends on it.
   {{- $data := (lookup "v1" "Secret" $.Release.Namespace $secret).data | default dict }}
   {{- range $files }}
     {{- if not (hasKey $data .) }}
-      {{- fail (printf "There is no Secret %s with %s in the namespace %s. Make the certificates and the cluster secret first:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
+      {{- fail (printf "There is no Secret %s with %s in the namespace %s. Make the certificates and the cluster secret first, in a directory that you keep:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
     {{- end }}
   {{- end }}
 {{- end }}

@@ -1,4 +1,4 @@
-{{- if and .Values.admissionPolicy (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") -}}
+{{- if and .Values.admissionPolicy (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) -}}
 # `helm rollback`, and tools that use `helm template`, never run the chart's checks of the cluster. So the API server has this one.
 # A node that was removed from the cluster is not ready.
 apiVersion: admissionregistration.k8s.io/v1
