@@ -30,8 +30,7 @@ void EventChecker::after_commit(const StateView& state) {
     open.push_back(number);
     demand(identities.insert(events::identity_of(event)).second, "open twice: " + event.text);
     // Wrong clocks, full quotas and the like are no faults that are healed.
-    if (event.code == "silent" || event.code == "other_disk" || event.code == "not_ready")
-      must_end_ = event.text;
+    if (event.code == "silent" || event.code == "other_disk") must_end_ = event.text;
   }
   demand(open == head.open, "the list of open events is wrong");
   sequence_ = head.sequence;

@@ -214,7 +214,8 @@ void Recorder::see(const ClusterEvent& problem, Look& look) {
   if (track.has_event && !is_open) track = {};
   contract::Time began = track.event.began_at;
   if (!track.is_present) {
-    if (is_open && track.episodes > 0 && !track.is_hidden) {
+    const bool was_away = track.episodes > 0 || now - leads_since_ > limits::kNewLeaderQuiet;
+    if (is_open && was_away && !track.is_hidden) {
       ++track.flaps;
       track.quiet = std::max(track.quiet, quiet_after(now - track.seen));
     }

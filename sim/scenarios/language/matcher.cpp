@@ -141,7 +141,8 @@ bool Matcher::take_word(std::string_view kind, Step& step) {
   if (kind == "NAME" && is_reserved(word))
     throw BadLine("\"" + word + "\" has a meaning of its own; choose another name");
   if (kind == "KEY" && !consists_of(word, "-_")) return want("a key of letters, digits, - and _");
-  if (kind == "PATH" && !(word.starts_with('/') && consists_of(word, "/-_.?=&")))
+  const std::string typed = at_ < tokens_.size() ? tokens_[at_].text : "";  // also in quotes
+  if (kind == "PATH" && !(typed.starts_with('/') && consists_of(typed, "/-_.?=&")))
     return want("a path such as /health/ready");
   if (at_ == tokens_.size() || word == "=" || word == "|" || word == "," || word == "->")
     return want("a word, or a text in quotes");

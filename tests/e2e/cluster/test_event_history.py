@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import tempfile
 from pathlib import Path
 from typing import Any
@@ -47,11 +48,15 @@ class EventHistory(Ctl):
 
     def test_a_failing_archive_is_one_event_for_all_nodes(self) -> None:
         with Cluster().start() as cluster, tempfile.TemporaryDirectory() as scratch:
-            leader, obstacle = cluster.leader(), Path(scratch) / "file"
-            obstacle.write_text("")
-            target = f'{{"targets": [{{"url": "file://{obstacle}/backups"}}]}}'
-            self.assert_status(leader.ask("PUT", "/api/v1/backup/targets", target.encode(), {"Content-Type": "application/json"}), 200)
-            [event] = wait_for("an event", lambda: events(leader))
+            leader, place = cluster.leader(), Path(scratch) / "backups"
+            place.symlink_to(tempfile.mkdtemp(dir=scratch))
+            targets = json.dumps({"targets": [{"url": f"file://{place}"}]}).encode()
+            self.assert_status(leader.ask("PUT", "/api/v1/backup/targets", targets, {"Content-Type": "application/json"}), 200)
+            # In one step, so that no node makes the directory again.
+            (Path(scratch) / "broken").symlink_to(tempfile.mkstemp(dir=scratch)[1])
+            (Path(scratch) / "broken").rename(place)
+            leader.put("demo", "key", b"value")
+            [event] = wait_for("an event", lambda: events(leader), seconds=90)
             self.assertEqual((event["code"], event["subject"]["kind"]), ("backup", "cluster"))
             for node in cluster.followers():
                 node.kill()

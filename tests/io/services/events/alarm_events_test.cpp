@@ -44,6 +44,7 @@ class AlarmEvents : public test::Recording {
 };
 
 TEST_F(AlarmEvents, ASiteThatFailsOnceIsClearedSoon) {
+  run(10);
   set_site(false);
   run(5);
   EXPECT_EQ(history(), Texts{"site_down s open"});
