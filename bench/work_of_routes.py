@@ -53,6 +53,10 @@ GET cluster/events?limit=1000; GET cluster/events/{id} refused; POST cluster/eve
 GET cluster/upgrade; POST cluster/upgrade/hold; POST cluster/upgrade/finish; PUT cluster/nodes/{id}/weight weight
 GET cluster/config; PATCH cluster/config setting; GET cluster/config/history; POST cluster/config/rollback first_setting
 POST cluster/nodes refused; DELETE cluster/nodes/{id} refused; POST cluster/join refused; POST cluster/join-tokens refused
+GET cluster/join-tokens; DELETE cluster/join-tokens/{id} refused; GET cluster/balancers; PATCH cluster/balancers refused
+DELETE cluster/balancers/{name} refused; PUT cluster/balancer-certificate refused; DELETE cluster/balancer-certificate refused
+PUT cluster/balancer-certificate/acme refused; POST balancer/enrolment refused; POST balancer/report refused
+POST balancer/renewal refused; POST balancer/shared-certificate refused; POST balancer/acme-lock refused; POST balancer/acme-result refused
 POST cluster/renewal refused; POST cluster/secret/retire refused; POST cluster/secret/switch refused
 GET admin/recovery refused; POST admin/recovery refused; POST admin/reinit/{id} refused; POST admin/force-election refused
 GET backup/status; POST backup/now refused; POST backup/verify refused

@@ -16,6 +16,8 @@ std::span<const Operation> application_operations();
 std::span<const Operation> archive_operations();
 std::span<const Operation> audit_operations();
 std::span<const Operation> backup_operations();
+std::span<const Operation> balancer_agent_operations();
+std::span<const Operation> balancer_operations();
 std::span<const Operation> batch_operations();
 std::span<const Operation> certificate_operations();
 std::span<const Operation> cluster_operations();
@@ -34,6 +36,7 @@ std::span<const Operation> holder_operations();
 std::span<const Operation> import_operations();
 std::span<const Operation> invitation_operations();
 std::span<const Operation> join_operations();
+std::span<const Operation> join_token_operations();
 std::span<const Operation> key_operations();
 std::span<const Operation> key_survey_operations();
 std::span<const Operation> lease_operations();
@@ -54,6 +57,7 @@ std::span<const Operation> redis_command_operations();
 std::span<const Operation> restore_operations();
 std::span<const Operation> secret_operations();
 std::span<const Operation> session_operations();
+std::span<const Operation> shared_certificate_operations();
 std::span<const Operation> site_operations();
 std::span<const Operation> snapshot_operations();
 std::span<const Operation> socket_operations();
@@ -68,7 +72,11 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"health", certificate_operations},
                                    {"cluster", cluster_operations},
                                    {"cluster", member_operations},
+                                   {"cluster", join_token_operations},
                                    {"cluster", join_operations},
+                                   {"balancers", balancer_operations},
+                                   {"balancers", balancer_agent_operations},
+                                   {"balancers", shared_certificate_operations},
                                    {"cluster", upgrade_operations},
                                    {"admin", admin_operations},
                                    {"admin", snapshot_operations},

@@ -138,6 +138,16 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/cluster/nodes/{id}"},
     {kNobody,   kNone,      "POST",   "/api/v1/cluster/join /api/v1/cluster/renewal"},
     {kNobody,   kNone,      "GET POST", "/api/v1/admin/recovery"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/join-tokens"},
+    {kAdmin,    kUnlimited, "DELETE", "/api/v1/cluster/join-tokens/{id}"},
+
+    // Load balancers. Their agents have credentials of their own.
+    {kViewer,   kUnlimited, "GET",    "/api/v1/cluster/balancers"},
+    {kAdmin,    kUnlimited, "PATCH",  "/api/v1/cluster/balancers"},
+    {kAdmin,    kUnlimited, "DELETE", "/api/v1/cluster/balancers/{name} /api/v1/cluster/balancer-certificate"},
+    {kAdmin,    kUnlimited, "PUT",    "/api/v1/cluster/balancer-certificate /api/v1/cluster/balancer-certificate/acme"},
+    {kNobody,   kNone,      "POST",   "/api/v1/balancer/enrolment /api/v1/balancer/report /api/v1/balancer/renewal"},
+    {kNobody,   kNone,      "POST",   "/api/v1/balancer/shared-certificate /api/v1/balancer/acme-lock /api/v1/balancer/acme-result"},
 
     // Snapshots and backups.
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/snapshots /api/v1/snapshots/restore"},

@@ -48,8 +48,13 @@ void Joiner::log_in() {
 }
 
 void Joiner::make_token() {
+  nodes_invited_ = !tape_.chance(500) ? 1 : tape_.chance(500) ? 2 : 0;
+  const char* wanted = nodes_invited_ == 1   ? ""
+                       : nodes_invited_ == 2 ? R"({"count":2})"
+                                             : R"({"kind":"balancer"})";
   administrator_.ask(
-      any_node_(), json_post("/api/v1/cluster/join-tokens", "Authorization: Bearer " + session_ + "\r\n", ""),
+      any_node_(),
+      json_post("/api/v1/cluster/join-tokens", "Authorization: Bearer " + session_ + "\r\n", wanted),
       kJoinerPatience, [this](const std::optional<HttpAnswer>& answer) {
         if (answer && answer->status == 401) session_.clear();
         if (!answer || answer->status != 201) return rest();
@@ -83,12 +88,15 @@ void Joiner::judge(Machine& machine, const HttpAnswer& answer) {
   const bool gets_in = answer.status == 200;
   // A token is valid for an hour, which may end at once if wrong clocks are corrected.
   if (!gets_in && profile_.time_may_be_corrected()) return;
+  if (gets_in && nodes_invited_ == 0) throw Violation("joins", "a load balancer's join token lets a node in");
+  if (!gets_in && nodes_invited_ == 2)
+    throw Violation("joins", "a join token for two machines refuses one: " + answer.body);
   if (machine.got_in && *machine.got_in != gets_in)
     throw Violation("joins",
                     gets_in ? "a join token that was refused lets the same machine in later"
                             : "a machine that got in is refused when it repeats its request: " + answer.body);
   const Machine& other = &machine == &machines_[0] ? machines_[1] : machines_[0];
-  if (gets_in && other.got_in.value_or(false))
+  if (gets_in && other.got_in.value_or(false) && nodes_invited_ == 1)
     throw Violation("joins", "one join token lets two machines in");
   if (gets_in && !machine.got_in) ++joined_;
   if (!machine.got_in && trace_.keeps())

@@ -1,6 +1,6 @@
 // An administrator who creates join tokens, and two machines that use each token at the same time at
-// different nodes, and repeat their requests. Only one of them may be admitted, and it must get the same
-// result each time.
+// different nodes, and repeat their requests. As many of them are admitted as the token says: none if it is
+// for load balancers. Each must get the same result each time.
 #pragma once
 
 #include <array>
@@ -54,8 +54,9 @@ class Joiner {
   Exchange administrator_;
   std::array<Machine, 2> machines_;
   bool finishing_ = false;
-  std::string session_;  // the administrator's access token
-  std::string secret_;   // the join token
+  std::string session_;         // the administrator's access token
+  std::string secret_;          // the join token
+  uint32_t nodes_invited_ = 1;  // how many nodes it admits
   uint64_t tokens_ = 0;
   uint64_t joined_ = 0;
 };

@@ -77,6 +77,7 @@ CAUGHT = [
     ("read-by-earlier-round", "scenario 32: a deposed leader serves a read that came after its last round began"),
     ("repeat-last-of-page", "a record of the audit log is on two pages"),
     ("join-twice", "a join token lets in more than one machine"),
+    ("secret-for-balancers", "a load balancer's invitation yields the cluster secret"),
     ("leak-uncommitted", "a leader counts committed entries as uncommitted, and refuses all writes in the end"),
     ("skip-pre-vote", "a node that was cut off deposes a healthy leader when it is back"),
     ("key-for-any-path", "a program that uses one key for several writes is told that all are done"),

@@ -21,14 +21,16 @@ inline constexpr Duration kRemovedBalancerKept = 400 * 24h;  // longer than its 
 
 // Reports and health checks.
 inline constexpr Duration kBalancerReportInterval = 1s;
-inline constexpr Duration kBalancerSilence = 6s;  // without either; then it counts as down
-inline constexpr Duration kBalancerGrace = 15s;   // to report first, or to follow a change
+inline constexpr Duration kBalancerSilence = 6s;     // without a report; then it counts as down
+inline constexpr Duration kBalancerCheckValid = 3s;  // how long a health check shows that HAProxy runs
+inline constexpr Duration kBalancerGrace = 15s;      // to report first, or to follow a change
 inline constexpr size_t kBalancerErrorBytesMax = 300;
 static_assert(kBalancerSilence > kNodeReportInterval + 2 * kBalancerReportInterval,
               "a load balancer that only another node hears stays up");
 
 // The shared certificate. With its key it fits into an ordinary request.
 inline constexpr size_t kSharedChainBytesMax = 11 * kKiB;
+inline constexpr size_t kSharedNamesMax = 100;
 inline constexpr size_t kSharedKeyBytesMax = 4 * kKiB;  // RSA with 4,096 bits takes 3.2 KiB
 static_assert(kSharedChainBytesMax + kSharedKeyBytesMax + kKiB <= kAccountBodyBytesMax);
 

@@ -102,6 +102,7 @@ struct BalancerList {
   std::vector<std::string> uncovered_names = {};
   std::optional<AcmeView> acme = {};
   Index revision = {};
+  Time at = {};
 
   Object table() {
     return {"Balancers",
@@ -116,7 +117,8 @@ struct BalancerList {
              {"uncovered_names", uncovered_names, kOptional,
               "Host names of the settings that the shared certificate lacks."},
              {"acme", acme, kDefaulted, "null: the shared certificate isn't renewed by ACME."},
-             {"revision", revision}}};
+             {"revision", revision},
+             {"at", at, "The cluster's time."}}};
   }
 };
 

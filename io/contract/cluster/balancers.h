@@ -38,20 +38,24 @@ struct ChainAndKey {
   }
 };
 
+// A missing field stays as it is.
 struct AcmeWanted {
   std::string email = {};
   std::string directory = {};
-  std::string ca = {};
+  std::optional<std::string> ca = {};
   bool agree_terms = false;
   bool renew = false;
 
   Object table() {
     return {
-        {"email", email, text(3, limits::kJoinNameBytesMax), "Of the account."},
-        {"directory", directory, text(1, limits::kAcmeUrlBytesMax), "The URL of the authority's directory."},
+        {"email", email, optional(text(3, limits::kJoinNameBytesMax)), "Of the account. Required at first."},
+        {"directory", directory, optional(text(1, limits::kAcmeUrlBytesMax)),
+         "The URL of the authority's directory. Required at first."},
         {"ca", ca, optional(text(limits::kSharedChainBytesMax)),
-         "Verifies that server, in PEM. Without it, the authorities of the system do."},
-        {"agree_terms", agree_terms, "You accept the authority's terms of service. It must be true."},
+         "Verifies that server, in PEM. Empty, or missing with another directory: the system's authorities "
+         "do."},
+        {"agree_terms", agree_terms, kOptional,
+         "You accept the authority's terms of service. Required with another directory."},
         {"renew", renew, kOptional, "Obtains another certificate, however long the present one lasts."}};
   }
 };

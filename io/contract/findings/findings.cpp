@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "io/contract/findings/balancers.h"
 #include "io/contract/findings/help.h"
 #include "io/contract/findings/quotas.h"
 #include "io/contract/findings/zones.h"
@@ -67,6 +68,7 @@ class Diagnosis {
     }
     if (status_ == nullptr && has_leader_) look_at_public_status();
     look_at_backups(examined_, findings_);
+    look_at_balancers(examined_, findings_);
     std::stable_sort(findings_.begin(), findings_.end(),
                      [](const Finding& a, const Finding& b) { return a.severity > b.severity; });
     return std::move(findings_);

@@ -351,7 +351,9 @@ void database_families(Families& all, const Status& status, const ProcessFigures
 
 }  // namespace
 
-bool is_monitoring(std::string_view path) { return path.starts_with("/health") || path == "/metrics"; }
+bool is_monitoring(std::string_view path) {
+  return path.starts_with("/health") || path == "/metrics" || path == "/api/v1/balancer/report";
+}
 
 bool waits_by_design(std::string_view path) {
   constexpr std::array<std::string_view, 11> kWords{"watch",    "/ws",     "lock",     "/login",

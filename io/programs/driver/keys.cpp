@@ -9,6 +9,7 @@
 #include "io/programs/driver/driver.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/backups/archive_targets.h"
+#include "io/services/balancers/shared_certificate.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
@@ -51,6 +52,8 @@ void Driver::keep_signing_key() {
     write_own(AccountOp{services_.accounts.logins.next_key()});
   if (std::optional<BatchOp> authority = api::rewrapped_authority(node_.store(), secrets_))
     write_own(std::move(*authority));
+  if (std::optional<BatchOp> certificate = api::rewrapped_shared_certificate(node_.store(), secrets_))
+    write_own(std::move(*certificate));
   if (std::optional<BatchOp> provider = api::rewrapped_client_secret(node_.store(), secrets_))
     write_own(std::move(*provider));
   if (std::optional<BatchOp> targets = api::rewrapped_backup_credentials(node_.store(), secrets_))

@@ -5,12 +5,14 @@
 
 #include "core/base/limits.h"
 #include "io/programs/driver/driver.h"
+#include "io/services/balancers/balancers.h"
 #include "io/services/cluster/placement.h"
 
 namespace patronus {
 
 // It runs after each event, before the effects: a response may depend on what the same step has applied.
 void Driver::follow_config() {
+  if (api::follow_balancers(services_.cluster, services_.settings, now_)) use_settings();
   const Store& store = node_.store();
   const SigningKey* key = store.accounts().active_key();
   if (config_changes_ == store.registry().config_changes() && (key == nullptr || key->id == signing_key_))

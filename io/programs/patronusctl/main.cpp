@@ -91,7 +91,10 @@ void add_commands(const Verb& top) {
   add_recover_command(top);
   add_fork_command(top);
   add_setup_commands(top);
+  add_invitation_commands(top);
   add_balancer_commands(top);
+  add_balancer_admin_commands(top);
+  add_balancer_certificate_commands(top);
   add_app_commands(top);
   add_state_commands(top);
   add_state_file_commands(top);

@@ -11,6 +11,7 @@
 #include "io/contract/settings/live_settings.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/responses.h"
+#include "io/services/balancers/balancers.h"
 #include "io/services/cluster/placement.h"
 #include "io/services/cluster/service.h"
 
@@ -63,13 +64,23 @@ std::string url_of(const ClusterService& node, const ClientPort& port, const Add
 
 // HAProxy passes the TLS of etcd's clients on to the nodes, whose certificates rarely have its name. Those
 // clients take the addresses of all nodes anyway.
-std::string balancer_url(const StateView& state, const ClientPort& port) {
+std::string balancer_url(const ClusterService& node, const ClientPort& port, Now now) {
   if (!port.public_url.empty() || port.name == "etcd") return port.public_url;
-  const std::optional<Address> address = recorded_address(state, kBalancerNamespace, kBalancerRedisKey);
+  const std::string shared_host = front_settings(node.state).entrance();
+  if (!shared_host.empty() && port.wanted_port != 0 && !stored_balancers(node.state).empty()) {
+    // Agents open the cluster's port within seconds, unless their operator has named another.
+    const contract::BalancerList known = known_balancers(node, now);
+    const auto serving =
+        std::ranges::find_if(known.items, [](const auto& one) { return one.redis_port != 0; });
+    const auto served =
+        serving == known.items.end() ? port.wanted_port : static_cast<uint16_t>(serving->redis_port);
+    return "rediss://" + Address{shared_host, served}.text();
+  }
+  const std::optional<Address> address = recorded_address(node.state, kBalancerNamespace, kBalancerRedisKey);
   return address && address->port == port.wanted_port ? "rediss://" + address->text() : "";
 }
 
-contract::AccessPoint access_point(const ClusterService& node, const ClientPort& port) {
+contract::AccessPoint access_point(const ClusterService& node, const ClientPort& port, Now now) {
   contract::AccessPoint point;
   for (const NodeView& one : node.control.node_status().nodes) {
     const std::optional<Address> address = recorded_address(node.state, port.records, one.id);
@@ -84,16 +95,17 @@ contract::AccessPoint access_point(const ClusterService& node, const ClientPort&
   }
   if (point.url.empty()) {
     const bool is_redis = port.name == "redis";
-    const std::string how = "Run patronusctl config set " + port.name + "_listener on" +
-                            (is_redis ? ", and then patronusctl balancer renew on the load balancer" : "") +
-                            ". With Compose, add -f " + port.name +
-                            ".yml instead; in Kubernetes, components/" + port.name + "; with make run, " +
-                            (is_redis ? "REDIS=1." : "ETCD=1.");
+    const bool has_agents = !stored_balancers(node.state).empty();
+    const std::string how =
+        "Run patronusctl config set " + port.name + "_listener on" +
+        (is_redis && !has_agents ? ", and then patronusctl balancer renew on the load balancer" : "") +
+        ". With Compose, add -f " + port.name + ".yml instead; in Kubernetes, the value " + port.name +
+        ".enabled or components/" + port.name + "; with make run, " + (is_redis ? "REDIS=1." : "ETCD=1.");
     return {.how_to_turn_on = point.advice.empty() ? how : point.advice};
   }
   point.on = true;
   point.endpoints = point.nodes;
-  if (const std::string balancer = balancer_url(node.state, port); !balancer.empty()) {
+  if (const std::string balancer = balancer_url(node, port, now); !balancer.empty()) {
     point.url = balancer;
     point.endpoints = {balancer};
   } else if (port.name == "redis" && point.nodes.size() > 1 && point.advice.empty()) {
@@ -112,10 +124,10 @@ Step get_access_points(ClusterService& node, Call&, Now now) {
     return missing_listeners(node, redis_port(node.settings.values())).empty() &&
            missing_listeners(node, etcd_port(node.settings.values())).empty();
   };
-  const auto respond = [&node](Pause::Reason, Now) -> Step {
+  const auto respond = [&node](Pause::Reason, Now at) -> Step {
     const LiveSettings& settings = node.settings.values();
-    return respond_with(contract::AccessPoints{access_point(node, redis_port(settings)),
-                                               access_point(node, etcd_port(settings))});
+    return respond_with(contract::AccessPoints{access_point(node, redis_port(settings), at),
+                                               access_point(node, etcd_port(settings), at)});
   };
   const std::vector<SettingsChange>& changes = node.state.registry().cluster_settings().history;
   const bool is_settled =

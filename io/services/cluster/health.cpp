@@ -10,6 +10,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/applications/application_metrics.h"
+#include "io/services/balancers/balancers.h"
 #include "io/services/cluster/service.h"
 #include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"
@@ -30,7 +31,8 @@ Step get_live(ClusterService& node, Call&, Now) {
   return respond_with(contract::Liveness{.node = node.self});
 }
 
-Step get_ready(ClusterService& node, Call& call, Now) {
+Step get_ready(ClusterService& node, Call& call, Now now) {
+  note_health_check(node, call, now);
   const Status status = node.control.node_status();
   const std::string* exclude = call.request.param("exclude");
   const auto excluded = [&](const ComponentView& component) {
@@ -73,7 +75,7 @@ Step get_metrics(ClusterService& node, Call&, Now now) {
   response.body =
       render_metrics(node.control.node_status(), node.metrics, node.control.process_figures(), node.version,
                      backup_figures(node.backup, now.wall.unix_ms), measured_namespaces(node.state)) +
-      network_metrics(node.network, now);
+      network_metrics(node.network, now) + balancer_metrics(node, now);
   if (node.activity != nullptr) response.body += application_metrics(node.state, node.activity->ledgers());
   return response;
 }

@@ -1,19 +1,33 @@
 #include "io/services/cluster/join_records.h"
 
 #include "core/base/bytes.h"
-#include "io/contract/limits.h"
+#include "io/contract/cluster/balancer_limits.h"
 
 namespace patronus::api {
 namespace {
 
 constexpr uint8_t kVersion = 1;
+constexpr uint8_t kCountedTokenVersion = 2;
 
 std::optional<StoredToken> decode_token(std::string_view bytes) {
   Reader in(bytes);
-  const bool known = in.u8() == kVersion;
+  const uint8_t version = in.u8();
   StoredToken token;
   token.expires_ms = in.i64();
-  token.used_by = in.text(limits::kJoinRecordBytesMax);
+  if (version == kVersion) {
+    if (std::string used_by = in.text(limits::kJoinRecordBytesMax); !used_by.empty())
+      token.uses.push_back({std::move(used_by), ""});
+  } else {
+    token.is_for_balancers = in.boolean();
+    token.count = in.u32();
+    token.code = in.text(limits::kJoinRecordBytesMax);
+    token.uses.resize(in.count(limits::kJoinCountMax, 1));
+    for (TokenUse& use : token.uses) {
+      use.request = in.text(limits::kJoinRecordBytesMax);
+      use.name = in.text(limits::kNodeIdBytesMax);
+    }
+  }
+  const bool known = version == kVersion || version == kCountedTokenVersion;
   return known && in.done() ? std::optional(token) : std::nullopt;
 }
 
@@ -48,9 +62,20 @@ std::optional<StoredAuthority> stored_authority(const StateView& store) {
 std::string encode(const StoredToken& token) {
   std::string bytes;
   Writer out(bytes);
-  out.u8(kVersion);
+  out.u8(token.code.empty() ? kVersion : kCountedTokenVersion);
   out.i64(token.expires_ms);
-  out.bytes(token.used_by);
+  if (token.code.empty()) {
+    out.bytes(token.uses.empty() ? "" : token.uses.front().request);
+    return bytes;
+  }
+  out.boolean(token.is_for_balancers);
+  out.u32(token.count);
+  out.bytes(token.code);
+  out.u32(static_cast<uint32_t>(token.uses.size()));
+  for (const TokenUse& use : token.uses) {
+    out.bytes(use.request);
+    out.bytes(use.name);
+  }
   return bytes;
 }
 

@@ -27,9 +27,18 @@ struct StoredAuthority {
 [[nodiscard]] std::string encode(const StoredAuthority& authority);
 [[nodiscard]] std::optional<StoredAuthority> stored_authority(const StateView& store);
 
+struct TokenUse {
+  std::string request;  // a code of the machine's request
+  std::string name;     // of the machine
+};
+
+// Without `code` it has the format of cluster version 2: for one node, whose name isn't kept.
 struct StoredToken {
   int64_t expires_ms = 0;  // in the cluster's wall time
-  std::string used_by;     // hash of the request that used the token; empty if unused
+  bool is_for_balancers = false;
+  uint32_t count = 1;  // of machines that it admits
+  std::vector<TokenUse> uses = {};
+  std::string code = {};  // auth::join_token_id() of its secret
 };
 [[nodiscard]] std::string encode(const StoredToken& token);
 [[nodiscard]] std::optional<StoredToken> stored_token(const StateView& store, const std::string& id);

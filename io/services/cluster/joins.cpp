@@ -3,22 +3,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/limits.h"
-#include "core/base/mutant.h"
-#include "io/base/json/base64.h"
 #include "io/contract/cluster/joins.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
-#include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/bearer.h"
-#include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/protocols/auth/secret.h"
+#include "io/services/balancers/records.h"
 #include "io/services/cluster/access_points.h"
 #include "io/services/cluster/join_records.h"
+#include "io/services/cluster/join_tokens.h"
 #include "io/services/cluster/placement.h"
 #include "io/services/cluster/service.h"
 
@@ -34,8 +31,6 @@ namespace {
 
 constexpr const char* kKeyPlace = "node-authority";  // binds the encrypted key to its purpose
 
-std::string token_key(const std::string& id) { return std::string(kTokenPrefix) + id; }
-
 Compare equals(std::string key, std::string value) {
   return {std::move(key), CompareTarget::kValue, CompareRelation::kEqual, 0, Blob(std::move(value))};
 }
@@ -45,12 +40,6 @@ BatchStep put(std::string key, std::string value) {
 }
 
 BatchOp batch() { return {std::string(kJoinNamespace), {}, {}, std::nullopt}; }
-
-Problem invalid_token() {
-  return Problem::unauthenticated(
-      "invalid_join_token",
-      "the join token is unknown, used or older than an hour; make another with patronusctl node invite");
-}
 
 // Afterwards a load balancer has no id, and its own name is the first of `names`.
 std::optional<Problem> read_join(contract::JoinRequest& wanted, const Call& call) {
@@ -82,70 +71,19 @@ std::optional<Problem> refuse_name(const std::string& id, const ClusterService& 
       .with_retry_after(noticed.count());
 }
 
-Step create_join_token(ClusterService& node, Call& call, Now now) {
-  if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const StateView& store = node.state;
-  const std::optional<StoredAuthority> authority = stored_authority(store);
-  const Configuration& configuration = node.gateway.configuration();
-  if (!authority || configuration.empty()) return no_node_authority();
-  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  BatchOp op = batch();
-  size_t valid = 0;
-  for (const auto& [key, token] : stored_tokens(store)) {
-    if (token.expires_ms > now_ms) {
-      ++valid;
-    } else if (op.then.size() + 1 < limits::kBatchOpsMax) {
-      op.then.push_back({StepKind::kDelete, key, Blob(), ""});
-    }
-  }
-  if (valid >= limits::kJoinTokensMax) {
-    return Problem::too_many_requests(
-        "too_many_join_tokens",
-        "there are " + std::to_string(valid) + " join tokens; use one of them, or wait an hour", 1);
-  }
-  auth::JoinToken token{node.crypto.random(auth::kJoinSecretBytes), authority->pin, {}};
-  for (const Member& member : configuration.members) token.endpoints.push_back(member.api_address);
-  const int64_t expires_ms = now_ms + in_ms(limits::kJoinTokenLife);
-  op.then.push_back(
-      put(token_key(auth::join_token_id(token.secret, node.crypto)), encode(StoredToken{expires_ms, ""})));
-  const contract::Invitation body{
-      {.id = auth::join_token_id(token.secret, node.crypto), .expires_at = {expires_ms}},
-      auth::format_join_token(token)};
-  return Write{write_by(*call.caller, std::move(op)),
-               [response = respond_with(body, 201)](const WriteResult& result, Now) -> Step {
-                 return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
-               }};
-}
-
 // Everything a machine needs. `joins`: it has nothing yet, so a node gets the cluster secret.
 Step issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked, bool joins, Now now) {
-  const JoinSettings& settings = node.joins;
-  const std::optional<StoredAuthority> authority = stored_authority(node.state);
-  const Configuration& configuration = node.gateway.configuration();
-  if (!authority || configuration.empty() || !settings.issuer) return no_node_authority();
-  std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kKeyPlace);
-  if (!key) {
-    return Problem::unavailable(
-        "node_authority_locked",
-        "this node can't open the key that signs certificates; its PATRONUS_CLUSTER_SECRET is not the "
-        "cluster's");
-  }
-  asked.authority = authority->certificate;
-  asked.key = std::move(*key);
-  // After a restart, the cluster's time stands where the log ends until there is a leader.
-  const int64_t wall_ms = node.cluster_stamp(now).wall_ms;
-  asked.now = (node.gateway.vouches(now) ? wall_ms : std::max(wall_ms, now.wall.unix_ms)) / 1000;
-  const auto issued = settings.issuer->issue(asked);
-  auth::wipe(asked.key);
-  if (const auto* why = std::get_if<std::string>(&issued))
-    return Problem::invalid("invalid_certificate_request", *why);
-  const auto& made = std::get<auth::NodeIssuer::Issued>(issued);
   const bool is_node = !asked.node.empty();
-  contract::JoinAnswer body{.node = asked.node,
-                            .balancer = is_node ? "" : asked.names.front(),
-                            .certificate = made.certificate + authority->certificate,
+  const NodeId id = asked.node;
+  const std::string balancer = is_node ? "" : asked.names.front();
+  auto issued = sign_for_machine(node, std::move(asked), now);
+  if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
+  const auto& made = std::get<auth::NodeIssuer::Issued>(issued);
+  contract::JoinAnswer body{.node = id,
+                            .balancer = balancer,
+                            .certificate = made.certificate,
                             .not_after = {made.not_after * 1000},
-                            .authorities = authority->roots,
+                            .authorities = stored_authority(node.state).value_or(StoredAuthority{}).roots,
                             .revocations = node.revocations_pem};
   // A renewing node has the secret already. Don't send it, since an observer of such a request could repeat
   // it.
@@ -153,13 +91,14 @@ Step issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked, bool joi
   const SettingTexts& own = node.settings.own().texts;
   if (const auto proxies = own.find("trusted_proxies"); joins && is_node && proxies != own.end())
     body.trusted_proxies = proxies->second;
-  std::vector<contract::Machine>& machines = is_node ? body.peers.emplace() : body.nodes;
-  for (const Member& member : configuration.members) {
-    if (member.id == asked.node) continue;
-    const std::string& address = is_node ? member.peer_address : member.api_address;
-    machines.push_back({member.id, address, zone_of(node.state, member.id)});
+  if (!is_node) {
+    add_nodes_for_balancer(node, body);
+    return respond_with(body);
   }
-  if (!is_node) add_client_ports(node.state, body);
+  std::vector<contract::Machine>& peers = body.peers.emplace();
+  for (const Member& member : node.gateway.configuration().members) {
+    if (member.id != id) peers.push_back({member.id, member.peer_address, zone_of(node.state, member.id)});
+  }
   return respond_with(body);
 }
 
@@ -200,9 +139,12 @@ Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
   });
   const std::optional<StoredAuthority> authority = stored_authority(node.state);
   // Without a token, only this request is possible.
-  if (wrong || !is_renewal || !authority || !node.joins.issuer) return invalid_token();
+  if (wrong || !is_renewal || !authority || !node.joins.issuer) return invalid_join_token();
   auto names = node.joins.issuer->check({authority->certificate, given.certificate, given.certificate_request,
                                          node.revocations_pem, node.cluster_stamp(now).wall_ms / 1000});
+  if (names.index() == 0 &&
+      is_revoked_balancer(node.state, node.joins.issuer->key_name(given.certificate_request)))
+    names = std::string("this load balancer was removed");
   if (const auto* why = std::get_if<std::string>(&names)) {
     return Problem::unauthenticated(
         "invalid_renewal",
@@ -225,33 +167,24 @@ Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
 
 // A repeated request gets another certificate for the same key.
 Step join_with_token(ClusterService& node, const Call& call, const std::string& secret, Now now) {
-  const std::string id = auth::join_token_id(secret, node.crypto);
-  const std::optional<StoredToken> token = stored_token(node.state, id);
-  if (!token || token->expires_ms <= node.cluster_stamp(now).wall_ms) return invalid_token();
   contract::JoinRequest wanted;
   if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
+  const bool is_node = !wanted.id.empty();
+  const std::string& name = is_node ? wanted.id : wanted.balancer;
   // A load balancer's request must not count as repeated if it then asks as a node, which gets the secret.
-  const std::string machine = wanted.id.empty() ? "balancer\n" + wanted.balancer : "node\n" + wanted.id;
-  const std::string used_by = node.crypto.mac("join-request", machine + '\n' + wanted.certificate_request);
-  if (!token->used_by.empty() && token->used_by != used_by && !MUTANT(kJoinTwice)) return invalid_token();
-  if (auto taken = refuse_name(wanted.id, node)) return std::move(*taken);
-  Step issued = issue(node, {{}, {}, wanted.certificate_request, wanted.id, wanted.names, 0}, true, now);
-  if (std::holds_alternative<Problem>(issued)) return issued;
-  ClientWrite write;
-  BatchOp op = batch();
-  if (!MUTANT(kJoinTwice)) op.compare.push_back(equals(token_key(id), encode(*token)));
-  op.then.push_back(put(token_key(id), encode(StoredToken{token->expires_ms, used_by})));
-  write.op = std::move(op);
-  // Respond only when it is certain that no other machine has used the token through another node.
-  return Write{std::move(write),
-               [&node, id, used_by, response = std::get<http::Response>(std::move(issued))](
-                   const WriteResult& result, Now) -> Step {
-                 if (result.outcome == Outcome::kOk) return response;
-                 if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
-                 // The same request may have come through another node a moment ago.
-                 const std::optional<StoredToken> used = stored_token(node.state, id);
-                 return used && used->used_by == used_by ? Step(response) : invalid_token();
-               }};
+  const InvitedMachine machine{
+      secret, is_node ? contract::InvitationKind::kNode : contract::InvitationKind::kBalancer, name,
+      (is_node ? "node\n" : "balancer\n") + name + '\n' + wanted.certificate_request};
+  // Respond only when it is certain that other machines have not used the token up through other nodes.
+  const auto plan = [&node, wanted, machine](JoinChange& change,
+                                             Now at) -> std::variant<Problem, JoinResponder> {
+    if (auto refusal = use_invitation(node, machine, change, at)) return std::move(*refusal);
+    if (auto taken = refuse_name(wanted.id, node)) return std::move(*taken);
+    Step issued = issue(node, {{}, {}, wanted.certificate_request, wanted.id, wanted.names, 0}, true, at);
+    if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
+    return [response = std::get<http::Response>(std::move(issued))](Now) -> Step { return response; };
+  };
+  return write_planned(node.state, std::nullopt, plan, now);
 }
 
 Step join(ClusterService& node, Call& call, Now now) {
@@ -263,30 +196,17 @@ Step join(ClusterService& node, Call& call, Now now) {
   if (header == nullptr) return renew_balancer(node, call, now);
   if (const auto renewal = auth::credentials_of(*header, "renewal"))
     return renew_node(node, call, *renewal, now);
-  const auto given = auth::credentials_of(*header, "join");
-  const std::optional<std::string> secret = given ? json::base64url_decode(*given) : std::nullopt;
-  if (!secret || secret->size() != auth::kJoinSecretBytes) return invalid_token();
-  return join_with_token(node, call, *secret, now);
+  const std::optional<std::string> secret = invitation_in(node, call.request, now);
+  return secret ? join_with_token(node, call, *secret, now) : invalid_join_token();
 }
 
 const Operation kJoinOperations[] = {
-    {.route = contract::kCreateJoinToken,
-     .id = "createJoinToken",
-     .summary = "Creates a token with which one machine can join within an hour",
-     .description = "409 if the cluster has no authority for nodes (PATRONUS_NODE_CA).",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .writes = true,
-     .body = {},
-     .results = {{201, "The token. It is shown only now."}},
-     .errors = {409},
-     .handler = create_join_token},
     {.route = contract::kJoinCluster,
      .id = "join",
      .summary = "Returns what a machine needs to join, as a node or as a load balancer",
      .description =
-         "Over HTTPS only, with Authorization: Join SECRET. The same request may be repeated; any other "
-         "one with the same token is refused. A load balancer renews its certificate without a token, "
+         "Over HTTPS only, with Authorization: Join SECRET. The same request may be repeated, and counts as "
+         "one use of the token. A load balancer renews its certificate without a token, "
          "with that certificate and a request for the same key.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -305,6 +225,37 @@ const Operation kJoinOperations[] = {
 };
 
 }  // namespace
+
+std::variant<Problem, auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node,
+                                                                 auth::NodeIssuer::Asked asked, Now now) {
+  const std::optional<StoredAuthority> authority = stored_authority(node.state);
+  if (!authority || node.gateway.configuration().empty() || !node.joins.issuer) return no_node_authority();
+  std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kKeyPlace);
+  if (!key) {
+    return Problem::unavailable(
+        "node_authority_locked",
+        "this node can't open the key that signs certificates; its PATRONUS_CLUSTER_SECRET is not the "
+        "cluster's");
+  }
+  asked.authority = authority->certificate;
+  asked.key = std::move(*key);
+  // After a restart, the cluster's time stands where the log ends until there is a leader.
+  const int64_t wall_ms = node.cluster_stamp(now).wall_ms;
+  asked.now = (node.gateway.vouches(now) ? wall_ms : std::max(wall_ms, now.wall.unix_ms)) / 1000;
+  auto issued = node.joins.issuer->issue(asked);
+  auth::wipe(asked.key);
+  if (const auto* why = std::get_if<std::string>(&issued))
+    return Problem::invalid("invalid_certificate_request", *why);
+  auto& made = std::get<auth::NodeIssuer::Issued>(issued);
+  made.certificate += authority->certificate;
+  return std::move(made);
+}
+
+void add_nodes_for_balancer(const ClusterService& node, contract::JoinAnswer& answer) {
+  for (const Member& member : node.gateway.configuration().members)
+    answer.nodes.push_back({member.id, member.api_address, zone_of(node.state, member.id)});
+  add_client_ports(node.state, answer);
+}
 
 std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView& store,
                                          auth::Crypto& crypto) {

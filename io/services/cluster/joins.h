@@ -5,13 +5,27 @@
 #pragma once
 
 #include <optional>
+#include <variant>
 
 #include "core/state/state_view.h"
 #include "io/node/operations/problem.h"
 #include "io/protocols/auth/cluster_secrets.h"
 #include "io/services/cluster/join_settings.h"
 
+namespace patronus::contract {
+struct JoinAnswer;
+}  // namespace patronus::contract
+
 namespace patronus::api {
+
+struct ClusterService;
+
+// Fills in the authority and the time, and returns the certificate with that of its issuer.
+[[nodiscard]] std::variant<Problem, auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node,
+                                                                               auth::NodeIssuer::Asked asked,
+                                                                               Now now);
+// Adds where clients reach the members, also for Redis and etcd.
+void add_nodes_for_balancer(const ClusterService& node, contract::JoinAnswer& answer);
 
 // The authority from this node's files, if it must be written to the state: the state has none, or one that
 // expires earlier. Once the state has it, this node forgets the files' content.

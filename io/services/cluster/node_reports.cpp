@@ -1,8 +1,11 @@
 #include "io/services/cluster/node_reports.h"
 
+#include <utility>
+
 #include "io/base/json/json.h"
 #include "io/base/json/validator.h"
 #include "io/contract/codec.h"
+#include "io/contract/findings/balancers.h"
 #include "io/contract/limits.h"
 
 namespace patronus::api {
@@ -36,8 +39,10 @@ void NodeReports::heard(const NodeId& from, const std::string& report, Instant n
 ReportsById NodeReports::valid(Instant now) const {
   ReportsById reports;
   for (const auto& [id, heard] : heard_) {
-    if (now - heard.at <= limits::kNodeReportValid)
-      reports.emplace(id, contract::from_json<contract::NodeReport>(heard.report));
+    if (now - heard.at > limits::kNodeReportValid) continue;
+    auto report = contract::from_json<contract::NodeReport>(heard.report);
+    if (report.balancers) findings::age_balancers(*report.balancers, now - heard.at);
+    reports.emplace(id, std::move(report));
   }
   return reports;
 }

@@ -7,6 +7,7 @@
 #include "core/base/hash.h"
 #include "core/node/node.h"
 #include "io/contract/codec.h"
+#include "io/services/balancers/balancers.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/service.h"
 
@@ -77,6 +78,7 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
                               node.state.kv().count(kRedisAddressNamespace) > 0;
   report.secrets = node.crypto.fingerprints();
   report.has_retired_secret = node.crypto.has_retired();
+  report.balancers = reported_balancers(node, now);
   node.settings.fill_report(report, node.state);
   return report;
 }

@@ -51,6 +51,8 @@ http::Response present_config(const SettingsService& node, Now now) {
   contract::ClusterConfig config;
   for (const auto& [name, text] : cluster_texts(node.state)) config.set(name, text);
   config.defaults = default_settings(cluster_texts(node.state));
+  if (const std::string& url = node.settings.implied().public_url; !url.empty())
+    config.defaults.set("public_url", url);
   for (const auto& [id, report] : all_reports(node.cluster, now)) {
     for (const auto& [name, value] : report.own_settings) config.overrides.push_back({id, name, value});
   }

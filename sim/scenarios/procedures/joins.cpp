@@ -8,6 +8,8 @@
 #include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/time_text.h"
+#include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/codec.h"
 #include "io/contract/limits.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/renewal_token.h"
@@ -43,10 +45,12 @@ class JoinTrials final : public ApartTrials {
   void machines_get_what_they_need();
   void certificates_are_renewed();
   void invitations_end();
+  void invitations_have_counts_and_kinds();
+  void balancers_are_watched();
 
   void install(const std::string& name, int64_t not_after);
   void expect_authority_everywhere();
-  auth::JoinToken invite();
+  auth::JoinToken invite(const std::string& body = {});
   static std::string body_of(const Machine& machine);
   Question join(HostId node, const auth::JoinToken& token, const Machine& machine) const;
   Question renew(HostId node, const std::string& certificate, const std::string& key) const;
@@ -74,6 +78,10 @@ std::vector<Trials::Trial> JoinTrials::all() {
       {"certificates are renewed", true,
        [this] { try_apart(calm_profile(3), {}, &JoinTrials::certificates_are_renewed); }},
       {"invitations end", true, [this] { try_apart(calm_profile(3), {}, &JoinTrials::invitations_end); }},
+      {"invitations have counts and kinds", true,
+       [this] { try_apart(calm_profile(3), {}, &JoinTrials::invitations_have_counts_and_kinds); }},
+      {"load balancers are watched", true,
+       [this] { try_apart(calm_profile(3), {}, &JoinTrials::balancers_are_watched); }},
   };
 }
 
@@ -97,8 +105,8 @@ void JoinTrials::expect_authority_everywhere() {
   }
 }
 
-auth::JoinToken JoinTrials::invite() {
-  const HttpAnswer made = insist(ask_as_admin(any(), "POST", kInvite), 201, "inviting a machine");
+auth::JoinToken JoinTrials::invite(const std::string& body) {
+  const HttpAnswer made = insist(ask_as_admin(any(), "POST", kInvite, body), 201, "inviting a machine");
   const auto parsed = auth::parse_join_token(json::text_of(read(made), "token"));
   if (const auto* why = std::get_if<std::string>(&parsed)) fail("an invitation " + *why);
   const auto& token = std::get<auth::JoinToken>(parsed);
@@ -238,6 +246,88 @@ void JoinTrials::machines_get_what_they_need() {
   expect_certificate(insist(join(leader()->id(), token, machine), 200, "replacing a machine"), machine, true);
   down.start();
   world().wait_until_ready();
+}
+
+// Machines ask at the same moment, through different nodes.
+void JoinTrials::invitations_have_counts_and_kinds() {
+  install("first", 1LL << 40);
+  expect_authority_everywhere();
+  const uint32_t count = 1 + tape_.choose(kExaminerHands);
+  const auth::JoinToken token = invite(R"({"count":)" + std::to_string(count) + "}");
+  std::vector<Machine> machines;
+  std::vector<Question> requests;
+  for (uint32_t i = 0; i < kExaminerHands; ++i) {
+    machines.push_back({"machine-" + std::to_string(i), {}, "key " + std::to_string(i)});
+    requests.push_back(join(any(), token, machines.back()));
+  }
+  const std::vector<HttpAnswer> responses = ask_all(requests);
+  if (const auto admitted = std::ranges::count(responses, 200, &HttpAnswer::status); admitted != count)
+    fail("an invitation for " + std::to_string(count) + " machines admits " + std::to_string(admitted));
+  for (size_t i = 0; i < machines.size(); ++i) {
+    const HttpAnswer repeated = ask(join(any(), token, machines[i]));
+    if (responses[i].status == 200)
+      expect_certificate(repeated, machines[i], true);
+    else
+      expect_problem(repeated, 401, "invalid_join_token", "one machine too many");
+  }
+  const auth::JoinToken for_balancers = invite(R"({"kind":"balancer","count":2})");
+  expect_problem(ask(join(any(), for_balancers, machines.front())), 403, "invitation_for_balancer",
+                 "a node with the invitation of a load balancer");
+  const Machine balancer{"", {"www.sim"}, "key of www"};
+  expect_certificate(ask(join(any(), for_balancers, balancer)), balancer, true);
+  const picojson::value listed = read(ask(ask_as_admin(any(), "GET", kInvite)));
+  for (const picojson::value& one : json::array_of(listed, "items"))
+    expect(ask(ask_as_admin(any(), "DELETE", kInvite + ("/" + json::text_of(one, "id")))), 204,
+           "revoking an invitation");
+  for (const Host* one : nodes_)
+    expect_problem(ask(join(one->id(), for_balancers, {"", {"www2.sim"}, "key 2"})), 401,
+                   "invalid_join_token", "a revoked invitation");
+}
+
+// All nodes agree about a load balancer that reaches only one of them.
+void JoinTrials::balancers_are_watched() {
+  become_program();
+  install("first", 1LL << 40);
+  expect_authority_everywhere();
+  const std::string credential(43, 'c');
+  Question enrolment = join(any(), invite(R"({"kind":"balancer"})"), {"", {"www.sim"}, ""});
+  enrolment.path = "/api/v1/balancer/enrolment";
+  enrolment.body = contract::to_json(
+      contract::BalancerEnrolment{"front", "10.1.1.1", "", credential, "key of front", {}, "www.sim"});
+  insist(enrolment, 200, "enrolling");
+  const auto as_agent = [&](HostId node, const std::string& route, const std::string& body = {}) {
+    return Question{node, "POST", "/api/v1/balancer/" + route,
+                    "",   body,   "Authorization: Balancer " + credential + "\r\n"};
+  };
+  const auto expect_dead = [&](bool is_dead, const std::string& when) {
+    for (const Host* one : nodes_) {
+      const HttpAnswer found =
+          insist(ask_as_admin(one->id(), "GET", "/api/v1/cluster/findings"), 200, "findings");
+      expect_that((found.body.find("balancer_down") != std::string::npos) == is_dead,
+                  when + ", " + one->name() + " finds " + found.body);
+    }
+  };
+  const HostId reached = any();
+  const std::string report = contract::to_json(contract::BalancerReport{.haproxy_runs = true});
+  for (Duration left = limits::kBalancerGrace + 2s; left > 0s; left -= limits::kBalancerReportInterval) {
+    pass(limits::kBalancerReportInterval);
+    expect(ask(as_agent(reached, "report", report)), 200, "a report");
+  }
+  expect_dead(false, "while a load balancer reports to one node");
+  pass(limits::kBalancerSilence + limits::kNodeReportInterval);
+  restart(host(any()));
+  pass(2 * limits::kNodeReportInterval);
+  expect_dead(true, "after a load balancer has died");
+  insist(
+      ask_as_admin(any(), "PUT", "/api/v1/cluster/balancer-certificate", R"({"chain":"c","key":"key of c"})"),
+      200, "a shared certificate");
+  expect(ask(as_agent(any(), "shared-certificate")), 200, "fetching its key");
+  expect(ask(ask_as_admin(any(), "DELETE", "/api/v1/cluster/balancers/front")), 204,
+         "removing a load balancer");
+  for (const Host* one : nodes_)
+    expect_problem(ask(as_agent(one->id(), "shared-certificate")), 401, "balancer_removed",
+                   "fetching the key after the removal");
+  expect_dead(false, "after the removal");
 }
 
 // The authority that lasts longest signs them, whichever node has it.

@@ -65,6 +65,7 @@ class Contract : public ::testing::Test {
 
   void check_node();
   void check_cluster();
+  void check_balancers();
   void check_copies();
   void check_keys();
   void check_application_objects();

@@ -41,6 +41,37 @@ void Contract::check_node() {
   check("authorities", "GET /pki/ca.crt", 200);
 }
 
+void Contract::check_balancers() {
+  const ApiAnswer invited = check("createJoinToken", "POST /api/v1/cluster/join-tokens", 201,
+                                  R"({"kind":"balancer","count":2,"expires_in_seconds":60})");
+  const auto secret = std::get<auth::JoinToken>(auth::parse_join_token(invited.text("token"))).secret;
+  const std::string credential(43, 'c');
+  check("enrolBalancer", "POST /api/v1/balancer/enrolment", 200,
+        R"({"name":"f","address":"10.0.0.1","certificate_request":"key","credential":")" + credential + "\"}",
+        "Authorization: Join " + json::base64url_encode(secret) + "\r\n");
+  check("joinTokens", "GET /api/v1/cluster/join-tokens", 200);
+  check("revokeJoinToken", "DELETE /api/v1/cluster/join-tokens/" + invited.text("id"), 204);
+  check("changeBalancerSettings", "PATCH /api/v1/cluster/balancers", 200,
+        R"({"host":"w.org","names":["x.org"],"virtual_address":"10.0.0.9"})");
+  check("putSharedCertificate", "PUT /api/v1/cluster/balancer-certificate", 200,
+        R"({"chain":"1 w.org","key":"key of 1 w.org"})");
+  check("putAcme", "PUT /api/v1/cluster/balancer-certificate/acme", 200,
+        R"({"email":"a@w.org","directory":"https://acme.test/d","agree_terms":true})");
+  const std::string agent = "Authorization: Balancer " + credential + "\r\n";
+  check("reportBalancer", "POST /api/v1/balancer/report", 200,
+        R"({"revision":1,"haproxy_runs":true,"ready_nodes":1,"holds_address":false})", agent);
+  check("renewBalancerCertificate", "POST /api/v1/balancer/renewal", 200, R"({"certificate_request":"key"})",
+        agent);
+  check("fetchSharedCertificate", "POST /api/v1/balancer/shared-certificate", 200, "", agent);
+  const std::string order =
+      check("lockAcme", "POST /api/v1/balancer/acme-lock", 200, "", agent).text("order");
+  check("finishAcme", "POST /api/v1/balancer/acme-result", 204, R"({"error":"e","order":)" + order + "}",
+        agent);
+  check("balancers", "GET /api/v1/cluster/balancers", 200);
+  check("deleteSharedCertificate", "DELETE /api/v1/cluster/balancer-certificate", 204);
+  check("removeBalancer", "DELETE /api/v1/cluster/balancers/f", 204);
+}
+
 void Contract::check_cluster() {
   check("clusterStatus", "GET /api/v1/cluster/status", 200);
   check("clusterHistory", "GET /api/v1/cluster/history", 200);
@@ -374,6 +405,7 @@ void Contract::check_provider() {
 TEST_F(Contract, EachOperationDoesWhatIsDescribed) {
   check_node();
   check_cluster();
+  check_balancers();
   check_copies();
   check_keys();
   check_namespaces();

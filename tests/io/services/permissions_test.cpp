@@ -130,6 +130,8 @@ class Stage {
           {new_session(), auth::new_id(api.crypto), names_.at("{challenge}"), kLateMs},
           "https://app.example.org/", api.crypto);
     }
+    if (route.starts_with("POST /api/v1/balancer/"))
+      return route.ends_with("/enrolment") ? secret_for("POST /api/v1/cluster/join") : enrol_balancer();
     if (route != "POST /api/v1/cluster/join" && route != "POST /api/v1/cluster/renewal") return {};
     EXPECT_TRUE(api.node.write(
         missing_authority(api.services().cluster.joins, (*api.node).store(), api.crypto).value()));
@@ -151,6 +153,17 @@ class Stage {
     const std::string id = auth::new_id(api.crypto);
     api.write(OpenSessionOp{id, "u", 1, kLateMs, kLateMs, "", ""});
     return id;
+  }
+  // Afterwards it has the lock for ACME, and there is a shared certificate.
+  std::string enrol_balancer() {
+    const std::string enrolment = "POST /api/v1/balancer/enrolment";
+    EXPECT_EQ(ask(request_for(enrolment), "", secret_for(enrolment)).status, 200);
+    for (const char* route :
+         {"PUT /api/v1/cluster/balancer-certificate", "PUT /api/v1/cluster/balancer-certificate/acme"})
+      EXPECT_EQ(ask(request_for(route), "Authorization: Bearer " + admin + "\r\n").status, 200);
+    names_["{order}"] =
+        ask(request_for("POST /api/v1/balancer/acme-lock"), "", kAgentCredential).text("order");
+    return kAgentCredential;
   }
   std::string use_passkey() {
     const std::string id = auth::new_id(api.crypto);
@@ -188,7 +201,9 @@ std::string refusal_for(const Request& request, const TestCaller& caller, bool h
   const bool is_unknown = caller.rights.rank == Rank::kNobody || has_own_credential;
   if (request.route.starts_with("POST /v3/")) return is_unknown ? "401 16" : "403 7";
   if (!is_unknown) return "403 forbidden";
-  if (request.route == "POST /api/v1/cluster/join") return "401 invalid_join_token";
+  if (request.route == "POST /api/v1/cluster/join" || request.route == "POST /api/v1/balancer/enrolment")
+    return "401 invalid_join_token";
+  if (request.route.starts_with("POST /api/v1/balancer/")) return "401 unknown_balancer";
   return request.route == "POST /api/v1/cluster/renewal" ? "401 invalid_renewal" : "401 unauthorized";
 }
 
@@ -383,7 +398,10 @@ TEST(Permissions, OtherMethodsAndUnknownParametersAreRefused) {
   for (const std::string& route : routes()) {
     Request request = request_for(route);
     const std::string method = route.substr(0, route.find(' '));
-    const std::string other = route.ends_with("/cluster/config") || route.ends_with("/sso") ? "PUT" : "PATCH";
+    const std::string other =
+        route.ends_with("/cluster/config") || route.ends_with("/balancers") || route.ends_with("/sso")
+            ? "PUT"
+            : "PATCH";
     const ApiAnswer patched = stage.ask({route, other + request.line.substr(method.size())}, "");
     EXPECT_EQ(patched.status, 405) << route;
     // For other methods, these words are names of keys or namespaces.

@@ -19,6 +19,7 @@ inline constexpr const char* kUpgrade =
     "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\n"
     "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
 inline constexpr const char* kResp = "Content-Type: application/x-resp\r\n";
+inline constexpr const char* kAgentCredential = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFG";
 inline constexpr const char* kRecovery = "Authorization: Recovery {secret}\r\n";
 
 inline sim::Authenticator passkey() {
@@ -115,10 +116,31 @@ inline std::map<std::string, Details> details_of_the_rest() {
   };
 }
 
+inline std::map<std::string, Details> details_of_balancers() {
+  const std::string agent = "Authorization: Balancer {secret}\r\n";
+  return {
+      {"PATCH /api/v1/cluster/balancers", {"{}"}},
+      {"PUT /api/v1/cluster/balancer-certificate", {R"({"chain":"1 w.org","key":"key of 1 w.org"})"}},
+      {"PUT /api/v1/cluster/balancer-certificate/acme",
+       {R"({"email":"a@w.org","directory":"https://acme.test/d","agree_terms":true})"}},
+      {"POST /api/v1/balancer/enrolment",
+       {R"({"name":"f","address":"10.0.0.1","host":"w.org","certificate_request":"key","credential":")" +
+            std::string(kAgentCredential) + "\"}",
+        "", "Authorization: Join {secret}\r\n"}},
+      {"POST /api/v1/balancer/report",
+       {R"({"revision":1,"haproxy_runs":true,"ready_nodes":1,"holds_address":false})", "", agent}},
+      {"POST /api/v1/balancer/renewal", {R"({"certificate_request":"key"})", "", agent}},
+      {"POST /api/v1/balancer/shared-certificate", {"", "", agent}},
+      {"POST /api/v1/balancer/acme-lock", {"", "", agent}},
+      {"POST /api/v1/balancer/acme-result", {R"({"order":{order},"error":"e"})", "", agent}},
+  };
+}
+
 inline const std::map<std::string, Details>& details() {
   static const std::map<std::string, Details> kDetails = [] {
     std::map<std::string, Details> all = details_of_accounts();
     all.merge(details_of_the_rest());
+    all.merge(details_of_balancers());
     return all;
   }();
   return kDetails;

@@ -59,7 +59,12 @@ void add_cluster_config_commands(const Verb& top);
 // node recover. The verb `node` must exist.
 void add_fork_command(const Verb& top);
 void add_recover_command(const Verb& top);
-// setup, node invite. The verb `node` must exist.
+// node invite, invitations, uninvite. The verb `node` must exist.
+void add_invitation_commands(const Verb& top);
+// balancer list, set, unset, remove; and balancer certificate. The verb `balancer` must exist.
+void add_balancer_admin_commands(const Verb& top);
+void add_balancer_certificate_commands(const Verb& top);
+// setup, node renew. The verb `node` must exist.
 void add_setup_commands(const Verb& top);
 // user recover. The verb `user` must exist.
 void add_recover_user_command(const Verb& top);

@@ -1,5 +1,4 @@
 // patronusctl setup: makes this machine the first node of a cluster, or lets it join one with a token.
-// patronusctl node invite creates such a token.
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <unistd.h>
@@ -318,13 +317,6 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
   return given.program.empty() ? kOk : become_node(given);
 }
 
-int invite(Cluster& cluster) {
-  const auto made = call(cluster, to(contract::kCreateJoinToken));
-  return tell(cluster, made,
-              "On the new machine, until " + shown(made->expires_at) +
-                  " and once:\n\n  patronusctl setup --join " + shell_quoted(made->token));
-}
-
 std::string default_authority() {
   const char* home = std::getenv("HOME");
   return (home == nullptr || *home == '\0' ? std::string("/root") : std::string(home)) +
@@ -376,9 +368,6 @@ void add_setup_commands(const Verb& top) {
                         {renew_node, renewed},
                         {Option("--config", renewed.config_file, "the node's settings").with_default(),
                          {"--now", renewed.always, "however long the present one lasts"}});
-
-  top.group("node").add("invite", "Makes a token with which one new machine can join, within an hour.",
-                        invite);
 }
 
 }  // namespace patronus::ctl

@@ -36,12 +36,12 @@ class JoinsTest : public ::testing::Test {
     api_.services().cluster.revocations_pem = "lists";
   }
 
-  ApiAnswer make_token() {
+  ApiAnswer make_token(const std::string& body = {}) {
     api_.token = api_.token_of("u", "s", "admin");  // the last one may have expired
-    return api_.ask("POST /api/v1/cluster/join-tokens");
+    return api_.ask("POST /api/v1/cluster/join-tokens", body);
   }
-  auth::JoinToken new_token() {
-    const ApiAnswer made = make_token();
+  auth::JoinToken new_token(const std::string& body = {}) {
+    const ApiAnswer made = make_token(body);
     EXPECT_EQ(made.status, 201) << made.body;
     return std::get<auth::JoinToken>(auth::parse_join_token(made.text("token")));
   }
@@ -129,6 +129,63 @@ TEST_F(JoinsTest, ATokenLastsAnHour) {
   EXPECT_EQ(join(joining(late.secret, "b")).status, 401);
   (void)new_token();
   EXPECT_EQ(stored_tokens((*node_).store()).size(), 1U) << "old ones go when another is made";
+}
+
+TEST_F(JoinsTest, OfManyMachinesAtOnceAsManyJoinAsTheTokenAdmits) {
+  install();
+  const auth::JoinToken token = new_token(R"({"count":32})");
+  std::vector<ConnId> asking;
+  for (size_t i = 0; i < limits::kJoinCountMax + 3; ++i)
+    asking.push_back(begin(joining(token.secret, "n" + std::to_string(i))));
+  std::vector<int> statuses;
+  for (const ConnId conn : asking) statuses.push_back(api_.answer(conn).status);
+  EXPECT_EQ(std::ranges::count(statuses, 200), limits::kJoinCountMax);
+  EXPECT_EQ(std::ranges::count(statuses, 401), 3);
+  EXPECT_EQ(join(joining(token.secret, "n0")).status, 200) << "the first one, repeated";
+}
+
+TEST_F(JoinsTest, ABalancersTokenAdmitsNoNode) {
+  install();
+  Request request = joining(new_token(R"({"kind":"balancer"})").secret, "b");
+  EXPECT_EQ(join(request).outcome(), "403 invitation_for_balancer");
+  request.body = R"({"balancer":"www.example.org","certificate_request":"key 1"})";
+  EXPECT_EQ(join(request).status, 200);
+}
+
+TEST_F(JoinsTest, ATokenIsListedUntilItExpiresOrIsRevoked) {
+  install();
+  const auth::JoinToken brief = new_token(R"({"expires_in_seconds":10})");
+  const auth::JoinToken token = new_token(R"({"count":2})");
+  ASSERT_EQ(join(joining(token.secret, "b")).status, 200);
+  node_.pass(std::chrono::seconds(11));
+  EXPECT_EQ(join(joining(brief.secret, "c")).status, 401);
+  const picojson::array items =
+      api_.ask("GET /api/v1/cluster/join-tokens").json().get("items").get<picojson::array>();
+  ASSERT_EQ(items.size(), 1U);
+  EXPECT_EQ(items[0].get("used_by").serialize(), R"(["b"])");
+  const std::string revocation = "DELETE /api/v1/cluster/join-tokens/" + items[0].get("id").to_str();
+  EXPECT_EQ(api_.ask(revocation).status, 204);
+  EXPECT_EQ(api_.ask(revocation).status, 404);
+  EXPECT_EQ(join(joining(token.secret, "c")).status, 401);
+  for (const char* body :
+       {R"({"count":0})", R"({"count":33})", R"({"expires_in_seconds":604801})", R"({"kind":"site"})"})
+    EXPECT_EQ(make_token(body).status / 100, 4) << body;
+}
+
+TEST_F(JoinsTest, ATokenOfTheEarlierReleaseStillWorks) {
+  install();
+  const std::string secret(auth::kJoinSecretBytes, 's');
+  std::string record;
+  Writer out(record);
+  out.u8(1);
+  out.i64((*node_).cluster_stamp(node_.now()).wall_ms + 60'000);
+  out.bytes("");
+  const std::string key = "token." + auth::join_token_id(secret, api_.crypto);
+  node_.write(
+      BatchOp{std::string(kJoinNamespace), {}, {{StepKind::kPut, key, Blob(record), ""}}, std::nullopt});
+  EXPECT_EQ(join(joining(secret, "b")).status, 200);
+  EXPECT_EQ(join(joining(secret, "b")).status, 200);
+  EXPECT_EQ(join(joining(secret, "c")).status, 401);
 }
 
 TEST_F(JoinsTest, NothingSecretGoesOverPlainHttp) {

@@ -1,0 +1,228 @@
+#include "io/contract/findings/balancers.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "io/base/values/address.h"
+#include "io/contract/cluster/balancer_limits.h"
+#include "io/contract/findings/help.h"
+
+namespace patronus::findings {
+namespace {
+
+using contract::BalancerList;
+using contract::BalancerState;
+using contract::BalancerView;
+
+constexpr int64_t kSharedDayMs = 86'400'000;
+constexpr int64_t kSharedExpiryMs = 21 * kSharedDayMs;  // as for the nodes' certificates
+constexpr const char* kAgentLog = "`journalctl -u patronus-agent`";
+
+uint64_t silence_of(const BalancerView& one) { return one.silent_ms.value_or(UINT64_MAX); }
+bool is_silent_for(const BalancerView& one, Duration time) {
+  return silence_of(one) > static_cast<uint64_t>(in_ms(time));
+}
+
+// A report outweighs a silence, and a silence outweighs a node that has only begun to listen.
+void merge_balancer(BalancerView& into, const BalancerView& other) {
+  const auto rank = [](const BalancerView& one) {
+    return std::pair(one.state == BalancerState::kUp     ? 0
+                     : one.state == BalancerState::kDown ? 1
+                                                         : 2,
+                     silence_of(one));
+  };
+  const bool checks = into.checks || other.checks;
+  if (rank(other) < rank(into)) into = other;
+  into.checks = checks;
+}
+
+// HAProxy works on while its agent is down.
+bool may_serve(const BalancerView& one) {
+  return one.state == BalancerState::kUnknown || one.haproxy_runs.value_or(one.checks);
+}
+
+std::string listed_balancers(const std::vector<std::string>& names) {
+  std::string text;
+  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
+  return text;
+}
+
+bool lacks_host(const BalancerList& list) {
+  return !list.uncovered_names.empty() && list.uncovered_names.front() == list.host;
+}
+
+void look_at_balancer(const BalancerList& list, const BalancerView& one, std::vector<Finding>& findings) {
+  const auto add = [&](const char* code, const std::string& text, Help help) {
+    findings.push_back(finding_of(Severity::kWarning, code, "", text, std::move(help)));
+    findings.back().subject = {contract::SubjectKind::kBalancer, one.name};
+  };
+  const std::string who = "load balancer " + one.name + " (" + one.address + ")";
+  if (one.state == BalancerState::kDown && one.checks) {
+    add("balancer_down", "the agent of " + who + " doesn't report, so its HAProxy learns of no changes",
+        {"run this on its machine", "systemctl restart patronus-agent"});
+  } else if (one.state == BalancerState::kDown) {
+    add("balancer_down", who + " is down, or reaches no node",
+        {"start its machine, and the service patronus-agent there. Only if it is gone for good",
+         "patronusctl balancer remove " + one.name, true});
+  } else if (one.haproxy_runs == false) {
+    add("balancer_without_haproxy",
+        "HAProxy doesn't run on " + who + (one.error.empty() ? "" : ": " + one.error),
+        {"`journalctl -u haproxy` on its machine says why. Start it there", "systemctl restart haproxy"});
+  } else if (!one.error.empty()) {
+    add("balancer_impaired", who + " has a problem: " + one.error,
+        {std::string(kAgentLog) + " on its machine says more; the agent tries again by itself"});
+  }
+  // For a host that the shared certificate lacks, HAProxy shows its own.
+  if (one.certificate_overdue && one.certificate_current == false && !lacks_host(list)) {
+    add("balancer_certificate_outdated", who + " shows an outdated certificate",
+        {std::string(kAgentLog) + " on its machine says why. If it doesn't, run this there",
+         "systemctl reload haproxy"});
+  }
+}
+
+void look_at_virtual_address(const BalancerList& list, std::vector<Finding>& findings) {
+  if (list.virtual_address.empty() || list.settling) return;
+  std::vector<std::string> holders;
+  bool may_be_held = false;
+  for (const BalancerView& one : list.items) {
+    // The last report of one that has just failed still has the address.
+    if (one.holds_address == true && !is_silent_for(one, 2 * limits::kBalancerReportInterval))
+      holders.push_back(one.name);
+    may_be_held = may_be_held || (one.enrolled && one.holds_address.value_or(may_serve(one)));
+  }
+  const std::string address = "the virtual address " + list.virtual_address;
+  if (!may_be_held) {
+    findings.push_back(finding_of(Severity::kCritical, "virtual_address_unheld", "",
+                                  "no load balancer holds " + address + ", so clients can't connect to it",
+                                  {"keepalived must be installed and run on the load balancers; " +
+                                       std::string(kAgentLog) + " there says more. This shows their state",
+                                   "patronusctl balancer list"}));
+  } else if (holders.size() > 1) {
+    findings.push_back(finding_of(Severity::kWarning, "virtual_address_split", "",
+                                  "the load balancers " + listed_balancers(holders) + " all hold " + address +
+                                      ", so clients may lose their connections",
+                                  {"let VRRP (IP protocol 112) pass between their machines. If the network "
+                                   "can't, use several DNS records "
+                                   "instead",
+                                   "patronusctl balancer unset --virtual-address", true}));
+  }
+}
+
+void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& findings) {
+  const Help again{"the load balancers try again by themselves. To try at once",
+                   "patronusctl balancer certificate acme --renew"};
+  if (list.acme && !list.acme->error.empty()) {
+    findings.push_back(finding_of(
+        Severity::kWarning, "acme_fails", "", "no certificate could be obtained by ACME: " + list.acme->error,
+        {"check that each name leads to port 80 of the load balancers; " + again.advice, again.command}));
+  }
+  if (!list.certificate) return;
+  const Help replace =
+      list.acme ? again
+                : Help{"get another one", "patronusctl balancer certificate set fullchain.pem privkey.pem"};
+  const int64_t end_ms = list.certificate->not_after.unix_ms;
+  const int64_t left_ms = end_ms - list.at.unix_ms;
+  // ACME renews when a third of the time is left, and some of its certificates last only for days.
+  const int64_t soon_ms = list.acme
+                              ? std::min(kSharedExpiryMs, (end_ms - list.certificate->not_before.unix_ms) / 6)
+                              : kSharedExpiryMs;
+  if (left_ms <= 0) {
+    findings.push_back(finding_of(Severity::kCritical, "shared_certificate_expired", "",
+                                  "the load balancers' certificate has expired, so clients refuse it",
+                                  replace));
+  } else if (left_ms <= soon_ms) {
+    const auto days = static_cast<uint64_t>(left_ms / kSharedDayMs);
+    findings.push_back(finding_of(Severity::kWarning, "shared_certificate_expires", "",
+                                  "the load balancers' certificate expires " +
+                                      (days == 0 ? "within a day" : "in " + plural(days, "day")),
+                                  replace));
+  }
+  if (!list.uncovered_names.empty() && !list.acme) {
+    findings.push_back(finding_of(
+        lacks_host(list) ? Severity::kWarning : Severity::kOk, "shared_certificate_lacks_name", "",
+        "the load balancers' certificate is not for " + listed_balancers(list.uncovered_names), replace));
+  }
+}
+
+void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& findings) {
+  if (list.items.empty()) return;
+  if (std::ranges::none_of(list.items, may_serve)) {
+    findings.push_back(
+        finding_of(Severity::kCritical, "no_balancer", "", "no load balancer works, so clients can't connect",
+                   {"start one of them. This shows their state", "patronusctl balancer list"}));
+    return;
+  }
+  const BalancerView& first = list.items.front();
+  // One that checks over the loopback interface has all nodes on its own machine, as with `make run`.
+  if (list.items.size() > 1 || (!first.enrolled && Address{first.address, 0}.is_loopback())) return;
+  findings.push_back(finding_of(
+      Severity::kOk, "one_balancer", "",
+      "only one load balancer is known, " + first.name + ": if it fails, clients can't connect",
+      {"add another: with `patronusctl balancer setup` on a node's machine, or on a machine of its "
+       "own with a token from `patronusctl node invite --kind balancer`"}));
+}
+
+}  // namespace
+
+void age_balancers(BalancerList& view, Duration elapsed) {
+  for (BalancerView& one : view.items) {
+    if (one.silent_ms) *one.silent_ms += static_cast<uint64_t>(in_ms(elapsed));
+    if (elapsed > limits::kBalancerCheckValid) one.checks = false;
+    // That node may have heard it since.
+    if (one.state == BalancerState::kUp && is_silent_for(one, limits::kBalancerSilence))
+      one = {one.name,      one.address, one.node, one.enrolled, BalancerState::kUnknown,
+             one.silent_ms, one.checks};
+  }
+  std::erase_if(view.items,
+                [](const BalancerView& one) { return !one.enrolled && one.state != BalancerState::kUp; });
+}
+
+BalancerList merged_balancers(BalancerList base, const std::vector<const BalancerList*>& others) {
+  std::vector<BalancerView> all = std::exchange(base.items, {});
+  std::ranges::copy_if(all, std::back_inserter(base.items), &BalancerView::enrolled);
+  const size_t enrolled = base.items.size();
+  for (const BalancerList* other : others) {
+    all.insert(all.end(), other->items.begin(), other->items.end());
+    base.settling = base.settling && other->settling;
+    base.at.unix_ms = std::max(base.at.unix_ms, other->at.unix_ms);
+  }
+  for (const BalancerView& one : all) {
+    const auto known = std::ranges::find_if(base.items, [&](const BalancerView& item) {
+      const bool has_name = item.name == one.name;
+      const bool has_address = item.address == one.address;
+      return item.enrolled == one.enrolled ? has_name && has_address
+                                           : item.enrolled && (has_name || has_address);
+    });
+    if (known == base.items.end()) {
+      if (!one.enrolled && base.items.size() < enrolled + limits::kBalancersMax) base.items.push_back(one);
+    } else if (known->enrolled == one.enrolled) {
+      merge_balancer(*known, one);
+    }
+  }
+  // Another node's view may be from before the shared certificate was set.
+  for (BalancerView& one : base.items) {
+    if (one.certificate && base.certificate)
+      one.certificate_current = one.certificate->fingerprint == base.certificate->fingerprint;
+  }
+  return base;
+}
+
+void look_at_balancers(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
+  std::vector<const BalancerList*> views;
+  for (const Examined& one : examined) {
+    if (one.report.balancers) views.push_back(&*one.report.balancers);
+  }
+  if (views.empty()) return;
+  const BalancerList list =
+      merged_balancers(**std::ranges::max_element(views, {}, &BalancerList::revision), views);
+  look_at_balancer_count(list, findings);
+  for (const BalancerView& one : list.items) look_at_balancer(list, one, findings);
+  const auto serves = [](const BalancerView& one) { return one.enrolled && may_serve(one); };
+  if (std::ranges::any_of(list.items, serves)) look_at_virtual_address(list, findings);
+  look_at_shared_certificate(list, findings);
+}
+
+}  // namespace patronus::findings

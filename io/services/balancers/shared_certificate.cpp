@@ -1,0 +1,390 @@
+#include "io/services/balancers/shared_certificate.h"
+
+#include <algorithm>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "core/base/archive.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/contract/cluster/balancer_agent.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/auth/limits.h"
+#include "io/protocols/auth/remote.h"
+#include "io/protocols/auth/secret.h"
+#include "io/services/balancers/agents.h"
+#include "io/services/balancers/balancers.h"
+#include "io/services/balancers/names.h"
+#include "io/services/cluster/joins.h"
+#include "io/services/cluster/service.h"
+
+namespace patronus::api {
+namespace {
+
+// These bind each encrypted key to its purpose.
+constexpr const char* kSharedKeyPlace = "balancer-certificate";
+constexpr const char* kAccountKeyPlace = "balancer-acme-account";
+static_assert(limits::kSharedKeyBytesMax <= limits::kWrappedPlainBytesMax);
+
+using CertificatePlan = std::variant<Problem, JoinResponder>;
+
+Problem shared_key_locked() {
+  return Problem::unavailable(
+      "key_locked", "this node can't open the key; its PATRONUS_CLUSTER_SECRET is not the cluster's");
+}
+
+Problem no_shared_certificate() {
+  return Problem::not_found("no_shared_certificate", "the load balancers share no certificate");
+}
+
+// HAProxy chooses the shared certificate by the name that a client asks for, and clients send no addresses.
+std::optional<Problem> check_host_is_name(const FrontSettings& settings) {
+  if (!settings.host.empty() && !auth::parse_ip(settings.host)) return std::nullopt;
+  return Problem::conflict("no_host",
+                           "a shared certificate needs a host name: set one with patronusctl balancer set "
+                           "--host, or do without by patronusctl balancer certificate unset");
+}
+
+void store_front_certificate(const FrontCertificate& shared, JoinChange& change) {
+  change.depend_on(kFrontCertificateKey);
+  change.put(kFrontCertificateKey, serialized(shared));
+}
+
+JoinResponder balancer_list_responder(ClusterService& node) {
+  return [&node](Now now) -> Step { return respond_with(known_balancers(node, now)); };
+}
+
+// Puts the chain and its key into `shared`, or returns why clients of `names` would refuse them.
+std::optional<std::string> take_shared_chain(const ClusterService& node, const contract::ChainAndKey& given,
+                                             const std::vector<std::string>& names, FrontCertificate& shared,
+                                             Now now) {
+  auto checked =
+      node.joins.issuer->check_served(given.chain, given.key, node.cluster_stamp(now).wall_ms / 1000);
+  if (auto* why = std::get_if<std::string>(&checked)) return std::move(*why);
+  auto& served = std::get<tls::Served>(checked);
+  if (served.key.size() > limits::kSharedKeyBytesMax || served.chain.size() > limits::kJoinRecordBytesMax)
+    return "the key or the chain is too large; RSA keys may have up to 4,096 bits";
+  if (const auto missing = names_not_covered(names, served.info.names); !missing.empty())
+    return "the certificate is for " + served.info.names.front() + ", but not for " + missing.front();
+  shared.chain = std::move(served.chain);
+  shared.wrapped_key = node.crypto.wrap(served.key, kSharedKeyPlace);
+  shared.info = std::move(served.info);
+  auth::wipe(served.key);
+  return std::nullopt;
+}
+
+std::optional<Problem> make_acme_account(const ClusterService& node, StoredAcme& acme) {
+  std::optional<tls::AccountKey> made =
+      node.joins.issuer ? node.joins.issuer->make_account_key() : std::nullopt;
+  if (!made) return Problem::unavailable("no_account_key", "this node could not make a key; try again");
+  acme.wrapped_account_key = node.crypto.wrap(made->key, kAccountKeyPlace);
+  acme.thumbprint = std::move(made->thumbprint);
+  auth::wipe(made->key);
+  return std::nullopt;
+}
+
+// ---- Operators.
+
+Step put_shared_certificate(ClusterService& node, Call& call, Now now) {
+  if (!call.remote.secure)
+    return Problem::forbidden("https_required", "a private key is sent by HTTPS alone");
+  contract::ChainAndKey given;
+  if (auto wrong = read_into(given, call)) return std::move(*wrong);
+  if (!node.joins.issuer) return no_node_authority();
+  const auto plan = [&node, given](JoinChange& change, Now at) -> CertificatePlan {
+    const FrontSettings settings = front_settings(node.state);
+    if (auto refusal = check_host_is_name(settings)) return std::move(*refusal);
+    FrontCertificate shared;
+    if (auto why = take_shared_chain(node, given, {settings.host}, shared, at))
+      return Problem::invalid("invalid_certificate", std::move(*why));
+    store_front_certificate(shared, change);
+    change.depend_on(kFrontSettingsKey);
+    return balancer_list_responder(node);
+  };
+  return write_planned(node.state, call.caller, plan, now);
+}
+
+Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
+  const auto plan = [&node](JoinChange& change, Now) -> CertificatePlan {
+    if (!node.state.get(kJoinNamespace, kFrontCertificateKey)) return no_shared_certificate();
+    change.erase(kFrontCertificateKey);
+    return [](Now) -> Step { return no_content(); };
+  };
+  return write_planned(node.state, call.caller, plan, now);
+}
+
+// Agents pass the address and the URL to a program, so they have no character that needs quoting.
+void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
+  const auto has_only = [](const std::string& text, const std::string& signs) {
+    return std::ranges::all_of(text, [&](char c) {
+      return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
+             signs.find(c) != std::string::npos;
+    });
+  };
+  std::string& email = wanted.email = std::string(without_stray_spaces(wanted.email));
+  if (email.starts_with("mailto:")) email.erase(0, email.find(':') + 1);
+  if (!email.empty() && (std::ranges::count(email, '@') != 1 || email.find_first_of("@-.") == 0 ||
+                         email.ends_with('@') || !has_only(email, "@._+-")))
+    in.error("email", "is no address such as you@example.org");
+  std::string& url = wanted.directory = std::string(without_stray_spaces(wanted.directory));
+  if (!url.empty() && (!url.starts_with("https://") || url.ends_with("//") || !has_only(url, ":/._-~%[]")))
+    in.error("directory", "is no URL such as https://acme.example.org/directory");
+  if (!wanted.ca || wanted.ca->empty()) return;
+  const std::string& ca = *wanted.ca = plain_text(*wanted.ca);
+  if (ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
+      ca.find("PRIVATE KEY-----") != std::string::npos || ca.size() > limits::kSharedChainBytesMax)
+    in.error("ca", "must have certificates in PEM form, and no key");
+}
+
+// The same request again orders no certificate, since authorities limit their number.
+CertificatePlan plan_acme(ClusterService& node, const contract::AcmeWanted& wanted, JoinChange& change,
+                          Now now) {
+  if (auto refusal = check_host_is_name(front_settings(node.state))) return std::move(*refusal);
+  FrontCertificate shared = front_certificate(node.state);
+  if (!shared.acme) {
+    if (wanted.email.empty() || wanted.directory.empty())
+      return Problem::conflict("no_acme",
+                               "the load balancers don't use ACME yet, so email and directory are required");
+    shared.acme.emplace();
+  }
+  StoredAcme& acme = *shared.acme;
+  const bool is_other_authority = !wanted.directory.empty() && wanted.directory != acme.directory;
+  if (is_other_authority && !wanted.agree_terms)
+    return Problem::conflict("terms_not_agreed",
+                             "the authority issues nothing unless you accept its terms of service");
+  if (acme.thumbprint.empty()) {
+    if (auto refusal = make_acme_account(node, acme)) return std::move(*refusal);
+  }
+  const std::string ca = wanted.ca.value_or(is_other_authority ? "" : acme.ca);
+  // Ends a pause after failures, but not an attempt that may still succeed.
+  if (is_other_authority || wanted.renew)
+    acme.start_afresh(0);
+  else if (!acme.is_locked(node.cluster_stamp(now).wall_ms) || ca != acme.ca || !acme.error.empty())
+    acme.start_afresh(acme.renew_at_ms);
+  if (!wanted.email.empty()) acme.email = wanted.email;
+  if (is_other_authority) acme.directory = wanted.directory;
+  acme.ca = ca;
+  store_front_certificate(shared, change);
+  change.depend_on(kFrontSettingsKey);
+  return balancer_list_responder(node);
+}
+
+Step put_acme(ClusterService& node, Call& call, Now now) {
+  contract::AcmeWanted wanted;
+  if (auto wrong = read_into(wanted, call, [&](json::Fields& in) { check_acme_fields(in, wanted); }))
+    return std::move(*wrong);
+  return write_planned(
+      node.state, call.caller,
+      [&node, wanted](JoinChange& change, Now at) { return plan_acme(node, wanted, change, at); }, now);
+}
+
+// ---- Agents.
+
+Step fetch_shared_certificate(ClusterService& node, Call& call, Now) {
+  auto agent = agent_of(node, call);
+  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  FrontCertificate shared = front_certificate(node.state);
+  if (shared.chain.empty()) return no_shared_certificate();
+  std::optional<std::string> key = node.crypto.unwrap(shared.wrapped_key, kSharedKeyPlace);
+  if (!key) return shared_key_locked();
+  return respond_with(contract::SharedCertificate{shared.info.fingerprint, shared.chain, std::move(*key)});
+}
+
+CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent, JoinChange& change,
+                               Now now) {
+  if (auto refusal = check_still_enrolled(node, agent)) return std::move(*refusal);
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
+  FrontCertificate shared = front_certificate(node.state);
+  if (!shared.acme) return Problem::conflict("acme_not_due", "the load balancers don't use ACME");
+  StoredAcme& acme = *shared.acme;
+  if (acme.lock_holder != agent.name) {
+    if (acme.is_locked(now_ms))
+      return Problem::conflict("acme_locked",
+                               "load balancer " + acme.lock_holder + " is getting the certificate");
+    if (!acme.may_begin(now_ms)) return Problem::conflict("acme_not_due", "no certificate is due");
+    acme.lock_holder = agent.name;
+    // Unlike a counter, this doesn't begin again when ACME is turned off and on.
+    acme.order = node.state.applied().value;
+  }
+  acme.lock_until_ms = now_ms + in_ms(limits::kAcmeLockLife);
+  std::optional<std::string> key = node.crypto.unwrap(acme.wrapped_account_key, kAccountKeyPlace);
+  if (!key) return shared_key_locked();
+  store_front_certificate(shared, change);
+  const contract::AcmeTask task{
+      acme.order, in_ms(limits::kAcmeLockLife) / 1000,     acme.directory, acme.email,
+      acme.ca,    front_settings(node.state).host_names(), std::move(*key)};
+  return [response = respond_with(task)](Now) -> Step { return response; };
+}
+
+Step lock_acme(ClusterService& node, Call& call, Now now) {
+  auto agent = agent_of(node, call);
+  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  return write_planned(
+      node.state, std::nullopt,
+      [&node, who = std::get<BalancerAgent>(std::move(agent))](JoinChange& change, Now at) {
+        return plan_acme_lock(node, who, change, at);
+      },
+      now);
+}
+
+void note_acme_failure(StoredAcme& acme, const std::string& error, int64_t now_ms) {
+  Duration pause = limits::kAcmeRetryMin;
+  for (uint32_t i = 0; i < acme.failures && pause < limits::kAcmeRetryMax; ++i) pause *= 4;
+  acme.retry_at_ms = now_ms + in_ms(std::min(pause, limits::kAcmeRetryMax));
+  acme.error = agent_text("load balancer " + acme.lock_holder + ": " + error, limits::kAcmeErrorBytesMax);
+  acme.lock_holder.clear();
+  ++acme.failures;
+}
+
+// The result counts also after the lock has expired, unless another load balancer has taken it since.
+CertificatePlan plan_acme_result(ClusterService& node, const BalancerAgent& agent,
+                                 const contract::AcmeResult& result, JoinChange& change, Now now) {
+  if (auto refusal = check_still_enrolled(node, agent)) return std::move(*refusal);
+  FrontCertificate shared = front_certificate(node.state);
+  if (!shared.acme || shared.acme->lock_holder != agent.name || shared.acme->order != result.order)
+    return Problem::conflict("acme_outdated",
+                             "this attempt has ended, or the settings have changed since it began");
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
+  std::optional<std::string> unusable;
+  if (result.error.empty()) {
+    unusable = take_shared_chain(node, {result.chain, result.key}, front_settings(node.state).host_names(),
+                                 shared, now);
+  }
+  if (!result.error.empty() || unusable)
+    note_acme_failure(*shared.acme, unusable.value_or(result.error), now_ms);
+  else
+    shared.acme->start_afresh(now_ms + (shared.info.not_after * 1000 - now_ms) / 3 * 2);
+  store_front_certificate(shared, change);
+  return [unusable](Now) -> Step {
+    return unusable ? Step(Problem::invalid("invalid_certificate", *unusable)) : Step(no_content());
+  };
+}
+
+Step finish_acme(ClusterService& node, Call& call, Now now) {
+  auto agent = agent_of(node, call);
+  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  contract::AcmeResult result;
+  if (auto wrong = read_into(result, call)) return std::move(*wrong);
+  if (!node.joins.issuer) return no_node_authority();
+  return write_planned(
+      node.state, std::nullopt,
+      [&node, who = std::get<BalancerAgent>(std::move(agent)), result](JoinChange& change, Now at) {
+        return plan_acme_result(node, who, result, change, at);
+      },
+      now);
+}
+
+const Operation kSharedCertificateOperations[] = {
+    {.route = contract::kPutSharedCertificate,
+     .id = "putSharedCertificate",
+     .summary = "Sets the certificate that all load balancers show, and turns ACME off",
+     .description = "Over HTTPS only. It must be valid for the host. No route for users shows the key again.",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kBalancers,
+     .writes = true,
+     .results = {{200, "The load balancers show it within seconds."}},
+     .errors = {409},
+     .handler = put_shared_certificate},
+    {.route = contract::kDeleteSharedCertificate,
+     .id = "deleteSharedCertificate",
+     .summary = "Deletes the shared certificate, and turns ACME off",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kBalancers,
+     .writes = true,
+     .results = {{204, "Each load balancer shows its own certificate again."}},
+     .errors = {404},
+     .handler = delete_shared_certificate},
+    {.route = contract::kPutAcme,
+     .id = "putAcme",
+     .summary = "Lets the load balancers obtain and renew their shared certificate by ACME",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kBalancers,
+     .writes = true,
+     .results = {{200, "The present certificate stays until one is obtained."}},
+     .errors = {409},
+     .handler = put_acme},
+    {.route = contract::kFetchSharedCertificate,
+     .id = "fetchSharedCertificate",
+     .summary = "Gives an enrolled load balancer the shared certificate and its key",
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "Both in PEM."}},
+     .errors = {401, 403, 404},
+     .handler = fetch_shared_certificate},
+    {.route = contract::kLockAcme,
+     .id = "lockAcme",
+     .summary = "Lets one enrolled load balancer obtain the certificate that is due",
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .results = {{200, "It has the lock."}},
+     .errors = {401, 403, 409},
+     .handler = lock_acme},
+    {.route = contract::kFinishAcme,
+     .id = "finishAcme",
+     .summary = "Takes the certificate, or the error, from the load balancer that has the lock",
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .results = {{204, "The lock is released."}},
+     .errors = {401, 403, 409},
+     .handler = finish_acme},
+};
+
+// Returns true if `wrapped` was under another secret than the active one.
+bool rewrap_front_key(std::string& wrapped, const char* place, auth::ClusterSecrets& secrets) {
+  std::optional<std::string> key = secrets.active().unwrap(wrapped, place);
+  const bool is_under_active = key.has_value();
+  if (!key) key = secrets.unwrap(wrapped, place);
+  if (!key) return false;
+  if (!is_under_active) wrapped = secrets.wrap(*key, place);
+  auth::wipe(*key);
+  return !is_under_active;
+}
+
+}  // namespace
+
+std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& wanted,
+                                          JoinChange& change) {
+  FrontCertificate shared = front_certificate(state);
+  const std::vector<std::string> names = wanted.host_names();
+  change.depend_on(kFrontCertificateKey);
+  if (shared.chain.empty() && !shared.acme) return std::nullopt;
+  if (auto refusal = check_host_is_name(wanted)) return refusal;
+  if (!shared.acme || names == front_settings(state).host_names()) return std::nullopt;
+  shared.acme->start_afresh(names_not_covered(names, shared.info.names).empty() ? shared.acme->renew_at_ms
+                                                                                : 0);
+  change.put(kFrontCertificateKey, serialized(shared));
+  return std::nullopt;
+}
+
+std::optional<Problem> replace_acme_keys(const ClusterService& node, JoinChange& change) {
+  FrontCertificate shared = front_certificate(node.state);
+  change.depend_on(kFrontCertificateKey);
+  if (!shared.acme) return std::nullopt;
+  if (auto refusal = make_acme_account(node, *shared.acme)) return refusal;
+  shared.acme->start_afresh(0);
+  change.put(kFrontCertificateKey, serialized(shared));
+  return std::nullopt;
+}
+
+std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state, auth::ClusterSecrets& secrets) {
+  FrontCertificate shared = front_certificate(state);
+  bool has_changed = !shared.chain.empty() && rewrap_front_key(shared.wrapped_key, kSharedKeyPlace, secrets);
+  if (shared.acme && rewrap_front_key(shared.acme->wrapped_account_key, kAccountKeyPlace, secrets))
+    has_changed = true;
+  if (!has_changed) return std::nullopt;
+  JoinChange change(state);
+  store_front_certificate(shared, change);
+  return change.batch();
+}
+
+std::span<const Operation> shared_certificate_operations() { return kSharedCertificateOperations; }
+
+}  // namespace patronus::api
