@@ -63,6 +63,8 @@ GET backup/status; POST backup/now refused; POST backup/verify refused
 GET backup/targets; PUT backup/targets refused; DELETE backup/targets; GET backup/log refused; GET backup/replay; POST backup/replay refused
 POST snapshots; GET snapshots; GET snapshots/{id}; PUT snapshots/{id}?offset=0 snapshot_part; GET snapshots/restore
 POST snapshots/restore trial_restore; POST namespaces/{namespace}/clear many_keys; DELETE namespaces/{namespace} many_keys
+POST notifications/targets notified; GET notifications; POST notifications/targets/{name}/test refused
+DELETE notifications/targets/{name} refused; PUT notifications/pause pause; DELETE notifications/pause
 POST admin/drain?force=1; POST admin/undrain
 """
 UPGRADE = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec-WebSocket-Version": "13", "Sec-WebSocket-Key": "A" * 22 + "=="}
@@ -138,6 +140,14 @@ class RouteCases:
     def all_members(self) -> bytes:
         self.headers = {"Content-Type": "application/x-resp"}
         return command("SMEMBERS", "set")
+
+    def notified(self) -> Any:
+        for target in self.admin("GET", "/notifications")["targets"]:
+            self.admin("DELETE", f"/notifications/targets/{target['name']}")
+        return {"name": self.name(), "url": "http://127.0.0.1:1/" + "k" * 2000}
+
+    def pause(self) -> Any:
+        return {"seconds": 60}
 
     def lease(self) -> Any:
         return {"ttl_seconds": 3000}

@@ -6,7 +6,9 @@ set -euo pipefail
 
 mkdir -p "$1"
 prefix=$(realpath "$1")
-if [ -e "$prefix/complete" ] && [ -e "$prefix/lib/libqrencode.a" ]; then exit 0; fi
+script=$(realpath "$0")
+# Libraries that another version of this script has built may lack something.
+if cmp -s "$script" "$prefix/complete"; then exit 0; fi
 command -v apt-get >/dev/null || { echo "make dist takes the sources of four libraries from apt; use cmake --install here" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -45,8 +47,10 @@ build() {
 build wslay-*/ wslay libwslay.a
 build prometheus-cpp-*/ core libprometheus-cpp-core.a -DENABLE_PULL=OFF -DENABLE_PUSH=OFF -DENABLE_TESTING=OFF
 build qrencode qrencode libqrencode.a -DWITH_TOOLS=NO -DWITHOUT_PNG=YES
+# Only HTTP, and SMTP for notifications.
+without=(-DCURL_DISABLE_{DICT,FILE,FTP,GOPHER,IMAP,LDAP,LDAPS,MQTT,POP3,RTSP,SMB,TELNET,TFTP}=ON)
 # It trusts the authorities that the OpenSSL of the user's system trusts, wherever those are.
-build curl-*/ libcurl libcurl.a -DHTTP_ONLY=ON -DBUILD_CURL_EXE=OFF -DBUILD_TESTING=OFF -DENABLE_MANUAL=OFF -DCURL_USE_OPENSSL=ON \
+build curl-*/ libcurl libcurl.a "${without[@]}" -DBUILD_CURL_EXE=OFF -DBUILD_TESTING=OFF -DENABLE_MANUAL=OFF -DCURL_USE_OPENSSL=ON \
   -DCURL_CA_BUNDLE=none -DCURL_CA_PATH=none -DCURL_CA_FALLBACK=ON -DCURL_ZLIB=OFF -DCURL_BROTLI=OFF -DCURL_ZSTD=OFF \
   -DCURL_USE_LIBSSH2=OFF -DCURL_USE_LIBPSL=OFF -DUSE_LIBIDN2=OFF -DUSE_NGHTTP2=OFF
-touch "$prefix/complete"
+cp "$script" "$prefix/complete"

@@ -44,6 +44,7 @@ std::span<const Operation> lock_operations();
 std::span<const Operation> login_operations();
 std::span<const Operation> member_operations();
 std::span<const Operation> namespace_operations();
+std::span<const Operation> notification_operations();
 std::span<const Operation> page_operations();
 std::span<const Operation> password_operations();
 std::span<const Operation> path_operations();
@@ -124,6 +125,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"auth", proof_operations},
                                    {"auth", factor_operations},
                                    {"auth", device_operations},
+                                   {"notifications", notification_operations},
                                    {"sso", provider_settings_operations},
                                    {"sso", provider_check_operations},
                                    {"sso", provider_login_operations},

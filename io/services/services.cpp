@@ -38,6 +38,7 @@ View& Services::view_for(const Handler& handler) {
   if (handler.takes(backups)) return backups;
   if (handler.takes(network)) return network;
   if (handler.takes(cluster)) return cluster;
+  if (handler.takes(notifications)) return notifications;
   if (handler.takes(configuration)) return configuration;
   PATRONUS_ASSERT(handler.takes(dashboard), "every handler takes one of the services");
   return dashboard;

@@ -7,6 +7,8 @@
 #include "io/services/accounts/service.h"
 #include "io/services/backups/service.h"
 #include "io/services/cluster/service.h"
+#include "io/services/notifications/notifier.h"
+#include "io/services/notifications/service.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/settings/service.h"
 #include "io/services/web/service.h"
@@ -46,6 +48,8 @@ class Services final : public Subjects {
   ClusterService cluster;
   SettingsService configuration{view, cluster, accounts.logins};
   WebService dashboard;
+  NotificationService notifications{view};
+  notify::Notifier notifier{view};
 
  private:
   View& view_for(const Handler& handler);

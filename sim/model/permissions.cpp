@@ -157,6 +157,10 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET",    "/api/v1/backup/targets /api/v1/backup/log /api/v1/backup/replay"},
     {kAdmin,    kUnlimited, "PUT",    "/api/v1/backup/targets"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/backup/targets"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/notifications"},
+    {kAdmin,    kUnlimited, "POST",   "/api/v1/notifications/targets /api/v1/notifications/targets/{name}/test"},
+    {kAdmin,    kUnlimited, "PUT",    "/api/v1/notifications/pause"},
+    {kAdmin,    kUnlimited, "DELETE", "/api/v1/notifications/pause /api/v1/notifications/targets/{name}"},
 
     // etcd.
     {kNobody,   kAll,       "GET",    "/version"},

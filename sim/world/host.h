@@ -56,6 +56,7 @@ class ArchiveTarget;
 class Files;
 class Lines;
 class Prober;
+class Receiver;
 class ScriptProcess;
 
 class Host final : private Ports {
@@ -104,6 +105,7 @@ class Host final : private Ports {
   void use_lines(Lines& lines) { lines_ = &lines; }
   // Its next processes archive the log at this target.
   void use_archive(ArchiveTarget& target) { archive_ = &target; }
+  void use_receiver(Receiver& receiver) { receiver_ = &receiver; }
   Lines& lines() const { return *lines_; }
   // Adds what it has measured since the last call to its history. Without that, it has none.
   void record_history();
@@ -282,6 +284,8 @@ class Host final : private Ports {
   // host_scripts.cpp
   void tell_scripts(uint64_t number, std::string&& message) override;
   void end_scripts(uint64_t number) override;
+  // host_web.cpp
+  bool fetch(WebRequest&& request) override;
   // host_snapshots.cpp
   void make_transfer_copy() override;
   void read_part(SendPart&& wanted) override;
@@ -355,6 +359,7 @@ class Host final : private Ports {
   std::unique_ptr<Replay> replay_;  // null: what the node does is not repeated
   Lines* lines_ = nullptr;
   ArchiveTarget* archive_ = nullptr;
+  Receiver* receiver_ = nullptr;
   struct Scripts {
     std::shared_ptr<ScriptProcess> process;
     Instant busy_until;

@@ -146,6 +146,8 @@ CAUGHT = [
     ("take-used-totp", "the code of an authenticator app opens a second session"),
     ("fail-key-requests", "a node answers every request for keys with 500"),
     ("endless-turn", "a node answers all large reads before it does anything else"),
+    ("notify-at-most-once", "a notification that the receiver has refused is never sent again"),
+    ("other-id-for-repeat", "the next leader repeats a notification under another id"),
     ("admit-everything", "a quiet application waits for all writes of a greedy one"),
     ("restore-misses-writes", "a restore brings back leases and tokens that ended while it was staged"),
     ("checkpoint-keeps-replaced", "after a restore, a restart finds the keys from before it"),

@@ -64,6 +64,7 @@ class Diagnosis {
       look_at_zones(*status_, findings_);
       look_at_weights(*status_, findings_);
       look_at_exports(*status_, findings_);
+      look_at_notifications(*status_, findings_);
       look_at_secrets(examined_, *status_, findings_);
     }
     if (status_ == nullptr && has_leader_) look_at_public_status();

@@ -56,6 +56,10 @@ void look_at_revocations(const std::vector<Examined>& examined, std::vector<Find
 
 void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
+// ---- notifications.cpp: targets that get no notifications.
+
+void look_at_notifications(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+
 // ---- resources.cpp: what a node needs of its machine, and the quota.
 
 inline constexpr const char* kMakeRoom =

@@ -339,7 +339,7 @@ void Driver::force_new_cluster() {
 
 void Driver::fetched(const WebAnswer& answer) {
   now_ = ports_.now();
-  dispatcher_.fetched(answer, now_);
+  if (!services_.notifier.take(answer, now_)) dispatcher_.fetched(answer, now_);
 }
 
 void Driver::password_done(auth::PasswordDone&& done) {
@@ -398,6 +398,7 @@ void Driver::flush() {
   if (boot_is_durable_) share_report();
   start_wanted_snapshot();
   follow_archive();
+  for (BatchOp& op : services_.notifier.step(node_.knows_as_leader(), now_)) write_own(std::move(op));
   // All disks begin with the new writes while this thread sends responses. Followers come first, since the
   // way to their disks is longer.
   links_.flush(now_.mono);
@@ -427,6 +428,7 @@ void Driver::flush() {
   }
   Instant next = std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
                            redis_.deadline(), etcd_.deadline(), activity_.deadline(), archive_deadline()});
+  next = std::min(next, services_.notifier.deadline());
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

@@ -13,6 +13,7 @@
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
+#include "io/services/notifications/records.h"
 
 namespace patronus {
 
@@ -54,6 +55,8 @@ void Driver::keep_signing_key() {
     write_own(std::move(*authority));
   if (std::optional<BatchOp> certificate = api::rewrapped_shared_certificate(node_.store(), secrets_))
     write_own(std::move(*certificate));
+  if (std::optional<BatchOp> notified = notify::rewrapped_targets(node_.store(), secrets_))
+    write_own(std::move(*notified));
   if (std::optional<BatchOp> provider = api::rewrapped_client_secret(node_.store(), secrets_))
     write_own(std::move(*provider));
   if (std::optional<BatchOp> targets = api::rewrapped_backup_credentials(node_.store(), secrets_))

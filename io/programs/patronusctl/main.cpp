@@ -87,6 +87,7 @@ int finish_output(int code) {
 void add_commands(const Verb& top) {
   add_cluster_commands(top);
   add_doctor_command(top);
+  add_notify_commands(top);
   add_upgrade_commands(top);
   add_recover_command(top);
   add_fork_command(top);

@@ -17,7 +17,7 @@ constexpr size_t kTypingErrorsMax = 2;
 constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
     {"Check the cluster", "status doctor history event"},
     {"Set it up", "setup init-admin balancer tls render bench"},
-    {"Operate it", "node leader config upgrade secret key"},
+    {"Operate it", "node leader config upgrade secret key notify"},
     {"Log in", "login logout session"},
     {"Manage access", "user group token sso audit"},
     {"Add applications", "app"},

@@ -219,6 +219,7 @@ int Server::run() {
   transfers_of_state_.reset();
   passwords_.reset();
   web_.reset();
+  notifications_.reset();
   scripts_.reset();
   history_.reset();
   reloader_.reset();

@@ -202,6 +202,7 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<SnapshotWorker> transfers_of_state_;
   std::unique_ptr<auth::PasswordWorkers> passwords_;
   std::unique_ptr<WebClient> web_;
+  std::unique_ptr<WebClient> notifications_;
   std::unique_ptr<ScriptProcesses> scripts_;
   std::unique_ptr<HistoryWorker> history_;
   std::optional<Instant> last_record_;  // in the history

@@ -4,12 +4,13 @@
 #include <utility>
 
 #include "io/base/limits.h"
+#include "io/programs/uv/notification_transfer.h"
 #include "io/protocols/curl/client.h"
 
 namespace patronus::uv {
 
-WebClient::WebClient(std::function<void()> notify)
-    : has_library_(curl::start()), worker_(std::move(notify), [this] { run(); }, limits::kWebThreads) {}
+WebClient::WebClient(std::function<void()> notify, size_t threads)
+    : has_library_(curl::start()), worker_(std::move(notify), [this] { run(); }, threads) {}
 
 bool WebClient::submit(WebRequest&& request) {
   if (worker_.locked([](const Shared& shared) { return shared.jobs.size(); }) >= limits::kWebRequestsMax)
@@ -49,6 +50,7 @@ WebAnswer WebClient::perform(const Job& job) const {
       std::chrono::duration_cast<std::chrono::milliseconds>(job.deadline - std::chrono::steady_clock::now());
   if (left.count() <= 0) return failure("earlier requests have taken all the time");
   if (!has_library_) return failure("libcurl can't start");
+  if (request.is_notification) return send_notification(request, left, worker_.is_stopping());
   curl::Request sent{
       .url = request.url,
       .headers = request.headers,

@@ -15,7 +15,7 @@ namespace patronus::uv {
 class WebClient {
  public:
   // `notify` is called on one of the threads when there is an answer.
-  explicit WebClient(std::function<void()> notify);
+  WebClient(std::function<void()> notify, size_t threads);
 
   // Returns false if too many are waiting. Otherwise an answer follows, also for a failure. The time in the
   // queue counts for the request's patience.

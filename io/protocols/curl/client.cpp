@@ -3,12 +3,14 @@
 #include <curl/curl.h>
 #include <openssl/x509_vfy.h>
 #include <poll.h>
+#include <sys/socket.h>
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 
 #include "io/base/limits.h"
+#include "io/base/link_local.h"
 
 namespace patronus::curl {
 namespace {
@@ -50,6 +52,8 @@ Failure failure_of(CURLcode code) {
       code == CURLE_PARTIAL_FILE)
     return Failure::kBroken;
   if (code == CURLE_OPERATION_TIMEDOUT) return Failure::kTimedOut;
+  if (code == CURLE_USE_SSL_FAILED) return Failure::kNoStartTls;
+  if (code == CURLE_LOGIN_DENIED) return Failure::kLoginDenied;
   if (code == CURLE_WRITE_ERROR) return Failure::kBodyRefused;
   return code == CURLE_ABORTED_BY_CALLBACK ? Failure::kGivenUp : Failure::kOther;
 }
@@ -71,6 +75,8 @@ class Transfer {
 
  private:
   static size_t take_body(const char* bytes, size_t, size_t size, void* transfer);
+  static size_t give_mail(char* bytes, size_t, size_t size, void* transfer);
+  static curl_socket_t open_unless_link_local(void* transfer, curlsocktype, curl_sockaddr* address);
   static CURLcode set_up_context(CURL*, void* context, void* transfer);
   static int note_dial(void* transfer, curl_socket_t, curlsocktype);
   // Returns 1 to end the transfer.
@@ -79,6 +85,7 @@ class Transfer {
   // Leaves the default if the text is empty.
   void set_text(CURLoption option, const std::string& text) const;
   void set_message();
+  void set_mail();
   void set_connection();
   void set_tls();
   int number(CURLINFO which) const;
@@ -87,31 +94,39 @@ class Transfer {
   const Request& request_;
   Reply reply_{.error = "another endpoint answered first", .failure = Failure::kOther};
   bool has_ended_ = false;
+  bool has_refused_address_ = false;
+  std::string_view unsent_mail_;
   std::optional<std::chrono::steady_clock::time_point> dialed_;
   std::array<char, CURL_ERROR_SIZE> why_{};
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers_{nullptr, curl_slist_free_all};
+  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> recipients_{nullptr, curl_slist_free_all};
   std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl_{start() ? curl_easy_init() : nullptr,
                                                             curl_easy_cleanup};
 };
 
 Transfer::Transfer(const Request& request) : request_(request) {
-  for (const std::string& line : request.headers) {
-    curl_slist* first = curl_slist_append(headers_.get(), line.c_str());
-    if (first == nullptr) curl_.reset();
-    if (!headers_) headers_.reset(first);
-  }
+  const auto fill = [this](auto& list, const std::vector<std::string>& lines) {
+    for (const std::string& line : lines) {
+      curl_slist* first = curl_slist_append(list.get(), line.c_str());
+      if (first == nullptr) curl_.reset();
+      if (!list) list.reset(first);
+    }
+  };
+  fill(headers_, request.headers);
+  fill(recipients_, request.mail.recipients);
   if (!curl_) {
     reply_ = {.error = "libcurl could not be started", .failure = Failure::kNoLibrary};
     return;
   }
   curl_easy_setopt(curl(), CURLOPT_NOSIGNAL, 1L);
   curl_easy_setopt(curl(), CURLOPT_ERRORBUFFER, why_.data());
-  for (const CURLoption option :
-       {CURLOPT_PRIVATE, CURLOPT_WRITEDATA, CURLOPT_SOCKOPTDATA, CURLOPT_XFERINFODATA, CURLOPT_SSL_CTX_DATA})
+  for (const CURLoption option : {CURLOPT_PRIVATE, CURLOPT_WRITEDATA, CURLOPT_SOCKOPTDATA,
+                                  CURLOPT_XFERINFODATA, CURLOPT_SSL_CTX_DATA, CURLOPT_OPENSOCKETDATA})
     curl_easy_setopt(curl(), option, this);
   set_message();
   set_connection();
   set_tls();
+  if (recipients_) set_mail();
 }
 
 void Transfer::set_text(CURLoption option, const std::string& text) const {
@@ -124,7 +139,9 @@ void Transfer::set_message() {
   curl_easy_setopt(curl(), CURLOPT_PATH_AS_IS, long{request_.keeps_dots});
   curl_easy_setopt(curl(), CURLOPT_HTTPHEADER, headers_.get());
   set_text(CURLOPT_USERAGENT, request_.user_agent);
-  if (request_.body) {
+  set_text(CURLOPT_USERNAME, request_.user);
+  set_text(CURLOPT_PASSWORD, request_.password);
+  if (request_.body && !recipients_) {
     curl_easy_setopt(curl(), CURLOPT_POSTFIELDS, request_.body->empty() ? "" : request_.body->data());
     curl_easy_setopt(curl(), CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request_.body->size()));
   }
@@ -140,9 +157,27 @@ void Transfer::set_message() {
   curl_easy_setopt(curl(), CURLOPT_HEADERDATA, &reply_.headers);
 }
 
+// libcurl doubles a dot at the beginning of a line.
+void Transfer::set_mail() {
+  constexpr std::array<long, 3> kLevels{CURLUSESSL_NONE, CURLUSESSL_TRY, CURLUSESSL_ALL};
+  unsent_mail_ = request_.body.value_or("");
+  curl_easy_setopt(curl(), CURLOPT_PROTOCOLS_STR, "smtp,smtps");
+  curl_easy_setopt(curl(), CURLOPT_USE_SSL, kLevels.at(static_cast<size_t>(request_.mail.start_tls)));
+  set_text(CURLOPT_MAIL_FROM, request_.mail.sender);
+  curl_easy_setopt(curl(), CURLOPT_MAIL_RCPT, recipients_.get());
+  curl_easy_setopt(curl(), CURLOPT_UPLOAD, 1L);
+  curl_easy_setopt(curl(), CURLOPT_READFUNCTION, give_mail);
+  curl_easy_setopt(curl(), CURLOPT_READDATA, this);
+  // Also limits the wait for the response to QUIT, for which the request's timeout doesn't count.
+  curl_easy_setopt(curl(), CURLOPT_SERVER_RESPONSE_TIMEOUT,
+                   static_cast<long>(in_ms(request_.timeout) / 1'000));
+}
+
 void Transfer::set_connection() {
   curl_easy_setopt(curl(), CURLOPT_PROTOCOLS_STR, "http,https");
   if (request_.proxy) curl_easy_setopt(curl(), CURLOPT_PROXY, request_.proxy->c_str());
+  if (request_.refuses_link_local)
+    curl_easy_setopt(curl(), CURLOPT_OPENSOCKETFUNCTION, open_unless_link_local);
   curl_easy_setopt(curl(), CURLOPT_FRESH_CONNECT, long{request_.needs_new_connection});
   curl_easy_setopt(curl(), CURLOPT_QUICK_EXIT, long{request_.abandons_look_up});
   curl_easy_setopt(curl(), CURLOPT_TIMEOUT_MS, static_cast<long>(in_ms(request_.timeout)));
@@ -197,6 +232,20 @@ size_t Transfer::take_body(const char* bytes, size_t, size_t size, void* transfe
   return self.reply_.body.append(bytes, size).size() <= self.request_.reply_bytes_max ? size : 0;
 }
 
+size_t Transfer::give_mail(char* bytes, size_t, size_t size, void* transfer) {
+  std::string_view& unsent = static_cast<Transfer*>(transfer)->unsent_mail_;
+  const size_t count = unsent.copy(bytes, size);
+  unsent.remove_prefix(count);
+  return count;
+}
+
+curl_socket_t Transfer::open_unless_link_local(void* transfer, curlsocktype, curl_sockaddr* address) {
+  if (!is_link_local(address->addr))
+    return socket(address->family, address->socktype | SOCK_CLOEXEC, address->protocol);
+  static_cast<Transfer*>(transfer)->has_refused_address_ = true;
+  return CURL_SOCKET_BAD;
+}
+
 CURLcode Transfer::set_up_context(CURL*, void* context, void* transfer) {
   const Tls& tls = static_cast<Transfer*>(transfer)->request_.tls;
   return tls.set_up(static_cast<SSL_CTX*>(context)) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
@@ -225,7 +274,9 @@ void Transfer::end(CURLcode code) {
   reply_.error.clear();
   reply_.head_status = number(CURLINFO_RESPONSE_CODE);
   if (!check(code)) {
-    reply_.failure = failure_of(code);
+    reply_.failure =
+        has_refused_address_ && code == CURLE_COULDNT_CONNECT ? Failure::kLinkLocal : failure_of(code);
+    reply_.cause = curl_easy_strerror(code);
     reply_.was_sent = !never_left(code) && has_connected();
     reply_.certificate_expired = reply_.failure == Failure::kUnverified &&
                                  number(CURLINFO_SSL_VERIFYRESULT) == X509_V_ERR_CERT_HAS_EXPIRED;
@@ -247,6 +298,17 @@ std::string_view Reply::header(std::string_view name) const {
 bool start() {
   static const bool kStarted = curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
   return kStarted;
+}
+
+std::string host_of(const std::string& url) {
+  const std::unique_ptr<CURLU, decltype(&curl_url_cleanup)> parts(curl_url(), curl_url_cleanup);
+  char* text = nullptr;
+  if (!parts || curl_url_set(parts.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK ||
+      curl_url_get(parts.get(), CURLUPART_HOST, &text, 0) != CURLUE_OK)
+    return "";
+  const std::string host = text;
+  curl_free(text);
+  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
 }
 
 Client::Client()

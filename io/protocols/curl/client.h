@@ -1,4 +1,4 @@
-// HTTP requests and plain connections, with libcurl. Calls block. Redirects are never followed.
+// HTTP requests, mail and plain connections, with libcurl. Calls block. Redirects are never followed.
 #pragma once
 
 #include <openssl/types.h>
@@ -30,6 +30,15 @@ struct Tls {
   std::function<bool(SSL_CTX*)> set_up = {};  // returns false if there is no memory
 };
 
+enum class StartTls : uint8_t { kNever, kIfOffered, kRequired };
+
+// With recipients, the request's body is a mail, and its URL names an smtp or smtps server.
+struct Mail {
+  std::string sender = {};
+  std::vector<std::string> recipients = {};
+  StartTls start_tls = StartTls::kRequired;
+};
+
 // Times of zero set no limit.
 struct Request {
   std::string method = {};  // empty: GET, or POST with a body
@@ -41,7 +50,11 @@ struct Request {
   uint64_t upload_bytes = 0;
   std::string aws_signature = {};  // libcurl signs with this and aws_user
   std::string aws_user = {};
+  std::string user = {};  // for Basic authentication, or the login at a mail server
+  std::string password = {};
+  Mail mail = {};
   std::optional<std::string> proxy = "";  // empty: none; nullopt: that of the environment
+  bool refuses_link_local = false;        // checks each address before it connects (io/base/link_local.h)
   Tls tls = {};
 
   Duration timeout{};
@@ -69,6 +82,9 @@ enum class Failure : uint8_t {
   kTimedOut,
   kBodyRefused,  // by reply_bytes_max or on_part
   kGivenUp,      // by dial_timeout or is_cancelled
+  kLinkLocal,    // by refuses_link_local
+  kNoStartTls,
+  kLoginDenied,  // by a mail server
   kOther,
 };
 
@@ -83,7 +99,8 @@ struct Reply {
   std::string body = {};
   std::string redirect_url = {};
   Failure failure = Failure::kNone;
-  int head_status = 0;  // also of an incomplete response
+  int head_status = 0;     // also of an incomplete response
+  const char* cause = "";  // the kind of error; unlike `error`, it quotes neither the URL nor the server
 
   // The first value of this header, or empty. `name` must be lower case.
   std::string_view header(std::string_view name) const;
@@ -91,6 +108,9 @@ struct Reply {
 
 // Initialises libcurl once, and returns whether that has worked. The first client does it too.
 bool start();
+
+// The host to which libcurl would connect, without brackets; empty if the URL is invalid.
+[[nodiscard]] std::string host_of(const std::string& url);
 
 // Keeps connections open between requests.
 class Client {

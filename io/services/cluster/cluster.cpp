@@ -16,6 +16,7 @@
 #include "io/node/operations/settings_keys.h"
 #include "io/services/cluster/service.h"
 #include "io/services/keys/namespace_survey.h"
+#include "io/services/notifications/records.h"
 #include "io/services/sdwan/alarms.h"
 
 namespace patronus::api {
@@ -97,6 +98,7 @@ contract::ClusterStatus status_without_advice(const ClusterService& node, Now no
   out.previous_secret_accepted = !node.crypto.record().previous.empty();
   add_namespace_survey(out, node.state);
   add_exports(out, node.state, node.cluster_stamp(now));
+  notify::add_to_status(out, node.state, node.cluster_stamp(now).wall_ms);
   out.nodes = all_nodes(node, status, now);
   return out;
 }

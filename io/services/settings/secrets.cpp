@@ -20,6 +20,7 @@
 #include "io/services/balancers/shared_certificate.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/joins.h"
+#include "io/services/notifications/records.h"
 #include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/settings/service.h"
 
@@ -130,7 +131,8 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
   const StateView& store = node.state;
   if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
       rewrapped_authority(store, node.crypto) || rewrapped_shared_certificate(store, node.crypto) ||
-      rewrapped_client_secret(store, node.crypto) || rewrapped_backup_credentials(store, node.crypto))
+      rewrapped_client_secret(store, node.crypto) || rewrapped_backup_credentials(store, node.crypto) ||
+      notify::rewrapped_targets(store, node.crypto))
     return Problem::conflict("still_in_use",
                              "the leader has not encrypted the cluster's keys with the new secret "
                              "yet; try again in a moment")

@@ -131,6 +131,13 @@ void Contract::check_copies() {
   check("replay", "POST /api/v1/backup/replay", 202, R"({"revision":7})");
   check("replayStatus", "GET /api/v1/backup/replay", 200);
   check("unsetBackupTargets", "DELETE /api/v1/backup/targets", 200);
+  check("addNotificationTarget", "POST /api/v1/notifications/targets", 201,
+        R"({"name":"ops","url":"https://hooks.example.org/"})");
+  check("testNotificationTarget", "POST /api/v1/notifications/targets/ops/test", 200);
+  check("pauseNotifications", "PUT /api/v1/notifications/pause", 200, R"({"seconds":60})");
+  check("notifications", "GET /api/v1/notifications", 200);
+  check("resumeNotifications", "DELETE /api/v1/notifications/pause", 200);
+  check("removeNotificationTarget", "DELETE /api/v1/notifications/targets/ops", 204);
   check("backupStatus", "GET /api/v1/backup/status", 200);
   check("backupNow", "POST /api/v1/backup/now", 202);
   check("backupVerify", "POST /api/v1/backup/verify", 202);

@@ -28,6 +28,7 @@ void add_key_commands(const Verb& top);
 void add_lock_commands(const Verb& top);
 void add_login_command(const Verb& top);
 void add_namespace_commands(const Verb& top);
+void add_notify_commands(const Verb& top);
 void add_audit_commands(const Verb& top);
 // policy, path
 void add_policy_commands(const Verb& top);

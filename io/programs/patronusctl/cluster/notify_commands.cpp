@@ -1,0 +1,187 @@
+// patronusctl notify: where the cluster sends notifications of its events.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/base/text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/cluster/notifications.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/password_prompt.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/programs/patronusctl/client/verbs.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct NotifyGiven {
+  contract::WantedNotifyTarget target;
+  std::string url_file;
+  std::string secret_file;
+  std::string authority_file;
+  std::string duration;
+  std::string node;
+  bool tests = false;
+  bool dry_run = false;
+};
+
+std::string notify_kind_name(contract::NotifyKind kind) {
+  const std::vector<std::string> names = list_items(contract::kNotifyKind.choices);
+  const size_t place = static_cast<size_t>(kind) - contract::kNotifyKind.first_choice;
+  return place < names.size() ? names[place] : "unknown";
+}
+
+// Without the line end that an editor or echo adds.
+std::string notify_file_text(const std::string& path) {
+  std::string text = plain_text(content_of(read_input(path, 2 * contract::kNotifyAuthorityBytesMax), "", kUsage));
+  while (text.ends_with('\n')) text.pop_back();
+  if (text.empty()) throw Stop{kUsage, (path == "-" ? "standard input" : path) + " is empty"};
+  return text;
+}
+
+contract::WantedNotifyTarget wanted_notify_target(const NotifyGiven& given) {
+  contract::WantedNotifyTarget target = given.target;
+  if (target.url.empty() == given.url_file.empty())
+    throw Stop{kUsage, "give a name, and either a URL or --url-file: patronusctl notify add NAME URL"};
+  const std::string url_file = target.url == "-" ? "-" : given.url_file;
+  if (url_file == "-" && given.secret_file == "-")
+    throw Stop{kUsage, "only one of the URL and the secret can come from standard input"};
+  if (!url_file.empty()) target.url = notify_file_text(url_file);
+  if (!given.authority_file.empty()) target.authority = notify_file_text(given.authority_file);
+  if (!given.secret_file.empty()) {
+    target.secret = notify_file_text(given.secret_file);
+  } else if (!target.user.empty()) {
+    target.secret = read_at_terminal("the password of " + target.user).value_or("");
+  }
+  return target;
+}
+
+// Prints the result for people, and adds it to `results` for programs. Returns whether it was delivered.
+bool send_notify_test(Cluster& cluster, const std::string& name, const std::string& node, picojson::array& results) {
+  const auto test = call(cluster, to(contract::kTestNotifyTarget, name).query("node", node));
+  results.push_back(json_of(test));
+  results.back().get<picojson::object>()["name"] = picojson::value(name);
+  if (!test->delivered) {
+    flush_output();
+    print_error("node " + test->node + " could not deliver a test to " + name + ": " + test->error);
+  } else if (cluster.format() != Format::kJson) {
+    print_line("node " + test->node + " has delivered a test to " + name);
+  }
+  return test->delivered;
+}
+
+int notify_add(Cluster& cluster, const NotifyGiven& given) {
+  const auto added = call(cluster, to(contract::kAddNotifyTarget).with(wanted_notify_target(given)));
+  Rows rows{{"target", added->name}, {"kind", notify_kind_name(added->kind)}, {"host", added->host}};
+  if (!added->to.empty()) rows.emplace_back("to", shown(added->to));
+  if (!added->secret.empty()) rows.emplace_back("secret", added->secret + " (signs its requests; shown only now)");
+  if (!given.tests) rows.emplace_back("to test it", "patronusctl notify test " + added->name);
+  tell_rows(cluster, added, rows);
+  picojson::array results;
+  return !given.tests || send_notify_test(cluster, added->name, "", results) ? kOk : kError;
+}
+
+std::string notify_target_state(const contract::NotifyTarget& target) {
+  if (target.needs_confirmation) return "needs confirmation";
+  if (!target.error.empty()) return "fails: " + target.error;
+  return target.delivered_at.unix_ms == 0 ? "not tested" : "ok";
+}
+
+int notify_list(Cluster& cluster) {
+  const auto all = call(cluster, to(contract::kGetNotifications));
+  if (cluster.format() == Format::kJson || all->targets.empty())
+    return tell(cluster, all, "there is no target; add one with patronusctl notify add NAME URL");
+  Table rows;
+  for (const contract::NotifyTarget& one : all->targets)
+    rows.push_back({one.name, notify_kind_name(one.kind), one.host, shown(one.delivered_at), shown(one.waiting),
+                    notify_target_state(one)});
+  print_table({"NAME", "KIND", "HOST", "DELIVERED", "WAITING", "STATE"}, rows);
+  if (all->paused_until.unix_ms != 0)
+    print_line("paused by " + shown(all->paused_by) + " until " + shown(all->paused_until) +
+               "; patronusctl notify resume ends that");
+  if (all->needs_confirmation)
+    print_line("this cluster was restored, recovered or forked; if it replaces the original, run patronusctl notify resume");
+  return kOk;
+}
+
+int notify_test(Cluster& cluster, const NotifyGiven& given) {
+  std::vector<std::string> names{given.target.name};
+  if (given.target.name.empty()) {
+    names.clear();
+    const auto all = call(cluster, to(contract::kGetNotifications));
+    for (const contract::NotifyTarget& one : all->targets) names.push_back(one.name);
+  }
+  if (names.empty()) throw Stop{kError, "there is no target; add one with patronusctl notify add NAME URL"};
+  picojson::array results;
+  bool is_ok = true;
+  for (const std::string& name : names) is_ok = send_notify_test(cluster, name, given.node, results) && is_ok;
+  if (cluster.format() == Format::kJson) {
+    const picojson::object all{{"ok", picojson::value(is_ok)}, {"tests", picojson::value(results)}};
+    print_line(picojson::value(all).serialize());
+  }
+  return is_ok ? kOk : kError;
+}
+
+int notify_remove(Cluster& cluster, const NotifyGiven& given) {
+  const std::string& name = given.target.name;
+  const auto all = call(cluster, to(contract::kGetNotifications));
+  if (std::ranges::count(all->targets, name, &contract::NotifyTarget::name) == 0)
+    throw Stop{kError, "there is no target " + name + "; patronusctl notify list shows them"};
+  const std::string step = "remove the target " + name + ", which then gets no more notifications";
+  if (given.dry_run) return print_plan(cluster, step);
+  if (!may_go_on(cluster, step)) return kUsage;
+  call(cluster, to(contract::kRemoveNotifyTarget, name));
+  return print_done(cluster, "deleted", "removed the target " + name);
+}
+
+int notify_pause(Cluster& cluster, const NotifyGiven& given) {
+  const int64_t seconds = in_ms(parse_duration(given.duration).value_or(Duration{})) / 1000;
+  if (seconds < 1 || seconds > contract::kNotifyPauseSecondsMax)
+    throw Stop{kUsage, "a pause takes a duration from 1s to 7d, such as 30m or 2h"};
+  const auto all = call(cluster, to(contract::kPauseNotifications).with({seconds}).repeatable());
+  return tell(cluster, all,
+              "notifications are paused for " + spell_duration(std::chrono::seconds(seconds)) + ", until " +
+                  shown(all->paused_until) + "; what is still wrong then is sent");
+}
+
+int notify_resume(Cluster& cluster) {
+  const auto all = call(cluster, to(contract::kResumeNotifications).repeatable());
+  return tell(cluster, all, "notifications are sent; patronusctl notify list shows the targets");
+}
+
+}  // namespace
+
+void add_notify_commands(const Verb& top) {
+  auto& given = top.keep<NotifyGiven>();
+  contract::WantedNotifyTarget& target = given.target;
+  const Verb notify = top.group("notify", "Notifications of problems, by webhook, chat or mail; for administrators.");
+  notify.add(
+      "add", "Adds a target. Its URL is stored encrypted, and never shown again.", {notify_add, given},
+      {{"NAME", target.name, "your name for the target"},
+       Option("URL", target.url, "https://…, or smtp://… for mail; - reads standard input").required(false),
+       Option("--kind", target.kind, "[what the URL shows, else webhook]").one_of(contract::kNotifyKind.choices).in_any_case(),
+       {"--test", given.tests, "also send a test"},
+       {"--url-file", given.url_file, "file of the URL, instead of the argument"},
+       {"--secret-file", given.secret_file,
+        "file of the password for --user, of a webhook's key [a new one], or else of a bearer token; - reads standard input"},
+       {"--user", target.user, "for the login at the target"},
+       Option("--to", target.to, "recipient of mail; may be repeated").with_commas().repeated(),
+       {"--from", target.from, "sender of mail [--user, or the first recipient]"},
+       {"--target-ca", given.authority_file, "file of the target's private authority [the system's]"}});
+  notify.add("list", "The targets, and whether they work.", notify_list);
+  notify.add("test", "Sends a test, and says whether the target has taken it.", {notify_test, given},
+             {Option("NAME", target.name, "[all targets]").required(false),
+              {"--node", given.node, "the node that sends it [the one that is asked]"}});
+  notify.add("remove", "Removes a target.", {notify_remove, given},
+             {{"NAME", target.name}, {"--dry-run", given.dry_run, "says what would be removed"}});
+  notify.add("pause", "Sends nothing for a while, for planned work.", {notify_pause, given},
+             {{"DURATION", given.duration, "such as 30m or 2h"}});
+  notify.add("resume", "Ends a pause, and confirms the targets of a restored or forked cluster.", notify_resume);
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,162 @@
+#include "io/services/notifications/backlog.h"
+
+#include <algorithm>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "io/services/notifications/limits.h"
+
+namespace patronus::notify {
+namespace {
+
+using events::StoredEvent;
+
+// Several clusters may share a receiver.
+std::string alert_key(const std::string& cluster, const std::string& rest) {
+  return cluster.substr(0, 8) + "-" + rest;
+}
+
+Notification begin_of_event(const StoredEvent& one, const Happenings& happenings) {
+  const contract::ClusterEvent& event = one.event;
+  return {.alert = {alert_key(happenings.cluster, std::to_string(one.number)), event.id, event.code, event.subject.name,
+                    event.severity == contract::EventSeverity::kCritical, event.began_at.unix_ms},
+          .text = event.text,
+          .remedy = event.remedy,
+          .command = event.command,
+          .is_last_resort = event.is_last_resort};
+}
+
+Notification all_clear(const Alert& alert, std::string text, int64_t ended_ms) {
+  return {.alert = alert, .change = Change::kResolved, .text = std::move(text), .ended_ms = ended_ms};
+}
+
+class OutboxFiller {
+ public:
+  OutboxFiller(Progress& progress, const Happenings& happenings, size_t count_max)
+      : progress_(progress), happenings_(happenings), count_max_(count_max) {}
+
+  // Each returns false if the outbox is full before it is done.
+  bool add_outages(const Target& target) {
+    for (const Outage& outage : happenings_.outages.all) {
+      if (outage.recorded <= progress_.outages_through) continue;
+      if (!has_space(2)) return false;
+      const Notification begin = begin_of(outage, happenings_.cluster);
+      if (std::ranges::count(outage.told, target.name) == 0) progress_.outbox.push_back(begin);
+      progress_.outbox.push_back(all_clear(begin.alert, outage.text, outage.ended_ms));
+      progress_.outages_through = outage.recorded;
+    }
+    return true;
+  }
+
+  bool add_ends() {
+    std::vector<const StoredEvent*> ended;
+    for (const StoredEvent& one : happenings_.events) {
+      if (one.ended > progress_.ended_through && one.event.code != kOutageCode) ended.push_back(&one);
+    }
+    std::ranges::sort(ended, {}, &StoredEvent::ended);
+    size_t left = ended.size();
+    for (const StoredEvent* one : ended) {
+      if (!has_space(2)) return false;
+      add_end(*one, left-- <= kMissedEventsMax);
+    }
+    return true;
+  }
+
+  // The history may have dropped an event while the target was down.
+  bool add_ends_of_dropped_events() {
+    std::set<std::string_view> kept;
+    for (const StoredEvent& one : happenings_.events) kept.insert(one.event.id);
+    for (auto alert = progress_.firing.begin(); alert != progress_.firing.end();) {
+      if (kept.contains(alert->event)) {
+        ++alert;
+        continue;
+      }
+      if (!has_space(1)) return false;
+      const std::string about = alert->subject.empty() ? "" : " of " + alert->subject;
+      progress_.outbox.push_back(all_clear(*alert, "the problem " + alert->code + about, alert->began_ms));
+      alert = progress_.firing.erase(alert);
+    }
+    return true;
+  }
+
+  void add_begins() {
+    for (const StoredEvent& one : happenings_.events) {
+      if (one.ended != 0 || one.event.in_maintenance || one.event.code == kOutageCode) continue;
+      if (!has_space(1)) return;
+      Notification begin = begin_of_event(one, happenings_);
+      const auto known = std::ranges::find(progress_.firing, one.event.id, &Alert::event);
+      if (known == progress_.firing.end()) {
+        progress_.firing.push_back(begin.alert);
+      } else if (begin.alert.is_critical && !known->is_critical) {
+        known->is_critical = true;
+        begin.change = Change::kRaised;
+      } else {
+        continue;
+      }
+      progress_.outbox.push_back(std::move(begin));
+    }
+  }
+
+ private:
+  bool has_space(size_t count) const { return progress_.outbox.size() + count <= count_max_; }
+
+  void add_end(const StoredEvent& one, bool is_recent) {
+    const contract::ClusterEvent& event = one.event;
+    const Notification begin = begin_of_event(one, happenings_);
+    const auto known = std::ranges::find(progress_.firing, one.event.id, &Alert::event);
+    if (known != progress_.firing.end()) {
+      progress_.outbox.push_back(all_clear(*known, event.text, event.ended_at.unix_ms));
+      progress_.firing.erase(known);
+    } else if (is_recent && !happenings_.quiet.covers(event.began_at.unix_ms, event.ended_at.unix_ms)) {
+      progress_.outbox.push_back(begin);
+      progress_.outbox.push_back(all_clear(begin.alert, event.text, event.ended_at.unix_ms));
+    }
+    progress_.ended_through = one.ended;
+  }
+
+  Progress& progress_;
+  const Happenings& happenings_;
+  size_t count_max_;
+};
+
+}  // namespace
+
+Happenings happenings_in(const StateView& state) {
+  return {cluster_of(state), events::all_events(state), stored<Outages>(state, kOutagesKey),
+          stored<QuietTime>(state, kQuietKey)};
+}
+
+Progress advanced(Progress progress, const Target& target, const Happenings& happenings, size_t count_max) {
+  progress.outbox.clear();
+  if (target.kind == Kind::kHeartbeat) return progress;
+  OutboxFiller filler(progress, happenings, count_max);
+  if (filler.add_outages(target) && filler.add_ends() && filler.add_ends_of_dropped_events())
+    filler.add_begins();
+  return progress;
+}
+
+std::vector<Notification> still_firing(const Progress& progress, const Happenings& happenings) {
+  std::vector<Notification> all;
+  for (const StoredEvent& one : happenings.events) {
+    const auto known = std::ranges::find(progress.firing, one.event.id, &Alert::event);
+    if (known == progress.firing.end()) continue;
+    all.push_back(begin_of_event(one, happenings));
+    all.back().alert = *known;
+  }
+  return all;
+}
+
+Notification begin_of(const Outage& outage, const std::string& cluster) {
+  const bool has_majority = outage.code != kOutageCode;
+  return {.alert = {alert_key(cluster, "outage-" + std::to_string(outage.number)), outage.event, outage.code, "",
+                    true, outage.began_ms},
+          .text = outage.text,
+          .remedy = std::string(has_majority ? "free some space on the nodes' disks"
+                                             : "start the nodes that are down, and check the network between "
+                                               "the nodes") +
+                    ". This says more: patronusctl doctor",
+          .command = "patronusctl doctor"};
+}
+
+}  // namespace patronus::notify

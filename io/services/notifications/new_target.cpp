@@ -1,0 +1,179 @@
+#include "io/services/notifications/new_target.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "io/base/json/base64.h"
+#include "io/base/link_local.h"
+#include "io/base/percent.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/base/values/address.h"
+#include "io/protocols/auth/limits.h"
+#include "io/services/notifications/requests.h"
+
+namespace patronus::notify {
+namespace {
+
+using TargetError = std::optional<std::string>;
+
+struct TargetUrl {
+  std::string scheme;
+  std::string login;      // as in the URL
+  std::string authority;  // the host, and the port if there is one
+  std::string host;
+  std::string rest;  // path and query
+
+  bool is_mail() const { return scheme.starts_with("smtp"); }
+  bool is_below(std::string_view domain) const { return ("." + host).ends_with("." + std::string(domain)); }
+};
+
+bool is_visible_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c < '\x7f'; });
+}
+
+TargetError split_target_url(const std::string& typed, TargetUrl& url) {
+  const std::string text = without_stray_spaces(typed);
+  const size_t colon = text.find("://");
+  url.scheme = ascii_lower(text.substr(0, colon));
+  if (colon == std::string::npos ||
+      (url.scheme != "http" && url.scheme != "https" && url.scheme != "smtp" && url.scheme != "smtps"))
+    return "the URL must begin with https:// or http://, and for mail with smtp:// or smtps://";
+  if (!is_visible_ascii(text))
+    return "the URL has a blank, a control character or a character outside ASCII; write such characters as %XX";
+  const size_t end = std::min(text.find_first_of("/?#", colon + 3), text.size());
+  url.authority = text.substr(colon + 3, end - colon - 3);
+  url.rest = text.substr(end, text.find('#', end) - end);
+  if (const size_t at = url.authority.rfind('@'); at != std::string::npos) {
+    url.login = url.authority.substr(0, at);
+    url.authority.erase(0, at + 1);
+  }
+  url.authority = ascii_lower(url.authority);
+  const bool has_port = url.authority.find(':') != std::string::npos && !url.authority.ends_with(']');
+  const std::optional<Address> address = parse_address(url.authority + (has_port ? "" : ":1"));
+  if (address && is_link_local_host(address->host))
+    return "the URL's host is a link-local or metadata address, to which nodes send nothing";
+  if (!address || address->host.find('%') != std::string::npos ||
+      (url.is_mail() && url.rest.find('@') != std::string::npos))
+    return "the URL has no valid host and port. In a password within it, write / ? # as %2F %3F %23";
+  url.host = address->host;
+  return std::nullopt;
+}
+
+Kind kind_shown_by(const TargetUrl& url) {
+  if (url.is_mail()) return Kind::kMail;
+  if (url.host == "hooks.slack.com" && url.rest.starts_with("/services/")) return Kind::kSlack;
+  if (url.is_below("webhook.office.com") || url.is_below("api.powerplatform.com")) return Kind::kTeams;
+  if (url.is_below("logic.azure.com") && url.rest.starts_with("/workflows/")) return Kind::kTeams;
+  if (url.host == "ntfy.sh") return Kind::kNtfy;
+  if (url.host == "hc-ping.com") return Kind::kHeartbeat;
+  return url.rest.ends_with("/api/v2/alerts") ? Kind::kAlertmanager : Kind::kWebhook;
+}
+
+Kind kind_named(const std::string& name) {
+  const std::vector<std::string> names = list_items(contract::kNotifyKind.choices);
+  return static_cast<Kind>(contract::kNotifyKind.first_choice + (std::ranges::find(names, name) - names.begin()));
+}
+
+TargetError complete_target_path(Kind kind, TargetUrl& url) {
+  constexpr std::string_view kAlerts = "/api/v2/alerts";
+  const size_t query = std::min(url.rest.find('?'), url.rest.size());
+  std::string path = url.rest.substr(0, query);
+  while (path.ends_with('/')) path.pop_back();
+  if (kind == Kind::kNtfy && path.empty()) return "the URL needs the topic, as in https://ntfy.sh/TOPIC";
+  if (kind == Kind::kMail && query != url.rest.size())
+    return "the URL of a mail server takes no parameters; give the addresses with --to and --from";
+  if (kind == Kind::kAlertmanager)
+    url.rest = path.append(path.ends_with(kAlerts) ? "" : kAlerts) + url.rest.substr(query);
+  return std::nullopt;
+}
+
+TargetError take_target_login(const contract::WantedNotifyTarget& wanted, const TargetUrl& url, Access& access) {
+  const size_t colon = std::min(url.login.find(':'), url.login.size());
+  const auto user = percent_decoded(url.login.substr(0, colon));
+  const auto password = percent_decoded(url.login.substr(std::min(colon + 1, url.login.size())));
+  if (!user || !password) return "the login in the URL has a % without two hexadecimal digits; write it as %25";
+  if (!url.login.empty() && !wanted.user.empty()) return "give the user either in the URL or with --user";
+  access.user = url.login.empty() ? std::string(trimmed(wanted.user)) : *user;
+  access.password = *password;
+  const bool lacks_password = !access.user.empty() && access.password.empty();
+  (lacks_password ? access.password : access.token) = lacks_password ? wanted.secret : std::string(trimmed(wanted.secret));
+  if (lacks_password && access.password.empty()) return "the user needs a password; give it with --secret-file";
+  if (access.user.empty() && !access.password.empty()) return "the login in the URL needs a user";
+  if (for_terminal(access.user + access.password) != access.user + access.password)
+    return "the user or the password has a control character";
+  return std::nullopt;
+}
+
+TargetError check_target_secrets(Kind kind, const TargetUrl& url, const Access& access) {
+  const bool is_bearer = kind != Kind::kWebhook && !access.token.empty();
+  if (is_bearer && !access.user.empty()) return "give the password either in the URL or with --secret-file";
+  if (is_bearer && kind == Kind::kMail) return "a password needs a user; give it with --user";
+  if (is_bearer && !is_visible_ascii(access.token)) return "a token must be one word of ASCII characters";
+  if (url.scheme == "http" && (is_bearer || !access.user.empty()) && !Address{url.host}.is_loopback())
+    return "a password or token would travel as plain text; use an https:// URL";
+  if (kind == Kind::kWebhook && access.token.starts_with(kKeyPrefix) &&
+      json::base64_decode(access.token.substr(kKeyPrefix.size())).value_or("").empty())
+    return "after whsec_, the secret must have a key in Base64";
+  // The rest of the limit is for a key that the node adds.
+  if (serialized(access).size() + 64 > limits::kWrappedPlainBytesMax) return "the URL and the login are too long";
+  return std::nullopt;
+}
+
+// Also takes "Name <address>".
+TargetError take_mail_address(std::string_view typed, std::string& address) {
+  address = without_stray_spaces(typed);
+  if (const size_t open = address.find('<'); open != std::string::npos && address.ends_with('>'))
+    address = address.substr(open + 1, address.size() - open - 2);
+  const size_t at = std::min(address.find('@'), address.size());
+  const bool is_valid = at > 0 && at + 1 < address.size() &&
+                        std::cmp_less_equal(address.size(), contract::kMailAddressBytesMax) &&
+                        is_alphanumeric(address.substr(0, at), ".!#$%&'*+/=?^_`{|}~-") &&
+                        is_alphanumeric(address.substr(at + 1), ".-");
+  if (is_valid) return std::nullopt;
+  return "'" + for_terminal(typed.substr(0, 80)) + "' is no mail address such as ops@example.org, in ASCII";
+}
+
+TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewTarget& made) {
+  Target& target = made.target;
+  if (target.kind != Kind::kMail)
+    return wanted.to.empty() && wanted.from.empty() ? TargetError() : "--to and --from are only for mail, with an smtp:// URL";
+  if (wanted.to.empty()) return "mail needs a recipient; give it with --to ADDRESS";
+  for (const std::string& one : wanted.to) {
+    if (TargetError error = take_mail_address(one, target.recipients.emplace_back())) return error;
+  }
+  if (!wanted.from.empty()) return take_mail_address(wanted.from, target.sender);
+  if (take_mail_address(made.access.user, target.sender)) target.sender = target.recipients.front();
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::variant<NewTarget, std::string> new_target(const contract::WantedNotifyTarget& wanted) {
+  NewTarget made;
+  Target& target = made.target;
+  target.name = trimmed(wanted.name);
+  if (target.name.empty() || !is_alphanumeric(target.name, ".-_") || !is_alphanumeric(target.name.substr(0, 1), ""))
+    return "a name begins with a letter or digit, and has only those, dots, hyphens and underscores";
+  TargetUrl url;
+  if (TargetError error = split_target_url(wanted.url, url)) return *error;
+  target.kind = wanted.kind.empty() ? kind_shown_by(url) : kind_named(wanted.kind);
+  if (url.is_mail() != (target.kind == Kind::kMail))
+    return "the kind mail needs an smtp:// or smtps:// URL, and all other kinds need https:// or http://";
+  if (TargetError error = complete_target_path(target.kind, url)) return *error;
+  made.access.url = url.scheme + "://" + url.authority + url.rest;
+  if (TargetError error = take_target_login(wanted, url, made.access)) return *error;
+  if (TargetError error = check_target_secrets(target.kind, url, made.access)) return *error;
+  if (TargetError error = take_mail_addresses(wanted, made)) return *error;
+  if (!wanted.authority.empty() && (wanted.authority.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
+                                    wanted.authority.find("PRIVATE KEY") != std::string::npos))
+    return "the authority must be certificates in PEM, without a private key";
+  target.host = url.authority;
+  target.authority = wanted.authority;
+  return made;
+}
+
+}  // namespace patronus::notify

@@ -1,0 +1,75 @@
+// A node's part in notifications. The leader delivers each target's outbox, and calls the heartbeats. A node
+// without a majority reports that itself. It is pure, and does nothing while there is no target.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "io/base/web_request.h"
+#include "io/node/operations/view.h"
+#include "io/services/notifications/backlog.h"
+#include "io/services/notifications/outage_watch.h"
+#include "io/services/notifications/records.h"
+
+namespace patronus::notify {
+
+class Notifier {
+ public:
+  explicit Notifier(const api::View& node) : node_(node), outages_(node) {}
+
+  // Call step() at this time at the latest.
+  [[nodiscard]] Instant deadline() const { return channels_.empty() ? Instant::never() : next_step_; }
+  // Returns what the node must write. `leads`: this node is the leader, and has applied all that is committed.
+  [[nodiscard]] std::vector<BatchOp> step(bool leads, Now now);
+  // Returns false if the response is to a request of somebody else.
+  bool take(const WebAnswer& answer, Now now);
+
+ private:
+  enum class Purpose : uint8_t { kOutbox, kBeat, kOutage };
+  struct Delivery {
+    uint64_t ticket = 0;
+    Purpose purpose = Purpose::kOutbox;
+    size_t count = 0;   // of its notifications
+  };
+  // What this process knows about one target. It has at most one request under way.
+  struct Channel {
+    Target target;
+    std::optional<Delivery> delivery = {};
+    std::optional<std::string> result = {};  // of the last delivery, until it is stored; empty: a success
+    Duration retry_delay{};
+    Instant next_try = {};
+    Instant next_beat = {};
+    Index outbox = {};     // the revision of the progress that the following members are about
+    size_t delivered = 0;  // so many of its notifications
+    Instant next_write = {};
+    std::optional<Instant> waiting_since = {};  // notifications that aren't in the outbox yet
+    uint64_t settled = 0;                       // the `happenings_version_` at which none was waiting
+  };
+
+  void follow_targets();
+  const Happenings& happenings();
+  void report_outage(Channel& channel, const Outage& outage, Now now);
+  void lead(Channel& channel, Now now);
+  void store_result(Channel& channel, const Stored<Progress>& progress, Now now);
+  void refill_outbox(Channel& channel, const Stored<Progress>& progress, Now now);
+  void beat(Channel& channel, const Progress& progress, Now now);
+  void send(Channel& channel, Purpose purpose, std::span<const Notification> notifications, Now now);
+  void finish(Channel& channel, std::string failure, Now now);
+
+  const api::View& node_;
+  OutageWatch outages_;
+  std::map<Index, Channel> channels_;  // by the revision that created the target
+  Happenings happenings_;
+  std::vector<Index> happenings_revisions_;  // of the keys that `happenings_` were read from
+  uint64_t happenings_version_ = 0;
+  std::vector<BatchOp> writes_;
+  uint64_t requests_ = 0;
+  Instant next_step_;
+};
+
+}  // namespace patronus::notify

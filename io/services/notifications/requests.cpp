@@ -1,0 +1,204 @@
+#include "io/services/notifications/requests.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/base/json/base64.h"
+#include "io/base/json/writer.h"
+#include "io/base/time_text.h"
+#include "io/services/notifications/limits.h"
+
+namespace patronus::notify {
+namespace {
+
+const char* severity_of(const Alert& alert) { return alert.is_critical ? "critical" : "warning"; }
+
+void add_webhook_fields(json::Writer& out, const Notification& one) {
+  out.field("code", one.alert.code).field("severity", severity_of(one.alert)).field("message", one.text);
+  out.field("state", one.is_resolved() ? "resolved" : "firing").field("key", one.alert.key);
+  json::text_or_null(out, "event", one.alert.event);
+  json::text_or_null(out, "subject", one.alert.subject);
+  json::text_or_null(out, "remedy", one.remedy);
+  json::text_or_null(out, "command", one.command);
+  out.field("last_resort", one.is_last_resort).field("began_at", rfc3339(one.alert.began_ms));
+  json::text_or_null(out, "ended_at", one.is_resolved() ? rfc3339(one.ended_ms) : "");
+}
+
+std::string webhook_body(const Message& message) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("id", message.id()).field("cluster", message.cluster);
+  add_webhook_fields(out, message.foremost());
+  json::text_or_null(out, "link", message.link());
+  out.begin_array("notifications");
+  for (const Notification& one : message.notifications) {
+    out.begin_object().field("id", one.id());
+    add_webhook_fields(out, one);
+    json::text_or_null(out, "link", message.link_to(one));
+    out.end();
+  }
+  out.finish();
+  return body;
+}
+
+// As Standard Webhooks 1.0 specifies.
+void sign_webhook(WebRequest& request, const Message& message, const std::string& secret,
+                  auth::Crypto& crypto) {
+  const std::optional<std::string> decoded =
+      secret.starts_with(kKeyPrefix) ? json::base64_decode(secret.substr(kKeyPrefix.size())) : std::nullopt;
+  const std::string time = std::to_string(message.now_ms / 1000);
+  const std::string code =
+      crypto.keyed_mac(decoded.value_or(secret), message.id() + "." + time + "." + request.form);
+  request.headers.push_back("webhook-id: " + message.id());
+  request.headers.push_back("webhook-timestamp: " + time);
+  request.headers.push_back("webhook-signature: v1," + json::base64_encode(code));
+}
+
+// Slack reads mentions and links between angle brackets, also when its markup is switched off.
+std::string slack_body(const Message& message) {
+  std::string text;
+  for (const char c : title_of(message) + "\n\n" + text_of(message))
+    text += c == '&' ? "&amp;" : c == '<' ? "&lt;" : c == '>' ? "&gt;" : std::string(1, c);
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("text", text).field("mrkdwn", false).field("link_names", false);
+  out.field("unfurl_links", false).field("unfurl_media", false).finish();
+  return body;
+}
+
+// A TextBlock would read Markdown. A TextRun doesn't.
+void add_card_line(json::Writer& out, std::string_view text, bool is_title, bool begins_paragraph) {
+  out.begin_object().field("type", "RichTextBlock").field("spacing", begins_paragraph ? "Medium" : "None");
+  out.begin_array("inlines").begin_object().field("type", "TextRun").field("text", text);
+  out.field("weight", is_title ? "Bolder" : "Default").end().end().end();
+}
+
+// An Adaptive Card, for the trigger "When a Teams webhook request is received" of Workflows.
+std::string teams_body(const Message& message) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("type", "message").begin_array("attachments").begin_object();
+  out.field("contentType", "application/vnd.microsoft.card.adaptive").field("contentUrl", nullptr);
+  out.begin_object("content").field("$schema", "http://adaptivecards.io/schemas/adaptive-card.json");
+  out.field("type", "AdaptiveCard").field("version", "1.2").begin_array("body");
+  add_card_line(out, title_of(message), true, true);
+  for (const std::string& paragraph : paragraphs_of(message)) {
+    for (size_t at = 0, end = 0; end != std::string::npos; at = end + 1) {
+      end = paragraph.find('\n', at);
+      add_card_line(out, std::string_view(paragraph).substr(at, end - at), false, at == 0);
+    }
+  }
+  out.end();
+  if (!message.link().empty()) {
+    out.begin_array("actions").begin_object().field("type", "Action.OpenUrl");
+    out.field("title", "Open the history").field("url", message.link());
+  }
+  out.finish();
+  return body;
+}
+
+void add_ntfy_headers(WebRequest& request, const Message& message) {
+  const Notification& first = message.foremost();
+  const bool is_critical = first.alert.is_critical;
+  request.headers.push_back("X-Title: " + header_text(title_of(message), " "));
+  request.headers.emplace_back(first.is_resolved() ? "X-Priority: 3"
+                               : is_critical       ? "X-Priority: 5"
+                                                   : "X-Priority: 4");
+  request.headers.emplace_back(first.is_resolved() ? "X-Tags: white_check_mark"
+                               : is_critical       ? "X-Tags: rotating_light"
+                                                   : "X-Tags: warning");
+  if (!message.link().empty()) request.headers.push_back("X-Click: " + message.link());
+}
+
+// Its labels identify an alert, so they must be the same in the all-clear.
+void add_prometheus_alert(json::Writer& out, const Message& message, const Notification& one,
+                          int64_t ends_ms) {
+  out.begin_object().begin_object("labels").field("alertname", one.alert.code);
+  out.field("severity", severity_of(one.alert)).field("job", "patronus").field("cluster", message.cluster);
+  if (!one.alert.subject.empty()) out.field("subject", one.alert.subject);
+  out.field("key", one.alert.key).end().begin_object("annotations").field("summary", one.text);
+  if (!one.remedy.empty()) out.field("description", one.remedy);
+  if (!one.command.empty()) out.field("command", one.command);
+  out.end().field("startsAt", rfc3339(one.alert.began_ms));
+  out.field("endsAt", rfc3339(std::max(ends_ms, one.alert.began_ms)));
+  if (!message.public_url.empty()) out.field("generatorURL", message.link_to(one));
+  out.end();
+}
+
+// For POST /api/v2/alerts.
+std::string alertmanager_body(const Message& message) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_array();
+  for (const Notification& one : message.notifications) {
+    if (message.is_outdated(one)) continue;
+    const Duration life = one.alert.code == kTestCode ? kTestAlertLife : kAlertLife;
+    add_prometheus_alert(out, message, one, one.is_resolved() ? one.ended_ms : message.now_ms + in_ms(life));
+    if (one.change != Change::kRaised) continue;
+    Notification warning = one;
+    warning.alert.is_critical = false;
+    add_prometheus_alert(out, message, warning, message.now_ms);
+  }
+  out.finish();
+  return body;
+}
+
+std::string body_for(const Target& target, const Message& message) {
+  switch (target.kind) {
+    case Kind::kWebhook:
+      return webhook_body(message);
+    case Kind::kSlack:
+      return slack_body(message);
+    case Kind::kTeams:
+      return teams_body(message);
+    case Kind::kNtfy:
+      return text_of(message);
+    case Kind::kAlertmanager:
+      return alertmanager_body(message);
+    case Kind::kMail:
+      return mail_of(message, target);
+    case Kind::kHeartbeat:
+      break;
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<WebRequest> request_for(const Target& target, const Message& message, auth::Crypto& crypto) {
+  std::optional<Access> access = access_to(target, crypto);
+  if (!access) return std::nullopt;
+  WebRequest request{.url = std::move(access->url),
+                     .form = body_for(target, message),
+                     .authorities = target.authority,
+                     .patience = kDeliveryPatience,
+                     .is_notification = true,
+                     .user = std::move(access->user),
+                     .password = std::move(access->password),
+                     .sender = target.sender,
+                     .recipients = target.recipients};
+  if (target.kind == Kind::kNtfy) {
+    request.headers.emplace_back("Content-Type: text/plain; charset=utf-8");
+    add_ntfy_headers(request, message);
+  } else if (target.kind != Kind::kMail && target.kind != Kind::kHeartbeat) {
+    request.headers.emplace_back("Content-Type: application/json");
+  }
+  if (target.kind == Kind::kWebhook) {
+    sign_webhook(request, message, access->token, crypto);
+  } else if (!access->token.empty()) {
+    request.headers.push_back("Authorization: Bearer " + access->token);
+  }
+  return request;
+}
+
+std::string failure_in(const WebAnswer& answer) {
+  if (answer.status == 0) return answer.error;
+  if (answer.status / 100 == 2) return "";
+  const std::string status = "the target responded with status " + std::to_string(answer.status);
+  if (answer.status / 100 == 3)
+    return status + ", a redirect, which is not followed; add the final URL instead";
+  if (answer.status == 401 || answer.status == 403) return status + "; check its URL, token or password";
+  return status + (answer.status == 404 || answer.status == 410 ? "; check its URL" : "");
+}
+
+}  // namespace patronus::notify

@@ -1,0 +1,16 @@
+// What the handlers of notifications use and keep.
+#pragma once
+
+#include <array>
+
+#include "io/node/operations/view.h"
+#include "io/services/notifications/limits.h"
+
+namespace patronus::api {
+
+struct NotificationService : View {
+  // When the tests that are under way end at the latest. Tests must leave a thread to each target.
+  std::array<Instant, notify::kTestsMax> tests_end = {};
+};
+
+}  // namespace patronus::api

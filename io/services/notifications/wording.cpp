@@ -1,0 +1,153 @@
+#include "io/services/notifications/wording.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <tuple>
+
+#include "core/base/hash.h"
+#include "io/base/json/base64.h"
+#include "io/base/percent.h"
+#include "io/base/time_text.h"
+#include "io/base/unicode.h"
+
+namespace patronus::notify {
+namespace {
+
+constexpr size_t kTitleTextBytesMax = 120;
+constexpr size_t kSentenceBytesMax = 700;
+constexpr size_t kParagraphsBytesMax = 3'400;  // ntfy takes 4,096 bytes
+
+// The longest beginning of valid UTF-8 that ends with a whole character.
+std::string_view whole_characters(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xC0U) == 0x80U) --bytes_max;
+  return text.substr(0, bytes_max);
+}
+
+std::string one_line(std::string_view text, size_t bytes_max) {
+  const std::string line = for_terminal(text);
+  return line.size() <= bytes_max ? line : std::string(whole_characters(line, bytes_max - 3)) + "...";
+}
+
+std::string headline_of(const Notification& one, size_t bytes_max) {
+  const char* label = one.is_resolved() ? "Resolved: " : one.alert.is_critical ? "Critical: " : "Warning: ";
+  return label + one_line(one.text, bytes_max);
+}
+
+std::string paragraph_of(const Notification& one) {
+  const std::string began = rfc3339_seconds(one.alert.began_ms / 1000);
+  const std::string headline = headline_of(one, kSentenceBytesMax);
+  if (one.is_resolved()) return headline + "\nFrom " + began + " to " + rfc3339_seconds(one.ended_ms / 1000);
+  return headline + "\nSince " + began +
+         (one.remedy.empty() ? "" : "\nWhat helps: " + one_line(one.remedy, kSentenceBytesMax));
+}
+
+// RFC 5322 section 3.3.
+std::string mail_date(int64_t unix_ms) {
+  constexpr std::array kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(unix_ms)};
+  const std::chrono::year_month_day date(std::chrono::floor<std::chrono::days>(time));
+  return std::to_string(static_cast<unsigned>(date.day())) + " " +
+         kMonths.at(static_cast<unsigned>(date.month()) - 1) + " " + std::to_string(static_cast<int>(date.year())) +
+         " " + rfc3339_seconds(unix_ms / 1000).substr(11, 8) + " +0000";
+}
+
+}  // namespace
+
+std::string Message::id() const {
+  if (notifications.size() == 1) return notifications.front().id();
+  std::string ids;
+  for (const Notification& one : notifications) ids += one.id() + " ";
+  return cluster.substr(0, 8) + "-group-" + std::to_string(hash64(ids));
+}
+
+bool Message::is_outdated(const Notification& one) const {
+  return !one.is_resolved() && std::ranges::any_of(notifications, [&](const Notification& other) {
+    return other.is_resolved() && other.alert.key == one.alert.key;
+  });
+}
+
+const Notification& Message::foremost() const {
+  return *std::ranges::min_element(notifications, {}, [this](const Notification& one) {
+    return std::tuple(is_outdated(one), one.is_resolved(), !one.alert.is_critical);
+  });
+}
+
+std::string Message::link_to(const Notification& one) const {
+  if (public_url.empty()) return "";
+  return public_url + "/#/history" + (one.alert.event.empty() ? "" : "?event=" + percent_encoded(one.alert.event));
+}
+
+std::string Message::link() const {
+  return link_to(notifications.size() == 1 ? notifications.front() : Notification{});
+}
+
+std::string title_of(const Message& message) {
+  const size_t host = message.public_url.find("//");
+  const std::string cluster =
+      host == std::string::npos ? message.cluster.substr(0, 8) : message.public_url.substr(host + 2);
+  const auto count = std::ranges::count_if(message.notifications,
+                                           [&](const Notification& one) { return !message.is_outdated(one); });
+  return "[Patronus " + one_line(cluster, kTitleTextBytesMax) + "] " +
+         headline_of(message.foremost(), kTitleTextBytesMax) +
+         (count > 1 ? " (and " + std::to_string(count - 1) + " more)" : "");
+}
+
+std::vector<std::string> paragraphs_of(const Message& message) {
+  std::vector<const Notification*> current;
+  for (const Notification& one : message.notifications) {
+    if (!message.is_outdated(one)) current.push_back(&one);
+  }
+  // Each gets at least a headline. The first ones get the details, as long as those fit.
+  std::vector<std::string> paragraphs;
+  size_t bytes = 0;
+  for (const Notification* one : current) bytes += paragraphs.emplace_back(headline_of(*one, kTitleTextBytesMax)).size();
+  for (size_t i = 0; i < current.size(); ++i) {
+    std::string whole = paragraph_of(*current[i]);
+    bytes += whole.size() - paragraphs[i].size();
+    if (bytes > kParagraphsBytesMax) break;
+    paragraphs[i] = std::move(whole);
+  }
+  paragraphs.push_back("Id: " + message.id());
+  return paragraphs;
+}
+
+std::string text_of(const Message& message) {
+  std::string text;
+  for (const std::string& paragraph : paragraphs_of(message)) text += (text.empty() ? "" : "\n\n") + paragraph;
+  return text + (message.link().empty() ? "" : "\n" + message.link());
+}
+
+std::string header_text(std::string_view text, std::string_view separator) {
+  constexpr size_t kWordBytesMax = 39;  // a line with an encoded word has at most 76 characters
+  if (is_ascii(text) && text.find("=?") == std::string_view::npos) return std::string(text);
+  std::string encoded;
+  while (!text.empty()) {
+    const std::string_view word = whole_characters(text, kWordBytesMax);
+    encoded.append(encoded.empty() ? "" : separator).append("=?UTF-8?B?" + json::base64_encode(word) + "?=");
+    text.remove_prefix(word.size());
+  }
+  return encoded;
+}
+
+std::string mail_of(const Message& message, const Target& target) {
+  std::string text;
+  for (const char c : text_of(message) + "\n") text += c == '\n' ? "\r\n" : std::string(1, c);
+  std::string recipients;
+  for (const std::string& one : target.recipients) recipients += (recipients.empty() ? "" : ",\r\n ") + one;
+  std::string mail = "Date: " + mail_date(message.now_ms) + "\r\nFrom: Patronus <" + target.sender +
+                     ">\r\nTo: " + recipients + "\r\nSubject: " + header_text(title_of(message), "\r\n ") +
+                     "\r\nMessage-ID: <" + message.id() + "." + std::to_string(target.created.value) +
+                     target.sender.substr(target.sender.rfind('@')) +
+                     ">\r\nAuto-Submitted: auto-generated\r\nMIME-Version: 1.0\r\n"
+                     "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: ";
+  if (is_ascii(text)) return mail + "7bit\r\n\r\n" + text;
+  constexpr size_t kLineBytes = 57;  // 76 characters in Base64
+  mail += "base64\r\n\r\n";
+  for (size_t at = 0; at < text.size(); at += kLineBytes)
+    mail += json::base64_encode(std::string_view(text).substr(at, kLineBytes)) + "\r\n";
+  return mail;
+}
+
+}  // namespace patronus::notify
