@@ -104,7 +104,7 @@ class NotifiedNode : public ::testing::Test {
     }
     return all;
   }
-  static picojson::value body_of(const WebRequest& request) { return ApiAnswer{.body = request.form}.json(); }
+  static picojson::value body_of(const WebRequest& request) { return ApiAnswer{0, "", request.form}.json(); }
   // As a new leader, which knows only the state.
   void replace_notifier() { notifier_.emplace(view_); }
 

@@ -1,0 +1,46 @@
+"""Real nodes tell a webhook of a dead node and of a lost majority, and give the all-clear."""
+
+from __future__ import annotations
+
+from case import main
+from cluster import SHORT_TIMEOUT, Cluster
+from operators import Ctl, run_at
+from receivers import WebReceiver
+from waiting import wait_for
+
+
+class Outages(Ctl):
+    def test_a_dead_node_and_a_lost_majority_although_their_reporters_die(self) -> None:
+        receiver = WebReceiver()
+        self.addCleanup(receiver.close)
+        with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
+            self.ok(run_at(cluster.nodes, self.operator(cluster).home, "notify", "add", "ops", receiver.url))
+            first, dead = cluster.leader(), cluster.followers()[0]
+            second = cluster.others(first, dead)[0]
+            receiver.status = 503
+            dead.kill()
+            refused = receiver.wait_webhook("silent", "firing", 503)
+            self.assertEqual((refused["severity"], refused["subject"]), ("warning", dead.name))
+
+            first.kill()
+            receiver.status = 200
+            lost = receiver.wait_webhook("no_quorum", "firing")
+            self.assertEqual(lost["severity"], "critical")
+            self.assertIn(f"node {second.name} has no leader", lost["message"])
+            self.assertEqual(receiver.webhooks("silent", "firing"), [])
+
+            # No node of the next majority knows that the outage was reported.
+            second.kill()
+            first.start()
+            dead.start()
+            self.assertEqual(receiver.wait_webhook("silent", "firing")["id"], refused["id"])
+            cleared = receiver.wait_webhook("no_quorum", "resolved")
+            self.assertEqual((cleared["key"], cleared["event"]), (lost["key"], lost["event"]))
+            self.assertEqual({one["id"] for one in receiver.webhooks("no_quorum", "firing")}, {lost["id"]})
+            second.start()
+            wait_for("the all-clear for the dead node",
+                     lambda: refused["key"] in [one["key"] for one in receiver.webhooks("silent", "resolved")])
+
+
+if __name__ == "__main__":
+    main()
