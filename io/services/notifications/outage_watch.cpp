@@ -1,11 +1,12 @@
 #include "io/services/notifications/outage_watch.h"
 
 #include <algorithm>
-#include <ranges>
 #include <utility>
 #include <vector>
 
+#include "core/base/limits.h"
 #include "io/services/events/records.h"
+#include "io/services/notifications/backlog.h"
 #include "io/services/notifications/limits.h"
 
 namespace patronus::notify {
@@ -23,9 +24,34 @@ std::string outage_text(const Status& status) {
     return "nobody can write: a majority of the nodes has a full disk or is far behind";
   const auto heard = std::ranges::count_if(
       status.nodes, [&](const NodeView& one) { return one.voter && (one.healthy || one.id == status.id); });
-  return "node " + status.id + " has no leader with a majority. It reaches " + std::to_string(heard) + " of " +
-         std::to_string(contract::count_voters(status.nodes)) + " voters including itself, and " +
-         std::to_string(status.quorum) + " are needed. Either nobody can write, or this node is cut off from the others";
+  return "node " + status.id + " has no leader with a majority. It reaches " + std::to_string(heard) +
+         " of " + std::to_string(contract::count_voters(status.nodes)) + " voters including itself, and " +
+         std::to_string(status.quorum) +
+         " are needed. Either nobody can write, or this node is cut off from the others";
+}
+
+// A leader that was just started can't know how long there was none. But lease time has stood still since the
+// last entry and wall time has not, which gives an upper bound. A single voter can't have reported anything.
+std::optional<Outage> last_outage_in_history(const StateView& state, Duration shortest) {
+  if (state.members().configuration().voters() < 2) return std::nullopt;
+  const std::vector<LeaderChange> changes = state.history().changes;
+  for (size_t i = 0; i + 1 < changes.size(); ++i) {
+    const LeaderChange& change = changes[i];
+    const LeaderChange& before = changes[i + 1];
+    const int64_t length_ms =
+        change.leaderless_ms
+            ? static_cast<int64_t>(std::min<uint64_t>(*change.leaderless_ms, limits::kStampMax))
+            : (change.stamp.wall_ms - before.stamp.wall_ms) - (change.stamp.lease_ms - before.stamp.lease_ms);
+    if (length_ms < in_ms(shortest)) continue;
+    return Outage{.number = next_outage_number(state),
+                  .event = events::id_of_outage_after(before),
+                  .code = kOutageCode,
+                  .text = std::string("nobody could write for ") + (change.leaderless_ms ? "" : "up to ") +
+                          std::to_string(length_ms / 1000) + " s, because there was no leader",
+                  .began_ms = change.stamp.wall_ms - length_ms,
+                  .ended_ms = change.stamp.wall_ms};
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -36,7 +62,8 @@ void OutageWatch::observe(const Status& status, Now now) {
     outage_.reset();
     last_report_.reset();
   }
-  const bool votes = std::ranges::any_of(status.nodes, [&](const NodeView& one) { return one.id == status.id && one.voter; });
+  const bool votes = std::ranges::any_of(
+      status.nodes, [&](const NodeView& one) { return one.id == status.id && one.voter; });
   if (status.writes == WriteService::kServed || !votes) {
     failing_since_.reset();
     if (!last_report_) outage_.reset();
@@ -82,26 +109,23 @@ std::optional<BatchOp> OutageWatch::own_end(Now now) {
   return record(*outage_, now);
 }
 
-std::optional<BatchOp> OutageWatch::orphaned_end(const Happenings& happenings, int64_t since_ms, Now now) {
-  for (const Outage& one : happenings.outages.all) since_ms = std::max(since_ms, one.ended_ms);
-  const auto latest_first = happenings.events | std::views::reverse;
-  const auto last = std::ranges::find_if(latest_first, [](const events::StoredEvent& one) {
-    return one.event.code == kOutageCode && one.ended != 0;
-  });
-  if (last == latest_first.end() || last->event.ended_at.unix_ms <= since_ms ||
-      happenings.quiet.covers(last->event.began_at.unix_ms, last->event.ended_at.unix_ms)) {
+std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
+  const StateView& state = node_.state;
+  if (leader_changes_checked_ == state.leader_changes()) return std::nullopt;
+  for (const Outage& one : stored<Outages>(state, kOutagesKey).all)
+    since_ms = std::max(since_ms, one.ended_ms);
+  std::optional<Outage> outage =
+      last_outage_in_history(state, events::shortest_outage(node_.gateway.election_timeout()));
+  // Nobody can begin a pause during an outage, so the pause covers all of it if it covers its end.
+  if (!outage || outage->ended_ms <= since_ms ||
+      stored<QuietTime>(state, kQuietKey).covers(outage->ended_ms, outage->ended_ms)) {
+    leader_changes_checked_ = state.leader_changes();
     orphaned_since_.reset();
     return std::nullopt;
   }
   orphaned_since_ = orphaned_since_.value_or(now.mono);
   if (now.mono - *orphaned_since_ < kOutageRecordWait) return std::nullopt;
-  return record({.number = next_outage_number(node_.state),
-                 .event = last->event.id,
-                 .code = kOutageCode,
-                 .text = last->event.text,
-                 .began_ms = last->event.began_at.unix_ms,
-                 .ended_ms = last->event.ended_at.unix_ms},
-                now);
+  return record(std::move(*outage), now);
 }
 
 std::optional<BatchOp> OutageWatch::record(Outage outage, Now now) {

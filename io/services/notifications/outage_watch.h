@@ -7,7 +7,6 @@
 #include <string>
 
 #include "io/node/operations/view.h"
-#include "io/services/notifications/backlog.h"
 #include "io/services/notifications/records.h"
 
 namespace patronus::notify {
@@ -27,9 +26,9 @@ class OutageWatch {
   // The write that ends the outage that this node has reported; nullopt if there is none or it isn't over.
   // Call it only while no report is under way, so that the all-clear can't overtake one.
   [[nodiscard]] std::optional<BatchOp> own_end(Now now);
-  // For the leader: the write that ends an outage of the history for which no node has recorded an end. The
-  // node that reported it may be dead. Outages that ended before `since_ms` concern no target.
-  [[nodiscard]] std::optional<BatchOp> orphaned_end(const Happenings& happenings, int64_t since_ms, Now now);
+  // For the leader: the write that ends an outage between two leaders for which no node has recorded an end.
+  // The node that reported it may be dead. Outages that ended before `since_ms` concern no target.
+  [[nodiscard]] std::optional<BatchOp> orphaned_end(int64_t since_ms, Now now);
 
  private:
   [[nodiscard]] int64_t cluster_time_of(Instant instant, Now now) const;
@@ -41,6 +40,7 @@ class OutageWatch {
   std::optional<Outage> outage_;
   bool is_due_ = false;  // only with an outage
   std::optional<Instant> last_report_;
+  uint64_t leader_changes_checked_ = 0;
   std::optional<Instant> orphaned_since_;
   Instant next_write_;
 };
