@@ -130,7 +130,6 @@ TEST_F(FindingEvents, ANewLeaderEndsNothingThatItCannotKnowYet) {
   fail("disk_fills", 10);
   change_leader();
   run(15);
-  fail("disk_fills", 5);
   findings_.unheard = {"b"};
   run(100);
   EXPECT_EQ(writes_, 1);
