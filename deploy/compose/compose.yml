@@ -1,4 +1,4 @@
-# Three nodes on this machine, HAProxy in front of them, and Litestream beside each. In this directory:
+# Three nodes on this machine, two HAProxys in front of them, and Litestream beside each node. In this directory:
 #
 #   docker compose up -d                                     builds the images, makes certificates and secrets, starts all
 #   docker compose exec dashboard1 patronusctl init-admin --email me@example.org
@@ -12,7 +12,8 @@
 #
 #   PATRONUS_HOST             localhost        the name that clients use; HAProxy's certificate is made for it
 #   PATRONUS_HTTPS            443              port, or address:port, of this machine for clients
-#   PATRONUS_STATISTICS       127.0.0.1:8404   the same for HAProxy's statistics, which need no login
+#   PATRONUS_HTTPS2           127.0.0.1:10443  the same for the second HAProxy
+#   PATRONUS_STATISTICS       127.0.0.1:8404   the same for the first one's statistics, which need no login
 #   PATRONUS_PROMETHEUS       127.0.0.1:9090   and for Prometheus
 #   PATRONUS_GRAFANA          127.0.0.1:3000   and for Grafana, where everybody may look and nobody can change anything
 #   PATRONUS_POSTGRES         127.0.0.1:5432   and for PostgreSQL's primary
@@ -21,7 +22,8 @@
 #   PATRONUS_BACKUP_TARGETS   file:///backup   where the archive and Litestream's copies go. That is a volume of this
 #                                              machine; another place is safer
 #
-# Each up renews certificates that end within 90 days. Nodes notice, and HAProxy is told: docker compose kill -s SIGUSR2 haproxy
+# Each up renews certificates that end within 90 days. Nodes notice, and the HAProxys are told:
+# docker compose kill -s SIGUSR2 haproxy haproxy2
 # To update without interruption, build, and then replace one node after the other, the next when patronusctl status is well:
 # docker compose build; docker compose up -d --no-deps dashboard1
 #
@@ -173,7 +175,7 @@ services:
     <<: *litestream
     volumes: ["backup:/backup", "dashboard3:/data"]
 
-  haproxy:
+  haproxy: &haproxy
     image: haproxy:2.6
     command: [haproxy, -W, -f, /usr/local/etc/haproxy/haproxy.cfg]
     # The certificates' owner.
@@ -205,6 +207,10 @@ services:
       - ../haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro
       - ../haproxy/login.lua:/usr/local/etc/haproxy/login.lua:ro
 
+  haproxy2:
+    <<: *haproxy
+    ports: ["${PATRONUS_HTTPS2:-127.0.0.1:10443}:8443"]
+
   prometheus:
     image: prom/prometheus:v2.53.3
     profiles: [monitoring]
@@ -218,6 +224,7 @@ services:
       - >-
         cp /etc/prometheus/*.yml /etc/patronus/tls/ca.crt /tmp;
         sed -i '/job_name: patronus-litestream/,+2d' /tmp/prometheus.yml;
+        sed -i 's/haproxy:8404/&, haproxy2:8404/' /tmp/prometheus.yml;
         exec prometheus --config.file=/tmp/prometheus.yml --storage.tsdb.path=/prometheus --storage.tsdb.retention.time=30d
     read_only: true
     cap_drop: [ALL]

@@ -1,7 +1,8 @@
 # Serves Redis clients through HAProxy, with TLS (../docs/ports.md):
 # docker compose -f compose.yml -f redis.yml up -d
 #
-#   PATRONUS_REDIS_PORT   6379   the port of this machine for them
+#   PATRONUS_REDIS_PORT    6379              the port of this machine for them
+#   PATRONUS_REDIS_PORT2   127.0.0.1:16379   port, or address:port, of the second HAProxy
 x-node: &node
   environment:
     PATRONUS_REDIS_LISTENER: "on"
@@ -14,5 +15,9 @@ services:
 
   haproxy:
     ports: ["${PATRONUS_REDIS_PORT:-6379}:6379"]
-    environment:
+    environment: &front
       FRONT_REDIS: ":6379 ssl crt /etc/patronus/tls/${PATRONUS_HOST:-localhost}.pem"
+
+  haproxy2:
+    ports: ["${PATRONUS_REDIS_PORT2:-127.0.0.1:16379}:6379"]
+    environment: *front

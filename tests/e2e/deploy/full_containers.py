@@ -113,9 +113,11 @@ class Composed(Case):
         self.ports = Ports()
         self.addCleanup(self.ports.release)
         self.port, statistics, prometheus = self.ports.take(), self.ports.take(), self.ports.take()
+        self.second_port = self.ports.take()
         # The name that Compose takes from the directory, which is in the names of the volumes.
         self.compose = Compose(self.podman, "compose", {
             "PATRONUS_HTTPS": f"127.0.0.1:{self.port}", "PATRONUS_STATISTICS": f"127.0.0.1:{statistics}",
+            "PATRONUS_HTTPS2": f"127.0.0.1:{self.second_port}",
             "PATRONUS_PROMETHEUS": f"127.0.0.1:{prometheus}", "PATRONUS_POSTGRES": f"127.0.0.1:{self.ports.take()}"})
         self.addCleanup(self.compose.close)
         self.addCleanup(self.compose.run, "--profile", "monitoring", "--profile", "postgres", "down", "--volumes", "--remove-orphans")
@@ -150,7 +152,7 @@ class Composed(Case):
     def is_watched(self) -> bool:
         targets = self.prometheus.ask("GET", "/api/v1/targets").json()["data"]["activeTargets"]
         found = sorted((one["labels"]["job"], one["health"]) for one in targets)
-        return found == 3 * [("patronus", "up")] + [("patronus-haproxy", "up")]
+        return found == 3 * [("patronus", "up")] + 2 * [("patronus-haproxy", "up")]
 
     def test_a_cluster_by_compose(self) -> None:
         three = ("dashboard1", "dashboard2", "dashboard3")
@@ -173,6 +175,14 @@ class Composed(Case):
         self.podman.run("kill", f"patronus-dashboard-{killed[-1]}")
         self.assertEqual(self.assert_status(client.get("demo", "greeting"), 200).body, b"hello")
         self.assertNotEqual(client.server, killed)
+        self.compose.run("up", "--detach")
+        self.wait_served(*three)
+
+        # The second HAProxy serves without the first, with the same certificate and the same login.
+        second = FrontClient(self.second_port, client.context)
+        second.token = client.token
+        self.compose.run("kill", "haproxy")
+        wait_for("the second HAProxy", lambda: second.get("demo", "greeting").body == b"hello")
         self.compose.run("up", "--detach")
         self.wait_served(*three)
 
@@ -222,6 +232,7 @@ class Composed(Case):
         page = (COMPOSE / "README.md").read_text()
         blocks = re.findall(r"^```sh\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
         self.assertEqual(page.count("```"), 2 * len(blocks))
+        del self.compose.environment["PATRONUS_HTTPS2"]  # The page names its default.
         with tempfile.TemporaryDirectory() as programs:
             docker = Path(programs) / "docker"
             docker.write_text(DOCKER)

@@ -77,6 +77,12 @@ class ComposeFiles(Case):
         self.assertCountEqual([port for port in services["haproxy"]["ports"] if port not in before["haproxy"]["ports"]],
                               [{"published": 7000, "target": 6379}, "127.0.0.1:2379:2379/tcp"])
 
+    def test_the_second_load_balancer_is_as_the_first(self) -> None:
+        services = self.services("-f", "compose.yml", "-f", "redis.yml", "-f", "etcd.yml", PATRONUS_HTTPS2="192.0.2.11:443")
+        self.assertCountEqual(services["haproxy2"]["ports"],
+                              ["192.0.2.11:443:8443/tcp", "127.0.0.1:16379:6379/tcp", "127.0.0.1:12379:2379/tcp"])
+        self.assertEqual({**services["haproxy2"], "ports": []}, {**services["haproxy"], "ports": []})
+
     def test_settings(self) -> None:
         services = self.services("--profile", "postgres", PATRONUS_HOST="www.example.org", PATRONUS_HTTPS="8443")
         self.assertIn("--host=www.example.org", services["certificates"]["command"])
