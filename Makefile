@@ -111,7 +111,7 @@ unit: deps ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects s
 
 E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
 E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
-e2e: $(if $(filter package procedures,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
+e2e: $(if $(filter package procedures three_machines clouds earlier_manual,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
 	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/*/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
 	@deploy/deps.sh build unit test $(filter spreadsheet,$(E2E_NAME))
 	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) faulty-node forge-checkpoint
@@ -254,6 +254,10 @@ bench-profile: ## timeline of a write, CPU time by purpose; PROFILE=--help
 bench-failover: build-nodes ## how long writes stop when the leader fails; FAILOVER=--help
 	@deploy/deps.sh failover
 	@bench/failover.py $(FAILOVER)
+
+bench-address: test-package ## how long clients of the virtual address wait when a machine fails, as root; ADDRESS=--help
+	@deploy/deps.sh test
+	@PATRONUSD=$(CURDIR)/$(DEV)/patronusd bench/address.py $(ADDRESS)
 
 # Checks of tokens per second beside nginx; options in TOKENS.
 bench-tokens: build-nodes ## token checks per second beside nginx; TOKENS=--help

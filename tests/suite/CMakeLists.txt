@@ -135,7 +135,9 @@ foreach(PIECE from_s3 told pace backup_now in_parts)
   e2e_test(e2e/litestream_${PIECE} test_litestream.py -k ${PIECE})
 endforeach()
 e2e_test(e2e/package test_package.py MAKE test-package)
-e2e_test(e2e/procedures test_procedures.py MAKE test-package)
+foreach(NAME procedures three_machines clouds earlier_manual)
+  e2e_test(e2e/${NAME} test_${NAME}.py MAKE test-package)
+endforeach()
 # Every other file, so a new one needs no line here.
 file(GLOB FILES ${ROOT}/tests/e2e/*/test_*.py)
 list(TRANSFORM FILES REPLACE ".*/" "")
@@ -234,5 +236,5 @@ set_tests_properties(e2e/dev e2e/site_files e2e/spreadsheet e2e/local release/de
   install/debian_package e2e/pages_commands PROPERTIES RESOURCE_LOCK default_ports)
 # Those that take longest begin first, or the others would have ended long before them.
 set_tests_properties(sim/swarm unit/model_test sim/minimise sim/asan e2e/pages e2e/litestream e2e/local e2e/company_login e2e/alerts
-  e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/procedures e2e/postgres_failover e2e/patroni_beside_etcd
+  e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/procedures e2e/three_machines e2e/postgres_failover e2e/patroni_beside_etcd
   e2e/full_kubernetes e2e/full_helm e2e/full_autoscaler e2e/full_failover_drills PROPERTIES COST 1000)

@@ -9,14 +9,15 @@ from typing import Iterator
 
 from cluster import PASSWORD, ROOT
 from machines import Machines
-from waiting import wait_for
+from outside import S3_KEY
+from waiting import DEADLINE_SECONDS, wait_for
 
 PAGES = ROOT / "deploy" / "docs"
 BLOCK = re.compile(r"^```sh (\w+)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^##+ (.*)$", re.MULTILINE)
 TOKEN = re.compile(r"--join (\S+)")
 BLANK = "'…'"  # where the reader puts the join token
-LOG_CHARACTERS = 1500
+KEY_BLANK = "=…"  # and a key of the bucket
 
 
 @dataclass(frozen=True)
@@ -41,7 +42,7 @@ class Manual:
     def __init__(self, machines: Machines) -> None:
         self.machines = machines
         self.password = PASSWORD  # what the operator types when a command asks
-        self.commands_run = 0
+        self.commands_run: list[str] = []
         self._blocks = list(read_blocks())
         self._used: set[Block] = set()
         self._token = ""
@@ -61,12 +62,16 @@ class Manual:
         """Runs all blocks of a section, and returns the output of the last."""
         return [self.run(block) for block in self.section(page, heading)][-1]
 
-    def run(self, block: Block, machine: str = "") -> str:
+    def run(self, block: Block, machine: str = "", without: str = "") -> str:
         """Runs a block once. Each of its commands must succeed."""
         assert self._token or BLANK not in block.commands, f"no token was printed before {block}"
         self._used.add(block)
-        self.commands_run += len(block.commands.splitlines())
-        output = self.sh(machine or block.machine, block.commands.replace(BLANK, f"'{self._token}'"))
+        self.commands_run += block.commands.splitlines()
+        return self.type(machine or block.machine, block.commands.replace(without, ""))
+
+    def type(self, machine: str, commands: str) -> str:
+        """Fills in the blanks, runs the commands, and remembers a token that they print."""
+        output = self.sh(machine, commands.replace(BLANK, f"'{self._token}'").replace(KEY_BLANK, f"={S3_KEY}"))
         if found := TOKEN.findall(output):
             self._token = found[-1].strip("'")
         return output
@@ -75,6 +80,7 @@ class Manual:
         """Repeats a runbook's check until its output has all patterns, and its commands have these exit codes."""
         self._used.add(block)
         commands = block.commands.splitlines()
+        self.commands_run += commands
         assert len(commands) == len(codes), f"{block} needs an exit code for each command"
         last: list[subprocess.CompletedProcess[str]] = []
 
@@ -95,12 +101,14 @@ class Manual:
 
     def wait(self, machine: str, command: str) -> str:
         """Repeats one of the test's own commands until it succeeds, and returns its output."""
-        return self.sh(machine, f'until output=$({command}); do sleep 0.1; done; printf %s "$output"')
+        return self.sh(machine, f'''until output=$({command}); do
+            [ $SECONDS -lt {DEADLINE_SECONDS:.0f} ] || {{ echo "$output"; exit 1; }}
+            sleep 0.2
+        done; printf %s "$output"''')
 
     def _attempt(self, machine: str, script: str) -> subprocess.CompletedProcess[str]:
         return self.machines[machine].sh(script, {"PATRONUS_PASSWORD": self.password})
 
     def _report(self, *runs: subprocess.CompletedProcess[str]) -> str:
         outputs = [f"{done.args[-1]}\nexit code {done.returncode}\n{done.stdout}{done.stderr}" for done in runs]
-        logs = [machine.log()[-LOG_CHARACTERS:] for machine in self.machines.all.values()]
-        return "\n".join([*outputs, *logs, self.machines["balancer"].log("haproxy")[-LOG_CHARACTERS:]])
+        return "\n".join([*outputs, self.machines.logs()])

@@ -3,51 +3,37 @@ that cause each failure are here."""
 
 from __future__ import annotations
 
-import json
 import os
-import shutil
 import unittest
 from typing import Any
 
 from case import Case, main
-from machines import Machines
-from manual import PAGES, Manual
+from installation import HOST, NODES, Installation
 from operators import DEGRADED, NO_QUORUM, OK
-from package import package
 
-MACHINES = ("dashboard1", "dashboard2", "dashboard3", "dashboard4", "balancer", "admin")
-UNITS = {"patronusd": "$(sed -n s/^ExecStart=//p /usr/lib/systemd/system/patronusd.service)",
-         # As Debian's unit does.
-         "haproxy": "sh -c 'set -a; . /etc/default/haproxy; exec haproxy -W -f $CONFIG $EXTRAOPTS'"}
-CRASH = 'kill -KILL "$(cat /run/patronusd.pid)"'
-SERVED = """curl -sf --cacert /etc/haproxy/certs/ca.crt https://balancer/api/v1/cluster/status | grep '"writes":"served"'"""
+SEPARATE = ("balancer1", "balancer2")
+# systemd would start a node again that has only been killed.
+CRASH = "systemctl kill --signal=KILL patronusd; systemctl stop patronusd"
+SERVED = f"""curl -sf --max-time 2 https://{HOST}/api/v1/cluster/status | grep '"writes":"served"'"""
 READY = "curl -sfk https://localhost:8443/health/ready"
 GREETING = "patronusctl state get demo greeting"
 
 
 @unittest.skipUnless(os.geteuid() == 0, "machines out of namespaces need root")
 class Procedures(Case):
-    machines: Machines
-    manual: Manual
-
     def test_all_commands(self) -> None:
         """Each step begins with the cluster that the step before it has left."""
-        with Machines(MACHINES, UNITS) as self.machines:
-            self.manual = Manual(self.machines)
-            for machine in self.machines.all.values():
-                shutil.copy(package(), machine.directory / "root")
-            for step in (self.deploy, self.open_ports, self.add_and_remove_a_node, self.replace_a_machine, self.upgrade,
-                         self.renew_and_revoke, self.back_up_and_restore, self.quota_is_full, self.program_is_refused,
+        with Installation(["dashboard4", *SEPARATE, "admin"]) as self.site:
+            self.machines, self.manual = self.site.machines, self.site.manual
+            for step in (self.deploy, self.open_ports, self.add_and_remove_a_node, self.separate_balancers, self.replace_a_machine,
+                         self.upgrade, self.renew_and_revoke, self.back_up_and_restore, self.quota_is_full, self.program_is_refused,
                          self.leader_dies, self.database_is_damaged, self.network_is_cut, self.two_nodes_lead, self.rebuild_a_node,
                          self.majority_is_down, self.majority_is_lost, self.all_machines_are_lost, self.password_is_lost):
                 step()
                 print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
-        self.assertEqual(self.manual.unused(), [], "each block that names a machine is run")
+        self.assertEqual([block for block in self.manual.unused() if block.page != "clouds.md"], [],
+                         "each block that names a machine is run, here or by test_clouds.py")
         self.saw("all procedures and runbooks")
-
-    def new_machine(self, name: str) -> None:
-        self.machines.replace(name)
-        shutil.copy(package(), self.machines[name].directory / "root")
 
     def join(self, name: str, page: str = "deploy.md", heading: str = "Add a node") -> None:
         invite, join = self.manual.section(page, heading)
@@ -57,51 +43,72 @@ class Procedures(Case):
     def wait_until_healthy(self) -> None:
         self.manual.wait("dashboard1", "patronusctl doctor")
 
-    def make_leader(self, name: str) -> None:
-        leads = f"curl -sfk https://{name}:8443/health/leader"
-        self.manual.wait("dashboard1", f"{leads} || {{ patronusctl leader transfer --to {name} --yes && {leads}; }}")
-
     def deploy(self) -> None:
-        self.manual.follow("deploy.md", "The first node")
-        self.join("dashboard2")
-        self.join("dashboard3")
-        self.manual.follow("deploy.md", "The load balancer")
-        self.assertIn(f"take {self.manual.commands_run} commands", (PAGES / "deploy.md").read_text())
+        self.site.deploy()
         self.manual.follow("deploy.md", "Keep the authority safe")
+        checklist, = self.manual.section("deploy.md", "Check the result")
+        self.manual.check(checklist, codes=(DEGRADED,))
+        left = [one["item"] for one in self.site.ctl("doctor --production")["items"] if not one["done"]]
+        self.assertEqual(left, ["zones", "second_factor"])
 
     def open_ports(self) -> None:
         def access_points() -> Any:
-            return json.loads(self.manual.sh("dashboard1", "patronusctl api GET /api/v1/access-points"))
+            return self.site.ctl("api GET /api/v1/access-points")
 
         listeners = "ss -Hltn 'sport = 6379 or sport = 2379'"
-        self.assertEqual(self.manual.sh("balancer", listeners), "")
-        turn_on, renew = self.manual.section("ports.md", "With the package")
-        self.manual.run(turn_on)
-        self.assertIn("balancer renew", access_points()["redis"]["advice"])
-        self.manual.run(renew)
+        self.assertEqual(self.manual.sh("dashboard1", listeners), "")
+        self.manual.follow("ports.md", "With the package")
+        self.site.wait_for("the load balancers to follow", lambda: access_points()["redis"]["advice"] is None)
         redis, etcd = access_points()["redis"], access_points()["etcd"]
-        self.assertEqual((redis["url"], redis["advice"], len(etcd["endpoints"])), ("rediss://dashboard.example.org:6379", None, 3))
+        self.assertEqual((redis["url"], len(etcd["endpoints"])), (f"rediss://{HOST}:6379", 3))
         token = self.manual.sh("dashboard1", "patronusctl token add visitor --role operator --redis visitor --etcd visitor").strip()
-        authority = "--cacert /etc/patronus/tls/ca.crt"
-        client = f"redis-cli -u rediss://visitor:{token}@balancer:6379 {authority}"
-        self.manual.wait("dashboard2", f"{client} client info | grep ' addr=10.77.0.2:'")
-        self.manual.sh("dashboard2", f"etcdctl --endpoints {','.join(etcd['endpoints'])} {authority} --user visitor:{token} put a 1")
-        self.assertIn("nothing has changed", self.manual.run(renew))
+        self.manual.sh("admin", "scp dashboard1:/etc/patronus/tls/ca.crt .")
+        client = f"redis-cli -u rediss://visitor:{token}@{HOST}:6379 --cacert ca.crt"
+        self.manual.wait("admin", f"{client} client info | grep ' addr={self.machines['admin'].address}:'")
+        self.manual.sh("admin", f"etcdctl --endpoints {','.join(etcd['endpoints'])} --cacert ca.crt --user visitor:{token} put a 1")
 
         self.manual.sh("dashboard1", "patronusctl config unset redis_listener etcd_listener && patronusctl namespace set visitor --private")
-        self.manual.run(renew)
-        for name in ("balancer", "dashboard1"):
+        for name in NODES:
             self.manual.wait(name, f'test -z "$({listeners})"')
         self.wait_until_healthy()
 
     def add_and_remove_a_node(self) -> None:
         self.join("dashboard4")
-        self.manual.follow("operating.md", "Add a node")
         self.assertIn("dashboard4", self.manual.sh("dashboard1", "patronusctl node list"))
+        self.site.wait_until_whole(nodes=4)
         self.manual.follow("operating.md", "Remove a node")
+        for name in NODES:
+            self.manual.wait(name, "servers=$(curl -sf 'http://127.0.0.1:8404/stats;csv') && [[ $servers != *dashboard4* ]]")
+
+    def separate_balancers(self) -> None:
+        self.site.add_separate_balancers(*SEPARATE)
+        self.site.wait_until_whole()
+        trusted = self.site.outside.trusts_acme
+        first = self.site.wait_until_shown((*NODES, *SEPARATE), trusted)
+        secret = self.manual.sh("dashboard1", "cat /etc/patronus/tls/cluster-secret").strip()
+        search = f"grep -rlsF --devices=skip -e '{secret}' /etc /var /root /run /tmp /changes/upper || true"
+        self.assertIn("cluster-secret", self.manual.sh("dashboard1", search))
+        self.assertEqual(self.manual.sh("balancer1", search), "")
+
+        self.machines["balancer2"].switch_off()
+        self.site.wait_for("a finding", lambda: self.machines["dashboard1"].sh("patronusctl doctor").returncode == DEGRADED)
+        self.assertIn("patronusctl balancer remove balancer2", self.manual.sh("dashboard1", "! patronusctl doctor"))
+        for name in SEPARATE:
+            self.manual.sh("dashboard1", f"patronusctl balancer remove {name} --yes")
+
+        # One that runs on after its removal gives the address up, and doesn't get the next key.
+        self.manual.wait("dashboard1", SERVED)
+        self.manual.wait("balancer1", "! systemctl is-active patronus-keepalived")
+        self.manual.sh("dashboard1", "patronusctl balancer certificate acme --renew")
+        second = self.site.wait_until_shown(NODES, trusted, first)
+        self.assertIn("removed", self.manual.sh("balancer1", "! patronusctl balancer renew --now 2>&1"))
+        self.assertNotEqual(self.site.shown("balancer1", trusted), second)
+        self.machines["balancer1"].switch_off()
+        self.assertEqual(list(self.site.wait_for("only the three", lambda: len(found := self.site.balancers()) == 3 and found)), [*NODES])
+        self.site.wait_until_whole()
 
     def replace_a_machine(self) -> None:
-        self.new_machine("dashboard3")
+        self.site.replace("dashboard3")
         self.manual.wait("dashboard1", "patronusctl state put demo greeting hello")
         self.join("dashboard3", "operating.md", "Replace a machine")
 
@@ -116,8 +123,9 @@ class Procedures(Case):
         self.manual.follow("security.md", "Renew a certificate")
         self.assertNotEqual(certificate.read_text(), before)
         self.manual.follow("security.md", "Revoke a certificate")
-        self.assertEqual((self.machines["balancer"].directory / "etc/haproxy/certs/ca.crl").read_text(),
-                         (self.machines["admin"].directory / "root/patronus-authority/ca.crl").read_text())
+        revoked = (self.machines["admin"].directory / "root/patronus-authority/ca.crl").read_text()
+        self.site.wait_for("HAProxy to have the list",
+                           lambda: (self.machines["dashboard2"].directory / "etc/haproxy/certs/ca.crl").read_text() == revoked)
 
     def back_up_and_restore(self) -> None:
         self.manual.follow("backups.md", "Snapshots")
@@ -148,9 +156,9 @@ class Procedures(Case):
 
     def leader_dies(self) -> None:
         check, remedy = self.manual.runbook("A node is down")
-        self.make_leader("dashboard2")
+        self.site.make_leader("dashboard2")
         self.manual.sh("dashboard2", CRASH)
-        self.manual.wait("balancer", SERVED)
+        self.manual.wait("admin", SERVED)
         self.manual.check(check, "node dashboard2 is down", codes=(DEGRADED, OK))
         self.manual.run(remedy)
         self.wait_until_healthy()
@@ -166,10 +174,10 @@ class Procedures(Case):
     def network_is_cut(self) -> None:
         check, = self.manual.runbook("The network is cut")
         others = [self.machines[name].address for name in ("dashboard1", "dashboard2")]
-        self.make_leader("dashboard1")
+        self.site.make_leader("dashboard1")
         self.manual.sh("dashboard3", "\n".join(f"ip route add blackhole {address}" for address in others))
         self.manual.check(check, "no leader", "unreached", codes=(OK, OK))
-        self.manual.wait("balancer", SERVED)
+        self.manual.wait("admin", SERVED)
         self.manual.sh("dashboard3", "\n".join(f"ip route del blackhole {address}" for address in others))
         self.manual.wait("dashboard3", READY)
 
@@ -177,7 +185,6 @@ class Procedures(Case):
         check, remedy = self.manual.runbook("Two nodes lead")
         # dashboard2 loses its data, and starts once with settings that make it found a cluster of its own.
         self.manual.sh("dashboard2", f"""{CRASH}
-            systemctl stop patronusd
             rm -r /var/lib/patronus/raft
             cp /etc/patronus/patronusd.conf right.conf
             sed -i /^PATRONUS_PEERS=/d\\;/^PATRONUS_FOUNDING_NODES=/d /etc/patronus/patronusd.conf
@@ -191,7 +198,7 @@ class Procedures(Case):
         self.wait_until_healthy()
 
     def rebuild_a_node(self) -> None:
-        self.make_leader("dashboard1")
+        self.site.make_leader("dashboard1")
         self.manual.follow("operating.md", "Rebuild a node")
         self.manual.wait("dashboard2", f"test -d /var/lib/patronus/raft/aside-1 && {READY}")
         self.wait_until_healthy()
@@ -212,13 +219,14 @@ class Procedures(Case):
         self.manual.check(check, "dashboard1", "--yes")
         self.manual.run(remedy)
         self.assertEqual(self.manual.wait("dashboard1", GREETING), "hello")
-        self.new_machine("dashboard2")
+        self.site.replace("dashboard2")
         self.join("dashboard2", "operating.md", "Replace a machine")
 
     def all_machines_are_lost(self) -> None:
         self.machines["dashboard2"].switch_off()
-        self.new_machine("dashboard1")
+        self.site.replace("dashboard1")
         self.manual.follow("troubleshooting.md", "All machines are lost")
+        self.manual.wait("admin", SERVED)
         self.assertEqual(self.manual.sh("dashboard1", GREETING), "hello")
 
     def password_is_lost(self) -> None:
@@ -231,5 +239,4 @@ class Procedures(Case):
 
 
 if __name__ == "__main__":
-    assert shutil.which("unshare"), "util-linux is missing"
     main()

@@ -1,0 +1,187 @@
+"""Three machines that were set up by the manual have no single point of failure. bench/address.py measures how long clients wait."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import subprocess
+import unittest
+from typing import Iterator
+
+from case import Case, main
+from client import Client
+from installation import HOST, NODES, Installation
+from manual import PAGES
+from operators import DEGRADED
+from traffic import Traffic
+from waiting import holds_for
+
+COMMANDS_MAX = 15
+CHAINED = re.compile(r"[;|&`]|\$\(")
+DONE = {"nodes", "balancers", "certificate", "backups", "notifications"}
+
+
+def other_than(name: str) -> str:
+    return next(node for node in NODES if node != name)
+
+
+@unittest.skipUnless(os.geteuid() == 0, "machines out of namespaces need root")
+class ThreeMachines(Case):
+    def test_one_installation(self) -> None:
+        """Each step begins with the whole cluster that the step before it has left."""
+        with Installation() as self.site:
+            self.machines, self.manual = self.site.machines, self.site.manual
+            for step in (self.deploy, self.use_the_address, self.each_haproxy_is_killed, self.each_machine_loses_power,
+                         self.each_machine_is_restarted, self.network_is_cut, self.all_nodes_are_stopped,
+                         self.renewal_while_one_is_down, self.certificate_from_files):
+                step()
+                self.site.wait_until_whole()
+                print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
+        self.saw("one address through all failures")
+
+    @contextlib.contextmanager
+    def under_load(self) -> Iterator[Traffic]:
+        """Afterwards all clients work, the browser is still logged in, and nothing that was acknowledged is lost."""
+        try:
+            with self.site.traffic(self.browser) as traffic:
+                yield traffic
+                traffic.wait_until_all_work()
+            self.assertGreater(traffic.check(), 0)
+            self.browser.token = self.assert_status(self.browser.post("/api/v1/auth/refresh"), 200).json()["access_token"]
+        except AssertionError:
+            print(self.machines.logs(40))
+            raise
+
+    def in_turn(self) -> Iterator[str]:
+        """Each machine once, and the one that has the address as soon as possible."""
+        left = list(NODES)
+        while left:
+            holder = self.site.holder()
+            name = holder if holder in left else left[0]
+            left.remove(name)
+            yield name
+            self.site.wait_until_whole()
+
+    def deploy(self) -> None:
+        self.site.deploy()
+        checklist, = self.manual.section("deploy.md", "Check the result")
+        self.manual.check(checklist, "second factor", codes=(DEGRADED,))
+        commands = self.manual.commands_run
+        self.assertLessEqual(len(commands), COMMANDS_MAX)
+        self.assertIn(f"and {len(commands)} commands", (PAGES / "deploy.md").read_text())
+        self.assertEqual([command for command in commands if CHAINED.search(command)], [])
+        items = self.site.ctl("doctor --production")["items"]
+        self.assertEqual({one["item"] for one in items if one["done"]}, DONE, items)
+        self.assertTrue(self.site.outside.notifications, "the webhook has got the test")
+        self.assertEqual(self.site.outside.certificates_issued(), 1, "one load balancer orders for all")
+
+    def use_the_address(self) -> None:
+        self.site.wait_until_shown(NODES, self.site.outside.trusts_acme)
+        holder = self.site.holder()
+        self.site.wait_for("the cluster to know who has the address",
+                           lambda: {name: one["holds_address"] for name, one in self.site.balancers().items()}
+                           == {name: name == holder for name in NODES})
+        plain = Client(80)
+        plain.host = HOST
+        moved = plain.ask("GET", "/sites?page=2")
+        self.assertEqual((moved.status // 100, moved.headers["location"]), (3, f"https://{HOST}/sites?page=2"))
+
+        self.browser = self.site.log_in()
+        invited = self.manual.sh(NODES[0], "patronusctl user invite colleague@example.org --role viewer")
+        self.assertIn(f"https://{HOST}/", invited)
+        # Each node believes each load balancer about the client's address.
+        self.assertIn("from 10.77.0.254", self.machines[NODES[0]].log(200))
+        # The steps below wait for several elections.
+        self.manual.sh(NODES[0], "patronusctl config set election_timeout 2s heartbeat_interval 200ms")
+
+    def each_haproxy_is_killed(self) -> None:
+        for name in self.in_turn():
+            with self.under_load():
+                self.manual.sh(name, "systemctl kill --signal=KILL haproxy")
+        # One that doesn't start again loses the address.
+        name = self.site.holder()
+        with self.under_load() as traffic:
+            self.manual.sh(name, "mv /usr/sbin/haproxy /usr/sbin/away; systemctl kill --signal=KILL haproxy")
+            traffic.wait_until_all_work()
+            self.assertNotEqual(self.site.holder(), name)
+            self.manual.sh(name, "mv /usr/sbin/away /usr/sbin/haproxy")
+
+    def each_machine_loses_power(self) -> None:
+        for turn, name in enumerate(self.in_turn()):
+            self.site.make_leader(name if turn == 0 else other_than(name))
+            with self.under_load() as traffic:
+                self.machines[name].switch_off()
+                traffic.wait_until_all_work()
+                self.machines[name].switch_on()
+                self.site.wait_until_whole()
+
+    def each_machine_is_restarted(self) -> None:
+        for turn, name in enumerate(self.in_turn()):
+            self.site.make_leader(name if turn == 0 else other_than(name))
+            with self.under_load() as traffic:
+                self.machines[name].shut_down()
+                traffic.wait_until_all_work()
+                self.machines[name].switch_on()
+                self.site.wait_until_whole()
+                traffic.wait_until_all_work()
+                self.assertEqual(traffic.failures("HTTPS"), [], f"while {name} was restarted")
+
+    def network_is_cut(self) -> None:
+        name = self.site.holder()
+        with self.under_load() as traffic:
+            with self.machines[name].cut_off():
+                traffic.wait_until_all_work()
+                self.assertEqual(len(self.site.holders()), 2, "one on each side")
+            self.site.wait_until_whole()
+            holder = self.site.holder()
+            holds_for("one machine keeps the address", lambda: self.site.holders() == [holder], 2)
+
+    def all_nodes_are_stopped(self) -> None:
+        for name in NODES:
+            self.manual.sh(name, "systemctl kill --signal=KILL patronusd; systemctl stop patronusd")
+
+        def explains() -> bool:
+            answer = self.browser.ask("GET", "/api/v1/cluster/status")
+            return answer.status == 503 and answer.problem()["code"] == "no_node"
+
+        self.site.wait_for("the load balancer to explain the outage", explains)
+        # Without any node, the address still moves.
+        name = self.site.holder()
+        self.machines[name].switch_off()
+        self.site.wait_for("another load balancer to explain the outage", explains)
+        self.machines[name].switch_on()
+        for name in NODES:
+            self.manual.sh(name, "systemctl start patronusd")
+
+    def renewal_while_one_is_down(self) -> None:
+        trusted = self.site.outside.trusts_acme
+        first = self.site.wait_until_shown(NODES, trusted)
+        self.machines[NODES[2]].switch_off()
+        self.manual.wait(NODES[0], f"curl -sf --max-time 1 https://{HOST}/health/ready")
+        with self.under_load() as traffic:
+            self.manual.sh(NODES[0], "patronusctl balancer certificate acme --renew")
+            second = self.site.wait_until_shown(NODES[:2], trusted, first)
+        self.assertEqual(traffic.failures("HTTPS"), [], "while HAProxy took the certificate")
+        self.machines[NODES[2]].switch_on()
+        self.assertEqual(self.site.wait_until_shown(NODES, trusted, first), second)
+        self.assertEqual(self.site.outside.certificates_issued(), 2)
+
+    def certificate_from_files(self) -> None:
+        """As certbot leaves them: links to a chain, and to a key in PKCS #8."""
+        both, authority = self.site.outside.issue(HOST), self.site.outside.authority
+        certificate, issuer, key = (subprocess.check_output(["openssl", kind, "-in", file], text=True)
+                                    for kind, file in (("x509", both), ("x509", authority.certificate), ("pkey", both)))
+        home = self.machines[NODES[0]].directory / "root"
+        for name, text in (("fullchain", certificate + issuer), ("privkey", key)):
+            (home / f"{name}1.pem").write_text(text)
+            (home / f"{name}.pem").symlink_to(f"{name}1.pem")
+        self.manual.sh(NODES[0], "patronusctl balancer certificate set fullchain.pem privkey.pem")
+        self.site.wait_until_shown(NODES, authority.client_context())
+        for name in NODES:
+            self.assertEqual(self.manual.sh(name, f"grep -rlF -e '{key.splitlines()[1]}' /var/lib/patronus || true"), "",
+                             "nodes keep the key encrypted")
+
+
+if __name__ == "__main__":
+    main()
