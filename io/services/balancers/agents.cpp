@@ -156,9 +156,12 @@ std::variant<Problem, JoinResponder> plan_enrolment(ClusterService& node, const 
       is_revoked_balancer(node.state, enrolment.key_name))
     return balancer_removed();
   if (enrolment.invitation) {
+    std::vector<std::string> names = wanted.names;
+    names.insert(names.end(), {wanted.host, wanted.address});
     const InvitedMachine machine{
         *enrolment.invitation, contract::InvitationKind::kBalancer, wanted.name,
-        "enrolment\n" + wanted.name + '\n' + enrolment.credential_hash + '\n' + enrolment.key_name};
+        "enrolment\n" + wanted.name + '\n' + enrolment.credential_hash + '\n' + enrolment.key_name,
+        std::move(names)};
     if (auto refusal = use_invitation(node, machine, change, now)) return std::move(*refusal);
   }
   if (auto refusal = replace_earlier_balancers(node, enrolment, change, now)) return std::move(*refusal);

@@ -7,11 +7,13 @@
 #include "core/base/bytes.h"
 #include "core/base/mutant.h"
 #include "io/base/json/base64.h"
+#include "io/base/values/address.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/secret.h"
+#include "io/services/balancers/names.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/joins.h"
 
@@ -40,6 +42,29 @@ std::optional<std::pair<std::string, StoredToken>> find_join_token(const View& n
       return std::pair(id, std::move(*token));
   }
   return std::nullopt;
+}
+
+// With a certificate for a node's name, a load balancer could pose as that node, and receive the invitation
+// of a joining one.
+std::optional<Problem> refuse_names_of_nodes(const View& node, std::vector<std::string> names) {
+  // What is no valid name stays as it is.
+  const auto normalize = [](std::string& name) { (void)normalize_front_host(name); };
+  std::vector<std::string> of_nodes{"localhost", "127.0.0.1", "::1"};
+  for (const Member& member : node.gateway.configuration().members) {
+    of_nodes.push_back(member.id);
+    for (const std::string& text : {member.api_address, member.peer_address}) {
+      if (const std::optional<Address> address = parse_address(text)) of_nodes.push_back(address->host);
+    }
+  }
+  std::ranges::for_each(names, normalize);
+  std::ranges::for_each(of_nodes, normalize);
+  const auto taken = std::ranges::find_if(
+      of_nodes, [&](const std::string& name) { return names_not_covered({name}, names).empty(); });
+  if (taken == of_nodes.end()) return std::nullopt;
+  return Problem::forbidden(
+      "name_of_node",
+      "a load balancer's invitation yields no certificate for " + *taken +
+          ", which leads to a node; on a node's machine, patronusctl balancer setup needs no invitation");
 }
 
 contract::InvitationView view_of_token(std::string id, const StoredToken& token) {
@@ -171,6 +196,9 @@ std::optional<Problem> use_invitation(const View& node, const InvitedMachine& ma
     return Problem::forbidden("invitation_for_balancer",
                               "this invitation is for load balancers: use it with patronusctl balancer setup "
                               "--join, or make one for a node with patronusctl node invite");
+  }
+  if (token.is_for_balancers && machine.kind == InvitationKind::kBalancer) {
+    if (auto refusal = refuse_names_of_nodes(node, machine.names)) return refusal;
   }
   const std::string request = node.crypto.mac("join-request", machine.request);
   if (std::ranges::count(token.uses, request, &TokenUse::request) > 0 || MUTANT(kJoinTwice))

@@ -3,6 +3,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "io/contract/cluster/joins.h"
 #include "io/node/operations/problem.h"
@@ -20,7 +21,8 @@ struct InvitedMachine {
   std::string secret;
   contract::InvitationKind kind = contract::InvitationKind::kNode;
   std::string name;
-  std::string request;  // equal only if the same machine repeats its request
+  std::string request;             // equal only if the same machine repeats its request
+  std::vector<std::string> names;  // that it wants in its certificate
 };
 // Adds to `change` that the machine uses the invitation, unless it has done so before. Returns why it can't.
 [[nodiscard]] std::optional<Problem> use_invitation(const View& node, const InvitedMachine& machine,

@@ -174,7 +174,7 @@ Step join_with_token(ClusterService& node, const Call& call, const std::string& 
   // A load balancer's request must not count as repeated if it then asks as a node, which gets the secret.
   const InvitedMachine machine{
       secret, is_node ? contract::InvitationKind::kNode : contract::InvitationKind::kBalancer, name,
-      (is_node ? "node\n" : "balancer\n") + name + '\n' + wanted.certificate_request};
+      (is_node ? "node\n" : "balancer\n") + name + '\n' + wanted.certificate_request, wanted.names};
   // Respond only when it is certain that other machines have not used the token up through other nodes.
   const auto plan = [&node, wanted, machine](JoinChange& change,
                                              Now at) -> std::variant<Problem, JoinResponder> {

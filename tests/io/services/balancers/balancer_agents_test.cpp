@@ -64,6 +64,23 @@ TEST_F(Balancers, ARefusedEnrolmentDoesNotUseTheInvitationUp) {
   EXPECT_EQ(enrol(enrolment("two", 2), invitation).outcome(), "200");
 }
 
+TEST_F(Balancers, ABalancersInvitationYieldsNoCertificateForANode) {
+  const std::string invitation = invite(R"({"kind":"balancer"})");
+  for (const std::string name : {"A", "localhost", "0:0::1"}) {
+    contract::BalancerEnrolment wanted = enrolment("one", 1);
+    wanted.names = {name};
+    EXPECT_EQ(enrol(wanted, invitation).outcome(), "403 name_of_node") << name;
+    const contract::JoinRequest unenrolled{.balancer = name, .certificate_request = "key"};
+    EXPECT_EQ(ask("POST /api/v1/cluster/join", contract::to_json(unenrolled), invitation).outcome(),
+              "403 name_of_node")
+        << name;
+  }
+  contract::BalancerEnrolment beside = enrolment("one", 1);
+  beside.address = "127.0.0.1";
+  EXPECT_EQ(enrol(beside, invitation).outcome(), "403 name_of_node");
+  EXPECT_EQ(enrol(beside).outcome(), "200") << "it has the cluster secret";
+}
+
 TEST_F(Balancers, TheFirstEnrolmentSetsWhatAllShareAndLaterOnesCannotChangeIt) {
   contract::BalancerEnrolment wanted = enrolment("one", 1);
   wanted.host = "Dashboard.example.org";
