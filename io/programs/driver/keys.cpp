@@ -9,10 +9,10 @@
 #include "io/programs/driver/driver.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/backups/archive_targets.h"
-#include "io/services/balancers/shared_certificate.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
+#include "io/services/cluster/shared_certificate.h"
 #include "io/services/notifications/records.h"
 
 namespace patronus {

@@ -5,7 +5,7 @@
 
 #include "core/base/limits.h"
 #include "io/programs/driver/driver.h"
-#include "io/services/balancers/balancers.h"
+#include "io/services/cluster/balancers.h"
 #include "io/services/cluster/placement.h"
 
 namespace patronus {

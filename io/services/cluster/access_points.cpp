@@ -11,7 +11,7 @@
 #include "io/contract/settings/live_settings.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/responses.h"
-#include "io/services/balancers/balancers.h"
+#include "io/services/cluster/balancers.h"
 #include "io/services/cluster/placement.h"
 #include "io/services/cluster/service.h"
 

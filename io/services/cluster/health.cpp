@@ -10,7 +10,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/services/applications/application_metrics.h"
-#include "io/services/balancers/balancers.h"
+#include "io/services/cluster/balancers.h"
 #include "io/services/cluster/service.h"
 #include "io/services/endpoints.h"
 #include "io/services/keys/namespace_survey.h"

@@ -13,7 +13,7 @@
 #include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/secret.h"
-#include "io/services/balancers/names.h"
+#include "io/services/cluster/balancer_names.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/joins.h"
 

@@ -7,7 +7,7 @@
 #include "core/base/hash.h"
 #include "core/node/node.h"
 #include "io/contract/codec.h"
-#include "io/services/balancers/balancers.h"
+#include "io/services/cluster/balancers.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/cluster/service.h"
 

@@ -5,7 +5,7 @@
 
 #include "io/node/operations/view.h"
 #include "io/services/backups/backups.h"
-#include "io/services/balancers/watch.h"
+#include "io/services/cluster/balancer_watch.h"
 #include "io/services/cluster/join_settings.h"
 #include "io/services/cluster/node_reports.h"
 

@@ -1,4 +1,4 @@
-#include "io/services/balancers/records.h"
+#include "io/services/cluster/balancer_records.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "io/services/balancers/agents.h"
+#include "io/services/cluster/balancer_agents.h"
 
 #include <algorithm>
 #include <span>
@@ -12,13 +12,13 @@
 #include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/renewal_token.h"
 #include "io/protocols/auth/secret.h"
-#include "io/services/balancers/balancers.h"
-#include "io/services/balancers/names.h"
-#include "io/services/balancers/shared_certificate.h"
+#include "io/services/cluster/balancer_names.h"
+#include "io/services/cluster/balancers.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/join_tokens.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/service.h"
+#include "io/services/cluster/shared_certificate.h"
 
 namespace patronus::api {
 namespace {

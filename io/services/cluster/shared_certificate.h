@@ -5,7 +5,7 @@
 
 #include "io/node/operations/problem.h"
 #include "io/protocols/auth/cluster_secrets.h"
-#include "io/services/balancers/records.h"
+#include "io/services/cluster/balancer_records.h"
 
 namespace patronus::api {
 

@@ -1,4 +1,4 @@
-#include "io/services/balancers/names.h"
+#include "io/services/cluster/balancer_names.h"
 
 #include <algorithm>
 #include <cstdint>

@@ -1,4 +1,4 @@
-#include "io/services/balancers/shared_certificate.h"
+#include "io/services/cluster/shared_certificate.h"
 
 #include <algorithm>
 #include <span>
@@ -16,9 +16,9 @@
 #include "io/protocols/auth/limits.h"
 #include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/secret.h"
-#include "io/services/balancers/agents.h"
-#include "io/services/balancers/balancers.h"
-#include "io/services/balancers/names.h"
+#include "io/services/cluster/balancer_agents.h"
+#include "io/services/cluster/balancer_names.h"
+#include "io/services/cluster/balancers.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/service.h"
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/io/services/balancers/balancer_case.h"
+#include "tests/io/services/cluster/balancer_case.h"
 
 namespace patronus::api::balancer_agents_test {
 namespace {

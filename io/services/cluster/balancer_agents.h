@@ -8,7 +8,7 @@
 #include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"
 #include "io/node/operations/view.h"
-#include "io/services/balancers/records.h"
+#include "io/services/cluster/balancer_records.h"
 
 namespace patronus::api {
 

@@ -6,7 +6,7 @@
 
 #include "io/contract/cluster/balancer_views.h"
 #include "io/node/operations/problem.h"
-#include "io/services/balancers/records.h"
+#include "io/services/cluster/balancer_records.h"
 #include "io/services/cluster/service.h"
 
 namespace patronus::api {

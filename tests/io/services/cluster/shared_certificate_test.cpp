@@ -1,11 +1,11 @@
 // The certificate that load balancers share: who gets its key, and who renews it when.
-#include "io/services/balancers/shared_certificate.h"
+#include "io/services/cluster/shared_certificate.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-#include "tests/io/services/balancers/balancer_case.h"
+#include "tests/io/services/cluster/balancer_case.h"
 
 namespace patronus::api::shared_certificate_test {
 namespace {

@@ -1,12 +1,12 @@
-#include "io/services/balancers/watch.h"
+#include "io/services/cluster/balancer_watch.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/services/balancers/names.h"
-#include "io/services/balancers/records.h"
+#include "io/services/cluster/balancer_names.h"
+#include "io/services/cluster/balancer_records.h"
 
 namespace patronus::api {
 namespace {

@@ -1,4 +1,4 @@
-#include "io/services/balancers/balancers.h"
+#include "io/services/cluster/balancers.h"
 
 #include <span>
 #include <utility>
@@ -10,8 +10,8 @@
 #include "io/contract/findings/balancers.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
-#include "io/services/balancers/names.h"
-#include "io/services/balancers/shared_certificate.h"
+#include "io/services/cluster/balancer_names.h"
+#include "io/services/cluster/shared_certificate.h"
 
 namespace patronus::api {
 namespace {
