@@ -182,10 +182,19 @@ class Neighbours(HelmCase):
             self.create_admin()
             self.wait_for("the other release's service to lead to its replica too", lambda: len(self.kubelets.endpoints("other")) == 4)
             self.assertCountEqual([node["id"] for node in self.status()["nodes"]], PODS)
+            self._assert_no_advice_about_balancers()
             self._refuse_other_keys()
             self._add_a_name()
             self._revoke_and_add_a_secret()
         self.saw("two clusters; other keys were refused, and new certificates replaced the pods of one")
+
+    def _assert_no_advice_about_balancers(self) -> None:
+        """The kubelets' probes are no load balancers, and the Service needs none."""
+        self.assertEqual(json.loads(self.exec("dashboard-0", "patronusctl", "balancer", "list", "-o", "json"))["items"], [])
+        for options in ([], ["--production"]):
+            told = self.plane.try_kubectl("exec", "dashboard-0", "--", "patronusctl", "doctor", *options)
+            self.assertNotIn("patronusctl balancer", told.stdout)
+        self.assertIn("a Service leads to the nodes", told.stdout)
 
     def _refuse_other_keys(self) -> None:
         secrets = self.secrets()
