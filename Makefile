@@ -111,7 +111,7 @@ unit: deps ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects s
 
 E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
 E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
-e2e: $(if $(filter package procedures three_machines clouds earlier_manual,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
+e2e: $(if $(filter package procedures three_machines clouds earlier_manual enrolment,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
 	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/*/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
 	@deploy/deps.sh build unit test $(filter spreadsheet,$(E2E_NAME))
 	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) faulty-node forge-checkpoint

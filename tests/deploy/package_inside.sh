@@ -139,11 +139,14 @@ check_haproxy() {
   say "HAProxy: $(ask https://localhost/health)"
 
   # As when the address that it listens on comes late at boot: it fails more often than systemd allows by default.
+  # The agent would fetch the certificate again.
+  systemctl stop patronus-agent
   mv /etc/haproxy/certs/dashboard.pem /root/
   if systemctl restart haproxy 2>/dev/null; then fail "HAProxy starts without its certificate"; fi
   wait_for "more than five attempts to start HAProxy" has_tried_often
   mv /root/dashboard.pem /etc/haproxy/certs/
   wait_for "an answer through HAProxy, which nobody has started again" ask -o /dev/null https://localhost/health/ready
+  systemctl start patronus-agent
   say "HAProxy starts late: $(value NRestarts haproxy) attempts"
 
   before=$(stat -c %i /etc/haproxy/certs/dashboard.pem)

@@ -135,7 +135,7 @@ foreach(PIECE from_s3 told pace backup_now in_parts)
   e2e_test(e2e/litestream_${PIECE} test_litestream.py -k ${PIECE})
 endforeach()
 e2e_test(e2e/package test_package.py MAKE test-package)
-foreach(NAME procedures three_machines clouds earlier_manual)
+foreach(NAME procedures three_machines clouds earlier_manual enrolment)
   e2e_test(e2e/${NAME} test_${NAME}.py MAKE test-package)
 endforeach()
 # Every other file, so a new one needs no line here.

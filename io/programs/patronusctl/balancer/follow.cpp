@@ -133,7 +133,7 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
   }
   // A file exists for as long as patronus.cfg names it, whenever the machine may lose its power.
   const auto place = static_cast<ptrdiff_t>(all.size());
-  all.push_back({kNodesFile, plan.text, kPublic, std::to_string(cluster.nodes.size()) + " nodes"});
+  all.push_back({kNodesFile, plan.text, kPublic, "the nodes and the ports"});
   all.insert(shared.empty() ? all.end() : all.begin() + place,
              {{kSharedPem, shared, kPrivate, "the shared certificate"},
               {kCertificateList, shared.empty() ? "" : certificate_list(), kPublic, "both certificates"}});

@@ -1,9 +1,6 @@
 #include "io/programs/patronusctl/balancer/plan.h"
 
-#include <openssl/sha.h>
-
 #include <algorithm>
-#include <array>
 #include <memory>
 #include <string_view>
 #include <utility>
@@ -69,13 +66,9 @@ std::string variable_line(const std::string& name, const std::string& value) {
   return value.empty() ? "    unsetenv " + name + "\n" : "    setenv " + name + " " + value + "\n";
 }
 
-// The cluster's id would do too, but that changes when a cluster is recovered.
-int router_id(const Wanted& cluster) {
-  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
-  SHA256(reinterpret_cast<const unsigned char*>(cluster.authorities.data()), cluster.authorities.size(),
-         digest.data());
-  return 1 + digest[0] % 255;
-}
+// All peers share the address, whatever happens to the cluster's id or authority. Two clusters in one network
+// have different ones.
+int router_id(const IpAddress& shared) { return 1 + static_cast<unsigned char>(shared.bytes.back()) % 255; }
 
 std::string script_block(const std::string& name, const std::string& arguments, int fall, size_t weight) {
   return "vrrp_script " + name + " {\n    script \"" + kCheckScript + " " + name + arguments +
@@ -83,19 +76,19 @@ std::string script_block(const std::string& name, const std::string& arguments, 
          std::to_string(weight) + "\n}\n";
 }
 
-std::string keepalived_text(const Wanted& cluster, const Interface& own, const IpAddress& shared,
-                            const std::string& device, size_t priority, const std::string& peers) {
+// deploy/haproxy/README.md gives the reasons.
+std::string keepalived_text(const Interface& own, const IpAddress& shared, const std::string& device,
+                            size_t priority, const std::string& peers) {
   const std::string prefix = std::to_string(shared.prefix.value_or(8 * shared.bytes.size()));
   std::string text =
-      "# Written by patronusctl balancer run, which undoes changes. README.md beside haproxy.cfg in the\n"
-      "# source of Patronus gives the reasons.\n"
+      "# Written by patronusctl balancer run, which undoes changes.\n"
       "global_defs {\n    vrrp_version 3\n    script_user root\n    enable_script_security\n"
       "    max_auto_priority -1\n    vrrp_startup_delay 3\n}\n";
   text += script_block("live", "", 2, 0);
   text += script_block("ready", "", 5, kReadyWeight);
   text += script_block("holds", " " + shared.text(), 1, kHolderWeight);
   text += "vrrp_instance patronus {\n    state BACKUP\n    interface " + own.name + "\n";
-  text += "    virtual_router_id " + std::to_string(router_id(cluster)) + "\n";
+  text += "    virtual_router_id " + std::to_string(router_id(shared)) + "\n";
   text += "    priority " + std::to_string(priority) + "\n";
   text += "    advert_int 0.5\n    preempt_delay 3\n    higher_prio_send_advert true\n";
   text += "    garp_master_delay 1\n    garp_lower_prio_delay 1\n    garp_master_refresh 60\n";
@@ -221,7 +214,7 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   const size_t rank = kRankMax - step * static_cast<size_t>(self - cluster.balancers.begin());
   const bool is_elsewhere =
       beside != nullptr && !own->address.contains(*shared) && is_word(beside->name, "._-");
-  return {keepalived_text(cluster, *own, *shared, is_elsewhere ? beside->name : own->name, rank, peers)};
+  return {keepalived_text(*own, *shared, is_elsewhere ? beside->name : own->name, rank, peers)};
 }
 
 }  // namespace patronus::ctl::balancer

@@ -32,6 +32,7 @@
 #include "io/programs/uv/own_addresses.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/renewal_token.h"
+#include "io/protocols/tls/certificate.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/signing_request.h"
 
@@ -47,6 +48,11 @@ constexpr std::chrono::seconds kServeLookPatience{2};
 
 using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
 
+std::string root_in(const std::string& path) {
+  const auto all = tls::parse_certificates(read_small_file(path).content);
+  return all.index() == 0 ? pin_for(std::get<0>(all).front().get()) : "";
+}
+
 // Key and credential are stored before the request, since a used invitation works only for the same ones.
 Enrolment pending_enrolment() {
   if (std::optional<Enrolment> earlier = stored_enrolment(kPendingEnrolmentFile)) return std::move(*earlier);
@@ -57,6 +63,15 @@ Enrolment pending_enrolment() {
   Enrolment self{.credential = json::base64url_encode(random), .key = own.key, .request = own.request};
   or_stop(write_file(kPendingEnrolmentFile, contract::to_json(self), kPrivate, IfThere::kReplace));
   return self;
+}
+
+// With the same credential, the cluster lets a load balancer that is up enrol again. `root` is the
+// fingerprint of the cluster's authority: another cluster must not see the credential.
+void reuse_enrolment(const std::string& name, const std::string& root) {
+  const std::optional<Enrolment> present = stored_enrolment(kEnrolmentFile);
+  if (!present || present->name != name || is_there(kPendingEnrolmentFile)) return;
+  if (root.empty() || root != root_in(kAuthoritiesFile)) return;
+  or_stop(write_file(kPendingEnrolmentFile, contract::to_json(*present), kPrivate, IfThere::kReplace));
 }
 
 // Returns the answer, and what it is for.
@@ -222,6 +237,7 @@ std::string address_for(const Front& front, const std::vector<std::string>& endp
 Rows enrol_with_token(Front front, const auth::JoinToken& token, Duration timeout) {
   front.address = address_for(front, token.endpoints);
   if (front.name.empty()) front.name = uv::host_name();
+  reuse_enrolment(front.name, token.pin);
   return enrol(front, "", timeout, [&](const contract::BalancerEnrolment& body) {
     return ask_with_token(token, to(contract::kEnrolBalancer).with(body), timeout);
   });
@@ -231,6 +247,7 @@ Rows enrol_beside_node(Front front, const std::string& config_file, Duration tim
   const Config config = read_node(config_file);
   front.address = address_for(front, {config.advertised_api});
   if (front.name.empty()) front.name = config.node_id;
+  if (config.peer_tls) reuse_enrolment(front.name, root_in(config.peer_tls->authority.path));
   HttpClient client = client_of_own_node(config, timeout);
   auth::OpensslCrypto crypto(config.cluster_secrets.back());
   return enrol(front, config.node_id, timeout, [&](const contract::BalancerEnrolment& body) {

@@ -72,6 +72,7 @@ void wait_until(const std::string& what, const std::string& service, Duration pa
       throw Stop{kError, "gave up waiting until " + what + "; journalctl -u " + service + " says why"};
     print_error("still waiting; journalctl -u " + service + " shows what happens");
   }
+  print_error(what);
 }
 
 }  // namespace patronus::ctl

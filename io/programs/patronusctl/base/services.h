@@ -21,8 +21,8 @@ void systemctl(const std::vector<std::string>& arguments, const std::string& fai
 
 // Returns whether it has happened in time.
 [[nodiscard]] bool happens_within(Duration patience, const std::function<bool()>& has_happened);
-// The same for a person, who reads "waiting until `what`" on standard error. `service` names the log to read
-// if it doesn't happen.
+// The same for a person, who reads "waiting until `what`" on standard error, and then `what`. `service` names
+// the log to read if it doesn't happen.
 void wait_until(const std::string& what, const std::string& service, Duration patience,
                 const std::function<bool()>& has_happened);
 

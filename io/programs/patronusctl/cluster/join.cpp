@@ -33,13 +33,6 @@ constexpr auto kRoundPause = std::chrono::seconds(1);
 constexpr auto kNodeUpPause = std::chrono::milliseconds(250);
 constexpr std::chrono::seconds kNodeUpWaitMax = std::chrono::minutes(2);
 
-std::string fingerprint(const X509* certificate) {
-  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
-  unsigned size = 0;
-  if (X509_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return "";
-  return {reinterpret_cast<const char*>(digest.data()), size};
-}
-
 // Fetches the root certificate that matches the token's pin. It then verifies everything else that the nodes
 // send.
 std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const std::string& pin,
@@ -51,7 +44,7 @@ std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const st
   const auto parsed = tls::parse_certificates(reply.body);
   if (const auto* certificates = std::get_if<std::vector<tls::Certificate>>(&parsed)) {
     for (const tls::Certificate& one : *certificates) {
-      if (fingerprint(one.get()) == pin) return tls::to_pem(one.get());
+      if (pin_for(one.get()) == pin) return tls::to_pem(one.get());
     }
   }
   return Stop{kNotAllowed,
@@ -84,6 +77,13 @@ HttpReply ask_until_node_is_down(HttpClient& client, const std::string& endpoint
 }
 
 }  // namespace
+
+std::string pin_for(const X509* certificate) {
+  std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
+  unsigned size = 0;
+  if (X509_digest(certificate, EVP_sha256(), digest.data(), &size) != 1) return "";
+  return {reinterpret_cast<const char*>(digest.data()), size};
+}
 
 Joined join_cluster(const auth::JoinToken& token, const NodeSpot& spot, const std::vector<std::string>& names,
                     const tls::KeyAndRequest& own, Duration timeout) {

@@ -12,9 +12,13 @@
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/http_client.h"
 #include "io/protocols/auth/join_token.h"
+#include "io/protocols/tls/openssl.h"
 #include "io/protocols/tls/signing_request.h"
 
 namespace patronus::ctl {
+
+// The SHA-256 of a root certificate, as a token has it.
+[[nodiscard]] std::string pin_for(const X509* certificate);
 
 struct Joined {
   NodeFiles files;

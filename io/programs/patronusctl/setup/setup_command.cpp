@@ -263,7 +263,8 @@ Rows set_up_joining(SetupGiven& given, Duration timeout) {
   write_files(given, joined.files, joined.peers);
   for (const char* name : {"joining.key", "joining.csr"}) ::unlink(given.place.tls(name).c_str());
   return {{given.place.config_file(), "settings of node " + given.spot.id + ", which joins " +
-                                          std::to_string(joined.peers.size()) + " others"}};
+                                          std::to_string(joined.peers.size()) +
+                                          (joined.peers.size() == 1 ? " other" : " others")}};
 }
 
 void start_services(const SetupGiven& given, const Connection& connection, Rows& written) {
