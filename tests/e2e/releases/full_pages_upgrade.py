@@ -15,7 +15,8 @@ from waiting import wait_for
 RELEASE = "20a673b"
 UPGRADE = "This needs cluster version 2: finish the upgrade of all nodes."
 LOAD_PAGES = """import(document.querySelector('script').src.replace('start.js', 'on_demand.js')).then(({ on_demand }) =>
-    ['keys', 'locks', 'access', 'backups', 'settings', 'nodes'].every(name => on_demand(name, '').title() !== ''))"""
+    ['keys', 'locks', 'access', 'backups', 'settings', 'nodes', 'history', 'notifications']
+    .every(name => on_demand(name, '').title() !== ''))"""
 
 
 class Data(Case):
@@ -43,6 +44,9 @@ class Data(Case):
             go(page, "access", "old\tviewer\tall\tunknown")
             go(page, "backups", "No snapshots")
             go(page, "settings", "No shared settings yet")
+            go(page, "history", "The cluster records events once the upgrade", "n1 became leader", "created a token")
+            go(page, "notifications", "No notifications yet")
+            go(page, "nodes", "They appear when the nodes are upgraded.")
             go(page, "nodes/n1", "Components")
             self.assertIn("cluster version 2", why_not(page, "Weight"))
             # A page that the browser doesn't have yet comes with the whole dashboard of the node's release.

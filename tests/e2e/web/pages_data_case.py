@@ -76,6 +76,7 @@ class OneNodeCase(Case):
     node: Node
     browser: Browser
     page: Page
+    signs_certificates = False
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -84,6 +85,8 @@ class OneNodeCase(Case):
         cls.cluster = Cluster(1, tls=True, settings=PAGES_FROM_DISK)
         cls.node = cls.cluster.nodes[0]
         cls.node.environment["PATRONUS_CTL_COMMAND"] = f"{shlex.quote(CTL)} --ca tls/ca.crt --endpoint {cls.node.address}"
+        if cls.signs_certificates:
+            cls.node.environment["PATRONUS_NODE_CA"] = str(cls.cluster.directory / "tls" / "node-ca.pem")
         cls.addClassCleanup(cls.cluster.start().close)
         cls.page = log_in(cls.browser.open(f"https://{cls.node.address}/#/access"))
         run_shown(shown(cls.page, " login "), cls.cluster.directory)

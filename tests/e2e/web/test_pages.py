@@ -25,7 +25,7 @@ from waiting import wait_for
 
 SCREENSHOTS = ROOT / "build" / "screenshots"
 ADDRESSES = ["overview", "nodes", "nodes/dashboard1", "history", "applications", "map", "sites", "paths", "policies", "state",
-             "state/demo", "state/demo/binary", "backups", "access", "settings"]
+             "state/demo", "state/demo/binary", "backups", "access", "notifications", "settings"]
 REVERSED = "evil\u202egnp.exe"  # looks like evilexe.png in a browser that is not careful
 MARKUP = "<img src=x onerror=document.title='broken'>"
 LONG = "Regional distribution centre of the north-east, building 4, second floor, rack 17"
@@ -119,6 +119,8 @@ class Pages(PagesCase):
         self._take(page, "node-down")
         self.go(page, f"nodes/{served.name}")
         page.wait_text("down for", f"# on {served.name}", "They appear here when it runs again.")
+        self.go(page, "nodes")
+        page.wait_text("not enrolled", "checks the nodes")
         self.go(page, "overview")
         self._start(served)
         page.wait_text(WORKS)
@@ -138,6 +140,7 @@ class Pages(PagesCase):
         page.call("reload")
         page.wait_text("Nobody can write.", leader.name, second.name, "systemctl start patronusd")
         self.go(page, "history")  # A page that the browser doesn't have yet needs no leader.
+        page.wait_text("No event begins or ends while nobody can write.", "became leader")
         self.go(page, "overview")
         self._start(leader)
         page.wait_text("No other node may fail.", "Transfer leadership")
@@ -380,7 +383,7 @@ class Pages(PagesCase):
 
     def test_the_menu_leads_to_each_page(self) -> None:
         groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["Applications", "State", "Locks"],
-                  "Network": ["Map", "Sites", "Paths", "Policies"], "Administration": ["Backups", "Access", "Settings"]}
+                  "Network": ["Map", "Sites", "Paths", "Policies"], "Administration": ["Backups", "Access", "Notifications", "Settings"]}
         shown = "[...document.querySelectorAll('nav a')].filter(link => link.checkVisibility()).map(link => link.innerText)"
         page = self.open()
         for group, names in groups.items():

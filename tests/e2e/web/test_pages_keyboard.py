@@ -10,7 +10,7 @@ from cluster import ADMIN, PASSWORD
 from pages_case import WORKS, PagesCase
 from waiting import wait_for
 
-CONTROLS = "dialog input, dialog select, dialog textarea, dialog button, dialog a[href]"
+CONTROLS = "dialog input, dialog select, dialog textarea, dialog button, dialog a[href], dialog summary"
 FOCUSED = "document.activeElement.ariaLabel ?? document.activeElement.innerText"
 DRAWN = "new Promise(done => requestAnimationFrame(() => requestAnimationFrame(done)))"
 
@@ -62,7 +62,7 @@ class Keyboard(PagesCase):
         page = self.open()
         forms = []
         for address in ("overview", "nodes", "nodes/dashboard1", "sites", f"sites/{self.offices.sites[0]}", "policies",
-                        f"policies/{made}", "state", "state/demo", "state/demo/key", "backups", "access"):
+                        f"policies/{made}", "state", "state/demo", "state/demo/key", "backups", "access", "notifications"):
             self.go(page, address)
             for number in itertools.count():
                 button = f"document.querySelectorAll('main button')[{number}]"
@@ -86,6 +86,7 @@ class Keyboard(PagesCase):
         self.saw(f"{len(forms)} forms: {', '.join(forms)}")
 
     def _go_through_form(self, page: Page) -> None:
+        page.run("document.querySelectorAll('dialog details').forEach(one => { one.open = true })")
         count = page.run(f"document.querySelectorAll('{CONTROLS}').length")
         reached = set()
         for _ in range(count + 2):  # the browser's own controls come once in a round
