@@ -163,10 +163,10 @@ export const pause = () =>
     title: "Pause notifications",
     label: "Pause",
     text: "Use this during planned work. Heartbeats continue. Afterwards, the targets get what is still wrong.",
-    fields: [{ name: "length", label: "For", value: "2h", options: PAUSES.map(({ id, name }) => [id, name]) }],
-    command: ({ length }) => `patronusctl notify pause ${length}`,
-    run: async (/** @type {Values} */ { length }) =>
-      void (await change("PUT", "notifications/pause", { seconds: PAUSES.find(({ id }) => id === length)?.seconds })),
+    fields: [{ name: "duration", label: "For", value: "2h", options: PAUSES.map(({ id, name }) => [id, name]) }],
+    command: ({ duration }) => `patronusctl notify pause ${duration}`,
+    run: async (/** @type {Values} */ { duration }) =>
+      void (await change("PUT", "notifications/pause", { seconds: PAUSES.find(({ id }) => id === duration)?.seconds })),
   });
 
 export const resume = () =>
