@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/ceiling.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/members.h"
 #include "io/base/json/writer.h"
@@ -77,7 +78,13 @@ std::vector<Trials::Trial> JoinTrials::all() {
        [this] { try_apart(calm_profile(3), behind_proxies(), &JoinTrials::machines_get_what_they_need); }},
       {"certificates are renewed", true,
        [this] { try_apart(calm_profile(3), {}, &JoinTrials::certificates_are_renewed); }},
-      {"invitations end", true, [this] { try_apart(calm_profile(3), {}, &JoinTrials::invitations_end); }},
+      {"invitations end", true,
+       [this] {
+         Profile profile = calm_profile(3);
+         // A hundred invitations don't fit into the smallest quota.
+         profile.ceilings[static_cast<size_t>(Ceiling::kStateBytes)] = 0;
+         try_apart(profile, {}, &JoinTrials::invitations_end);
+       }},
       {"invitations have counts and kinds", true,
        [this] { try_apart(calm_profile(3), {}, &JoinTrials::invitations_have_counts_and_kinds); }},
       {"load balancers are watched", true,

@@ -14,6 +14,7 @@ import tempfile
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from balanced import BalancedCluster
 from case import Case, main
 from certificates import run_ctl
 from cluster import PASSWORD
@@ -151,6 +152,16 @@ class BalancerVerbs(Case):
         point = self.openssl("pkey -pubout -outform DER", task["account_key"].encode())[-64:]
         jwk = json.dumps({"crv": "P-256", "kty": "EC", "x": base64url(point[:32]), "y": base64url(point[32:])}, separators=(",", ":"))
         self.assertEqual(self.report()["acme_thumbprint"], base64url(hashlib.sha256(jwk.encode()).digest()))
+
+
+class WithoutAnAgent(Case):
+    def test_haproxy_is_known_by_its_health_checks(self):
+        with BalancedCluster().start() as cluster:
+            node = cluster.nodes[0]
+            listed = node.ask("GET", "/api/v1/cluster/balancers").json()["items"]
+            self.assertEqual([(one["enrolled"], one["checks"]) for one in listed], [(False, True)])
+            codes = {one["code"] for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
+            self.assertNotIn("one_balancer", codes, "it shares the machine with the nodes")
 
 
 if __name__ == "__main__":
