@@ -48,7 +48,7 @@ build wslay-*/ wslay libwslay.a
 build prometheus-cpp-*/ core libprometheus-cpp-core.a -DENABLE_PULL=OFF -DENABLE_PUSH=OFF -DENABLE_TESTING=OFF
 build qrencode qrencode libqrencode.a -DWITH_TOOLS=NO -DWITHOUT_PNG=YES
 # Only HTTP, and SMTP for notifications.
-without=(-DCURL_DISABLE_{DICT,FILE,FTP,GOPHER,IMAP,LDAP,LDAPS,MQTT,POP3,RTSP,SMB,TELNET,TFTP}=ON)
+without=(-DCURL_DISABLE_{DICT,FILE,FTP,GOPHER,IMAP,LDAP,LDAPS,MQTT,POP3,RTSP,SMB,TELNET,TFTP}"=ON")
 # It trusts the authorities that the OpenSSL of the user's system trusts, wherever those are.
 build curl-*/ libcurl libcurl.a "${without[@]}" -DBUILD_CURL_EXE=OFF -DBUILD_TESTING=OFF -DENABLE_MANUAL=OFF -DCURL_USE_OPENSSL=ON \
   -DCURL_CA_BUNDLE=none -DCURL_CA_PATH=none -DCURL_CA_FALLBACK=ON -DCURL_ZLIB=OFF -DCURL_BROTLI=OFF -DCURL_ZSTD=OFF \

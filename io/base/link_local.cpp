@@ -32,11 +32,13 @@ bool is_link_local_address(const in6_addr& address) {
   const std::span<const uint8_t> octets(all);
   if (all[0] == 0xfe && (all[1] & 0xc0U) == 0x80U) return true;
   // The metadata services of AWS and Google Cloud.
-  if (begins_with_octets(octets, {0xfd, 0x00, 0x0e, 0xc2, 0, 0}) || begins_with_octets(octets, {0xfd, 0x20, 0x00, 0xce, 0, 0}))
+  if (begins_with_octets(octets, {0xfd, 0x00, 0x0e, 0xc2, 0, 0}) ||
+      begins_with_octets(octets, {0xfd, 0x20, 0x00, 0xce, 0, 0}))
     return true;
   if (begins_with_octets(octets, {0x20, 0x02})) return is_link_local_v4(octets.subspan(2));  // 6to4
   // Mapped, compatible and translated addresses; then those of NAT64.
-  const bool embeds = begins_with_octets(octets, {0, 0, 0, 0, 0, 0, 0, 0}) || begins_with_octets(octets, {0, 0x64, 0xff, 0x9b});
+  const bool embeds = begins_with_octets(octets, {0, 0, 0, 0, 0, 0, 0, 0}) ||
+                      begins_with_octets(octets, {0, 0x64, 0xff, 0x9b});
   return embeds && is_link_local_v4(octets.subspan(12));
 }
 

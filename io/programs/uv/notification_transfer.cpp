@@ -16,7 +16,8 @@
 namespace patronus::uv {
 namespace {
 
-constexpr const char* kLinkLocalTarget = "its host has a link-local or metadata address, to which nodes send nothing";
+constexpr const char* kLinkLocalTarget =
+    "its host has a link-local or metadata address, to which nodes send nothing";
 
 bool environment_names_proxy() {
   constexpr std::array kNames{"https_proxy", "HTTPS_PROXY", "http_proxy", "all_proxy", "ALL_PROXY"};
@@ -28,23 +29,31 @@ bool resolves_to_link_local(const std::string& host) {
   addrinfo* first = nullptr;
   if (getaddrinfo(host.c_str(), nullptr, nullptr, &first) != 0) return false;
   bool is_found = false;
-  for (const addrinfo* one = first; one != nullptr; one = one->ai_next) is_found = is_found || is_link_local(*one->ai_addr);
+  for (const addrinfo* one = first; one != nullptr; one = one->ai_next)
+    is_found = is_found || is_link_local(*one->ai_addr);
   freeaddrinfo(first);
   return is_found;
 }
 
 std::string notification_failure(const curl::Reply& reply, bool is_mail) {
   switch (reply.failure) {
-    case curl::Failure::kLinkLocal: return kLinkLocalTarget;
-    case curl::Failure::kUnreachable: return "its host can't be resolved, or takes no connection on that port";
-    case curl::Failure::kTimedOut: return "it did not respond in time";
+    case curl::Failure::kLinkLocal:
+      return kLinkLocalTarget;
+    case curl::Failure::kUnreachable:
+      return "its host can't be resolved, or takes no connection on that port";
+    case curl::Failure::kTimedOut:
+      return "it did not respond in time";
     case curl::Failure::kUnverified:
-      return reply.certificate_expired ? "its certificate has expired"
-                                       : "its certificate is not for this host, or not from a trusted authority; "
-                                         "add the target with --target-ca FILE for a private one";
-    case curl::Failure::kNoStartTls: return "the mail server offers no STARTTLS, so the password is not sent; try smtps://";
-    case curl::Failure::kLoginDenied: return "the mail server refused the user or the password";
-    default: break;
+      return reply.certificate_expired
+                 ? "its certificate has expired"
+                 : "its certificate is not for this host, or not from a trusted authority; "
+                   "add the target with --target-ca FILE for a private one";
+    case curl::Failure::kNoStartTls:
+      return "the mail server offers no STARTTLS, so the password is not sent; try smtps://";
+    case curl::Failure::kLoginDenied:
+      return "the mail server refused the user or the password";
+    default:
+      break;
   }
   if (is_mail && reply.head_status >= 400)
     return "the mail server refused the mail with code " + std::to_string(reply.head_status) +
@@ -54,39 +63,45 @@ std::string notification_failure(const curl::Reply& reply, bool is_mail) {
 
 }  // namespace
 
-WebAnswer send_notification(const WebRequest& request, Duration timeout, const std::atomic<bool>& is_cancelled) {
+WebAnswer send_notification(const WebRequest& request, Duration timeout,
+                            const std::atomic<bool>& is_cancelled) {
   const std::string host = curl::host_of(request.url);
   const bool is_mail = !request.recipients.empty();
   const bool is_local = Address{host}.is_loopback();
-  // libcurl checks the address that it connects to. With a proxy that is the proxy's, so the target's is checked here.
+  // libcurl checks the address that it connects to. With a proxy that is the proxy's, so the target's is
+  // checked here.
   const bool may_use_proxy = !is_mail && !is_local && environment_names_proxy();
   if (is_link_local_host(host) || (may_use_proxy && resolves_to_link_local(host)))
     return {.ticket = request.ticket, .error = kLinkLocalTarget};
-  curl::Request sent{.url = request.url,
-                     .headers = request.headers,
-                     .user_agent = "patronus",
-                     .user = request.user,
-                     .password = request.password,
-                     .proxy = may_use_proxy ? std::nullopt : std::optional<std::string>(""),
-                     .refuses_link_local = true,
-                     .tls = {.authorities_pem = request.authorities, .trusts_system = request.authorities.empty()},
-                     .timeout = timeout,
-                     .is_cancelled = &is_cancelled,
-                     .abandons_look_up = true,
-                     .on_part = [](std::string_view) { return true; },
-                     .streamed_status_max = 999};
+  curl::Request sent{
+      .url = request.url,
+      .headers = request.headers,
+      .user_agent = "patronus",
+      .user = request.user,
+      .password = request.password,
+      .proxy = may_use_proxy ? std::nullopt : std::optional<std::string>(""),
+      .refuses_link_local = true,
+      .tls = {.authorities_pem = request.authorities, .trusts_system = request.authorities.empty()},
+      .timeout = timeout,
+      .is_cancelled = &is_cancelled,
+      .abandons_look_up = true,
+      .on_part = [](std::string_view) { return true; },
+      .streamed_status_max = 999};
   if (!request.form.empty()) sent.body = request.form;
   if (is_mail) {
     // A mail server on this machine usually has a certificate that nobody can verify.
     const bool is_plain = is_local && request.user.empty() && request.authorities.empty();
     const bool needs_tls = !is_local && !request.user.empty();
     sent.mail = {request.sender, request.recipients,
-                 is_plain ? curl::StartTls::kNever : needs_tls ? curl::StartTls::kRequired : curl::StartTls::kIfOffered};
+                 is_plain    ? curl::StartTls::kNever
+                 : needs_tls ? curl::StartTls::kRequired
+                             : curl::StartTls::kIfOffered};
   } else {
     sent.headers.emplace_back("Expect:");
   }
   const curl::Reply reply = curl::Client().ask(sent);
-  if (reply.failure == curl::Failure::kNone) return {.ticket = request.ticket, .status = is_mail ? 200 : reply.status};
+  if (reply.failure == curl::Failure::kNone)
+    return {.ticket = request.ticket, .status = is_mail ? 200 : reply.status};
   return {.ticket = request.ticket, .error = notification_failure(reply, is_mail)};
 }
 

@@ -19,8 +19,9 @@ std::string alert_key(const std::string& cluster, const std::string& rest) {
 
 Notification begin_of_event(const StoredEvent& one, const Happenings& happenings) {
   const contract::ClusterEvent& event = one.event;
-  return {.alert = {alert_key(happenings.cluster, std::to_string(one.number)), event.id, event.code, event.subject.name,
-                    event.severity == contract::EventSeverity::kCritical, event.began_at.unix_ms},
+  return {.alert = {alert_key(happenings.cluster, std::to_string(one.number)), event.id, event.code,
+                    event.subject.name, event.severity == contract::EventSeverity::kCritical,
+                    event.began_at.unix_ms},
           .text = event.text,
           .remedy = event.remedy,
           .command = event.command,
@@ -149,8 +150,8 @@ std::vector<Notification> still_firing(const Progress& progress, const Happening
 
 Notification begin_of(const Outage& outage, const std::string& cluster) {
   const bool has_majority = outage.code != kOutageCode;
-  return {.alert = {alert_key(cluster, "outage-" + std::to_string(outage.number)), outage.event, outage.code, "",
-                    true, outage.began_ms},
+  return {.alert = {alert_key(cluster, "outage-" + std::to_string(outage.number)), outage.event, outage.code,
+                    "", true, outage.began_ms},
           .text = outage.text,
           .remedy = std::string(has_majority ? "free some space on the nodes' disks"
                                              : "start the nodes that are down, and check the network between "

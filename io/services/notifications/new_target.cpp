@@ -43,7 +43,8 @@ TargetError split_target_url(const std::string& typed, TargetUrl& url) {
       (url.scheme != "http" && url.scheme != "https" && url.scheme != "smtp" && url.scheme != "smtps"))
     return "the URL must begin with https:// or http://, and for mail with smtp:// or smtps://";
   if (!is_visible_ascii(text))
-    return "the URL has a blank, a control character or a character outside ASCII; write such characters as %XX";
+    return "the URL has a blank, a control character or a character outside ASCII; write such characters as "
+           "%XX";
   const size_t end = std::min(text.find_first_of("/?#", colon + 3), text.size());
   url.authority = text.substr(colon + 3, end - colon - 3);
   url.rest = text.substr(end, text.find('#', end) - end);
@@ -75,7 +76,8 @@ Kind kind_shown_by(const TargetUrl& url) {
 
 Kind kind_named(const std::string& name) {
   const std::vector<std::string> names = list_items(contract::kNotifyKind.choices);
-  return static_cast<Kind>(contract::kNotifyKind.first_choice + (std::ranges::find(names, name) - names.begin()));
+  return static_cast<Kind>(contract::kNotifyKind.first_choice +
+                           (std::ranges::find(names, name) - names.begin()));
 }
 
 TargetError complete_target_path(Kind kind, TargetUrl& url) {
@@ -91,17 +93,21 @@ TargetError complete_target_path(Kind kind, TargetUrl& url) {
   return std::nullopt;
 }
 
-TargetError take_target_login(const contract::WantedNotifyTarget& wanted, const TargetUrl& url, Access& access) {
+TargetError take_target_login(const contract::WantedNotifyTarget& wanted, const TargetUrl& url,
+                              Access& access) {
   const size_t colon = std::min(url.login.find(':'), url.login.size());
   const auto user = percent_decoded(url.login.substr(0, colon));
   const auto password = percent_decoded(url.login.substr(std::min(colon + 1, url.login.size())));
-  if (!user || !password) return "the login in the URL has a % without two hexadecimal digits; write it as %25";
+  if (!user || !password)
+    return "the login in the URL has a % without two hexadecimal digits; write it as %25";
   if (!url.login.empty() && !wanted.user.empty()) return "give the user either in the URL or with --user";
   access.user = url.login.empty() ? std::string(trimmed(wanted.user)) : *user;
   access.password = *password;
   const bool lacks_password = !access.user.empty() && access.password.empty();
-  (lacks_password ? access.password : access.token) = lacks_password ? wanted.secret : std::string(trimmed(wanted.secret));
-  if (lacks_password && access.password.empty()) return "the user needs a password; give it with --secret-file";
+  (lacks_password ? access.password : access.token) =
+      lacks_password ? wanted.secret : std::string(trimmed(wanted.secret));
+  if (lacks_password && access.password.empty())
+    return "the user needs a password; give it with --secret-file";
   if (access.user.empty() && !access.password.empty()) return "the login in the URL needs a user";
   if (for_terminal(access.user + access.password) != access.user + access.password)
     return "the user or the password has a control character";
@@ -119,7 +125,8 @@ TargetError check_target_secrets(Kind kind, const TargetUrl& url, const Access& 
       json::base64_decode(access.token.substr(kKeyPrefix.size())).value_or("").empty())
     return "after whsec_, the secret must have a key in Base64";
   // The rest of the limit is for a key that the node adds.
-  if (serialized(access).size() + 64 > limits::kWrappedPlainBytesMax) return "the URL and the login are too long";
+  if (serialized(access).size() + 64 > limits::kWrappedPlainBytesMax)
+    return "the URL and the login are too long";
   return std::nullopt;
 }
 
@@ -140,7 +147,9 @@ TargetError take_mail_address(std::string_view typed, std::string& address) {
 TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewTarget& made) {
   Target& target = made.target;
   if (target.kind != Kind::kMail)
-    return wanted.to.empty() && wanted.from.empty() ? TargetError() : "--to and --from are only for mail, with an smtp:// URL";
+    return wanted.to.empty() && wanted.from.empty()
+               ? TargetError()
+               : "--to and --from are only for mail, with an smtp:// URL";
   if (wanted.to.empty()) return "mail needs a recipient; give it with --to ADDRESS";
   for (const std::string& one : wanted.to) {
     if (TargetError error = take_mail_address(one, target.recipients.emplace_back())) return error;
@@ -156,7 +165,8 @@ std::variant<NewTarget, std::string> new_target(const contract::WantedNotifyTarg
   NewTarget made;
   Target& target = made.target;
   target.name = trimmed(wanted.name);
-  if (target.name.empty() || !is_alphanumeric(target.name, ".-_") || !is_alphanumeric(target.name.substr(0, 1), ""))
+  if (target.name.empty() || !is_alphanumeric(target.name, ".-_") ||
+      !is_alphanumeric(target.name.substr(0, 1), ""))
     return "a name begins with a letter or digit, and has only those, dots, hyphens and underscores";
   TargetUrl url;
   if (TargetError error = split_target_url(wanted.url, url)) return *error;
@@ -168,8 +178,9 @@ std::variant<NewTarget, std::string> new_target(const contract::WantedNotifyTarg
   if (TargetError error = take_target_login(wanted, url, made.access)) return *error;
   if (TargetError error = check_target_secrets(target.kind, url, made.access)) return *error;
   if (TargetError error = take_mail_addresses(wanted, made)) return *error;
-  if (!wanted.authority.empty() && (wanted.authority.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
-                                    wanted.authority.find("PRIVATE KEY") != std::string::npos))
+  if (!wanted.authority.empty() &&
+      (wanted.authority.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
+       wanted.authority.find("PRIVATE KEY") != std::string::npos))
     return "the authority must be certificates in PEM, without a private key";
   target.host = url.authority;
   target.authority = wanted.authority;

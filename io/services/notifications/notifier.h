@@ -24,7 +24,8 @@ class Notifier {
 
   // Call step() at this time at the latest.
   [[nodiscard]] Instant deadline() const { return channels_.empty() ? Instant::never() : next_step_; }
-  // Returns what the node must write. `leads`: this node is the leader, and has applied all that is committed.
+  // Returns what the node must write. `leads`: this node is the leader, and has applied all that is
+  // committed.
   [[nodiscard]] std::vector<BatchOp> step(bool leads, Now now);
   // Returns false if the response is to a request of somebody else.
   bool take(const WebAnswer& answer, Now now);
@@ -34,7 +35,7 @@ class Notifier {
   struct Delivery {
     uint64_t ticket = 0;
     Purpose purpose = Purpose::kOutbox;
-    size_t count = 0;   // of its notifications
+    size_t count = 0;  // of its notifications
   };
   // What this process knows about one target. It has at most one request under way.
   struct Channel {

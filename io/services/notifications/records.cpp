@@ -15,8 +15,8 @@ std::string Notification::id() const {
 }
 
 Batch& Batch::unchanged(std::string_view prefix, std::string_view name, Index revision) {
-  op_.compare.push_back({std::string(prefix).append(name), CompareTarget::kModRevision, CompareRelation::kEqual,
-                         revision.value, Blob()});
+  op_.compare.push_back({std::string(prefix).append(name), CompareTarget::kModRevision,
+                         CompareRelation::kEqual, revision.value, Blob()});
   return *this;
 }
 

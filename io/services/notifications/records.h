@@ -60,7 +60,8 @@ struct Target {
 
   void serialize(auto& ar) {
     ar(kind, Kind::kHeartbeat);
-    for (std::string* text : {&host, &wrapped_access, &authority, &sender, &cluster}) ar(*text, kStoredBytesMax);
+    for (std::string* text : {&host, &wrapped_access, &authority, &sender, &cluster})
+      ar(*text, kStoredBytesMax);
     ar(recipients, kStoredItemsMax, 4, kStoredBytesMax);
     ar(created_ms);
   }
@@ -187,7 +188,8 @@ struct Stored : Record {
 };
 
 template <typename Record>
-[[nodiscard]] Stored<Record> stored(const StateView& state, std::string_view prefix, std::string_view name = {}) {
+[[nodiscard]] Stored<Record> stored(const StateView& state, std::string_view prefix,
+                                    std::string_view name = {}) {
   const std::optional<KeyView> key = state.get(kNotificationNamespace, std::string(prefix).append(name));
   if (!key) return {};
   return {deserialized<Record>(key->value).value_or(Record{}), key->mod_revision};

@@ -45,12 +45,14 @@ std::string paragraph_of(const Notification& one) {
 
 // RFC 5322 section 3.3.
 std::string mail_date(int64_t unix_ms) {
-  constexpr std::array kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
+  constexpr std::array kMonths{"Jan", "Feb", "Mar", "Apr", "May", "Jun",
+                               "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"};
   const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(unix_ms)};
   const std::chrono::year_month_day date(std::chrono::floor<std::chrono::days>(time));
   return std::to_string(static_cast<unsigned>(date.day())) + " " +
-         kMonths.at(static_cast<unsigned>(date.month()) - 1) + " " + std::to_string(static_cast<int>(date.year())) +
-         " " + rfc3339_seconds(unix_ms / 1000).substr(11, 8) + " +0000";
+         kMonths.at(static_cast<unsigned>(date.month()) - 1) + " " +
+         std::to_string(static_cast<int>(date.year())) + " " + rfc3339_seconds(unix_ms / 1000).substr(11, 8) +
+         " +0000";
 }
 
 }  // namespace
@@ -76,7 +78,8 @@ const Notification& Message::foremost() const {
 
 std::string Message::link_to(const Notification& one) const {
   if (public_url.empty()) return "";
-  return public_url + "/#/history" + (one.alert.event.empty() ? "" : "?event=" + percent_encoded(one.alert.event));
+  return public_url + "/#/history" +
+         (one.alert.event.empty() ? "" : "?event=" + percent_encoded(one.alert.event));
 }
 
 std::string Message::link() const {
@@ -87,8 +90,8 @@ std::string title_of(const Message& message) {
   const size_t host = message.public_url.find("//");
   const std::string cluster =
       host == std::string::npos ? message.cluster.substr(0, 8) : message.public_url.substr(host + 2);
-  const auto count = std::ranges::count_if(message.notifications,
-                                           [&](const Notification& one) { return !message.is_outdated(one); });
+  const auto count = std::ranges::count_if(
+      message.notifications, [&](const Notification& one) { return !message.is_outdated(one); });
   return "[Patronus " + one_line(cluster, kTitleTextBytesMax) + "] " +
          headline_of(message.foremost(), kTitleTextBytesMax) +
          (count > 1 ? " (and " + std::to_string(count - 1) + " more)" : "");
@@ -102,7 +105,8 @@ std::vector<std::string> paragraphs_of(const Message& message) {
   // Each gets at least a headline. The first ones get the details, as long as those fit.
   std::vector<std::string> paragraphs;
   size_t bytes = 0;
-  for (const Notification* one : current) bytes += paragraphs.emplace_back(headline_of(*one, kTitleTextBytesMax)).size();
+  for (const Notification* one : current)
+    bytes += paragraphs.emplace_back(headline_of(*one, kTitleTextBytesMax)).size();
   for (size_t i = 0; i < current.size(); ++i) {
     std::string whole = paragraph_of(*current[i]);
     bytes += whole.size() - paragraphs[i].size();
@@ -115,7 +119,8 @@ std::vector<std::string> paragraphs_of(const Message& message) {
 
 std::string text_of(const Message& message) {
   std::string text;
-  for (const std::string& paragraph : paragraphs_of(message)) text += (text.empty() ? "" : "\n\n") + paragraph;
+  for (const std::string& paragraph : paragraphs_of(message))
+    text += (text.empty() ? "" : "\n\n") + paragraph;
   return text + (message.link().empty() ? "" : "\n" + message.link());
 }
 

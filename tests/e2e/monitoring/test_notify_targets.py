@@ -120,7 +120,7 @@ class Targets(Ctl):
     def test_a_target_survives_a_new_secret_and_waits_for_confirmation_after_a_restore(self) -> None:
         self.start()
         node, secret = self.cluster.nodes[0], self.cluster.authority.secret
-        self.ok(self.ctl("notify", "add", "alive", self.web.url, "--kind", "heartbeat"))
+        self.ok(self.ctl("notify", "add", "alive", self.web.url, "--kind", "Heartbeat"))
         wait_for("a heartbeat", lambda: self.web.requests)
         new = self.ok(self.user.run("secret", "new"))
         secret.write_text(secret.read_text() + new)

@@ -38,7 +38,8 @@ std::string notify_kind_name(contract::NotifyKind kind) {
 
 // Without the line end that an editor or echo adds.
 std::string notify_file_text(const std::string& path) {
-  std::string text = plain_text(content_of(read_input(path, 2 * contract::kNotifyAuthorityBytesMax), "", kUsage));
+  std::string text =
+      plain_text(content_of(read_input(path, 2 * contract::kNotifyAuthorityBytesMax), "", kUsage));
   while (text.ends_with('\n')) text.pop_back();
   if (text.empty()) throw Stop{kUsage, (path == "-" ? "standard input" : path) + " is empty"};
   return text;
@@ -46,6 +47,7 @@ std::string notify_file_text(const std::string& path) {
 
 contract::WantedNotifyTarget wanted_notify_target(const NotifyGiven& given) {
   contract::WantedNotifyTarget target = given.target;
+  target.kind = ascii_lower(target.kind);
   if (target.url.empty() == given.url_file.empty())
     throw Stop{kUsage, "give a name, and either a URL or --url-file: patronusctl notify add NAME URL"};
   const std::string url_file = target.url == "-" ? "-" : given.url_file;
@@ -62,7 +64,8 @@ contract::WantedNotifyTarget wanted_notify_target(const NotifyGiven& given) {
 }
 
 // Prints the result for people, and adds it to `results` for programs. Returns whether it was delivered.
-bool send_notify_test(Cluster& cluster, const std::string& name, const std::string& node, picojson::array& results) {
+bool send_notify_test(Cluster& cluster, const std::string& name, const std::string& node,
+                      picojson::array& results) {
   const auto test = call(cluster, to(contract::kTestNotifyTarget, name).query("node", node));
   results.push_back(json_of(test));
   results.back().get<picojson::object>()["name"] = picojson::value(name);
@@ -79,7 +82,8 @@ int notify_add(Cluster& cluster, const NotifyGiven& given) {
   const auto added = call(cluster, to(contract::kAddNotifyTarget).with(wanted_notify_target(given)));
   Rows rows{{"target", added->name}, {"kind", notify_kind_name(added->kind)}, {"host", added->host}};
   if (!added->to.empty()) rows.emplace_back("to", shown(added->to));
-  if (!added->secret.empty()) rows.emplace_back("secret", added->secret + " (signs its requests; shown only now)");
+  if (!added->secret.empty())
+    rows.emplace_back("secret", added->secret + " (signs its requests; shown only now)");
   if (!given.tests) rows.emplace_back("to test it", "patronusctl notify test " + added->name);
   tell_rows(cluster, added, rows);
   picojson::array results;
@@ -98,14 +102,16 @@ int notify_list(Cluster& cluster) {
     return tell(cluster, all, "there is no target; add one with patronusctl notify add NAME URL");
   Table rows;
   for (const contract::NotifyTarget& one : all->targets)
-    rows.push_back({one.name, notify_kind_name(one.kind), one.host, shown(one.delivered_at), shown(one.waiting),
-                    notify_target_state(one)});
+    rows.push_back({one.name, notify_kind_name(one.kind), one.host, shown(one.delivered_at),
+                    shown(one.waiting), notify_target_state(one)});
   print_table({"NAME", "KIND", "HOST", "DELIVERED", "WAITING", "STATE"}, rows);
   if (all->paused_until.unix_ms != 0)
     print_line("paused by " + shown(all->paused_by) + " until " + shown(all->paused_until) +
                "; patronusctl notify resume ends that");
   if (all->needs_confirmation)
-    print_line("this cluster was restored, recovered or forked; if it replaces the original, run patronusctl notify resume");
+    print_line(
+        "this cluster was restored, recovered or forked; if it replaces the original, run patronusctl notify "
+        "resume");
   return kOk;
 }
 
@@ -159,16 +165,20 @@ int notify_resume(Cluster& cluster) {
 void add_notify_commands(const Verb& top) {
   auto& given = top.keep<NotifyGiven>();
   contract::WantedNotifyTarget& target = given.target;
-  const Verb notify = top.group("notify", "Notifications of problems, by webhook, chat or mail; for administrators.");
+  const Verb notify =
+      top.group("notify", "Notifications of problems, by webhook, chat or mail; for administrators.");
   notify.add(
       "add", "Adds a target. Its URL is stored encrypted, and never shown again.", {notify_add, given},
       {{"NAME", target.name, "your name for the target"},
        Option("URL", target.url, "https://…, or smtp://… for mail; - reads standard input").required(false),
-       Option("--kind", target.kind, "[what the URL shows, else webhook]").one_of(contract::kNotifyKind.choices).in_any_case(),
+       Option("--kind", target.kind, "[what the URL shows, else webhook]")
+           .one_of(contract::kNotifyKind.choices)
+           .in_any_case(),
        {"--test", given.tests, "also send a test"},
        {"--url-file", given.url_file, "file of the URL, instead of the argument"},
        {"--secret-file", given.secret_file,
-        "file of the password for --user, of a webhook's key [a new one], or else of a bearer token; - reads standard input"},
+        "file of the password for --user, of a webhook's key [a new one], or else of a bearer token; - reads "
+        "standard input"},
        {"--user", target.user, "for the login at the target"},
        Option("--to", target.to, "recipient of mail; may be repeated").with_commas().repeated(),
        {"--from", target.from, "sender of mail [--user, or the first recipient]"},
@@ -181,7 +191,8 @@ void add_notify_commands(const Verb& top) {
              {{"NAME", target.name}, {"--dry-run", given.dry_run, "says what would be removed"}});
   notify.add("pause", "Sends nothing for a while, for planned work.", {notify_pause, given},
              {{"DURATION", given.duration, "such as 30m or 2h"}});
-  notify.add("resume", "Ends a pause, and confirms the targets of a restored or forked cluster.", notify_resume);
+  notify.add("resume", "Ends a pause, and confirms the targets of a restored or forked cluster.",
+             notify_resume);
 }
 
 }  // namespace patronus::ctl
