@@ -22,10 +22,6 @@ CHAINED = re.compile(r"[;|&`]|\$\(")
 DONE = {"nodes", "balancers", "certificate", "backups", "notifications"}
 
 
-def other_than(name: str) -> str:
-    return next(node for node in NODES if node != name)
-
-
 @unittest.skipUnless(os.geteuid() == 0, "machines out of namespaces need root")
 class ThreeMachines(Case):
     def test_one_installation(self) -> None:
@@ -54,12 +50,11 @@ class ThreeMachines(Case):
             raise
 
     def in_turn(self) -> Iterator[str]:
-        """Each machine once, and the one that has the address as soon as possible."""
-        left = list(NODES)
-        while left:
-            holder = self.site.holder()
-            name = holder if holder in left else left[0]
-            left.remove(name)
+        """Each machine once: first one with neither address nor leader, then one with both, then the third."""
+        holder = self.site.holder()
+        first, third = (name for name in NODES if name != holder)
+        for name, leader in ((first, third), (holder, holder), (third, first)):
+            self.site.make_leader(leader)
             yield name
             self.site.wait_until_whole()
 
@@ -108,17 +103,17 @@ class ThreeMachines(Case):
             self.manual.sh(name, "mv /usr/sbin/away /usr/sbin/haproxy")
 
     def each_machine_loses_power(self) -> None:
-        for turn, name in enumerate(self.in_turn()):
-            self.site.make_leader(name if turn == 0 else other_than(name))
+        for name in self.in_turn():
             with self.under_load() as traffic:
                 self.machines[name].switch_off()
                 traffic.wait_until_all_work()
                 self.machines[name].switch_on()
                 self.site.wait_until_whole()
+            self.assertEqual([failure for failure in traffic.failures("HTTPS") if "Timeout" in failure], [],
+                             "HAProxy gives a dead machine up sooner than a slow node")
 
     def each_machine_is_restarted(self) -> None:
-        for turn, name in enumerate(self.in_turn()):
-            self.site.make_leader(name if turn == 0 else other_than(name))
+        for name in self.in_turn():
             with self.under_load() as traffic:
                 self.machines[name].shut_down()
                 traffic.wait_until_all_work()

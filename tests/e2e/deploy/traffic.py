@@ -20,6 +20,8 @@ from websocket import FINAL, PING, WebSocket
 NAMESPACE = "traffic"
 PAUSE_SECONDS = 0.05
 STEADY_STEPS = 5
+# Less than HAProxy waits for a node's answer, so that a test can show that a request doesn't wait for that timeout.
+PATIENCE_SECONDS = 11.0
 
 
 class Failure(Exception):
@@ -65,7 +67,7 @@ class Browser(Visitor):
     def __init__(self, front: Client, node: str) -> None:
         super().__init__(front)
         self._cookie = f"{SERVER_COOKIE}={node}"
-        self._connection = http.client.HTTPSConnection(front.host, front.port, timeout=TIMEOUT_SECONDS, context=front.context)
+        self._connection = http.client.HTTPSConnection(front.host, front.port, timeout=PATIENCE_SECONDS, context=front.context)
 
     def step(self, key: str) -> None:
         self._ask("PUT", key, key.encode(), {"Idempotency-Key": key})
