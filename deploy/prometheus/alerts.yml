@@ -189,6 +189,17 @@ groups:
             The process or its machine is down, or Prometheus can't reach it. Start it. `patronusctl node list` shows whether the
             other nodes hear it; if it never comes back, use `patronusctl node remove`.
 
+      - alert: BalancerDown
+        expr: max by (balancer) (patronus_balancer_up) == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Load balancer {{ $labels.balancer }} doesn't work
+          description: >-
+            Its machine, its HAProxy or its agent is down; `patronusctl balancer list` shows which. If it never comes back, use
+            `patronusctl balancer remove`.
+
       - alert: NodeNotReady
         expr: patronus_ready == 0 or (min_over_time(patronus_ready[2m]) == 0 and changes(patronus_ready[4m]) >= 3)
         for: 10m

@@ -461,3 +461,16 @@ tests:
           - {labels: '{alertname="NodeNotReady",instance="b"}', value: 1}
           - {labels: '{alertname="BackupFails",instance="b"}', value: 1}
       - {eval_time: 16m, expr: 'ALERTS{alertname=~"Node.*|Backup.*"}'}
+
+  - name: a load balancer is down only if no node hears it
+    interval: 30s
+    input_series:
+      - {series: 'patronus_balancer_up{job="patronus",instance="a",balancer="dead"}', values: 0x20}
+      - {series: 'patronus_balancer_up{job="patronus",instance="b",balancer="dead"}', values: 0x20}
+      - {series: 'patronus_balancer_up{job="patronus",instance="a",balancer="far"}', values: 0x20}
+      - {series: 'patronus_balancer_up{job="patronus",instance="b",balancer="far"}', values: 1x20}
+    promql_expr_test:
+      - eval_time: 6m
+        expr: ALERTS{alertname="BalancerDown"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="BalancerDown",alertstate="firing",severity="warning",balancer="dead"}', value: 1}

@@ -30,9 +30,10 @@ struct AuditedKeys {
   const char* put;
   const char* deletion;
 };
+constexpr AuditedKeys kBalancerKeys{kJoinNamespace, "balancer.", "balancer.add", "balancer.remove"};
 constexpr std::array<AuditedKeys, 6> kAuditedKeys{{
     {kJoinNamespace, "token.", "node.invite", "node.uninvite"},
-    {kJoinNamespace, "balancer.", "balancer.add", "balancer.remove"},
+    kBalancerKeys,
     {kJoinNamespace, "front.settings", "balancer.set", "balancer.set"},
     {kJoinNamespace, "front.certificate", "balancer.certificate.set", "balancer.certificate.unset"},
     {kNotificationNamespace, "target.", "notify.add", "notify.remove"},
@@ -49,13 +50,24 @@ const AuditedKeys* audited_keys(const WriteOp& op) {
   return row == kAuditedKeys.end() ? nullptr : &*row;
 }
 
-// Nodes write these keys too, which is no action of an operator.
+Audited audit_step(const AuditedKeys& keys, const BatchStep& step) {
+  return audited(step.kind == StepKind::kDelete ? keys.deletion : keys.put,
+                 shortened(step.key.substr(keys.prefix.size()), limits::kAuditObjectBytesMax));
+}
+
+// Of what nodes write there by themselves, only the enrolment of a load balancer is somebody's action.
 Audited audit_keys(const Command& command, protocol::Version version) {
-  const AuditedKeys* keys = audited_keys(command.op);
-  if (keys == nullptr || !command.authority || version < protocol::kBalancers) return std::nullopt;
-  const BatchStep& step = std::get<BatchOp>(command.op).then.front();
-  return audited(step.kind == StepKind::kDelete ? keys->deletion : keys->put,
-                 shortened(step.key.substr(keys->prefix.size()), limits::kAuditObjectBytesMax));
+  const auto* batch = std::get_if<BatchOp>(&command.op);
+  if (batch == nullptr || version < protocol::kBalancers) return std::nullopt;
+  if (command.authority) {
+    const AuditedKeys* keys = audited_keys(command.op);
+    return keys == nullptr ? std::nullopt : audit_step(*keys, batch->then.front());
+  }
+  if (batch->ns != kBalancerKeys.ns) return std::nullopt;
+  const auto enrolment = std::ranges::find_if(batch->then, [](const BatchStep& step) {
+    return step.kind == StepKind::kPut && step.key.starts_with(kBalancerKeys.prefix);
+  });
+  return enrolment == batch->then.end() ? std::nullopt : audit_step(kBalancerKeys, *enrolment);
 }
 
 // As many grants as fit.

@@ -90,7 +90,7 @@ std::optional<std::string> check_server_certificate(X509* certificate, int64_t n
     return "the certificate is not valid before " + rfc3339_seconds(not_before(certificate));
   if (X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
     return "the certificate is not for a TLS server";
-  if (describe(certificate).names.empty())
+  if (served_info_of(certificate).names.empty())
     return "the certificate has no subject alternative name, so clients refuse it";
   return std::nullopt;
 }

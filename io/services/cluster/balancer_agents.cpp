@@ -130,16 +130,20 @@ std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
   return is_other_machine ? replace_acme_keys(node, change) : std::nullopt;
 }
 
-// Fills in the shared settings that are blank.
-std::optional<Problem> adopt_front_settings(const ClusterService& node,
-                                            const contract::BalancerEnrolment& wanted,
+// Fills in the shared settings that are blank. Users' links lead to the host, so an invitation may do that
+// only for the first load balancer.
+std::optional<Problem> adopt_front_settings(const ClusterService& node, const CheckedEnrolment& enrolment,
                                             FrontSettings& settings) {
-  if (settings.host.empty()) settings.host = wanted.host;
-  if (settings.virtual_address.empty()) settings.virtual_address = wanted.virtual_address;
+  const contract::BalancerEnrolment& wanted = enrolment.wanted;
+  if (!enrolment.invitation || stored_balancers(node.state).empty()) {
+    if (settings.host.empty()) settings.host = wanted.host;
+    if (settings.virtual_address.empty()) settings.virtual_address = wanted.virtual_address;
+  }
   if (!wanted.virtual_address.empty() &&
       FrontSettings{"", {}, wanted.virtual_address}.virtual_ip() != settings.virtual_ip()) {
+    const std::string present = settings.virtual_address.empty() ? "not set" : settings.virtual_address;
     return Problem::conflict("other_virtual_address",
-                             "the cluster's virtual address is " + settings.virtual_address +
+                             "the cluster's virtual address is " + present +
                                  "; leave it out here, or change it with patronusctl balancer set");
   }
   if (wanted.address == settings.virtual_ip()) {
@@ -158,15 +162,13 @@ std::variant<Problem, JoinResponder> plan_enrolment(ClusterService& node, const 
   if (enrolment.invitation) {
     std::vector<std::string> names = wanted.names;
     names.insert(names.end(), {wanted.host, wanted.address});
-    const InvitedMachine machine{
-        *enrolment.invitation, contract::InvitationKind::kBalancer, wanted.name,
-        "enrolment\n" + wanted.name + '\n' + enrolment.credential_hash + '\n' + enrolment.key_name,
-        std::move(names)};
+    const InvitedMachine machine{*enrolment.invitation, contract::InvitationKind::kBalancer, wanted.name,
+                                 "enrolment\n" + contract::to_json(wanted), std::move(names)};
     if (auto refusal = use_invitation(node, machine, change, now)) return std::move(*refusal);
   }
   if (auto refusal = replace_earlier_balancers(node, enrolment, change, now)) return std::move(*refusal);
   FrontSettings settings = front_settings(node.state);
-  if (auto refusal = adopt_front_settings(node, wanted, settings)) return std::move(*refusal);
+  if (auto refusal = adopt_front_settings(node, enrolment, settings)) return std::move(*refusal);
   StoredBalancer stored{wanted.address, wanted.node, wanted.names, enrolment.credential_hash,
                         enrolment.key_name};
   if (!wanted.host.empty() && wanted.host != settings.host) stored.names.push_back(wanted.host);
@@ -174,7 +176,10 @@ std::variant<Problem, JoinResponder> plan_enrolment(ClusterService& node, const 
   auto issued = sign_for_machine(
       node, {{}, {}, wanted.certificate_request, {}, names_for_agent(settings, stored), 0}, now);
   if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
-  change.put(std::string(kBalancerPrefix) + wanted.name, serialized(stored));
+  // A repeated request gets no second audit record.
+  const std::string key = std::string(kBalancerPrefix) + wanted.name;
+  const std::optional<KeyView> present = node.state.get(kJoinNamespace, key);
+  if (!present || present->value != serialized(stored)) change.put(key, serialized(stored));
   change.depend_on(kFrontSettingsKey);
   change.put(kFrontSettingsKey, serialized(settings));
   return [&node, stored, made = std::get<auth::NodeIssuer::Issued>(std::move(issued))](Now later) -> Step {

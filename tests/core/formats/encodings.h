@@ -11,6 +11,11 @@
 #include "io/services/cluster/join_records.h"
 #include "tests/core/formats/layout.h"
 #include "tests/core/formats/samples.h"
+#ifdef HAS_VERSION_3
+#include "io/services/cluster/balancer_records.h"
+#include "io/services/events/records.h"
+#include "io/services/notifications/records.h"
+#endif
 
 namespace patronus::formats {
 
@@ -277,11 +282,36 @@ inline void add_records(int version, Lines& lines) {
             "name", UserRole::kMember, {}, 10, 11, "maker", "", "", {}, std::vector<std::string>{"host"}});
     add("UnknownCost", SiteEndpoint{"192.0.2.1:7", "lte", SiteEndpoint::kUnknownCost});
     add("BackupRecord", BackupRecord{"change", {{"s3://bucket/path", "wrapped"}}});
+    add("StoredBalancer", api::StoredBalancer{"address", "node", {"name"}, "hash", "key"});
+    add("FrontSettings", api::FrontSettings{"host", {"name"}, "address"});
+    add("FrontCertificate", api::FrontCertificate{});
+    add("NotifyAccess", notify::Access{});
+    add("NotifyTarget", notify::Target{});
+    add("NotifyProgress", notify::Progress{});
+    add("NotifyHealth", notify::TargetHealth{});
+    add("NotifyQuietTime", notify::QuietTime{});
+    add("NotifyOutages", notify::Outages{});
+    const contract::ClusterEvent event{.id = "id",
+                                       .code = "code",
+                                       .text = "text",
+                                       .remedy = "remedy",
+                                       .command = "command",
+                                       .began_at = {4},
+                                       .ended_at = {5}};
+    lines.push_back("record Event " + hex(encode(events::StoredEvent{1, 2, std::chrono::seconds(3), event})));
+    lines.push_back("record EventHead " + hex(encode(events::Head{1, Index{2}, {3}})));
   }
 #endif
   lines.push_back("record StoredAuthority " +
                   hex(encode(api::StoredAuthority{"certificate", "key", "roots", "pin", 8})));
+#ifdef HAS_VERSION_3
+  lines.push_back("record StoredToken " + hex(encode(api::StoredToken{9, false, 1, {{"used", ""}}})));
+  if (version >= 3)
+    lines.push_back("record CountedToken " +
+                    hex(encode(api::StoredToken{9, true, 2, {{"used", "name"}}, "code"})));
+#else
   lines.push_back("record StoredToken " + hex(encode(api::StoredToken{9, "used"})));
+#endif
 }
 
 inline Lines encodings(int version) {

@@ -13,7 +13,7 @@ import unittest
 from pathlib import Path
 from typing import Optional
 
-from case import SharedClusterCase, main
+from case import Case, SharedClusterCase, main
 from cluster import ADMIN, Cluster, Node, binary
 from full_disk import SmallDisk
 from monitoring import MonitoredCluster, Prometheus
@@ -312,6 +312,29 @@ class Alerts(SharedClusterCase):
             node.start()
         self.prometheus.wait_firing()
         self.saw("one, two, and all three")
+
+
+class OfEnrolledBalancers(Case):
+    def test_one_without_haproxy(self) -> None:
+        cluster = MonitoredCluster()
+        assert cluster.authority is not None
+        node, tls = cluster.nodes[0], cluster.authority.certificate.parent
+        node.environment["PATRONUS_NODE_CA"] = str(tls / "node-ca.pem")
+        with cluster.start():
+            assert cluster.prometheus is not None
+            token = wait_for("an invitation", lambda: node.post("/api/v1/cluster/join-tokens").json().get("token"))
+            request = subprocess.run(["openssl", "req", "-new", "-newkey", "rsa:2048", "-nodes", "-keyout", tls / "front.key", "-subj", "/CN=x"],
+                                     capture_output=True, text=True, check=True).stdout
+            credential = "c" * 43
+            self.assert_status(node.post("/api/v1/balancer/enrolment",
+                                         {"name": "front", "address": "10.0.0.5", "credential": credential, "certificate_request": request},
+                                         {"Authorization": "Join " + token.split(".")[0]}), 200)
+            self.assert_status(node.post("/api/v1/balancer/report",
+                                         {"revision": 0, "haproxy_runs": False, "ready_nodes": 0, "holds_address": False},
+                                         {"Authorization": "Balancer " + credential}), 200)
+            cluster.prometheus.wait_firing("BalancerDown")
+            self.assert_status(node.ask("DELETE", "/api/v1/cluster/balancers/front"), 204)
+            cluster.prometheus.wait_firing()
 
 
 if __name__ == "__main__":

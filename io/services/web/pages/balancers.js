@@ -62,7 +62,7 @@ function remove(all, one) {
     danger: true,
     label: "Remove load balancer",
     confirm: one.name,
-    text: `The cluster forgets it, and revokes its credential and its certificate.${one.node ? ` The node ${one.node} on its machine stays.` : ""} To come back, it must be set up again.`,
+    text: `The cluster forgets it, and gives it no certificate again. Those that it has stay valid until they expire or you revoke them.${one.node ? ` The node ${one.node} on its machine stays.` : ""} To come back, it must be set up again.`,
     effects: [["Load balancers that work", working.length, working.filter(each => each !== one).length]],
     command: `patronusctl balancer remove ${quoted(one.name)}`,
     run: async () => {

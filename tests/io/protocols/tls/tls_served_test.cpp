@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 #include <openssl/core_names.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 
 #include <string>
 #include <variant>
@@ -58,6 +59,17 @@ TEST_F(ServedChain, FilesAsPeopleSaveThemGiveTheSameChain) {
   EXPECT_EQ(info.names, std::vector<std::string>{"www.example.org"});
   EXPECT_EQ(info.fingerprint, served_info(leaf_).value().fingerprint);
   EXPECT_NE(info.fingerprint, served_info(issuer_.certificate).value().fingerprint);
+}
+
+TEST_F(ServedChain, ANameThatIsTooLongCountsAsNone) {
+  const Certificate leaf = std::move(std::get<0>(parse_certificates(leaf_)).front());
+  X509_EXTENSION_free(X509_delete_ext(leaf.get(), X509_get_ext_by_NID(leaf.get(), NID_subject_alt_name, -1)));
+  const std::string name = "DNS:" + std::string(254, 'a');
+  X509_EXTENSION* names = X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_alt_name, name.c_str());
+  ASSERT_EQ(X509_add_ext(leaf.get(), names, -1), 1);
+  X509_EXTENSION_free(names);
+  ASSERT_GT(X509_sign(leaf.get(), own_.get(), EVP_sha256()), 0);
+  expect_error(checked(to_pem(leaf.get()), key_), "no subject alternative name");
 }
 
 TEST_F(ServedChain, EachMistakeIsNamed) {

@@ -37,6 +37,23 @@ TEST_F(Balancers, AnInvitationEnrolsAsManyAsItsCountAndGivesNoSecret) {
   EXPECT_EQ(report("one").balancers.size(), 2U);
 }
 
+TEST_F(Balancers, AUsedInvitationChangesNothingAndOnlyTheFirstSetsTheHost) {
+  const std::string invitation = invite(R"({"kind":"balancer","count":2})");
+  ASSERT_EQ(enrol(enrolment("one", 1), invitation).outcome(), "200");
+  ASSERT_EQ(enrol(enrolment("one", 1), invitation).outcome(), "200");
+  contract::BalancerEnrolment second = enrolment("two", 2);
+  second.host = "elsewhere.example.org";
+  ASSERT_EQ(enrol(second, invitation).outcome(), "200");
+  EXPECT_EQ(list().host, "");
+  EXPECT_EQ(enrol(enrolment("one", 9), invitation).outcome(), "401 invalid_join_token");
+  EXPECT_FALSE(trusts("10.0.0.9"));
+  Names enrolled;
+  for (const auto& [index, record] : state().tables().audit_log().rows()) {
+    if (record.action == "balancer.add") enrolled.push_back(record.object);
+  }
+  EXPECT_EQ(enrolled, (Names{"one", "two"}));
+}
+
 TEST_F(Balancers, AllThatEnrolAtOnceAreEnrolledUpToTheLimit) {
   const std::string invitation = invite(R"({"kind":"balancer","count":32})");
   std::vector<ConnId> asking;
