@@ -88,7 +88,7 @@ const columns = all => [
       one.holds_address && h("span", { class: "badge leader" }, "virtual address"),
       !one.enrolled && h("span", { class: "badge" }, "not enrolled"),
       h("span", { class: "narrow" }, state_view(one)),
-      one.enrolled && under([one.address, one.ready_nodes != null && ` · ${count(one.ready_nodes, "ready node")}`]),
+      one.address !== one.name && under([one.address, one.ready_nodes != null && ` · ${count(one.ready_nodes, "ready node")}`]),
       one.certificate && under(["Certificate: ", certificate_view(one)]),
     ],
   },

@@ -192,7 +192,7 @@ export function timeline_card() {
   const is_cut = entries.length > entries_wanted;
   // A node of an older release has no events, which the card of open events says.
   const missing = [app.data.events?.problem?.status !== 404 && pending("events"), may("admin") && pending("audit")].find(Boolean);
-  const end = complete_from > 0 ? `Nothing ${entries.length ? "else " : ""}since ${time_of(complete_from)}.` : entries.length ? "The cluster keeps nothing older." : "Nothing matches.";
+  const end = complete_from > 0 ? `Nothing ${entries.length ? "else " : ""}since ${time_of(complete_from)}.` : entries.length ? "No older entries." : "Nothing matches.";
   return card(
     "Timeline",
     h(

@@ -77,11 +77,11 @@ export function invite(kind) {
 /** @param {Invitation} invitation */
 const revoke = ({ id }) =>
   ask({
-    title: `Revoke the invitation ${id}`,
+    title: "Revoke the invitation",
     danger: true,
     label: "Revoke invitation",
     text: "No other machine can join with it. Those that have joined stay.",
-    command: `patronusctl node uninvite ${quoted(id)}`,
+    command: `patronusctl node uninvite ${id.startsWith("-") ? "-- " : ""}${quoted(id)}`,
     run: async () => {
       await write("DELETE", `${PATH}/${encodeURIComponent(id)}`, undefined, { keyed: false });
       expire("invitations");
@@ -103,12 +103,12 @@ const COLUMNS = [
   {
     name: "Invitation",
     class: "wrap",
-    width: "20%",
+    width: "34%",
     value: one => one.id,
-    view: one => [h("code", {}, one.id), under(`${KINDS[one.kind] ?? one.kind}, used by ${use_of(one)}`), under(["expires ", expiry(one)])],
+    view: one => [h("code", { class: "line" }, one.id), under(`${KINDS[one.kind] ?? one.kind}, used by ${use_of(one)}`), under(["expires ", expiry(one)])],
   },
   { name: "For", class: "middle", value: one => KINDS[one.kind] ?? one.kind },
-  { name: "Used by", class: "middle wrap", width: "30%", value: use_of },
+  { name: "Used by", class: "middle wrap", width: "25%", value: use_of },
   { name: "Expires", class: "middle", value: one => one.expires_at, view: expiry },
   {
     name: "Actions",

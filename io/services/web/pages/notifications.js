@@ -2,7 +2,6 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { may } from "./api.js";
-import { needs_version_3 } from "./forms.js";
 import { named } from "./network.js";
 import { KINDS, add_target, confirm_targets, pause, remove_target, resume, test_target } from "./notification_forms.js";
 import { ago, button, card, command, count, empty, icon, isolated, pending, since, state, table, time_of, title, under } from "./ui.js";
@@ -14,7 +13,7 @@ import { ago, button, card, command, count, empty, icon, isolated, pending, sinc
  */
 
 /** @type {(label: string, onclick: () => unknown, more?: object) => object} */
-const admin_button = (label, onclick, more) => button(label, onclick, { role: "admin", why_not: needs_version_3(), ...more });
+const admin_button = (label, onclick, more) => button(label, onclick, { role: "admin", ...more });
 
 /** @type {(all: Notifications, target: Target) => [string, unknown]} */
 function condition(all, target) {
@@ -100,7 +99,7 @@ export const notifications = {
     const { value: all, problem } = app.data.notifications ?? {};
     if (!may("admin"))
       return [title("Notifications"), only("Only administrators see the targets", "The History page has the events that are sent to them.", h("a", { href: "#/history" }, "History"))];
-    if (!all && problem && (problem.status === 404 || needs_version_3()))
+    if (app.data.status?.value?.cluster_version < 3 || (!all && problem?.status === 404))
       return [title("Notifications"), only("No notifications yet", "The cluster can send them once the upgrade of all nodes is finished.")];
     if (!all) return [title("Notifications"), pending("notifications")];
     return [
