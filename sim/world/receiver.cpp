@@ -1,6 +1,7 @@
 #include "sim/world/receiver.h"
 
 #include <chrono>
+#include <string>
 #include <utility>
 #include <variant>
 
@@ -17,6 +18,10 @@ void Receiver::take(const WebRequest& request, std::function<void(const WebAnswe
   const bool is_taken = events_.now() >= down_until_;
   const bool is_response_lost = may_fail && tape_.chance(200);
   failures_ = is_taken && !is_response_lost ? 0 : failures_ + 1;
+  for (const std::string& header : request.headers) {
+    if (header.starts_with("webhook-timestamp: "))
+      last_timestamp_ = std::stoll(header.substr(header.find(' ')));
+  }
   const auto body =
       std::get<picojson::value>(json::parse(request.form, {.bytes_max = 1U << 20U, .members_max = 10'000}));
   for (const picojson::value& one : body.get("notifications").get<picojson::array>()) {

@@ -1,6 +1,7 @@
 // A webhook's receiver. It is sometimes slow or down, and loses some of its responses.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <vector>
@@ -29,11 +30,14 @@ class Receiver {
   void take(const WebRequest& request, std::function<void(const WebAnswer&)> respond);
   // In the order of their arrival.
   const std::vector<Attempt>& attempts() const { return attempts_; }
+  // Of the last request's signature, in Unix seconds.
+  int64_t last_timestamp() const { return last_timestamp_; }
 
  private:
   Events& events_;
   Track& tape_;
   Instant down_until_;
+  int64_t last_timestamp_ = 0;
   int failures_ = 0;  // in a row
   std::vector<Attempt> attempts_;
 };

@@ -38,6 +38,7 @@ std::vector<BatchOp> Notifier::step(bool leads, Now now) {
   }
   std::optional<BatchOp> end = is_reporting ? std::nullopt : outages_.own_end(now);
   if (!end && !is_reporting && leads) end = outages_.orphaned_end(first_created_ms, now);
+  if (!end && leads) end = outages_.skipped_number(happenings(), now);
   if (end) writes_.push_back(std::move(*end));
   return std::exchange(writes_, {});
 }
@@ -70,7 +71,7 @@ const Happenings& Notifier::happenings() {
 void Notifier::report_outage(Channel& channel, const Outage& outage, Now now) {
   const Target& target = channel.target;
   if (channel.delivery || now.mono < channel.next_try || target.kind == Kind::kHeartbeat) return;
-  if (is_paused(node_.state, node_.cluster_stamp(now).wall_ms)) return;
+  if (is_paused(node_.state, present_ms(node_, now))) return;
   const bool repeats = target.kind == Kind::kAlertmanager;
   if (std::ranges::count(outage.told, target.name) > 0 && (!repeats || now.mono < channel.next_beat)) return;
   std::vector<Notification> all;
@@ -92,7 +93,7 @@ void Notifier::lead(Channel& channel, Now now) {
   if (channel.result) store_result(channel, progress, now);
   const std::span waiting =
       std::span(progress.outbox).subspan(std::min(channel.delivered, progress.outbox.size()));
-  const bool is_quiet = is_paused(node_.state, node_.cluster_stamp(now).wall_ms);
+  const bool is_quiet = is_paused(node_.state, present_ms(node_, now));
   if (waiting.empty() && !is_quiet) refill_outbox(channel, progress, now);
   if (now.mono < channel.next_try) return;
   if (waiting.empty() || is_quiet) return beat(channel, progress, now);
@@ -107,7 +108,7 @@ void Notifier::store_result(Channel& channel, const Stored<Progress>& progress, 
   const std::string& name = channel.target.name;
   const std::string error = *std::exchange(channel.result, std::nullopt);
   const Stored<TargetHealth> known = stored<TargetHealth>(node_.state, kHealthPrefix, name);
-  const int64_t now_ms = node_.cluster_stamp(now).wall_ms;
+  const int64_t now_ms = present_ms(node_, now);
   if (error == known.error && (error.empty() ? known.delivered_ms : known.failing_since_ms) != 0) return;
   const int64_t since_ms = known.failing_since_ms != 0 ? known.failing_since_ms : now_ms;
   const TargetHealth health =
@@ -133,8 +134,7 @@ void Notifier::refill_outbox(Channel& channel, const Stored<Progress>& progress,
   if (groups && now.mono - *channel.waiting_since < kGroupWait) return;
   Batch batch;
   batch.unchanged(kProgressPrefix, target.name, progress.revision).put(kProgressPrefix, target.name, next);
-  if (!progress.outbox.empty())
-    batch.put(kHealthPrefix, target.name, TargetHealth{node_.cluster_stamp(now).wall_ms});
+  if (!progress.outbox.empty()) batch.put(kHealthPrefix, target.name, TargetHealth{present_ms(node_, now)});
   writes_.push_back(batch.take());
   channel.next_write = now.mono + kWritePatience;
 }
@@ -156,7 +156,7 @@ void Notifier::send(Channel& channel, Purpose purpose, std::span<const Notificat
     notifications = renamed;
   }
   const Message message{notifications, channel.target.cluster, node_.settings.values().public_url,
-                        node_.cluster_stamp(now).wall_ms};
+                        present_ms(node_, now)};
   channel.delivery = Delivery{kNotifierTicket + ++requests_, purpose, notifications.size()};
   std::optional<WebRequest> request = request_for(channel.target, message, node_.crypto);
   if (!request) return finish(channel, kLockedTarget, now);

@@ -6,15 +6,15 @@
 
 #include "core/base/limits.h"
 #include "io/services/events/records.h"
-#include "io/services/notifications/backlog.h"
 #include "io/services/notifications/limits.h"
 
 namespace patronus::notify {
 namespace {
 
 uint64_t next_outage_number(const StateView& state) {
-  uint64_t highest = 0;
-  for (const Outage& one : stored<Outages>(state, kOutagesKey).all) highest = std::max(highest, one.number);
+  const Stored<Outages> outages = stored<Outages>(state, kOutagesKey);
+  uint64_t highest = outages.skipped;
+  for (const Outage& one : outages.all) highest = std::max(highest, one.number);
   return highest + 1;
 }
 
@@ -56,6 +56,11 @@ std::optional<Outage> last_outage_in_history(const StateView& state, Duration sh
 
 }  // namespace
 
+int64_t present_ms(const api::View& node, Now now) {
+  const int64_t stamp_ms = node.cluster_stamp(now).wall_ms;
+  return node.gateway.vouches(now) ? stamp_ms : std::max(stamp_ms, now.wall.unix_ms);
+}
+
 void OutageWatch::observe(const Status& status, Now now) {
   is_due_ = false;
   if (outage_ && is_recorded(now)) {
@@ -93,7 +98,7 @@ void OutageWatch::note_report(const std::string& target, bool is_delivered, Now 
 }
 
 int64_t OutageWatch::cluster_time_of(Instant instant, Now now) const {
-  return node_.cluster_stamp(now).wall_ms - in_ms(now.mono - instant);
+  return present_ms(node_, now) - in_ms(now.mono - instant);
 }
 
 // An end that was recorded before this node's last report doesn't count: the target needs another all-clear.
@@ -126,6 +131,22 @@ std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
   orphaned_since_ = orphaned_since_.value_or(now.mono);
   if (now.mono - *orphaned_since_ < kOutageRecordWait) return std::nullopt;
   return record(std::move(*outage), now);
+}
+
+// It waits until orphaned_end() has nothing to record, since that needs the number that the reporter has
+// used.
+std::optional<BatchOp> OutageWatch::skipped_number(const Happenings& happenings, Now now) {
+  if (leader_changes_checked_ != node_.state.leader_changes() || now.mono < next_write_) return std::nullopt;
+  uint64_t last_end = 0;
+  for (const events::StoredEvent& one : happenings.events) {
+    if (one.ended > last_end && one.event.code == "silent") last_end = one.ended;
+  }
+  if (last_end <= happenings.outages.skipped_for) return std::nullopt;
+  next_write_ = now.mono + kWritePatience;
+  Stored<Outages> outages = stored<Outages>(node_.state, kOutagesKey);
+  outages.skipped = next_outage_number(node_.state);
+  outages.skipped_for = last_end;
+  return Batch().unchanged(kOutagesKey, "", outages.revision).put<Outages>(kOutagesKey, "", outages).take();
 }
 
 std::optional<BatchOp> OutageWatch::record(Outage outage, Now now) {

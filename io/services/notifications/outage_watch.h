@@ -7,9 +7,14 @@
 #include <string>
 
 #include "io/node/operations/view.h"
+#include "io/services/notifications/backlog.h"
 #include "io/services/notifications/records.h"
 
 namespace patronus::notify {
+
+// The cluster's time. Without a leader that may be as old as this node's last entry, so the machine's clock
+// counts if it is later.
+[[nodiscard]] int64_t present_ms(const api::View& node, Now now);
 
 class OutageWatch {
  public:
@@ -29,6 +34,8 @@ class OutageWatch {
   // For the leader: the write that ends an outage between two leaders for which no node has recorded an end.
   // The node that reported it may be dead. Outages that ended before `since_ms` concern no target.
   [[nodiscard]] std::optional<BatchOp> orphaned_end(int64_t since_ms, Now now);
+  // For the leader: the write that skips a number (Outages::skipped), if one is due.
+  [[nodiscard]] std::optional<BatchOp> skipped_number(const Happenings& happenings, Now now);
 
  private:
   [[nodiscard]] int64_t cluster_time_of(Instant instant, Now now) const;

@@ -158,7 +158,7 @@ struct QuietTime {
 
 // A time in which a node, or the whole cluster, had no majority. It is recorded when it is over.
 struct Outage {
-  uint64_t number = 0;  // the successor of the highest recorded one, so that all nodes know it beforehand
+  uint64_t number = 0;  // follows the highest recorded or skipped one, so all nodes know it beforehand
   Index recorded = {};  // rises from each record to the next
   std::string event = {};
   std::string code = {};
@@ -178,8 +178,16 @@ struct Outage {
 };
 struct Outages {
   std::vector<Outage> all = {};
+  // A node that was cut off may have used a number, and been stopped before it could record that. So a number
+  // is skipped whenever a silent node is back or removed.
+  uint64_t skipped = 0;      // the last such number
+  uint64_t skipped_for = 0;  // the sequence number of that event's end
 
-  void serialize(auto& ar) { ar(all, kStoredItemsMax, 1); }
+  void serialize(auto& ar) {
+    ar(all, kStoredItemsMax, 1);
+    ar(skipped);
+    ar(skipped_for);
+  }
 };
 
 template <typename Record>

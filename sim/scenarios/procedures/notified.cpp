@@ -172,9 +172,14 @@ void NotifiedCluster::lose_the_majority() {
   for (uint32_t n = 0; n < 3; ++n) nth(n).crash(tape_.chance(500));
   if (tape_.chance(300)) {
     for (uint32_t n = 3; n < 5; ++n) nth(n).crash(false);
+    pass(tape_.between(1s, 1h));
     for (uint32_t n = 3; n < 5; ++n) nth(n).start();
   }
   await("no_quorum", "firing", false);
+  // Receivers refuse a signature with an old time, such as that of a restarted node's last entry.
+  const int64_t age_s = nth(3).clock().wall.unix_ms / 1000 - receiver_.last_timestamp();
+  expect_that(age_s < 300,
+              "a node without a majority signs with a time that is " + std::to_string(age_s) + " s old");
   // Then no node of the next majority knows that the outage was reported.
   if (tape_.chance(400)) {
     for (uint32_t n = 3; n < 5; ++n) nth(n).crash(true);

@@ -144,6 +144,22 @@ TEST_F(NotifierTest, EachOutageThatANodeReportsHasItsOwnIdAndOneAllClear) {
   EXPECT_NE(keys[0], keys[1]);
 }
 
+TEST_F(NotifierTest, TheIdOfAReportThatWasNeverRecordedIsNotUsedAgain) {
+  add("ops");
+  const auto report = [&] {
+    api_.status = view_.control.node_status();
+    api_.status->writes = WriteService::kNoLeader;
+    const std::string id = body_of(run(20s).at(0)).get("id").to_str();
+    api_.status.reset();
+    replace_notifier();
+    return id;
+  };
+  const std::string first = report();
+  end(begin("silent"));
+  EXPECT_EQ(told(run(10s)), (Told{"silent firing", "silent resolved"}));
+  EXPECT_NE(report(), first);
+}
+
 TEST_F(NotifierTest, TargetsOfAnotherClusterGetNothingUntilTheyAreConfirmed) {
   add("ops");
   add("alive", R"(,"kind":"heartbeat")");
