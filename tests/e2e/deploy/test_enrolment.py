@@ -82,10 +82,10 @@ class Enrolment(Case):
         self.refused(NODE, f"patronusctl setup --yes --balancer --host {HOST}", f"run patronusctl balancer setup --host {HOST}")
         self.sh(NODE, f"patronusctl balancer setup --host {HOST} --virtual-address {SHARED}")
         self.sh(NODE, f"curl -sf --cacert {CA} https://{SHARED}/health/ready")
-        # This node wasn't set up for a load balancer, so it keeps its port until the operator does as the agent says.
+        # The node ran before its load balancer, so it keeps the port until it is restarted.
         self.sh(NODE, "patronusctl config set redis_listener on")
         wait_for("the agent's advice", lambda: "PATRONUS_REDIS_OWN_PORT=16379" in self.view(NODE).get("error", ""))
-        self.sh(NODE, "echo PATRONUS_REDIS_OWN_PORT=16379 >> /etc/patronus/patronusd.conf; systemctl restart patronusd")
+        self.sh(NODE, "systemctl restart patronusd")
         self.manual.wait(NODE, "patronusctl -o json balancer list | grep -E '\"redis_port\": ?6379'")
 
     def separate(self) -> None:

@@ -1,10 +1,12 @@
 // patronusctl balancer setup, renew, run and drain: the verbs that work on a load balancer's machine.
 #include "io/programs/patronusctl/client/commands.h"
 
+#include <fstream>
 #include <optional>
 #include <sstream>
 #include <string>
 
+#include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/balancer/agent.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/balancer/follow.h"
@@ -19,6 +21,7 @@
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/cluster/renew.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
 #include "io/protocols/auth/join_token.h"
 
@@ -30,6 +33,16 @@ struct BalancerGiven {
   Front front;
   std::string token;
 };
+
+// The node isn't restarted, since the cluster may not be able to spare it now.
+void leave_redis_port_to_haproxy(const std::string& config_file) {
+  const Config config = read_node(config_file);
+  if (config.redis_own_port != 0 || config.has_own_redis_address) return;
+  std::ofstream file(config_file, std::ios::app);
+  if (!(file << "\n" << kNodeSettings << std::flush))
+    throw Stop{kError, "'" + config_file + "' can't be written"};
+  print_warning("this load balancer can serve Redis clients only after systemctl restart patronusd");
+}
 
 int set_up_beside_node(const Connection& connection, const Front& front) {
   const std::string config_file = NodePlace().config_file();
@@ -44,6 +57,7 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
   or_stop(busy_port());
   start_node(config_file);
   report(enrol_beside_node(front, config_file, connection.request_timeout()), connection.format);
+  leave_redis_port_to_haproxy(config_file);
   return kOk;
 }
 
@@ -132,7 +146,10 @@ void add_balancer_commands(const Verb& top) {
       {{"--join", given.token, "a token that patronusctl node invite printed"},
        {"--host", front.host,
         "the name that clients use, such as dashboard.example.org [that of the other load balancers]"},
-       Option("--name", front.names, "another name or address that clients use; may be repeated").repeated(),
+       Option("--name", front.names,
+              "another name or address of this load balancer alone; may be repeated. balancer set --name "
+              "adds one for all")
+           .repeated(),
        {"--virtual-address", front.virtual_address,
         "an unused IP address that moves between the load balancers [that of the others]"},
        {"--address", front.address, "this machine's IP address [the one from which it reaches the nodes]"},

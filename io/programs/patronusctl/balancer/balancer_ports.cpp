@@ -76,6 +76,7 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
     const Address address =
         parse_address(host + ":" + std::to_string(port)).value_or(Address{"0.0.0.0", port});
     if (present.find(assignment(variable, bind)) == std::string::npos && !is_free(address)) {
+      if (variable == "FRONT_HTTP" && !around.needs_http) return false;
       ports.warnings.push_back(
           "port " + std::to_string(port) +
           " is in use on this machine, so HAProxy doesn't open it; name another one with " + variable +
@@ -95,8 +96,8 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
     if (has_port(around.own_nodes, is_redis, port)) {
       if (is_redis) {
         ports.warnings.push_back("the node on this machine has port " + std::to_string(port) +
-                                 ", so HAProxy doesn't open it; set PATRONUS_REDIS_OWN_PORT=16379 in "
-                                 "patronusd.conf, and restart the node");
+                                 ", so HAProxy doesn't open it; restart the node, with "
+                                 "PATRONUS_REDIS_OWN_PORT=16379 in patronusd.conf");
       }
       continue;
     }

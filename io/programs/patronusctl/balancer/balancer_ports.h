@@ -21,6 +21,7 @@ struct BalancerPorts {
 // What only an enrolled load balancer heeds.
 struct PortsAround {
   bool has_http = false;                          // port 80
+  bool needs_http = false;                        // so it is a problem if that is in use
   std::vector<contract::Machine> own_nodes = {};  // on this machine; they keep their ports
 };
 

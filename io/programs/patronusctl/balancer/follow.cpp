@@ -148,8 +148,15 @@ void follow_with_keepalived(const Enrolment& self, const Wanted& cluster, Follow
   or_stop(fault_of(cluster));
   const KeepalivedPlan plan = plan_keepalived(cluster, site_of(self));
   if (!plan.problem.empty()) result.problems.push_back(plan.problem);
-  if (!plan.text) return;
+  if (!plan.text) {
+    // keepalived may have started without the machine's address, and then needs a reload once that is there.
+    if (!is_there(kKeepalivedReloadDue)) mark_keepalived_due();
+    return;
+  }
   set_keepalived_file(*plan.text, result.written);
+  if (!plan.text->empty() && !is_there(kKeepalivedRuntime))
+    result.problems.emplace_back(
+        "it can't take the virtual address; run systemctl start patronus-keepalived");
   if (!plan.text->empty() && find_program("nft").empty())
     result.problems.emplace_back("a restart of this machine can fail requests; run apt-get install nftables");
 }

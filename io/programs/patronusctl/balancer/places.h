@@ -26,6 +26,8 @@ inline constexpr const char* kClusterFile = "/etc/haproxy/patronus/cluster.json"
 inline constexpr const char* kKeepalivedFile = "/etc/haproxy/patronus/keepalived.conf";
 inline constexpr const char* kKeepalivedDraft = "/etc/haproxy/patronus/keepalived.draft";
 inline constexpr const char* kKeepalivedReloadDue = "/etc/haproxy/patronus/.reload";
+// systemd removes it when the service stops.
+inline constexpr const char* kKeepalivedRuntime = "/run/patronus-keepalived";
 
 inline constexpr const char* kAgentService = "patronus-agent";
 inline constexpr const char* kKeepalivedService = "patronus-keepalived";

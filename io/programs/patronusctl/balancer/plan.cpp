@@ -92,7 +92,8 @@ std::string keepalived_text(const Interface& own, const IpAddress& shared, const
   text += "    priority " + std::to_string(priority) + "\n";
   text += "    advert_int 0.5\n    preempt_delay 3\n    higher_prio_send_advert true\n";
   text += "    garp_master_delay 1\n    garp_lower_prio_delay 1\n    garp_master_refresh 60\n";
-  text += "    unicast_src_ip " + own.address.text() + "\n    unicast_peer {\n" + peers + "    }\n";
+  text += "    unicast_src_ip " + own.address.text() + "\n    track_src_ip\n    unicast_peer {\n" + peers +
+          "    }\n";
   // The machine's own connections must not come from this address.
   text += "    virtual_ipaddress {\n        " + shared.text() + "/" + prefix + " dev " + device +
           (shared.is_v6() ? " preferred_lft 0" : "") + "\n    }\n";
@@ -163,7 +164,7 @@ bool needs_own_certificate(const std::optional<tls::ServedInfo>& own, const std:
 
 HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
   NodeAddresses nodes;
-  PortsAround around{.has_http = true};
+  PortsAround around{.has_http = true, .needs_http = !cluster.acme_thumbprint.empty()};
   for (const contract::Machine& node : cluster.nodes) {
     nodes.push_back({node.id, node.address, is_node_id(node.zone) ? node.zone : ""});
     const std::string host = parse_address(node.address).value_or(Address{}).host;
@@ -191,14 +192,15 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   if (!shared || self == cluster.balancers.end()) return {""};
   const std::string cannot = "it can't take the virtual address: ";
   const Interface* own = interface_with(site.interfaces, self->address);
-  // The address may be missing only for a moment, which keepalived notices by itself.
+  // Its own address may be missing only for a moment, and a mistyped virtual one must not end the former one.
   if (own == nullptr || !is_word(own->name, "._-"))
     return {std::nullopt, cannot + "no interface has its own address " + self->address};
   if (own->address.is_v6() != shared->is_v6())
-    return {"", cannot + "one of that and its own is IPv6; run patronusctl balancer setup --address"};
+    return {std::nullopt,
+            cannot + "one of that and its own is IPv6; run patronusctl balancer setup --address"};
   const Interface* beside = interface_beside(site.interfaces, *shared);
   if (beside == nullptr && !shared->prefix)
-    return {"", cannot + "that is in none of its networks, and has no prefix length"};
+    return {std::nullopt, cannot + "that is in none of its networks, and has no prefix length"};
   const std::string host = host_of_https(site.defaults);
   if (!host.empty() && host != "0.0.0.0" && host != "::" && host != "[::]")
     return {"", cannot + "FRONT_BIND in /etc/default/haproxy limits HAProxy to one address"};

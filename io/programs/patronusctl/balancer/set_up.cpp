@@ -101,6 +101,8 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
   systemctl({"restart", "haproxy"}, "HAProxy doesn't start: ");
   ::unlink(kHaproxyReloadDue);
   try {
+    // It may be stopped although its file is right.
+    or_stop(write_file(kKeepalivedReloadDue, "", kPublic, IfThere::kReplace));
     follow_with_keepalived(self, cluster, result);
   } catch (const Stop& stop) {
     result.problems.push_back(stop.message);

@@ -11,6 +11,12 @@
 
 namespace patronus::ctl::balancer {
 
+// For patronusd.conf of a node that has a load balancer beside it.
+inline constexpr const char* kNodeSettings =
+    "# While the cluster serves Redis clients, HAProxy on this machine has their port, and the node this "
+    "one.\n"
+    "PATRONUS_REDIS_OWN_PORT=16379\n";
+
 // What the operator has typed. Each may be empty.
 struct Front {
   std::string host = {};  // that clients use

@@ -91,6 +91,13 @@ int set_front(Cluster& cluster, const FrontGiven& given) {
   // A script's variable may be empty by mistake.
   if (trimmed(given.host.value_or("-")).empty() || trimmed(given.virtual_address.value_or("-")).empty())
     throw Stop{kUsage, "a value is empty; patronusctl balancer unset removes a setting"};
+  if (given.virtual_address) {
+    const std::string present = call(cluster, to(contract::kListBalancers))->virtual_address;
+    const bool replaces = !present.empty() && present != trimmed(*given.virtual_address);
+    if (replaces &&
+        !may_go_on(cluster, "replace the virtual address " + present + ", although clients may use it"))
+      return kError;
+  }
   contract::BalancerSettingsChange change{given.host, std::nullopt, given.virtual_address};
   if (!given.names.empty()) {
     std::vector<std::string>& names =

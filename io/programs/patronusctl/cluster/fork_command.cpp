@@ -62,7 +62,11 @@ int fork_first(Format format, const ForkGiven& given) {
              "authority, and their own place for backups.");
   print_line(
       "3. Delete their dashboard's database (PATRONUS_DB_PATH), and the original's authority "
-      "(PATRONUS_NODE_CA) where a machine has it. Then start them.");
+      "(PATRONUS_NODE_CA) where a machine has it.");
+  print_line(
+      "4. On copies of load balancers, disable haproxy, patronus-agent, patronus-keepalived and "
+      "patronus-balancer.timer, and delete patronus, patronus.cfg and certs in /etc/haproxy. Then start the "
+      "nodes.");
   return kOk;
 }
 

@@ -49,11 +49,6 @@ constexpr const char* kAboutSetup =
     "  patronusctl node invite             there, once the node runs: prints a token\n"
     "  patronusctl setup --join TOKEN      on the next machine";
 
-constexpr const char* kBesideBalancer =
-    "# While the cluster serves Redis clients, HAProxy on this machine has their port, and the node this "
-    "one.\n"
-    "PATRONUS_REDIS_OWN_PORT=16379\n";
-
 struct SetupGiven {
   std::string token;
   NodeSpot spot;
@@ -138,7 +133,11 @@ void ask_for_rest(SetupGiven& given, bool may_ask) {
     given.token = ask("Join token of a cluster, from patronusctl node invite; nothing begins a new cluster",
                       "", may_ask);
   place_host(given);
-  const bool may_offer = may_ask && !given.starts && given.program.empty() && has_service_for(given.place);
+  // A command that leaves nothing else open may be in a script, which must not wait for an answer.
+  const bool is_complete = !given.spot.id.empty() && !given.spot.host.empty() &&
+                           !(given.token.empty() && given.spot.proxies.empty());
+  const bool may_offer =
+      may_ask && !is_complete && !given.starts && given.program.empty() && has_service_for(given.place);
   if (!given.has_balancer && !find_program("haproxy").empty())
     given.has_balancer = agrees_to("Run a load balancer beside the node, and start both", may_offer);
   ask_about_front(given, may_ask);
@@ -228,7 +227,7 @@ NodeFiles found_cluster(const SetupGiven& given) {
 void write_files(const SetupGiven& given, const NodeFiles& files,
                  const std::vector<std::pair<std::string, std::string>>& peers) {
   const std::string text = configuration_of(given.place, given.spot, files, peers);
-  or_stop(write_node(given.place, files, given.has_balancer ? text + kBesideBalancer : text));
+  or_stop(write_node(given.place, files, given.has_balancer ? text + balancer::kNodeSettings : text));
 }
 
 Rows set_up_first(const SetupGiven& given) {
@@ -343,7 +342,10 @@ void add_setup_commands(const Verb& top) {
        Option("--virtual-address", given.front.virtual_address,
               "an unused IP address that moves between the load balancers")
            .needs("--balancer"),
-       Option("--name", given.names, "another name or address that clients use; may be repeated").repeated(),
+       Option("--name", given.names,
+              "another name or address that clients use for this machine alone; may be repeated. balancer "
+              "set --name adds one for all load balancers")
+           .repeated(),
        {"--proxy", given.spot.proxies,
         "addresses of load balancers in front, with commas between them: nodes believe what these say of "
         "a client's address; machines that join take them over"},

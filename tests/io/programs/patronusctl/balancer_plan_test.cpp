@@ -150,7 +150,10 @@ TEST(BalancerPlan, Port80IsOpenedIfItIsFreeOrItsOwn) {
   EXPECT_TRUE(has(open, "setenv FRONT_HTTP \":80\""));
   here.is_free = [](const Address&) { return false; };
   EXPECT_FALSE(has(plan_haproxy(three(), here).text, "FRONT_HTTP"));
-  EXPECT_EQ(plan_haproxy(three(), here).problems.size(), 1);
+  EXPECT_TRUE(plan_haproxy(three(), here).problems.empty());
+  Wanted with_acme = three();
+  with_acme.acme_thumbprint = "x";
+  EXPECT_EQ(plan_haproxy(with_acme, here).problems.size(), 1);
   here.present = open;
   EXPECT_EQ(plan_haproxy(three(), here).text, open);
 }
@@ -179,8 +182,9 @@ TEST(BalancerPlan, TheNodeOnItsMachineKeepsItsPorts) {
 TEST(BalancerPlan, KeepalivedTalksToTheOthersOnTheInterfaceOfItsAddress) {
   const std::string text = keepalived(three(), site("b", "10.0.0.2"));
   EXPECT_TRUE(has(text, "interface eth1\n"));
-  EXPECT_TRUE(
-      has(text, "unicast_src_ip 10.0.0.2\n    unicast_peer {\n        10.0.0.1\n        10.0.0.3\n    }"));
+  EXPECT_TRUE(has(text,
+                  "unicast_src_ip 10.0.0.2\n    track_src_ip\n    unicast_peer {\n        10.0.0.1\n        "
+                  "10.0.0.3\n    }"));
   EXPECT_TRUE(has(text, "10.0.0.100/32 dev eth1\n"));
   Wanted alone = three();
   alone.balancers.resize(1);
@@ -217,7 +221,7 @@ TEST(BalancerPlan, KeepalivedRunsOnlyWhereTheAddressWouldServe) {
   EXPECT_EQ(keepalived(cluster, site("a", "10.0.0.77")), "unchanged");
   for (const std::string address : {"", "172.16.0.1", "2001:db8::1"}) {
     cluster.virtual_address = address;
-    EXPECT_EQ(keepalived(cluster, site()), "");
+    EXPECT_EQ(keepalived(cluster, site()), address.empty() ? "" : "unchanged");
     EXPECT_EQ(plan_keepalived(cluster, site()).problem.empty(), address.empty());
   }
 }
