@@ -2,15 +2,20 @@
 # keepalived runs this every second on an enrolled load balancer. It needs only HAProxy, so the virtual address also moves
 # while the agent is down.
 #
-#   check.sh live             HAProxy answers
-#   check.sh ready            it has a ready node
+#   check.sh connected        this machine has its own address, from which keepalived talks to the others
+#   check.sh live             it has that, and HAProxy answers
+#   check.sh ready            HAProxy has a ready node
 #   check.sh holds ADDRESS    this machine has the address
 set -eu
 
-if [ "$1" = holds ]; then
-  [ -n "$(ip -oneline address show to "$2")" ]
-  exit
-fi
+has_address() { [ -n "$(ip -oneline address show to "$1" -tentative)" ]; }
+is_connected() { has_address "$(sed -n 's/^ *unicast_src_ip //p' /etc/haproxy/patronus/keepalived.conf)"; }
+
+case $1 in
+  holds) has_address "$2"; exit ;;
+  connected) is_connected; exit ;;
+  live) is_connected ;;
+esac
 
 # The frontend "state" of haproxy.cfg.
 { exec 3<>/dev/tcp/127.0.0.1/8405; } 2>/dev/null

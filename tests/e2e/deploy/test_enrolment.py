@@ -59,7 +59,9 @@ class Enrolment(Case):
     def move_address(self, away: str, to: str) -> None:
         self.sh(away, "systemctl stop patronus-keepalived")
         self.wait_for_holder(to)
-        self.sh(away, "systemctl start patronus-keepalived")
+        # As after a boot at which the machine's own address comes late.
+        own = f"{self.machines[away].address}/24 dev eth0"
+        self.sh(away, f"ip address del {own}; systemctl start patronus-keepalived || true; ip address add {own}")
 
     def enrol_front(self) -> None:
         self.manual.type(NODE, "patronusctl node invite --kind balancer")

@@ -148,11 +148,7 @@ void follow_with_keepalived(const Enrolment& self, const Wanted& cluster, Follow
   or_stop(fault_of(cluster));
   const KeepalivedPlan plan = plan_keepalived(cluster, site_of(self));
   if (!plan.problem.empty()) result.problems.push_back(plan.problem);
-  if (!plan.text) {
-    // keepalived may have started without the machine's address, and then needs a reload once that is there.
-    if (!is_there(kKeepalivedReloadDue)) mark_keepalived_due();
-    return;
-  }
+  if (!plan.text) return;
   set_keepalived_file(*plan.text, result.written);
   if (!plan.text->empty() && !is_there(kKeepalivedRuntime))
     result.problems.emplace_back(

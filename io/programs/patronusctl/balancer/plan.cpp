@@ -92,8 +92,7 @@ std::string keepalived_text(const Interface& own, const IpAddress& shared, const
   text += "    priority " + std::to_string(priority) + "\n";
   text += "    advert_int 0.5\n    preempt_delay 3\n    higher_prio_send_advert true\n";
   text += "    garp_master_delay 1\n    garp_lower_prio_delay 1\n    garp_master_refresh 60\n";
-  text += "    unicast_src_ip " + own.address.text() + "\n    track_src_ip\n    unicast_peer {\n" + peers +
-          "    }\n";
+  text += "    unicast_src_ip " + own.address.text() + "\n    unicast_peer {\n" + peers + "    }\n";
   // The machine's own connections must not come from this address.
   text += "    virtual_ipaddress {\n        " + shared.text() + "/" + prefix + " dev " + device +
           (shared.is_v6() ? " preferred_lft 0" : "") + "\n    }\n";

@@ -183,7 +183,7 @@ TEST(BalancerPlan, KeepalivedTalksToTheOthersOnTheInterfaceOfItsAddress) {
   const std::string text = keepalived(three(), site("b", "10.0.0.2"));
   EXPECT_TRUE(has(text, "interface eth1\n"));
   EXPECT_TRUE(has(text,
-                  "unicast_src_ip 10.0.0.2\n    track_src_ip\n    unicast_peer {\n        10.0.0.1\n        "
+                  "unicast_src_ip 10.0.0.2\n    unicast_peer {\n        10.0.0.1\n        "
                   "10.0.0.3\n    }"));
   EXPECT_TRUE(has(text, "10.0.0.100/32 dev eth1\n"));
   Wanted alone = three();
