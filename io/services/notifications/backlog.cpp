@@ -124,8 +124,8 @@ class OutboxFiller {
 }  // namespace
 
 Happenings happenings_in(const StateView& state) {
-  return {cluster_of(state), events::all_events(state), stored<Outages>(state, kOutagesKey),
-          stored<QuietTime>(state, kQuietKey)};
+  return {cluster_of(state), events::all_events(state), stored<Outages>(state, kOutagesKey).record(),
+          stored<QuietTime>(state, kQuietKey).record()};
 }
 
 Progress advanced(Progress progress, const Target& target, const Happenings& happenings, size_t count_max) {

@@ -124,8 +124,8 @@ void Notifier::refill_outbox(Channel& channel, const Stored<Progress>& progress,
   const Target& target = channel.target;
   const Happenings& latest = happenings();
   if (now.mono < channel.next_write || channel.settled == happenings_version_) return;
-  const Progress next = advanced(progress, target, latest, kOutboxMax);
-  if (next == static_cast<const Progress&>(progress)) {
+  const Progress next = advanced(progress.record(), target, latest, kOutboxMax);
+  if (next == progress.record()) {
     channel.settled = happenings_version_;
     return;
   }

@@ -193,6 +193,8 @@ struct Outages {
 template <typename Record>
 struct Stored : Record {
   Index revision = {};  // 0: there is no such key, and the record has its defaults
+
+  [[nodiscard]] const Record& record() const { return *this; }
 };
 
 template <typename Record>

@@ -51,18 +51,18 @@ contract::NotifyTarget notify_target_body(const StateView& state, const notify::
   const auto health = notify::stored<notify::TargetHealth>(state, notify::kHealthPrefix, target.name);
   const auto progress = notify::stored<notify::Progress>(state, notify::kProgressPrefix, target.name);
   state.meter().add(happenings.events.size() * limits::kChangedRowWork / 4);
-  return {
-      .name = target.name,
-      .kind = target.kind,
-      .host = target.host,
-      .to = target.recipients,
-      .created_at = {target.created_ms},
-      .delivered_at = {health.delivered_ms},
-      .failing_since = {health.failing_since_ms},
-      .error = health.error,
-      .error_at = {health.error_ms},
-      .waiting = progress.outbox.size() + advanced(progress, target, happenings, SIZE_MAX / 2).outbox.size(),
-      .needs_confirmation = target.cluster != happenings.cluster};
+  return {.name = target.name,
+          .kind = target.kind,
+          .host = target.host,
+          .to = target.recipients,
+          .created_at = {target.created_ms},
+          .delivered_at = {health.delivered_ms},
+          .failing_since = {health.failing_since_ms},
+          .error = health.error,
+          .error_at = {health.error_ms},
+          .waiting = progress.outbox.size() +
+                     advanced(progress.record(), target, happenings, SIZE_MAX / 2).outbox.size(),
+          .needs_confirmation = target.cluster != happenings.cluster};
 }
 
 Step notifications_response(NotificationService& node, Now now) {
@@ -190,7 +190,7 @@ Step pause_notifications(NotificationService& node, Call& call, Now now) {
   contract::NotifyPause body;
   if (auto problem = read_into(body, call)) return *problem;
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  notify::QuietTime pause = notify::stored<notify::QuietTime>(node.state, notify::kPauseKey);
+  notify::QuietTime pause = notify::stored<notify::QuietTime>(node.state, notify::kPauseKey).record();
   if (pause.until_ms <= now_ms) pause.since_ms = now_ms;
   pause.until_ms = now_ms + body.seconds * 1000;
   const User* user = node.state.accounts().user(call.caller->user);
@@ -204,7 +204,7 @@ Step resume_notifications(NotificationService& node, Call& call, Now now) {
   notify::Batch batch;
   batch.remove(notify::kPauseKey);
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  notify::QuietTime quiet = notify::stored<notify::QuietTime>(node.state, notify::kPauseKey);
+  notify::QuietTime quiet = notify::stored<notify::QuietTime>(node.state, notify::kPauseKey).record();
   if (std::exchange(quiet.until_ms, now_ms) > now_ms) batch.put(notify::kQuietKey, "", quiet);
   const std::string cluster = notify::cluster_of(node.state);
   for (notify::Target& target : notify::targets_in(node.state)) {

@@ -235,7 +235,7 @@ bool NotifiedCluster::is_everything_resolved() const {
   const StateView& state = first->node().store();
   const auto progress = notify::stored<notify::Progress>(state, notify::kProgressPrefix, "ops");
   if (!progress.outbox.empty() ||
-      !advanced(progress, {.name = "ops"}, notify::happenings_in(state), 2).outbox.empty())
+      !advanced(progress.record(), {.name = "ops"}, notify::happenings_in(state), 2).outbox.empty())
     return false;
   std::map<std::string, std::string> states;
   for (const Receiver::Attempt& one : receiver_.attempts()) {

@@ -2,11 +2,11 @@
 // present ones. Clients send their SYN again after a second, and reach the next holder.
 #include "io/programs/patronusctl/balancer/agent.h"
 
-#include <signal.h>
 #include <sys/types.h>
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <fstream>
 #include <optional>
 #include <string>

@@ -29,6 +29,7 @@ std::vector<std::string> systemctl_with(std::vector<std::string> arguments) {
 }  // namespace
 
 std::string find_program(const std::string& name) {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* path = std::getenv("PATH");
   std::istringstream directories(std::string(path == nullptr ? "/usr/bin" : path) + ":/usr/sbin");
   for (std::string place; std::getline(directories, place, ':');) {

@@ -33,6 +33,7 @@ ThisMachine look_at_machine() {
   ThisMachine here{.is_node = is_there(place.config_file()), .name = uv::host_name()};
   // Other users can't look into root's home directory.
   here.is_first_node = ::geteuid() == 0 && is_there(place.tls(kNodeAuthorityFile));
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* home = std::getenv("HOME");
   for (const std::string& directory : {below(home == nullptr ? "/root" : home, "patronus-authority"),
                                        std::string("/root/patronus-authority"),
@@ -46,9 +47,9 @@ ThisMachine look_at_machine() {
 // Blank if the cluster is too old to have it.
 template <typename Result>
 Result if_offered(Cluster& cluster, const contract::Route<Result>& route) {
-  const Answer<Result> answer = attempt(cluster, to(route));
-  if (answer.status != 404 && answer.status != 409) successful(answer);
-  return *answer;
+  HttpReply reply = cluster.ask(to(route));
+  if (reply.status == 404 || reply.status == 409) return {};
+  return *Answer<Result>(successful(std::move(reply)));
 }
 
 Installation gather_installation(Cluster& cluster) {

@@ -215,7 +215,7 @@ TEST_F(FindingEvents, TheListIsPagedAndFiltered) {
 TEST_F(FindingEvents, TheFirstAcknowledgementStaysAlsoAfterTheEnd) {
   fail("silent", 10);
   api_.write(CreateUserOp{"o", "o@example.org", "O", UserRole::kOperator, "stored", false});
-  api_.write(OpenSessionOp{"os", "o", 1, api_.kHourMs, api_.kHourMs, "", ""});
+  api_.write(OpenSessionOp{"os", "o", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
   const std::string path = "/api/v1/cluster/events/" + latest().id;
   api_.token = api_.token_of("o", "os", "operator");
   const picojson::value first = api_.ask("POST " + path + "/acknowledge").json().get("acknowledged");
