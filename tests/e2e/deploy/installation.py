@@ -13,6 +13,7 @@ from cluster import PASSWORD
 from haproxy import FrontClient
 from machines import Machines
 from manual import Manual
+from offsite import S3
 from outside import Outside
 from package import package
 from traffic import Traffic
@@ -33,6 +34,7 @@ class Installation(contextlib.ExitStack):
         self._redis_url = ""
 
     def __enter__(self) -> Installation:
+        S3.install()  # npm's registry can't be reached from the machines' network
         with contextlib.ExitStack() as stack:
             self.machines = stack.enter_context(Machines(self._names))
             self.outside = stack.enter_context(Outside(self.machines.directory))

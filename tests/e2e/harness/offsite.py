@@ -135,8 +135,13 @@ class Program:
 
 
 class S3(Program):
+    @staticmethod
+    def install() -> Path:
+        node_js()
+        return installed("s3rver", "3.7.1")
+
     def __init__(self, directory: Path, port: int, address: str = "127.0.0.1") -> None:
-        home = installed("s3rver", "3.7.1")
+        home = self.install()
         script = home / "serve.js"
         with alone():
             script.write_text(S3_PROGRAM)
