@@ -149,6 +149,9 @@ check_haproxy() {
   systemctl start patronus-agent
   say "HAProxy starts late: $(value NRestarts haproxy) attempts"
 
+  # The timer is for load balancers that aren't enrolled.
+  systemctl stop patronus-agent
+  mv /etc/haproxy/patronus/enrolment.json /root/
   before=$(stat -c %i /etc/haproxy/certs/dashboard.pem)
   mkdir -p /etc/systemd/system/patronus-balancer.service.d
   printf '[Service]\nExecStart=\nExecStart=/usr/bin/patronusctl balancer renew --now\n' >/etc/systemd/system/patronus-balancer.service.d/now.conf
@@ -156,6 +159,8 @@ check_haproxy() {
   systemctl start patronus-balancer || fail "HAProxy's certificate can't be renewed: $(journalctl -u patronus-balancer --no-pager -n 5)"
   [ "$(stat -c %i /etc/haproxy/certs/dashboard.pem)" != "$before" ] || fail "HAProxy has the certificate from before"
   wait_for "an answer through HAProxy after its reload" ask -o /dev/null https://localhost/health/ready
+  mv /root/enrolment.json /etc/haproxy/patronus/
+  systemctl start patronus-agent
   say "HAProxy's certificate renewed"
 }
 

@@ -4,24 +4,26 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-exposure_max=2.0
+# The agent runs haproxy -c and lego, and keepalived changes the machine's addresses, so these two need more.
+declare -A exposure_max=([patronusd]=2.0 [patronus-backup]=2.0 [patronus-export]=2.0 [patronus-renew]=2.0 [patronus-balancer]=2.0
+  [patronus-agent]=2.5 [patronus-keepalived]=3.5)
 programs=${1:-build}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-for unit in patronusd patronus-backup patronus-export patronus-renew patronus-balancer; do
+for unit in "${!exposure_max[@]}"; do
   # The programs must exist where the unit says.
-  sed "s|=/usr/bin/patronus|=$(realpath "$programs")/patronus|" "deploy/systemd/$unit.service" >"$work/$unit.service"
+  sed "s|/usr/bin/patronus|$(realpath "$programs")/patronus|; s|/usr/share/patronus/|$PWD/deploy/|" "deploy/systemd/$unit.service" >"$work/$unit.service"
 done
 complaints=$(SYSTEMD_UNIT_PATH="$work:" systemd-analyze --man=no verify "$work"/*.service 2>&1) || true
 if [ -n "$complaints" ]; then
   echo "$complaints"
   exit 1
 fi
-for unit in patronusd patronus-backup patronus-export patronus-renew patronus-balancer; do
+for unit in "${!exposure_max[@]}"; do
   systemd-analyze security --offline=true --no-pager "deploy/systemd/$unit.service" >"$work/report"
   exposure=$(sed -n 's/.*exposure level for.*: \([0-9.]*\) .*/\1/p' "$work/report")
   echo "  $unit: exposure $exposure"
-  if ! awk -v is="$exposure" -v max="$exposure_max" 'BEGIN { exit !(is != "" && is <= max) }'; then
+  if ! awk -v is="$exposure" -v max="${exposure_max[$unit]}" 'BEGIN { exit !(is != "" && is <= max) }'; then
     grep '^✗' "$work/report"
     exit 1
   fi

@@ -19,6 +19,7 @@ from prometheus import metric
 from waiting import holds_for, wait_for
 
 INTERVAL = "50ms"
+SETTLING_SECONDS = 31  # for so long a new policy takes any better path at once, also at the first lost probes
 # What is measured may differ from what the line was set to: the line draws its delays at random, and of some hundred
 # probes chance loses more or fewer.
 LATENCY_ERROR_MS = 10.0
@@ -175,6 +176,8 @@ class Sdwan(Case):
         with Network(endpoints=(1, 2)) as network:
             network.wait_up()
             node = network.cluster.nodes[0]
+            settled = time.monotonic() + SETTLING_SECONDS
+            wait_for("the selection to settle", lambda: time.monotonic() > settled)
 
             def selected() -> Optional[str]:
                 answer = node.ask("GET", "/api/v1/policies")
