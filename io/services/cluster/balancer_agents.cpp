@@ -130,15 +130,15 @@ std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
   return is_other_machine ? replace_acme_keys(node, change) : std::nullopt;
 }
 
-// Fills in the shared settings that are blank. Users' links lead to the host, so an invitation may do that
-// only for the first load balancer.
+// Fills in the shared settings that are blank. Users' links lead to the host, or without one to the virtual
+// address, so an invitation decides that only for the first load balancer.
 std::optional<Problem> adopt_front_settings(const ClusterService& node, const CheckedEnrolment& enrolment,
                                             FrontSettings& settings) {
   const contract::BalancerEnrolment& wanted = enrolment.wanted;
-  if (!enrolment.invitation || stored_balancers(node.state).empty()) {
-    if (settings.host.empty()) settings.host = wanted.host;
-    if (settings.virtual_address.empty()) settings.virtual_address = wanted.virtual_address;
-  }
+  const bool decides_links = !enrolment.invitation || stored_balancers(node.state).empty();
+  if (settings.host.empty() && decides_links) settings.host = wanted.host;
+  if (settings.virtual_address.empty() && (decides_links || !settings.host.empty()))
+    settings.virtual_address = wanted.virtual_address;
   if (!wanted.virtual_address.empty() &&
       FrontSettings{"", {}, wanted.virtual_address}.virtual_ip() != settings.virtual_ip()) {
     const std::string present = settings.virtual_address.empty() ? "not set" : settings.virtual_address;
