@@ -133,17 +133,18 @@ bool Minimiser::cut_out() {
 bool Minimiser::lower_values() {
   bool any = false;
   for (const Place& place : places()) {
-    for (uint32_t value = 1;
-         is_there(place) && value < decisions_.at(place.track).at(place.at) && !is_spent();) {
-      if (attempt({place}, value)) {
-        any = true;
-        break;
-      }
-      // Binary search between a value that is too small and one that is large enough.
+    // Binary search between a value that is too small and one that is large enough. Usually 1 is enough.
+    for (uint32_t too_small = 0; is_there(place) && !is_spent();) {
       const uint32_t enough = decisions_.at(place.track).at(place.at);
-      const uint32_t next = value + (enough - value) / 2;
-      if (next == value) break;
-      value = next;
+      if (enough <= too_small + 1) break;
+      const uint32_t value = too_small == 0 ? 1 : too_small + (enough - too_small) / 2;
+      if (!attempt({place}, value)) {
+        too_small = value;
+        continue;
+      }
+      any = true;
+      // The run may have replaced the value, and then the search would not end.
+      if (is_there(place) && decisions_.at(place.track).at(place.at) >= enough) break;
     }
   }
   return any;
