@@ -46,8 +46,8 @@ void look_at_near_quota(const contract::NearQuota& space, bool is_application,
           " of its quota of " + rounded_size(quota) + "; writes beyond it are refused",
       {"delete keys that aren't needed, let a cache evict with --eviction oldest, or raise its quota",
        set_command(is_application ? "app" : "namespace", name, option)}));
-  using Kind = contract::SubjectKind;
-  findings.back().subject = {is_application ? Kind::kApplication : Kind::kNamespace, name};
+  findings.back().subject = {
+      is_application ? contract::SubjectKind::kApplication : contract::SubjectKind::kNamespace, name};
 }
 
 }  // namespace
