@@ -69,7 +69,6 @@ inline constexpr size_t kQuotaBytesMax = 8'192 * kMiB;  // to which it can be se
 // keep others from writing, such as programs that elect a leader here.
 inline constexpr size_t kEditsReservedShare = 32;
 inline constexpr size_t kStateReserveShare = 64;        // this part of it is added for leases and locks
-inline constexpr size_t kKeyPlacesMax = 131'072;        // of 4 bytes, for keys that were looked up lately
 inline constexpr size_t kHistoryLeadersMax = 256;       // leader changes kept for cluster/history
 inline constexpr size_t kRowKeyBytesMax = 511;          // a row of the state has an LMDB key
 inline constexpr size_t kWindowsMax = 4 * kMembersMax;  // of members, for deduplication; some have just left

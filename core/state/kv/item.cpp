@@ -91,14 +91,14 @@ Item::Item(const KeyView& content, bool has_moment) {
   const auto usual =
       static_cast<size_t>(std::ranges::find(kUsualTypes, content.content_type) - kUsualTypes.begin());
   const std::string_view type = usual < kUsualTypes.size() ? std::string_view() : content.content_type;
-  std::array<char, 70> numbers{};
-  char* end = numbers.data();
+  std::array<char, 70> encoded{};
+  char* end = encoded.data();
   for (const uint64_t number :
        {static_cast<uint64_t>(content.expires_lease_ms), content.lease.value, content.mod_revision.value,
         content.mod_revision.value - content.create_revision.value, content.version,
         uint64_t{usual + type.size()}, uint64_t{small.size()}})
     end = put_number(end, number);
-  const std::array<std::string_view, 4> parts{content.key, std::string_view(numbers.data(), end), type,
+  const std::array<std::string_view, 4> parts{content.key, std::string_view(encoded.data(), end), type,
                                               small};
   const size_t key_at = sizeof(Head) + (is_large ? sizeof(Large) : 0);
   size_t size = key_at;
@@ -163,14 +163,28 @@ void Item::destroy() {
 }
 
 int64_t Item::expires_lease_ms() const {
-  const char* at = key().data() + head_->key_size;
+  const char* at = numbers();
   const auto stored = static_cast<int64_t>(take_number(at));
   return stored != 0 && head_->has_moment != 0 ? stored + (*moment())->lease_ms : stored;
 }
 
+LeaseId Item::lease() const {
+  const char* at = numbers();
+  take_number(at);
+  return LeaseId{take_number(at)};
+}
+
+Index Item::mod_revision() const {
+  if (head_->has_moment != 0) return (*moment())->revision;
+  const char* at = numbers();
+  take_number(at);
+  take_number(at);
+  return Index{take_number(at)};
+}
+
 KeyView Item::view() const {
   KeyView view{key()};
-  const char* at = view.key.data() + view.key.size();
+  const char* at = numbers();
   view.type = static_cast<ValueType>(head_->type);
   view.expires_lease_ms = static_cast<int64_t>(take_number(at));
   view.lease = LeaseId{take_number(at)};

@@ -59,6 +59,8 @@ struct KeyView {
 
 // When the keys of a restore take effect.
 struct Moment {
+  static constexpr Index kUnknown{UINT64_MAX};  // the revision until they do
+
   Index revision;
   int64_t lease_ms = 0;
 
@@ -100,7 +102,13 @@ class Item {
     return {reinterpret_cast<const char*>(head_) + head_->key_at, head_->key_size};
   }
   [[nodiscard]] int64_t expires_lease_ms() const;
+  [[nodiscard]] LeaseId lease() const;
+  [[nodiscard]] Index mod_revision() const;
   [[nodiscard]] KeyView view() const;
+  // True if its revisions and expiry will change with its moment.
+  [[nodiscard]] bool awaits_moment() const {
+    return head_->has_moment != 0 && (*moment())->revision == Moment::kUnknown;
+  }
 
   // Replaces those with a small value by copies in one allocation, which lasts as long as any of them.
   static void pack(const std::vector<Item*>& items);
@@ -126,6 +134,8 @@ class Item {
   Item(const KeyView& content, bool has_moment);
   [[nodiscard]] SharedMoment* moment() const { return reinterpret_cast<SharedMoment*>(head_) - 1; }
   [[nodiscard]] bool can_be_packed() const { return large() == nullptr && head_->has_moment == 0; }
+  // Where the numbers begin.
+  [[nodiscard]] const char* numbers() const { return key().data() + head_->key_size; }
   // Null if the value is small.
   [[nodiscard]] Large* large() const;
   // From the key to the end of a small value.

@@ -1,7 +1,6 @@
 #include "core/state/kv/keys.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "core/base/hash.h"
 #include "core/base/limits.h"
@@ -12,8 +11,6 @@
 
 namespace patronus {
 namespace {
-
-constexpr size_t kPlacesPerKey = 8;
 
 template <typename Number>
 void adjust(Number& sum, Number part, bool adds) {
@@ -26,18 +23,6 @@ const Space& Keys::space(std::string_view ns) const {
   static const Space kEmpty;
   const auto at = spaces_.find(ns);
   return at == spaces_.end() ? kEmpty : at->second;
-}
-
-SortedList<Item, Space::ByKey>::Position Keys::position_of(const Space& space, std::string_view key) const {
-  const size_t wanted = std::bit_ceil(std::min(kPlacesPerKey * count_, limits::kKeyPlacesMax));
-  if (places_.size() < wanted) places_.resize(wanted);
-  return space.items.lower_bound(key, places_[hash64(key) & (places_.size() - 1)]);
-}
-
-const Item* Keys::find_item(const Space& space, std::string_view key) const {
-  if (space.items.empty()) return nullptr;
-  const auto at = position_of(space, key);
-  return at != space.items.end() && at->key() == key ? &*at : nullptr;
 }
 
 std::optional<KeyView> Keys::find_in(const Space& space, std::string_view key) const {
@@ -127,8 +112,8 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
   auto& items = space->second.items;
   auto& expiring = space->second.expiring;
   auto& by_age = space->second.by_age;
-  const auto position = position_of(space->second, key);
-  Item before = position != items.end() && position->key() == key ? *position : Item();
+  const auto [position, exists] = items.search(key);
+  Item before = exists ? *position : Item();
   const KeyView old = before ? before.view() : KeyView{};
   // The mark knows nothing of copies to the database.
   const bool is_touched = old.mod_revision >= touched_from_ && !decides_access(ns);
@@ -142,11 +127,8 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
     items.insert(position, after);
   }
   if (before) {
-    // The mutant's index lacks the key.
-    if (old.expires_lease_ms != 0 && expiring.find(Space::ByExpiry::of(before)) != nullptr)
-      expiring.erase(expiring.lower_bound(Space::ByExpiry::of(before)));
-    if (!by_age.empty() && by_age.find({old.mod_revision, old.key}) != nullptr)
-      by_age.erase(by_age.lower_bound({old.mod_revision, old.key}));
+    if (old.expires_lease_ms != 0) expiring.erase({old.expires_lease_ms, old.key});
+    if (!by_age.empty()) by_age.erase({old.mod_revision, old.key});
     count_in(space, before, old, false);
   }
   if (after) {
@@ -189,7 +171,7 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
   if (one.is_collection()) elements_.refer(CollectionHead::of(one.head).id, one.type, adds);
   if (one.lease) adjust<size_t>(keys.leased_count, 1, adds);
   if (one.lease && adds) attachments_.insert({ns, item});
-  if (one.lease && !adds) attachments_.erase(attachments_.lower_bound({one.lease, ns, one.key}));
+  if (one.lease && !adds) attachments_.erase({one.lease, ns, one.key});
   if (is_long_key(one.key)) {
     name_row(ns, one.key, scratch_);
     if (adds) long_keys_.items_.emplace(scratch_, item);

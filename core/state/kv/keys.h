@@ -32,16 +32,19 @@ namespace patronus {
 struct Space {
   struct ByKey {
     static std::string_view of(const Item& item) { return item.key(); }
+    static Lead lead(std::string_view key) { return Lead(key); }
   };
   struct ByExpiry {
-    static std::pair<int64_t, std::string_view> of(const Item& item) {
-      return {item.expires_lease_ms(), item.key()};
-    }
+    using Key = std::pair<int64_t, std::string_view>;
+    static Key of(const Item& item) { return {item.expires_lease_ms(), item.key()}; }
+    static Lead lead(const Key& key) { return Lead(static_cast<uint64_t>(std::max<int64_t>(key.first, 0))); }
+    static bool may_change(const Item& item) { return item.awaits_moment(); }
   };
   struct ByAge {
-    static std::pair<Index, std::string_view> of(const Item& item) {
-      return {item.view().mod_revision, item.key()};
-    }
+    using Key = std::pair<Index, std::string_view>;
+    static Key of(const Item& item) { return {item.mod_revision(), item.key()}; }
+    static Lead lead(const Key& key) { return Lead(key.first.value); }
+    static bool may_change(const Item& item) { return item.awaits_moment(); }
   };
 
   SortedList<Item, ByKey> items;
@@ -69,9 +72,9 @@ struct Attachment {
   std::string ns;
   Item item;
 
-  static std::tuple<LeaseId, std::string_view, std::string_view> of(const Attachment& one) {
-    return {one.item.view().lease, one.ns, one.item.key()};
-  }
+  using Key = std::tuple<LeaseId, std::string_view, std::string_view>;
+  static Key of(const Attachment& one) { return {one.item.lease(), one.ns, one.item.key()}; }
+  static Lead lead(const Key& key) { return Lead(std::get<LeaseId>(key).value); }
 };
 
 // The rows of keys that are too long to name them (key_rows.h).
@@ -107,7 +110,7 @@ class Keys : public CustomComponent {
   const Spaces& spaces() const { return spaces_; }
   std::optional<KeyView> find(std::string_view ns, std::string_view key) const;
   // Null if there is none.
-  const Item* find_item(const Space& space, std::string_view key) const;
+  const Item* find_item(const Space& space, std::string_view key) const { return space.items.find(key); }
   const Elements& elements() const { return elements_; }
   const Attachments& attachments() const { return attachments_; }
   // The namespaces by Space::due_lease_ms.
@@ -196,8 +199,6 @@ class Keys : public CustomComponent {
   // True if another key has the row that this one would get.
   bool is_row_taken(std::string_view ns, std::string_view key) const;
 
-  // The lower bound of the key.
-  SortedList<Item, Space::ByKey>::Position position_of(const Space& space, std::string_view key) const;
   std::optional<KeyView> find_in(const Space& space, std::string_view key) const;
   Spaces::iterator make_space(std::string_view ns);
   // Adds a key to everything that is derived from the keys but `expiring` and `by_age`, or takes it out.
@@ -246,8 +247,6 @@ class Keys : public CustomComponent {
   mutable uint64_t looked_ = 0;
   Registry::ByName<uint64_t> evicted_;
   std::string scratch_;
-  // Where keys were found lately, by their hash. A search misses the processor's cache at most of its steps.
-  mutable std::vector<uint32_t> places_;
 };
 
 // True if any application has asked for notifications about keys. Otherwise no News is made of them.

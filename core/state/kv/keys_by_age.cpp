@@ -20,7 +20,7 @@ void Keys::order_some(WorkMeter& meter) {
   auto at = is_done ? keys.items.end() : keys.items.lower_bound(next);
   for (size_t left = limits::kRestoreStepRows; at != keys.items.end() && left > 0; ++at, --left) {
     meter.add(limits::kChangedKeyWork);
-    if (!at->view().lease && keys.by_age.find(Space::ByAge::of(*at)) == nullptr) keys.by_age.insert(*at);
+    if (!at->lease() && keys.by_age.find(Space::ByAge::of(*at)) == nullptr) keys.by_age.insert(*at);
   }
   if (at == keys.items.end()) {
     unordered_.erase(unordered_.begin());

@@ -26,7 +26,7 @@ bool has_same_content(const KeyView& old, const Elements& old_elements, const Ke
 
 NextKeys::NextKeys(Keys& present, const Restoration& restoration)
     : next_collection_(restoration.first_collection),
-      moment_(std::make_shared<Moment>(Moment{Index{UINT64_MAX}})) {
+      moment_(std::make_shared<Moment>(Moment{Moment::kUnknown})) {
   keys_.restored_ = *moment_;
   keys_.is_copied_ = false;
   present.changed_.emplace();

@@ -141,6 +141,19 @@ TEST_F(LargeRestore, HasNoLargeStepAndLetsACheckpointFinish) {
   EXPECT_GT(chores, 10);
 }
 
+// The last entry changes the expiries of keys that are in the index already.
+TEST_F(LargeRestore, LeavesAnIndexOfExpiriesThatFindsItsKeys) {
+  write(RaiseVersionOp{protocol::kPreparedRestores});
+  for (int i = 0; i < 300; ++i)
+    write(command("SET " + std::to_string(i) + " v EX " + std::to_string(900 + i)));
+  pass(5'000);
+  for (const RestoreOp& op : restore_of(store, 100)) write(op);
+  ASSERT_EQ(store.staging().last()->counts.put, 300U);
+  ASSERT_EQ(store.kv().space("r").expiring.size(), 300U);
+  for (int i = 0; i < 300; ++i) write(command("PERSIST " + std::to_string(i)));
+  EXPECT_EQ(store.kv().space("r").expiring.size(), 0U);
+}
+
 TEST_F(LargeRestore, IsPreparedAgainInStepsAfterARestart) {
   const std::vector<RestoreOp> ops = fill(protocol::kPreparedRestores);
   for (size_t i = 0; i + 1 < ops.size(); ++i) write(ops[i]);

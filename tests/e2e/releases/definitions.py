@@ -11,9 +11,10 @@ USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/no
          "core/raft/log_space.h", "core/raft/transfer_failure.h", "core/snapshot/snapshot.h")
 # These only concern reads, or a node's own work.
 FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kChangedKeyWork",
-        "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kKeyPlacesMax", "kPlacesPerKey",
+        "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kGrowthStep", "kFetchedAhead",
         "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax",
-        "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork"}
+        "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork",
+        "kRowNumbersBytesMax", "kUsualNumbersBytes"}
 NEVER_ENCODED = {"EditOutcome"}
 
 COMMENT = re.compile(r"//.*")
