@@ -23,6 +23,13 @@ T load_little_endian(const char* at) {
   return std::bit_cast<T>(bytes);
 }
 
+template <typename T>
+void store_little_endian(char* at, T number) {
+  auto bytes = std::bit_cast<std::array<char, sizeof(T)>>(number);
+  if constexpr (std::endian::native == std::endian::big) std::reverse(bytes.begin(), bytes.end());
+  std::copy_n(bytes.begin(), sizeof(T), at);
+}
+
 // Immutable bytes. Log, messages, disk writes and state share them without copying.
 class Blob {
  public:

@@ -7,18 +7,19 @@
 // not be that of a row; with an empty key, it is the first row.
 #pragma once
 
-#include <algorithm>
+#include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/bytes.h"
 #include "core/base/mutant.h"
+#include "core/state/kv/sorted_list.h"
 #include "core/state/rows.h"
 
 namespace patronus {
@@ -27,27 +28,49 @@ namespace patronus {
 // that is_projected() names.
 enum class CopyTo : uint8_t { kCheckpoint, kDatabase };
 
+// The key of a row. A checkpoint may wait for millions of them, so it is only a pointer to size and bytes.
+class RowKey {
+ public:
+  explicit RowKey(std::string_view key)
+      : bytes_(std::make_unique_for_overwrite<char[]>(sizeof(Size) + key.size())) {
+    store_little_endian(bytes_.get(), static_cast<Size>(key.size()));
+    key.copy(bytes_.get() + sizeof(Size), key.size());
+  }
+  RowKey(const RowKey& other) : RowKey(of(other)) {}
+  RowKey(RowKey&&) = default;
+  RowKey& operator=(const RowKey& other) { return *this = RowKey(other); }
+  RowKey& operator=(RowKey&&) = default;
+  ~RowKey() = default;
+
+  static std::string_view of(const RowKey& key) {
+    return {key.bytes_.get() + sizeof(Size), load_little_endian<Size>(key.bytes_.get())};
+  }
+  static Lead lead(std::string_view key) { return Lead(key); }
+
+ private:
+  using Size = uint16_t;
+
+  std::unique_ptr<char[]> bytes_;
+};
+
 class RowFeed {
  public:
   template <typename Table>
   void touch(std::string_view key, const Table& table) {
-    // Rows of a log are added at its end.
-    const bool is_last = !dirty_.empty() && *dirty_.rbegin() < key;
-    const auto place = is_last ? dirty_.end() : dirty_.lower_bound(key);
+    const auto [place, is_dirty] = dirty_.search(key);
     // If it has changed since the copy began, it was taken then.
-    if (place != dirty_.end() && *place == key) return;
+    if (is_dirty) return;
     const bool copies = !MUTANT(kNoCopyOnWrite);
-    const auto due = pending_.empty() || !copies ? pending_.end() : pending_.find(key);
-    if (due != pending_.end()) {
-      keep({*due, table.row(key)});
+    if (const auto [due, is_due] = pending_.search(key); is_due && copies) {
+      keep({std::string(key), table.row(key)});
       // Moved without an allocation, since a restore may touch every row in one entry.
-      dirty_.insert(place, pending_.extract(due));
+      dirty_.insert(place, pending_.erase(due));
       return;
     }
     if (cursor_ && key > *cursor_ && copies) {
       if (std::optional<RowValue> value = table.row(key)) keep({std::string(key), std::move(value)});
     }
-    dirty_.emplace_hint(place, key);
+    dirty_.insert(place, RowKey(key));
   }
 
   // Begins a copy of all rows, or of those that changed since the last copy began. All rows of the previous
@@ -55,9 +78,9 @@ class RowFeed {
   void begin(bool all) {
     PATRONUS_ASSERT(!taking(), "one copy is taken after the other");
     ++begun_;
-    pending_.swap(dirty_);
+    pending_ = std::exchange(dirty_, {});
     if (!all) return;
-    pending_.clear();
+    pending_ = {};
     cursor_.emplace();
   }
   // Takes rows of the copy until the budget is spent; at least one if there is any. Deleted rows have no
@@ -71,33 +94,30 @@ class RowFeed {
       budget.charge(out.back());
       if (last.empty()) early_.pop_back();
     }
-    while (!pending_.empty() && !budget.spent()) {
-      auto node = pending_.extract(pending_.begin());
-      std::optional<RowValue> value = table.row(node.value());
-      out.push_back({std::move(node.value()), std::move(value)});
+    size_t taken = 0;
+    for (auto at = pending_.begin(); at != pending_.end() && !budget.spent(); ++at, ++taken) {
+      const std::string_view key = RowKey::of(*at);
+      out.push_back({std::string(key), table.row(key)});
       budget.charge(out.back());
     }
+    pending_.drop_some(taken);
     while (cursor_ && !budget.spent()) {
       cursor_ = table.key_after(*cursor_);
-      if (!cursor_ || dirty_.contains(*cursor_)) continue;  // it was taken before it changed
+      if (!cursor_ || dirty_.search(*cursor_).exists) continue;  // it was taken before it changed
       out.push_back({*cursor_, table.row(*cursor_)});
       budget.charge(out.back());
     }
   }
   bool taking() const { return !pending_.empty() || !early_.empty() || cursor_; }
   // Forgets at most so many changes, and returns how many. No copy may follow.
-  size_t drop_changes(size_t count_max) {
-    const size_t count = std::min(count_max, dirty_.size());
-    for (size_t i = 0; i < count; ++i) dirty_.erase(dirty_.begin());
-    return count;
-  }
+  size_t drop_changes(size_t count_max) { return dirty_.drop_some(count_max); }
   // How many copies have begun, and one more.
   uint64_t begun() const { return begun_; }
   // True if rows have changed since the last copy began.
   bool has_changes() const { return !dirty_.empty(); }
 
  private:
-  using Keys = std::set<std::string, std::less<>>;
+  using Keys = SortedList<RowKey, RowKey>;
   static constexpr size_t kChunkRows = 1'024;
 
   void keep(Row&& row) {
