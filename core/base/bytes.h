@@ -10,6 +10,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace patronus {
 
@@ -45,10 +46,41 @@ class Blob {
   std::shared_ptr<const std::string> bytes_;
 };
 
-// Appends to a string that it doesn't own.
-class Writer {
+// Bytes that are made of many small parts. To append one takes a few instructions, where std::string calls
+// two functions.
+class ByteBuffer {
  public:
-  explicit Writer(std::string& out) : out_(out) {}
+  ByteBuffer() = default;
+  // It grows beyond that size if it must.
+  explicit ByteBuffer(size_t expected) : room_(expected, '\0') {}
+
+  void push_back(char byte) { *extend(1) = byte; }
+  void append(const char* bytes, size_t count) { std::copy_n(bytes, count, extend(count)); }
+  // Keeps the memory.
+  void clear() { size_ = 0; }
+  [[nodiscard]] std::string_view view() const { return {room_.data(), size_}; }
+  [[nodiscard]] std::string text() && {
+    room_.resize(std::exchange(size_, 0));
+    return std::move(room_);
+  }
+
+ private:
+  char* extend(size_t count) {
+    if (size_ + count > room_.size()) grow(count);
+    return room_.data() + std::exchange(size_, size_ + count);
+  }
+  // Kept apart, so that the rest is small enough to be inlined.
+  [[gnu::noinline]] void grow(size_t count) { room_.resize(2 * size_ + count); }
+
+  std::string room_;
+  size_t size_ = 0;
+};
+
+// Appends to a string or a ByteBuffer that it doesn't own.
+template <typename Bytes>
+class BasicWriter {
+ public:
+  explicit BasicWriter(Bytes& out) : out_(out) {}
 
   void u8(uint8_t v) { out_.push_back(static_cast<char>(v)); }
   void u16(uint16_t v) { fixed(v); }
@@ -61,7 +93,7 @@ class Writer {
     for (; v > 0x7f; v >>= 7) u8(static_cast<uint8_t>(0x80 | (v & 0x7f)));
     u8(static_cast<uint8_t>(v));
   }
-  void raw(std::string_view bytes) { out_.append(bytes); }
+  void raw(std::string_view bytes) { out_.append(bytes.data(), bytes.size()); }
   // A 32-bit length, then the bytes.
   void bytes(std::string_view v) {
     u32(static_cast<uint32_t>(v.size()));
@@ -72,12 +104,14 @@ class Writer {
   template <typename T>
   void fixed(T v) {
     char buffer[sizeof(T)];
-    for (size_t i = 0; i < sizeof(T); ++i) buffer[i] = static_cast<char>((v >> (8 * i)) & 0xff);
+    store_little_endian(buffer, v);
     out_.append(buffer, sizeof(T));
   }
 
-  std::string& out_;
+  Bytes& out_;
 };
+using Writer = BasicWriter<std::string>;
+using BufferWriter = BasicWriter<ByteBuffer>;
 
 // Reads from bytes that it doesn't own. After a failure, every read returns zero or an empty value, and ok()
 // stays false.
@@ -98,14 +132,16 @@ class Reader {
   }
   // Accepts only the shortest encoding.
   uint64_t varint() {
+    constexpr size_t kBytesMax = 10;  // the last of them has one bit
+    const size_t bytes_max = std::min(remaining(), kBytesMax);
     uint64_t v = 0;
-    for (unsigned shift = 0; shift < 64; shift += 7) {
-      const uint8_t byte = u8();
-      const uint64_t bits = byte & 0x7f;
-      v |= bits << shift;
-      const bool is_last = (byte & 0x80) == 0;
-      if ((is_last && bits == 0 && shift > 0) || (bits << shift) >> shift != bits) break;
-      if (is_last) return v;
+    for (size_t i = 0; i < bytes_max; ++i) {
+      const uint64_t byte = static_cast<uint8_t>(in_[at_ + i]);
+      v |= (byte & 0x7f) << (7 * i);
+      if (byte > 0x7f) continue;
+      if (i > 0 && (byte == 0 || (i + 1 == kBytesMax && byte > 1))) break;
+      at_ += i + 1;
+      return v;
     }
     fail();
     return 0;

@@ -42,7 +42,7 @@ struct Record {
 inline constexpr uint64_t kExpires = uint64_t{1} << 63;
 inline constexpr uint64_t kHasLease = uint64_t{1} << 62;
 // `record` is a Record or a KeyView.
-inline void put_version(Writer& out, const auto& record) {
+inline void put_version(auto& out, const auto& record) {
   out.u64(record.version | (record.expires_lease_ms != 0 ? kExpires : 0) | (record.lease ? kHasLease : 0));
   if (record.expires_lease_ms != 0) out.i64(record.expires_lease_ms);
   if (record.lease) out.u64(record.lease.value);

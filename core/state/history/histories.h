@@ -20,6 +20,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/bytes.h"
 #include "core/state/component.h"
 #include "core/state/history/change.h"
 #include "core/state/history/compacted.h"
@@ -104,7 +105,7 @@ class Histories : public CustomComponent {
   size_t shared_bytes_ = 0;
   size_t bytes_ = 0;
   uint64_t hash_ = 0;
-  std::string scratch_;
+  ByteBuffer scratch_;
 };
 
 }  // namespace patronus

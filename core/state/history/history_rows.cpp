@@ -22,6 +22,8 @@ enum class Replaced : uint8_t {
 
 // What a change takes of the budget besides its bytes.
 constexpr size_t kHistoryChangeBytes = 192;
+// What it takes of a row.
+constexpr size_t kUsualNumbersBytes = 32;
 
 // A change as it is in a row.
 struct Stored {
@@ -47,7 +49,7 @@ Stored stored_of(const KeyChange& change) {
   return one;
 }
 
-void put_text(Writer& out, std::string_view text) {
+void put_text(BufferWriter& out, std::string_view text) {
   out.varint(text.size());
   out.raw(text);
 }
@@ -59,7 +61,7 @@ std::string_view take_text(Reader& in, size_t size_max) {
 }
 
 // All but the value.
-void put_head(Writer& out, const Stored& one) {
+void put_head(BufferWriter& out, const Stored& one) {
   out.varint(one.revision.value);
   out.boolean(one.is_put);
   out.u8(static_cast<uint8_t>(one.replaced));
@@ -96,11 +98,11 @@ Stored take_change(Reader& in) {
   return one;
 }
 
-uint64_t chained(uint64_t hash, const Stored& one, std::string& scratch) {
+uint64_t chained(uint64_t hash, const Stored& one, ByteBuffer& scratch) {
   scratch.clear();
-  Writer out(scratch);
+  BufferWriter out(scratch);
   put_head(out, one);
-  return hash64(scratch, hash + one.before.value_hash());
+  return hash64(scratch.view(), hash + one.before.value_hash());
 }
 
 // Until finish_loading(), the `after` of a put is a mere mark. Its version says whether it has kept the
@@ -170,14 +172,14 @@ std::optional<RowValue> Histories::row(std::string_view key) const {
   if (own.chunks.empty() || number < own.chunks.front().number || number > own.chunks.back().number)
     return std::nullopt;
   const Chunk& chunk = own.chunks[number - own.chunks.front().number];
-  RowValue value;
-  Writer out(value.head);
+  ByteBuffer value(chunk.bytes - chunk.count * (kHistoryChangeBytes - kUsualNumbersBytes));
+  BufferWriter out(value);
   for (size_t i = 0; i < chunk.count; ++i) {
     const Stored one = stored_of(own.changes[chunk.first - own.chunks.front().first + i]);
     put_head(out, one);
     if (one.replaced == Replaced::kRecord) put_text(out, one.before.stored());
   }
-  return value;
+  return RowValue{std::move(value).text(), {}};
 }
 
 std::optional<std::string> Histories::key_after(std::string_view key) const {

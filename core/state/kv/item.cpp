@@ -27,8 +27,10 @@ char* put_number(char* at, uint64_t number) {
 }
 
 uint64_t take_number(const char*& at) {
-  uint64_t number = 0;
-  for (unsigned shift = 0;; shift += 7) {
+  uint64_t number = static_cast<uint8_t>(*at++);
+  if (number <= 0x7f) return number;
+  number &= 0x7fU;
+  for (unsigned shift = 7;; shift += 7) {
     const auto byte = static_cast<uint8_t>(*at++);
     number |= uint64_t{byte & 0x7fU} << shift;
     if (byte <= 0x7f) return number;
@@ -112,7 +114,7 @@ Item::Item(const KeyView& content, bool has_moment) {
   if (has_moment) head_->has_moment = 1;
   if (is_large) std::construct_at(large(), Large{content.own_value(), content.value_hash()});
   bytes += key_at;
-  for (const std::string_view part : parts) bytes = std::ranges::copy(part, bytes).out;
+  for (const std::string_view part : parts) bytes = std::copy_n(part.data(), part.size(), bytes);
 }
 
 Item::Large* Item::large() const {
@@ -143,7 +145,7 @@ void Item::pack(const std::vector<Item*>& items) {
     copy.head_ = std::construct_at(reinterpret_cast<Head*>(bytes),
                                    Head{1, item->head_->key_size, key_at, item->head_->type, 0});
     std::construct_at(reinterpret_cast<Packed*>(copy.head_ + 1), Packed{alive});
-    std::ranges::copy(content, bytes + key_at);
+    std::copy_n(content.data(), content.size(), bytes + key_at);
     bytes += room_for(content);
     ++*alive;
     *item = std::move(copy);

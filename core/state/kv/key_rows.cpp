@@ -1,5 +1,7 @@
 #include "core/state/kv/key_rows.h"
 
+#include <utility>
+
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 
@@ -8,24 +10,31 @@ namespace {
 
 // The type of the value is in the version, below the bits of put_version().
 constexpr uint64_t kTypeShift = 58;
+// With the sizes of texts.
+constexpr size_t kRowNumbersBytesMax = 48;
 
-void put_numbers(Writer& out, KeyView one) {
+void put_numbers(BufferWriter& out, const KeyView& one) {
   out.u64(one.create_revision.value);
   out.u64(one.mod_revision.value);
-  one.version |= uint64_t{static_cast<uint8_t>(one.type)} << kTypeShift;
-  put_version(out, one);
+  const struct {
+    uint64_t version;
+    int64_t expires_lease_ms;
+    LeaseId lease;
+  } typed{one.version | uint64_t{static_cast<uint8_t>(one.type)} << kTypeShift, one.expires_lease_ms,
+          one.lease};
+  put_version(out, typed);
 }
 
 }  // namespace
 
-uint64_t hash_of(std::string_view ns, const KeyView& one, std::string& scratch) {
+uint64_t hash_of(std::string_view ns, const KeyView& one, ByteBuffer& scratch) {
   scratch.clear();
-  Writer out(scratch);
+  BufferWriter out(scratch);
   out.bytes(ns);
   out.bytes(one.key);
   out.bytes(one.content_type);
   put_numbers(out, one);
-  return hash64(scratch, one.value_hash());
+  return hash64(scratch.view(), one.value_hash());
 }
 
 void name_row(std::string_view ns, std::string_view key, std::string& row_key) {
@@ -43,18 +52,15 @@ void name_row(std::string_view ns, std::string_view key, std::string& row_key) {
 
 RowValue encode_key_row(const KeyView& one) {
   const bool is_shared = one.blob != nullptr;
-  RowValue value;
-  value.head.reserve(48 + one.content_type.size() + (is_shared ? 0 : one.value.size()));
-  Writer out(value.head);
+  const std::string_view stored = is_shared ? std::string_view() : one.stored();
+  ByteBuffer head(kRowNumbersBytesMax + (is_long_key(one.key) ? one.key.size() : 0) +
+                  one.content_type.size() + stored.size());
+  BufferWriter out(head);
   if (is_long_key(one.key)) out.bytes(one.key);
   put_numbers(out, one);
   out.bytes(one.content_type);
-  if (is_shared) {
-    value.tail = *one.blob;
-  } else {
-    out.raw(one.stored());
-  }
-  return value;
+  out.raw(stored);
+  return {std::move(head).text(), is_shared ? *one.blob : Blob()};
 }
 
 std::optional<KeyView> decode_key_row(std::string_view row_key, std::string_view bytes) {

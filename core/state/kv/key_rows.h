@@ -12,6 +12,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/kv/collection.h"
@@ -37,7 +38,7 @@ inline size_t cost_of(const KeyView& one) {
 }
 
 // What a key adds to the hash of the state; it covers every field. `scratch` saves an allocation.
-[[nodiscard]] uint64_t hash_of(std::string_view ns, const KeyView& one, std::string& scratch);
+[[nodiscard]] uint64_t hash_of(std::string_view ns, const KeyView& one, ByteBuffer& scratch);
 
 [[nodiscard]] inline bool is_long_key(std::string_view key) { return key.size() > limits::kKeyBytesMax; }
 // Replaces `row_key` by that of this key's row.

@@ -173,9 +173,9 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
   if (one.lease && adds) attachments_.insert({ns, item});
   if (one.lease && !adds) attachments_.erase({one.lease, ns, one.key});
   if (is_long_key(one.key)) {
-    name_row(ns, one.key, scratch_);
-    if (adds) long_keys_.items_.emplace(scratch_, item);
-    if (!adds) long_keys_.items_.erase(scratch_);
+    name_row(ns, one.key, row_key_);
+    if (adds) long_keys_.items_.emplace(row_key_, item);
+    if (!adds) long_keys_.items_.erase(row_key_);
   }
   if (is_system_namespace(ns)) follow_system_key(ns, one, adds);
 }

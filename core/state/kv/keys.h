@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/work.h"
 #include "core/raft/entry.h"
@@ -246,7 +247,8 @@ class Keys : public CustomComponent {
   mutable WorkMeter meter_;
   mutable uint64_t looked_ = 0;
   Registry::ByName<uint64_t> evicted_;
-  std::string scratch_;
+  std::string row_key_;  // these two save allocations
+  ByteBuffer scratch_;
 };
 
 // True if any application has asked for notifications about keys. Otherwise no News is made of them.

@@ -46,10 +46,10 @@ bool Keys::is_row_taken(std::string_view ns, std::string_view key) const {
 
 void Keys::touch(std::string_view ns, std::string_view key) {
   if (!is_copied_) return;
-  name_row(ns, key, scratch_);
-  if (is_long_key(key)) return long_keys_.changes().touch(scratch_, long_keys_);
-  changes_.touch(scratch_, *this);
-  if (access_feed_ && decides_access(ns)) access_feed_->touch(scratch_, *this);
+  name_row(ns, key, row_key_);
+  if (is_long_key(key)) return long_keys_.changes().touch(row_key_, long_keys_);
+  changes_.touch(row_key_, *this);
+  if (access_feed_ && decides_access(ns)) access_feed_->touch(row_key_, *this);
 }
 
 void Keys::store_clearing(Spaces::iterator space, std::optional<Clearing> clearing) {

@@ -29,9 +29,9 @@ size_t SharedLog::cost(const Logged& one) {
 }
 
 SharedLog::Logged SharedLog::logged(Place place, std::string_view ns, const KeyChange& change) {
+  ByteBuffer scratch;
+  const uint64_t content_hash = change.after ? hash_of(ns, change.after.view(), scratch) : 0;
   std::string fact;
-  const uint64_t content_hash = change.after ? hash_of(ns, change.after.view(), fact) : 0;
-  fact.clear();
   Writer out(fact);
   out.u64(place.revision.value);
   out.u32(place.number);

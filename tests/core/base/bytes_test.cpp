@@ -4,7 +4,9 @@
 
 #include <rapidcheck/gtest.h>
 
+#include <cstdint>
 #include <string>
+#include <utility>
 
 namespace patronus::bytes_test {
 namespace {
@@ -38,6 +40,40 @@ RC_GTEST_PROP(Bytes, AreReadAsTheyWereWritten,
   RC_ASSERT(in.boolean() == f);
   RC_ASSERT(in.text(g.size()) == g);
   RC_ASSERT(in.done());
+}
+
+RC_GTEST_PROP(Bytes, AreTheSameInABuffer, (uint8_t expected, uint64_t number, const std::string& text)) {
+  const auto write = [&](auto out) {
+    out.varint(number);
+    out.bytes(text);
+    out.raw({});
+    out.u64(number);
+  };
+  std::string bytes;
+  write(Writer(bytes));
+  ByteBuffer buffer(expected);
+  write(BufferWriter(buffer));
+  RC_ASSERT(buffer.view() == bytes);
+  buffer.clear();
+  write(BufferWriter(buffer));
+  RC_ASSERT(std::move(buffer).text() == bytes);
+}
+
+TEST(Reader, TakesOnlyTheShortestFormOfAVarint) {
+  for (unsigned bits = 0; bits < 64; ++bits) {
+    for (const uint64_t number : {uint64_t{1} << bits, (uint64_t{1} << bits) - 1, UINT64_MAX >> bits}) {
+      std::string bytes;
+      Writer(bytes).varint(number);
+      Reader in(bytes);
+      EXPECT_TRUE(in.varint() == number && in.done());
+    }
+  }
+  const std::string nine(9, '\xff');
+  for (const std::string& bytes : {std::string(), std::string("\x80"), std::string("\x81\0", 2), nine,
+                                   nine + '\x02', nine + "\x81\x01"}) {
+    Reader in(bytes);
+    EXPECT_TRUE(in.varint() == 0 && !in.ok());
+  }
 }
 
 TEST(Reader, StaysFailedAndGivesZeroAfterwards) {
