@@ -25,10 +25,11 @@ void ChangeLog::note_recent(std::string_view ns, Index revision) {
   recent_.pop_front();
 }
 
-void ChangeLog::add(std::string_view ns, KeyChange change, const Registry& registry) {
+void ChangeLog::add(std::string_view ns, KeyChange change, const Registry& registry,
+                    std::optional<uint64_t> before_hash) {
   note_recent(ns, change.revision);
   if (is_divided_) {
-    histories_.add(ns, std::move(change), registry.settings(ns).history_bytes, compacted_);
+    histories_.add(ns, std::move(change), before_hash, registry.settings(ns).history_bytes, compacted_);
   } else {
     shared_.add(ns, std::move(change), compacted_);
   }

@@ -36,8 +36,9 @@ class ChangeLog : public StateComponent {
   size_t bytes(std::string_view ns) const { return histories_.bytes(ns); }
   uint64_t hash() const { return compacted_.hash() + shared_.hash() + histories_.hash(); }
 
-  // The changes of an entry come in order.
-  void add(std::string_view ns, KeyChange change, const Registry& registry);
+  // The changes of an entry come in order. `before_hash` is that of the replaced value, if it is at hand.
+  void add(std::string_view ns, KeyChange change, const Registry& registry,
+           std::optional<uint64_t> before_hash = {});
   // Compacts a namespace up to this entry, which changed more keys than can be listed.
   void end(std::string_view ns, Index revision, const Registry& registry);
   // The entry `at` makes a revision the namespace's oldest. False if that is compacted, or was named before.

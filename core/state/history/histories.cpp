@@ -20,7 +20,7 @@ size_t shared_budget() { return CEILING(kChangeLogBytes, limits::kChangeLogBytes
 void pack_deleted(std::deque<KeyChange>& changes, size_t count) {
   std::vector<Item*> deleted;
   for (auto change = changes.end() - static_cast<std::ptrdiff_t>(count); change != changes.end(); ++change) {
-    if (!change->after && change->before.view().mod_revision < changes.front().revision)
+    if (!change->after && change->before.mod_revision() < changes.front().revision)
       deleted.push_back(&change->before);
   }
   Item::pack(deleted);
@@ -51,29 +51,29 @@ Histories::All::iterator Histories::make(std::string_view ns, Budget budget, Ind
   return history;
 }
 
-void Histories::add(std::string_view ns, KeyChange change, Budget budget, Compacted& floor) {
+void Histories::add(std::string_view ns, KeyChange change, std::optional<uint64_t> before_hash, Budget budget,
+                    Compacted& floor) {
   if (budget == 0U) return end(ns, change.revision, budget, floor);
   const auto history = make(ns, budget, floor.revision());
   History& own = history->second;
   if (std::exchange(own.latest, change.revision) != change.revision) own.latest_bytes = 0;
   // One entry that deletes many large values would push itself out before any watch has seen it. Only an
   // earlier change needs the value, as its new content.
-  const bool is_needed = change.before && !own.changes.empty() &&
-                         change.before.view().mod_revision >= own.changes.front().revision;
-  if (!change.after && !is_needed && own.latest_bytes > budget.value_or(shared_budget()) / 2)
+  if (!change.after && own.latest_bytes > budget.value_or(shared_budget()) / 2 &&
+      (own.changes.empty() || change.before.mod_revision() < own.changes.front().revision))
     change.forget_replaced();
   const size_t bytes_before = own.bytes;
-  append(history, std::move(change));
+  append(history, std::move(change), before_hash);
   own.latest_bytes += own.bytes - bytes_before;
   trim(history, floor);
 }
 
 void Histories::adopt(std::string_view ns, std::deque<KeyChange>&& all, Compacted& floor) {
   const auto history = make(ns, std::nullopt, floor.revision());
-  for (KeyChange& change : all) append(history, std::move(change));
+  for (KeyChange& change : all) append(history, std::move(change), std::nullopt);
 }
 
-void Histories::append(All::iterator history, KeyChange&& change) {
+void Histories::append(All::iterator history, KeyChange&& change, std::optional<uint64_t> before_hash) {
   auto& [ns, own] = *history;
   const size_t chunk_bytes =
       std::min(limits::kHistoryRowBytes, own.budget.value_or(shared_budget()) / limits::kHistoryRowsMin);
@@ -91,7 +91,7 @@ void Histories::append(All::iterator history, KeyChange&& change) {
       changes_.touch(chunk_key(ns, last.number), *this);
     hash_ -= last.hash;
   }
-  const size_t cost = count_in(own.chunks.back(), change);
+  const size_t cost = count_in(own.chunks.back(), change, before_hash);
   hash_ += own.chunks.back().hash;
   own.changes.push_back(std::move(change));
   own.bytes += cost;
@@ -134,7 +134,12 @@ void Histories::drop_chunk(All::iterator history) {
   changes_.touch(chunk_key(ns, chunk.number), *this);
   share(history, false);
   set_head(history, own.changes[chunk.count - 1].revision, own.wanted);
-  own.changes.erase(own.changes.begin(), own.changes.begin() + static_cast<std::ptrdiff_t>(chunk.count));
+  const auto end = own.changes.begin() + static_cast<std::ptrdiff_t>(chunk.count);
+  for (auto change = own.changes.begin(); change != end; ++change) {
+    change->before.prefetch();
+    change->after.prefetch();
+  }
+  own.changes.erase(own.changes.begin(), end);
   own.chunks.pop_front();
   own.bytes -= chunk.bytes;
   bytes_ -= chunk.bytes;

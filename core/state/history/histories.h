@@ -34,7 +34,8 @@ class Histories : public CustomComponent {
   using Budget = std::optional<uint64_t>;  // nullopt: the shared one
 
   // `budget` is the namespace's present one. A history begins where `floor` is, and raises it when it ends.
-  void add(std::string_view ns, KeyChange change, Budget budget, Compacted& floor);
+  void add(std::string_view ns, KeyChange change, std::optional<uint64_t> before_hash, Budget budget,
+           Compacted& floor);
   // Takes over changes as they are, even if they exceed the budget.
   void adopt(std::string_view ns, std::deque<KeyChange>&& all, Compacted& floor);
   void set_budget(std::string_view ns, Budget budget, Compacted& floor);
@@ -81,7 +82,7 @@ class Histories : public CustomComponent {
   using All = std::map<std::string, History, std::less<>>;
 
   All::iterator make(std::string_view ns, Budget budget, Index floor);
-  void append(All::iterator history, KeyChange&& change);
+  void append(All::iterator history, KeyChange&& change, std::optional<uint64_t> before_hash);
   void drop_chunk(All::iterator history);
   void remove(All::iterator history);
   void set_head(All::iterator history, Index compacted, Index wanted);
@@ -96,7 +97,7 @@ class Histories : public CustomComponent {
   static uint64_t head_hash(std::string_view ns, const History& own);
   static uint64_t first_hash(std::string_view ns, uint64_t number);
   // Adds the change to the chunk's hash, and returns what it counts.
-  size_t count_in(Chunk& chunk, const KeyChange& change);
+  size_t count_in(Chunk& chunk, const KeyChange& change, std::optional<uint64_t> before_hash);
 
   All all_;
   // Those that share a budget: by the bytes before their last chunk, and by their oldest revision.

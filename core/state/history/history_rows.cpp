@@ -38,9 +38,9 @@ struct Stored {
 };
 
 Stored stored_of(const KeyChange& change) {
-  Stored one{change.revision, static_cast<bool>(change.after), Replaced::kNothing, {change.key()}};
+  Stored one{change.revision, static_cast<bool>(change.after), Replaced::kNothing,
+             change.before ? change.before.view() : KeyView{change.after.key()}};
   if (!change.before) return one;
-  one.before = change.before.view();
   one.replaced = one.before.version == 0 ? Replaced::kUnknown : Replaced::kRecord;
   if (one.before.blob != nullptr && change.after && has_same_large_value(one.before, change.after.view())) {
     one.replaced = Replaced::kRecordWithoutValue;
@@ -143,8 +143,9 @@ uint64_t Histories::head_hash(std::string_view ns, const History& own) {
 
 uint64_t Histories::first_hash(std::string_view ns, uint64_t number) { return hash64(ns, number); }
 
-size_t Histories::count_in(Chunk& chunk, const KeyChange& change) {
-  const Stored one = stored_of(change);
+size_t Histories::count_in(Chunk& chunk, const KeyChange& change, std::optional<uint64_t> before_hash) {
+  Stored one = stored_of(change);
+  if (before_hash && one.replaced == Replaced::kRecord) one.before.known_hash = before_hash;
   chunk.hash = chained(chunk.hash, one, scratch_);
   chunk.bytes += one.cost();
   ++chunk.count;
@@ -174,8 +175,13 @@ std::optional<RowValue> Histories::row(std::string_view key) const {
   const Chunk& chunk = own.chunks[number - own.chunks.front().number];
   ByteBuffer value(chunk.bytes - chunk.count * (kHistoryChangeBytes - kUsualNumbersBytes));
   BufferWriter out(value);
-  for (size_t i = 0; i < chunk.count; ++i) {
-    const Stored one = stored_of(own.changes[chunk.first - own.chunks.front().first + i]);
+  const auto first =
+      own.changes.begin() + static_cast<std::ptrdiff_t>(chunk.first - own.chunks.front().first);
+  const auto end = first + static_cast<std::ptrdiff_t>(chunk.count);
+  for (auto change = first; change != end; ++change)
+    (change->before ? change->before : change->after).prefetch();
+  for (auto change = first; change != end; ++change) {
+    const Stored one = stored_of(*change);
     put_head(out, one);
     if (one.replaced == Replaced::kRecord) put_text(out, one.before.stored());
   }

@@ -106,15 +106,28 @@ Keys::Spaces::iterator Keys::make_space(std::string_view ns) {
   return made;
 }
 
-Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index at) {
-  if (std::exchange(mark_, changes_.mark()) != changes_.mark()) touched_from_ = at;
+Keys::Slot Keys::slot_of(std::string_view ns, std::string_view key) {
   const auto space = make_space(ns);
+  const auto [at, exists] = space->second.items.search(key);
+  Slot slot{space, at, exists ? *at : Item(), exists ? at->view() : KeyView{}};
+  if (exists) slot.content.known_hash = slot.content.value_hash();
+  return slot;
+}
+
+Item Keys::exchange(std::string_view ns, std::string_view key, const Item& after, Index at) {
+  Slot slot = slot_of(ns, key);
+  exchange(slot, key, after, after ? after.view() : KeyView{}, at);
+  return std::move(slot.item);
+}
+
+void Keys::exchange(const Slot& slot, std::string_view key, const Item& after, const KeyView& made,
+                    Index at) {
+  if (std::exchange(mark_, changes_.mark()) != changes_.mark()) touched_from_ = at;
+  const auto& [space, position, before, old] = slot;
+  const std::string_view ns = space->first;
   auto& items = space->second.items;
   auto& expiring = space->second.expiring;
   auto& by_age = space->second.by_age;
-  const auto [position, exists] = items.search(key);
-  Item before = exists ? *position : Item();
-  const KeyView old = before ? before.view() : KeyView{};
   // The mark knows nothing of copies to the database.
   const bool is_touched = old.mod_revision >= touched_from_ && !decides_access(ns);
   if (!is_touched && (after || !MUTANT(kForgetErasedRow))) touch(ns, key);
@@ -132,7 +145,6 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
     count_in(space, before, old, false);
   }
   if (after) {
-    const KeyView made = after.view();
     if (made.expires_lease_ms != 0) expiring.insert(after);
     if (space->second.keeps_ages && !made.lease) by_age.insert(after);
     count_in(space, after, made, true);
@@ -145,9 +157,9 @@ Item Keys::exchange(std::string_view ns, std::string_view key, Item after, Index
   } else if (ns == kApplicationNamespace && before) {
     for (const std::string& owned : namespaces_of_application(key, old.value)) evicted_.erase(owned);
   }
+  follow_collection(old, made);
   meter_.add(limits::kChangedKeyWork);
   settle(space);
-  return before;
 }
 
 uint64_t Keys::hash_in(std::string_view ns, const KeyView& one) {
@@ -168,7 +180,6 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
     adjust<size_t>(keys.cleared_count, 1, adds);
     adjust<size_t>(cleared_count_, 1, adds);
   }
-  if (one.is_collection()) elements_.refer(CollectionHead::of(one.head).id, one.type, adds);
   if (one.lease) adjust<size_t>(keys.leased_count, 1, adds);
   if (one.lease && adds) attachments_.insert({ns, item});
   if (one.lease && !adds) attachments_.erase({one.lease, ns, one.key});
@@ -180,7 +191,16 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
   if (is_system_namespace(ns)) follow_system_key(ns, one, adds);
 }
 
+void Keys::follow_collection(const KeyView& old, const KeyView& made) {
+  const uint64_t old_id = old.is_collection() ? CollectionHead::of(old.head).id : 0;
+  const uint64_t made_id = made.is_collection() ? CollectionHead::of(made.head).id : 0;
+  if (old_id == made_id && old.type == made.type) return;
+  if (old.is_collection()) elements_.refer(old_id, old.type, false);
+  if (made.is_collection()) elements_.refer(made_id, made.type, true);
+}
+
 void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds) {
+  if (ns == kKeyEventsNamespace) adjust<size_t>(event_settings_count_, 1, adds);
   if (is_lease_namespace(ns)) {
     const std::string owner = Leases::owner_of(ns, one);
     if (owner.empty()) return;

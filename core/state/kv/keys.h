@@ -170,11 +170,20 @@ class Keys : public CustomComponent {
   friend class NextKeys;
   friend class RetiredKeys;
   friend class Transaction;
+  friend bool wants_key_events(const Keys& keys);
 
   // A key as it was or is; without an item, all keys of the namespace.
   struct Changed {
     std::string ns;
     Item item;
+  };
+
+  // Where a key is or would be, and what it has. It is valid until any key changes.
+  struct Slot {
+    Spaces::iterator space;
+    SortedList<Item, Space::ByKey>::Position at;
+    Item item;        // empty if the key isn't stored
+    KeyView content;  // of the item, with the hash of its value
   };
 
   // Most databases of an application are empty, so this searches only where it must.
@@ -192,8 +201,12 @@ class Keys : public CustomComponent {
     }
   }
 
-  // Gives the key this content in the entry `at`, or removes it if `after` is empty. Returns what it had.
-  Item exchange(std::string_view ns, std::string_view key, Item after, Index at);
+  // It creates the namespace, which stays until the next exchange() there.
+  Slot slot_of(std::string_view ns, std::string_view key);
+  // Gives the key this item in the entry `at`, or removes it if `after` is empty. `made` is the item's view.
+  void exchange(const Slot& slot, std::string_view key, const Item& after, const KeyView& made, Index at);
+  // The same; it returns what the key had.
+  Item exchange(std::string_view ns, std::string_view key, const Item& after, Index at);
   // Begins or continues to clear a namespace. It ends when nothing is left to remove. `later`: all its keys
   // that are newer than a clearing that begins.
   void set_clearing(std::string_view ns, const Clearing& clearing, const std::vector<KeyView>& later = {});
@@ -202,8 +215,11 @@ class Keys : public CustomComponent {
 
   std::optional<KeyView> find_in(const Space& space, std::string_view key) const;
   Spaces::iterator make_space(std::string_view ns);
-  // Adds a key to everything that is derived from the keys but `expiring` and `by_age`, or takes it out.
+  // Adds a key to everything that is derived from the keys but `expiring`, `by_age` and the elements, or
+  // takes it out.
   void count_in(Spaces::iterator space, const Item& item, const KeyView& one, bool adds);
+  // Tells the elements which collection a key has named, and which it names.
+  void follow_collection(const KeyView& old, const KeyView& made);
   // That of a key which the last restore has written is relative to it, so it is known in advance.
   uint64_t hash_in(std::string_view ns, const KeyView& one);
   void follow_system_key(std::string_view ns, const KeyView& one, bool adds);
@@ -235,6 +251,7 @@ class Keys : public CustomComponent {
   size_t count_ = 0;
   size_t cleared_count_ = 0;
   size_t expiring_count_ = 0;
+  size_t event_settings_count_ = 0;  // keys in kKeyEventsNamespace
   int64_t lease_ms_ = 1;
   uint64_t hash_ = 0;
   Moment restored_;                              // from protocol::kPreparedRestores on
@@ -252,6 +269,6 @@ class Keys : public CustomComponent {
 };
 
 // True if any application has asked for notifications about keys. Otherwise no News is made of them.
-[[nodiscard]] inline bool wants_key_events(const Keys& keys) { return keys.count(kKeyEventsNamespace) > 0; }
+[[nodiscard]] inline bool wants_key_events(const Keys& keys) { return keys.event_settings_count_ > 0; }
 
 }  // namespace patronus

@@ -105,9 +105,9 @@ std::optional<std::string> Keys::load_row(std::string_view key, std::string_view
   }
   const std::optional<KeyView> one = decode_key_row(key, value);
   if (!one || !is_sane(ns, *one, how.applied) || stored_namespace_fault(ns)) return "a key makes no sense";
+  if (one->is_collection()) elements_.refer(CollectionHead::of(one->head).id, one->type, true);
   if (!how.keeps_rows) {
     hash_ += hash_in(ns, *one);
-    if (one->is_collection()) elements_.refer(CollectionHead::of(one->head).id, one->type, true);
     return std::nullopt;
   }
   const auto space = make_space(ns);

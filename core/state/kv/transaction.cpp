@@ -20,22 +20,26 @@ std::optional<Room> Transaction::room_of(std::string_view ns) const {
 }
 
 KeyView Transaction::put(std::string_view ns, KeyView content) {
-  std::optional<KeyView> old = keys_.find(ns, content.key);
-  if (old && !keys_.is_visible(keys_.space(ns), *old)) {
+  Keys::Slot slot = keys_.slot_of(ns, content.key);
+  if (slot.item && !keys_.is_visible(slot.space->second, slot.content)) {
     remove(ns, content.key);
-    old.reset();
+    slot = keys_.slot_of(ns, content.key);
   }
-  content.create_revision = old ? old->create_revision : terms_.at;
+  const KeyView& old = slot.content;
+  content.create_revision = slot.item ? old.create_revision : terms_.at;
   content.mod_revision = terms_.at;
-  content.version = old ? old->version + 1 : 1;
-  if (old && has_same_large_value(*old, content)) content.share_value_of(*old);
+  content.version = old.version + 1;
+  if (has_same_large_value(old, content)) content.share_value_of(old);
+  // The other key is in the namespace, so slot_of() has not left an empty one.
   if (keys_.is_row_taken(ns, content.key)) {
     has_clash_ = true;
     return content;
   }
-  const Item after(content);
-  steps_.push_back({std::string(ns), keys_.exchange(ns, after.key(), after, terms_.at), after});
-  return after.view();
+  Step step{std::string(ns), slot.item, Item(content), old.known_hash};
+  const KeyView made = step.after.view();
+  keys_.exchange(slot, made.key, step.after, made, terms_.at);
+  steps_.push_back(std::move(step));
+  return made;
 }
 
 bool Transaction::erase(std::string_view ns, std::string_view key) {
@@ -45,16 +49,13 @@ bool Transaction::erase(std::string_view ns, std::string_view key) {
 }
 
 void Transaction::remove(std::string_view ns, std::string_view key) {
+  const Keys::Slot slot = keys_.slot_of(ns, key);
+  PATRONUS_ASSERT(slot.item, "only a key that is stored is removed");
+  const KeyView& old = slot.content;
   // Both names may belong to what is removed.
-  Step step{std::string(ns), {}, {}};
-  const Space& space = keys_.space(ns);
-  const Item* item = space.items.find(key);
-  PATRONUS_ASSERT(item != nullptr, "only a key that is stored is removed");
-  step.before = *item;
-  step.is_news = !space.is_cleared(item->view());
-  if (const int64_t end = item->expires_lease_ms(); end != 0 && end <= keys_.lease_ms())
-    step.event = kExpiredEvent;
-  keys_.exchange(step.ns, step.before.key(), {}, terms_.at);
+  Step step{std::string(ns), slot.item, {}, old.known_hash, !slot.space->second.is_cleared(old)};
+  if (old.expires_lease_ms != 0 && old.expires_lease_ms <= keys_.lease_ms()) step.event = kExpiredEvent;
+  keys_.exchange(slot, old.key, {}, {}, terms_.at);
   steps_.push_back(std::move(step));
 }
 
@@ -130,7 +131,8 @@ void Transaction::commit() {
     }
     has_changed_keys_ = true;
     if (!step.after && MUTANT(kForgetDeletion)) continue;
-    log_.add(step.ns, {terms_.at, std::move(step.before), std::move(step.after)}, keys_.registry());
+    log_.add(step.ns, {terms_.at, std::move(step.before), std::move(step.after)}, keys_.registry(),
+             step.before_hash);
   }
   steps_.clear();
   replaced_.clear();
@@ -189,9 +191,9 @@ void Transaction::sweep(std::string_view ns, size_t count_max) {
   keys_.set_clearing(ns, clearing);
 }
 
-void Transaction::overwrite(std::string_view ns, std::string_view key, Item item) {
+void Transaction::overwrite(std::string_view ns, std::string_view key, const Item& item) {
   PATRONUS_ASSERT(steps_.empty(), "nothing is left to be undone");
-  keys_.exchange(ns, key, std::move(item), terms_.at);
+  keys_.exchange(ns, key, item, terms_.at);
   bytes_before_ = keys_.quota_bytes();
 }
 

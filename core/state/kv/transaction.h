@@ -98,7 +98,7 @@ class Transaction {
   // Removes keys of a namespace that is being cleared; it looks at no more than `count_max`.
   void sweep(std::string_view ns, size_t count_max);
   // Stores or removes a key and tells no history, for a restore that ends all of them.
-  void overwrite(std::string_view ns, std::string_view key, Item item);
+  void overwrite(std::string_view ns, std::string_view key, const Item& item);
   void overwrite_elements(uint64_t id, Collection after) {
     keys_.elements_.exchange(id, std::move(after), keys_.meter());
   }
@@ -111,8 +111,9 @@ class Transaction {
     std::string ns;
     Item before;
     Item after;
-    bool is_news = true;          // false: the key was deleted when its namespace was cleared
-    std::string_view event = {};  // for subscribers, if no command has told them
+    std::optional<uint64_t> before_hash = {};  // of its value
+    bool is_news = true;                       // false: the key was deleted when its namespace was cleared
+    std::string_view event = {};               // for subscribers, if no command has told them
   };
 
   // Evicts. Returns the refusal if the changes still don't fit.
