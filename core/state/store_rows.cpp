@@ -113,11 +113,14 @@ bool Store::has_changes_for_database() const {
 std::optional<std::string> Store::load_row(std::string_view key, std::string_view value, bool keeps_rows) {
   static_assert(have_own_kinds(std::type_identity<Components>{}), "two tables have the same kind of rows");
   const auto kind = static_cast<RowKind>(key.front());
-  std::optional<std::string> fault = "a row of a kind that this version does not know";
+  std::optional<std::string> fault;
+  bool is_known = false;
   each_component(*this, [&]<typename Component>(Component& component) {
-    if (tables_with<Component>(kind) > 0)
-      fault = component.load_row(key, value, Loading{applied(), keeps_rows});
+    if (is_known || tables_with<Component>(kind) == 0) return;
+    is_known = true;
+    fault = component.load_row(key, value, Loading{applied(), keeps_rows});
   });
+  if (!is_known) fault = "a row of a kind that this version does not know";
   return fault;
 }
 

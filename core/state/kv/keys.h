@@ -226,8 +226,6 @@ class Keys : public CustomComponent {
   bool evicts_oldest(std::string_view ns) const {
     return registry_.settings(ns).eviction == Eviction::kOldest;
   }
-  // After loading: at once.
-  void order_all();
   void store_clearing(Spaces::iterator space, std::optional<Clearing> clearing);
   // Updates due_, and removes a namespace that has nothing left.
   void settle(Spaces::iterator space);

@@ -1,8 +1,6 @@
 // The order in which Eviction::kOldest removes keys. It follows from the keys, and would slow all writes, so
 // only the namespaces that need it have it.
-#include <algorithm>
 #include <utility>
-#include <vector>
 
 #include "core/state/kv/keys.h"
 
@@ -26,20 +24,6 @@ void Keys::order_some(WorkMeter& meter) {
     unordered_.erase(unordered_.begin());
   } else {
     next = at->key();
-  }
-}
-
-void Keys::order_all() {
-  unordered_.clear();
-  for (auto& [ns, keys] : spaces_) {
-    keys.keeps_ages = evicts_oldest(ns);
-    if (!keys.keeps_ages) continue;
-    std::vector<std::pair<Index, const Item*>> ages;
-    for (const Item& item : keys.items) {
-      if (const KeyView one = item.view(); !one.lease) ages.emplace_back(one.mod_revision, &item);
-    }
-    std::ranges::stable_sort(ages, {}, &std::pair<Index, const Item*>::first);
-    for (const auto& [revision, item] : ages) keys.by_age.insert(keys.by_age.end(), *item);
   }
 }
 

@@ -1,5 +1,6 @@
 // Keys as rows, and back.
 #include <algorithm>
+#include <array>
 #include <utility>
 #include <vector>
 
@@ -22,6 +23,42 @@ bool is_sane(std::string_view ns, const KeyView& one, Index applied) {
   return one.value.size() <= limits::kEntryBytesMax && one.create_revision &&
          one.create_revision <= one.mod_revision && one.mod_revision <= applied && one.version > 0 &&
          !(one.lease && ns == kLeaseNamespace);
+}
+
+using Numbered = std::vector<std::pair<uint64_t, const Item*>>;
+
+// A radix sort, which keeps the order of equal numbers. It skips the bytes in which all are equal.
+void sort_by_number(Numbered& all) {
+  uint64_t differing = 0;
+  for (const auto& [number, item] : all) differing |= number ^ all.front().first;
+  Numbered sorted(differing == 0 ? 0 : all.size());
+  for (unsigned shift = 0; shift < 64; shift += 8) {
+    const auto byte_of = [&](uint64_t number) { return static_cast<uint8_t>(number >> shift); };
+    if (byte_of(differing) == 0) continue;
+    std::array<size_t, 256> next{};
+    for (const auto& one : all) ++next[byte_of(one.first)];
+    size_t before = 0;
+    for (size_t& place : next) before += std::exchange(place, before);
+    for (const auto& one : all) sorted[next[byte_of(one.first)]++] = one;
+    all.swap(sorted);
+  }
+}
+
+// Fills an index that is sorted by a number and the key with the items whose number isn't 0. One sort is
+// many times faster than a search for each.
+template <typename Order>
+void fill_index(SortedList<Item, Order>& index, const Space& keys, const auto& number_of) {
+  constexpr size_t kFetchedAhead = 16;
+  Numbered all;
+  all.reserve(keys.items.size());
+  for (const Item& item : keys.items) {
+    if (const uint64_t number = number_of(item); number != 0) all.emplace_back(number, &item);
+  }
+  sort_by_number(all);
+  for (size_t i = 0; i < all.size(); ++i) {
+    if (i + kFetchedAhead < all.size()) all[i + kFetchedAhead].second->prefetch();
+    index.insert(index.end(), *all[i].second);
+  }
 }
 
 }  // namespace
@@ -117,19 +154,21 @@ std::optional<std::string> Keys::load_row(std::string_view key, std::string_view
   return std::nullopt;
 }
 
-// One sort is many times faster than a search for each key.
 void Keys::finish_loading() {
-  order_all();
+  unordered_.clear();
+  for (auto& [ns, keys] : spaces_) {
+    keys.keeps_ages = evicts_oldest(ns);
+    if (keys.keeps_ages) {
+      fill_index(keys.by_age, keys,
+                 [](const Item& item) { return item.lease() ? 0 : item.mod_revision().value; });
+    }
+  }
   for (auto next = spaces_.begin(); next != spaces_.end();) {
     const auto space = next++;
-    Space& keys = space->second;
-    std::vector<std::pair<int64_t, const Item*>> expiring;
-    for (const Item& item : keys.items) {
-      if (item.expires_lease_ms() != 0 && !MUTANT(kForgetExpiryAtStart))
-        expiring.emplace_back(item.expires_lease_ms(), &item);
+    if (!MUTANT(kForgetExpiryAtStart)) {
+      fill_index(space->second.expiring, space->second,
+                 [](const Item& item) { return static_cast<uint64_t>(item.expires_lease_ms()); });
     }
-    std::ranges::stable_sort(expiring, {}, &std::pair<int64_t, const Item*>::first);
-    for (const auto& [when, item] : expiring) keys.expiring.insert(keys.expiring.end(), *item);
     settle(space);
   }
 }
