@@ -7,6 +7,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <vector>
@@ -58,6 +59,9 @@ void expect_equal(const Both& both, Random& random) {
     ASSERT_EQ(tree.rank(key), rank);
     ASSERT_EQ(tree.rank(key + '\0'), rank + 1);
     ASSERT_EQ(tree.find(key + '\0').has_value(), map.contains(key + '\0'));
+    ASSERT_EQ(tree.first_from(key).value().key, key);
+    const std::optional<Tree::Entry> next = tree.first_from(key + '\0');
+    ASSERT_TRUE(rank + 1 < all.size() ? next && next->key == all[rank + 1].first : !next);
     const size_t end = std::min(all.size(), rank + random.below(100));
     Pairs part(all.begin() + static_cast<std::ptrdiff_t>(rank),
                all.begin() + static_cast<std::ptrdiff_t>(end));
@@ -114,6 +118,57 @@ TEST(Tree, IsLikeAMapWhileItGrowsAndShrinksAndItsCopiesStay) {
     }
     for (const Both& copy : copies) expect_equal(copy, random);
   }
+}
+
+// A copy and its original hold their children together, whichever is changed again or goes first.
+TEST(Tree, CopiesBranchOffAndGoInAnyOrder) {
+  Random random(1);
+  std::vector<Both> versions(1);
+  for (uint64_t i = 0; i < 150; ++i) versions[0].put(std::to_string(i * 20), std::string(700, 'v'));
+  for (int round = 0; round < 200; ++round) {
+    const size_t from = random.below(versions.size());
+    Both next = versions[from];
+    for (uint64_t left = random.below(3) == 0 ? random.below(8) : 1; left > 0; --left)
+      change(next, random, 45);
+    expect_diff(versions[from], next);
+    if (round % 4 == 0) expect_diff(next, versions[from]);
+    if (versions.size() < 4) {
+      versions.push_back(std::move(next));
+      continue;
+    }
+    Both& dropped = versions[random.below(versions.size())];
+    if (round % 10 == 0) expect_equal(dropped, random);
+    dropped = std::move(next);
+  }
+  for (const Both& version : versions) expect_equal(version, random);
+}
+
+// A search compares the first eight bytes as a number, which a shorter key fills with zeros.
+TEST(Tree, OrdersKeysThatBeginAlike) {
+  Random random(1);
+  Both now;
+  for (int i = 0; i < 2'000; ++i) {
+    std::string key(random.below(10) == 0 ? 200 : random.below(10), '\0');
+    for (uint64_t left = random.below(6); left > 0; --left)
+      key += std::string_view("\0\1\xff", 3)[random.below(3)];
+    i % 4 == 3 ? now.erase(key) : now.put(key, std::string(random.below(400), 'v'));
+    if (i % 500 == 499) expect_equal(now, random);
+  }
+}
+
+TEST(Tree, IsFreedInStepsWhileItsCopyStays) {
+  Random random(1);
+  Both kept;
+  for (uint64_t i = 0; i < 200; ++i) kept.put(row_name(i), std::string(900, 'v'));
+  Tree freed = kept.tree;
+  kept.put(row_name(7), "");
+  Tree::Nodes nodes;
+  freed.give_up(nodes);
+  EXPECT_TRUE(freed.empty() && freed.bytes() == 0);
+  size_t steps = 0;
+  for (; !nodes.empty(); ++steps) EXPECT_LE(Tree::free_node(nodes), 33U);
+  EXPECT_GT(steps, 100U);
+  expect_equal(kept, random);
 }
 
 TEST(Tree, GrowsAndEmptiesAtEitherEnd) {
