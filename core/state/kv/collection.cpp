@@ -5,7 +5,6 @@
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
-#include "core/state/rows.h"
 
 namespace patronus {
 namespace {
@@ -13,14 +12,32 @@ namespace {
 // Of a name that its row has whole.
 constexpr size_t kShortNameBytesMax = 400;
 
-std::string element_row_name(std::string_view name) {
-  const uint64_t hash = hash64(name);
-  std::string row = row_name(hash);
-  row.resize(kElementHashBytes);
-  row += name.substr(0, kShortNameBytesMax);
-  if (name.size() > kShortNameBytesMax) row += row_name(hash) + row_name(hash64(name, hash));
-  return row;
-}
+// The name of the row of a field or member.
+class ElementRow {
+ public:
+  explicit ElementRow(std::string_view name) {
+    const uint64_t hash = hash64(name);
+    add(hash, kElementHashBytes);
+    size_ += name.copy(bytes_.data() + size_, kShortNameBytesMax);
+    if (name.size() <= kShortNameBytesMax) return;
+    add(hash, sizeof hash);
+    add(hash64(name, hash), sizeof hash);
+  }
+
+  [[nodiscard]] std::string_view name() const { return {bytes_.data(), size_}; }
+
+ private:
+  static_assert(kElementHashBytes + kShortNameBytesMax + 2 * sizeof(uint64_t) == kElementNameBytesMax);
+
+  // So many of its highest bytes.
+  void add(uint64_t number, size_t count) {
+    for (size_t i = 0; i < count; ++i) bytes_[size_ + i] = static_cast<char>(number >> (56 - 8 * i));
+    size_ += count;
+  }
+
+  size_t size_ = 0;
+  std::array<char, kElementNameBytesMax> bytes_;
+};
 
 }  // namespace
 
@@ -45,6 +62,8 @@ CollectionHead CollectionHead::of(std::string_view bytes) {
                                                                                           : CollectionHead{};
 }
 
+uint64_t CollectionHead::id_of(std::string_view bytes) { return Reader(bytes).varint(); }
+
 Collection::Named Collection::named(const Tree::Entry& row) {
   if (row.key.size() <= kElementHashBytes + kShortNameBytesMax)
     return {row.key.substr(kElementHashBytes), row.value};
@@ -53,39 +72,46 @@ Collection::Named Collection::named(const Tree::Entry& row) {
   return {name, in.raw(in.remaining())};
 }
 
+std::string Collection::score_key(std::string_view score, std::string_view member) {
+  std::string key(score.size() + member.size(), '\0');
+  score.copy(key.data(), score.size());
+  member.copy(key.data() + score.size(), member.size());
+  return key;
+}
+
 Tree::Value Collection::find(std::string_view name) const {
-  const std::string row = element_row_name(name);
-  const Tree::Value value = rows.find(row);
+  const ElementRow row(name);
+  const Tree::Value value = rows.find(row.name());
   if (!value) return std::nullopt;
-  const Named found = named({row, *value});
+  const Named found = named({row.name(), *value});
   return found.name == name ? Tree::Value(found.payload) : std::nullopt;
 }
 
 bool Collection::put(std::string_view name, std::string_view payload) {
-  const std::string row = element_row_name(name);
+  const ElementRow row(name);
   if (name.size() <= kShortNameBytesMax) {
-    rows.put(row, payload);
+    rows.put(row.name(), payload);
     return true;
   }
-  if (rows.find(row) && !find(name)) return false;
+  if (rows.find(row.name()) && !find(name)) return false;
   std::string value;
   Writer(value).bytes(name);
-  rows.put(row, value.append(payload));
+  rows.put(row.name(), value.append(payload));
   return true;
 }
 
 bool Collection::erase(std::string_view name) {
-  return (name.size() <= kShortNameBytesMax || find(name)) && rows.erase(element_row_name(name));
+  return (name.size() <= kShortNameBytesMax || find(name)) && rows.erase(ElementRow(name).name());
 }
 
 bool Collection::add_row(ValueType type, const Tree::Entry& row) {
   if (type == ValueType::kHash || type == ValueType::kSet || type == ValueType::kSortedSet) {
     if (row.key.size() < kElementHashBytes) return false;
     const Named one = named(row);
-    if (element_row_name(one.name) != row.key) return false;
+    if (ElementRow(one.name).name() != row.key) return false;
     if (type == ValueType::kSortedSet) {
       if (one.payload.size() != kScoreBytes) return false;
-      by_score.put(std::string(one.payload).append(one.name), {});
+      by_score.put(score_key(one.payload, one.name), {});
     }
   }
   rows.put(row.key, row.value);

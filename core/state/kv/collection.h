@@ -50,6 +50,8 @@ struct CollectionHead {
   [[nodiscard]] std::string encoded() const;
   // The id is 0 if the bytes are no head.
   [[nodiscard]] static CollectionHead of(std::string_view bytes);
+  // The bytes must be a head, as those of any key in memory are.
+  [[nodiscard]] static uint64_t id_of(std::string_view bytes);
 };
 
 // Copies are cheap.
@@ -70,6 +72,8 @@ struct Collection {
   }
 
   [[nodiscard]] static Named named(const Tree::Entry& row);
+  // In by_score.
+  [[nodiscard]] static std::string score_key(std::string_view score, std::string_view member);
   [[nodiscard]] Tree::Value find(std::string_view name) const;
   // False, and nothing changes, if another name has the same row.
   [[nodiscard]] bool put(std::string_view name, std::string_view payload);

@@ -1,5 +1,6 @@
 #include "core/state/kv/elements.h"
 
+#include <functional>
 #include <utility>
 
 #include "core/base/hash.h"
@@ -11,8 +12,11 @@ namespace {
 
 constexpr size_t kElementPrefixBytes = 9;  // the kind and the id
 
-uint64_t element_hash(uint64_t id, std::string_view name, const Tree::Value& value) {
-  return value ? hash64(*value, hash64(name, id)) : 0;
+// What a change of an element adds to the hash of the collection with this id.
+uint64_t hash_difference(uint64_t id, std::string_view name, const Tree::Value& old,
+                         const Tree::Value& made) {
+  const uint64_t seed = hash64(name, id);
+  return (made ? hash64(*made, seed) : 0) - (old ? hash64(*old, seed) : 0);
 }
 
 }  // namespace
@@ -55,19 +59,18 @@ void Elements::settle(All::iterator held) {
 
 Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
   const auto held = all_.try_emplace(id).first;
-  std::string key = row_key(RowKind::kElement, id);
-  Tree::diff(held->second.collection.rows, after.rows,
-             [&](std::string_view name, Tree::Value old, Tree::Value made) {
-               key.resize(kElementPrefixBytes);
-               if (made || !MUTANT(kForgetErasedElement)) changes_.touch(key.append(name), *this);
-               const uint64_t difference = element_hash(id, name, made) - element_hash(id, name, old);
-               hash_ += difference;
-               held->second.hash += difference;
-               held->second.content += element_hash(0, name, made) - element_hash(0, name, old);
-               ++changed_;
-               meter.add(limits::kChangedElementWork +
-                         work_of_bytes(old.value_or("").size() + made.value_or("").size()));
-             });
+  const auto follow = [&](std::string_view name, Tree::Value old, Tree::Value made) {
+    if (made || !MUTANT(kForgetErasedElement))
+      changes_.touch(touched_.assign(row_key(RowKind::kElement, id)).append(name), *this);
+    const uint64_t difference = hash_difference(id, name, old, made);
+    hash_ += difference;
+    held->second.hash += difference;
+    held->second.content += hash_difference(0, name, old, made);
+    ++changed_;
+    meter.add(limits::kChangedElementWork +
+              work_of_bytes(old.value_or("").size() + made.value_or("").size()));
+  };
+  Tree::diff(held->second.collection.rows, after.rows, std::cref(follow));
   count_ += after.size() - held->second.collection.size();
   std::swap(held->second.collection, after);
   settle(held);
@@ -110,10 +113,15 @@ std::optional<RowValue> Elements::row(std::string_view key) const {
 
 std::optional<std::string> Elements::key_after(std::string_view key) const {
   const ElementName name = ElementName::of(key);
+  std::string next;
+  next.reserve(key.size() + 1);
   for (auto held = all_.lower_bound(name.collection); held != all_.end(); ++held) {
-    const Tree& rows = held->second.collection.rows;
-    const size_t rank = held->first == name.collection ? rows.rank(std::string(name.name) + '\0') : 0;
-    if (rank < rows.size()) return row_key(RowKind::kElement, held->first).append(rows.at(rank).key);
+    next.clear();
+    if (held->first == name.collection) next.append(name.name) += '\0';
+    if (const std::optional<Tree::Entry> row = held->second.collection.rows.first_from(next)) {
+      next.assign(row_key(RowKind::kElement, held->first)).append(row->key);
+      return next;
+    }
   }
   return std::nullopt;
 }
@@ -123,11 +131,11 @@ std::optional<std::string> Elements::load_row(std::string_view key, std::string_
   constexpr const char* kFault = "an element of a collection makes no sense";
   const ElementName name = ElementName::of(key);
   if (name.collection == 0 || value.size() > limits::kEntryBytesMax) return kFault;
-  const uint64_t hash = element_hash(name.collection, name.name, value);
+  const uint64_t hash = hash_difference(name.collection, name.name, std::nullopt, value);
   const auto held = all_.try_emplace(name.collection).first;
   hash_ += hash;
   held->second.hash += hash;
-  held->second.content += element_hash(0, name.name, value);
+  held->second.content += hash_difference(0, name.name, std::nullopt, value);
   Collection unkept;
   if (!(how.keeps_rows ? held->second.collection : unkept).add_row(held->second.type, {name.name, value}))
     return kFault;

@@ -79,6 +79,7 @@ class Elements : public CustomComponent {
   size_t count_ = 0;
   uint64_t changed_ = 0;
   uint64_t hash_ = 0;
+  std::string touched_;  // the key of the row that changes; it is kept to save an allocation
 };
 
 }  // namespace patronus

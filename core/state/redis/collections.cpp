@@ -51,7 +51,7 @@ bool erase_named(Call& c, Object& object, std::string_view name) {
   if (!payload) return false;
   c.spend(limits::kRedisChangeWork, payload->size());
   // The name may be a view of what is erased.
-  const std::string both = std::string(object.type == ValueType::kSortedSet ? *payload : "").append(name);
+  const std::string both = Collection::score_key(object.type == ValueType::kSortedSet ? *payload : "", name);
   object.elements.erase(std::string_view(both).substr(both.size() - name.size()));
   if (object.type == ValueType::kSortedSet) object.elements.by_score.erase(both);
   return true;

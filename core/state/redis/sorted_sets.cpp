@@ -59,7 +59,7 @@ void zadd(Call& c) {
     if (payload && ((is.gt && score <= old) || (is.lt && score >= old))) continue;
     last = score;
     if (payload && score == old) continue;
-    if (payload) set.elements.by_score.erase(std::string(*payload).append(member));
+    if (payload) set.elements.by_score.erase(Collection::score_key(*payload, member));
     add_scored(c, set, member, score);
     ++(payload ? changed : added);
   }
@@ -89,7 +89,7 @@ void zrank(Call& c) {
   const Object set = open_sorted(c, c[1]);
   const Tree::Value payload = find_named(c, set, c[2]);
   if (!payload) return c.out.null();
-  const size_t rank = set.elements.by_score.rank(std::string(*payload).append(c[2]));
+  const size_t rank = set.elements.by_score.rank(Collection::score_key(*payload, c[2]));
   c.number(c.name() == "zrank" ? rank : set.size() - 1 - rank);
 }
 
@@ -207,9 +207,9 @@ constexpr CommandInfo kSortedSetCommands[] = {
 std::span<const CommandInfo> sorted_set_commands() { return kSortedSetCommands; }
 
 void add_scored(Call& c, Object& set, std::string_view member, double score) {
-  std::string key = encode_score(score);
-  put_named(c, set, member, key);
-  set.elements.by_score.put(key.append(member), {});
+  const std::string payload = encode_score(score);
+  put_named(c, set, member, payload);
+  set.elements.by_score.put(Collection::score_key(payload, member), {});
 }
 
 std::vector<Named> scored_members(Call& c, const Object& set, Ranks ranks, bool backwards) {

@@ -41,7 +41,8 @@ std::string whole_position(uint64_t number) {
 std::string Field::encoded() const {
   std::string payload;
   Writer(payload).varint(arrival);
-  return payload.append(value);
+  payload += value;
+  return payload;
 }
 
 Field Field::of(std::string_view payload) {
