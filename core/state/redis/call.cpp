@@ -108,7 +108,8 @@ int64_t Call::database(size_t at) const {
 }
 
 bool Call::permits(std::string_view ns, Action action) const {
-  if (!keys.has_state() && ns != context.open_space) throw NeedsState{};
+  if (ns == context.open_space) return !ns.empty();
+  if (!keys.has_state()) throw NeedsState{};
   if (namespace_fault(ns)) return false;
   return !context.who || keys.state().registry().permits(*context.who, action, ns) ||
          (context.is_in_log && MUTANT(kNoGrantCheckAtApply));

@@ -41,7 +41,7 @@ struct Context {
   int64_t database = 0;
   bool may_wait = false;
   std::optional<Waiter> waiter = {};
-  // For an overlay without a state: the one namespace that the caller is known to have all rights to.
+  // A namespace that the caller is known to have all rights to. An overlay without a state can use no other.
   std::string_view open_space = {};
   protocol::Version version = kSince2;  // of the cluster
   Work work_max = limits::kRedisWorkMax;

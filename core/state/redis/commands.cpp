@@ -47,6 +47,34 @@ const CommandInfo* first_from(std::string_view name) {
   return at == by_name().end() ? nullptr : *at;
 }
 
+// A command with the words that name it.
+struct NamedCommand {
+  std::string_view first;
+  std::string_view second;  // empty unless it is a subcommand
+  const CommandInfo* info;
+};
+using CommandBuckets = std::array<std::vector<NamedCommand>, 1'024>;
+
+// The same for upper and lower case.
+size_t bucket_of(std::string_view word) {
+  size_t hash = 0;
+  for (const char c : word.substr(0, kShownBytesMax)) hash = hash * 37 + (static_cast<uint8_t>(c) | 0x20U);
+  return hash % std::tuple_size_v<CommandBuckets>;
+}
+
+const CommandBuckets& by_first_word() {
+  static const CommandBuckets kAll = [] {
+    CommandBuckets all;
+    for (const CommandInfo* command : by_name()) {
+      const std::string_view first = command->name.substr(0, command->name.find('|'));
+      const std::string_view second = command->name.substr(std::min(first.size() + 1, command->name.size()));
+      all[bucket_of(first)].push_back({first, second, command});
+    }
+    return all;
+  }();
+  return kAll;
+}
+
 void ping(Call& c) {
   if (c.count() > 2) fail(wrong_word_count("ping"));
   c.count() == 1 ? c.out.simple("PONG") : c.text(c[1]);
@@ -129,14 +157,12 @@ std::span<const Family> families() {
 }
 
 const CommandInfo* find_command(Words words) {
-  std::string name = lower_case(words[0].substr(0, kShownBytesMax));
-  if (name.find('|') != std::string::npos) return nullptr;
-  const CommandInfo* found = first_from(name);
-  if (found != nullptr && found->name != name && words.size() > 1) {
-    name += '|' + lower_case(words[1].substr(0, kShownBytesMax));
-    found = first_from(name);
+  for (const NamedCommand& one : by_first_word()[bucket_of(words[0])]) {
+    if (is_word(words[0], one.first) &&
+        (one.second.empty() || (words.size() > 1 && is_word(words[1], one.second))))
+      return one.info;
   }
-  return found != nullptr && found->name == name ? found : nullptr;
+  return nullptr;
 }
 
 std::string unknown_command(Words words) {

@@ -54,9 +54,23 @@ const Keys& Overlay::state() const {
   return *state_;
 }
 
+const Overlay::Latest& Overlay::index() const {
+  while (indexed_.size() < steps_.size()) {
+    const Change next = change(indexed_.size());
+    auto at = latest_.lower_bound(Name(next.ns, next.key));
+    if (at == latest_.end() || Name(at->first) != Name(next.ns, next.key))
+      at = latest_.emplace_hint(at, std::pair<std::string, std::string>(next.ns, next.key), 0);
+    indexed_.push_back({at, at->second});
+    at->second = indexed_.size();
+  }
+  return latest_;
+}
+
 size_t Overlay::latest(std::string_view ns, std::string_view key) const {
-  const auto at = latest_.find(Name(ns, key));
-  return at == latest_.end() ? 0 : at->second;
+  if (steps_.empty()) return 0;
+  const Latest& all = index();
+  const auto at = all.find(Name(ns, key));
+  return at == all.end() ? 0 : at->second;
 }
 
 Value Overlay::find(std::string_view ns, std::string_view key) const {
@@ -69,16 +83,17 @@ Value Overlay::find(std::string_view ns, std::string_view key) const {
   if (item == nullptr || is_over(*item)) return {};
   const KeyView one = item->view();
   if (!state_->is_visible(space, one)) return {};
-  return {*item, one.is_collection() ? state_->elements().of(CollectionHead::of(one.head).id) : Collection()};
+  return {*item, one.is_collection() ? state_->elements().of(CollectionHead::id_of(one.head)) : Collection()};
 }
 
 void Overlay::for_each(std::string_view ns, std::string_view first, const Visitor& visit) const {
   const Space& space = state().space(ns);
   const size_t cleared = latest(ns, {});
   auto stored = cleared > 0 ? space.items.end() : space.items.lower_bound(first);
-  auto changed = latest_.lower_bound(Name(ns, first));
+  const Latest& all = index();
+  auto changed = all.lower_bound(Name(ns, first));
   for (bool goes_on = true; goes_on;) {
-    const bool has_changed = changed != latest_.end() && changed->first.first == ns;
+    const bool has_changed = changed != all.end() && changed->first.first == ns;
     if (has_changed && (stored == space.items.end() || changed->first.second <= stored->key())) {
       if (stored != space.items.end() && changed->first.second == stored->key()) ++stored;
       const auto& [name, step] = *changed++;
@@ -98,7 +113,8 @@ size_t Overlay::count(std::string_view ns) const {
   const Space& space = state().space(ns);
   const size_t cleared = latest(ns, {});
   size_t count = cleared > 0 ? 0 : space.count();
-  for (auto at = latest_.upper_bound(Name(ns, {})); at != latest_.end() && at->first.first == ns; ++at) {
+  const Latest& all = index();
+  for (auto at = all.upper_bound(Name(ns, {})); at != all.end() && at->first.first == ns; ++at) {
     if (at->second > cleared && steps_[at->second - 1].value) ++count;
     const Item* stored = cleared > 0 ? nullptr : state_->find_item(space, at->first.second);
     if (stored != nullptr && !space.is_cleared(stored->view())) --count;
@@ -107,11 +123,7 @@ size_t Overlay::count(std::string_view ns) const {
 }
 
 void Overlay::put(std::string_view ns, std::string_view key, Value value) {
-  auto at = latest_.lower_bound(Name(ns, key));
-  if (at == latest_.end() || Name(at->first) != Name(ns, key))
-    at = latest_.emplace_hint(at, std::pair<std::string, std::string>(ns, key), 0);
-  steps_.push_back({at, std::move(value), at->second});
-  at->second = steps_.size();
+  steps_.emplace_back(ns, key, std::move(value));
 }
 
 uint64_t Overlay::new_collection_id() {
@@ -119,11 +131,12 @@ uint64_t Overlay::new_collection_id() {
 }
 
 void Overlay::roll_back(Mark to) {
-  for (; steps_.size() > to.steps; steps_.pop_back()) {
-    const Step& step = steps_.back();
-    step.name->second = step.previous;
-    if (step.previous == 0) latest_.erase(step.name);
+  for (; indexed_.size() > to.steps; indexed_.pop_back()) {
+    const auto [name, previous] = indexed_.back();
+    name->second = previous;
+    if (previous == 0) latest_.erase(name);
   }
+  while (steps_.size() > to.steps) steps_.pop_back();
   news_.resize(to.news);
 }
 

@@ -65,7 +65,7 @@ class Overlay {
   // Like Keys::count(). It looks at all changes of the namespace.
   [[nodiscard]] size_t count(std::string_view ns) const;
 
-  // An empty value deletes the key.
+  // An empty value deletes the key. Any other has it as its item's key.
   void put(std::string_view ns, std::string_view key, Value value);
   void clear(std::string_view ns) { put(ns, {}, {}); }
   [[nodiscard]] uint64_t new_collection_id();
@@ -73,11 +73,11 @@ class Overlay {
 
   [[nodiscard]] Mark mark() const { return {steps_.size(), news_.size()}; }
   void roll_back(Mark to);
-  // In the order in which they were made.
+  // In the order in which they were made. A change is valid until the next one.
   [[nodiscard]] size_t changes() const { return steps_.size(); }
   [[nodiscard]] Change change(size_t number) const {
     const Step& step = steps_[number];
-    return {step.name->first.first, step.name->first.second, step.value};
+    return {step.ns, step.value ? step.value.item.key() : step.erased, step.value};
   }
 
  private:
@@ -89,11 +89,23 @@ class Overlay {
   // By namespace and key, the latest step, counted from 1.
   using Latest = std::map<std::pair<std::string, std::string>, size_t, ByName>;
   struct Step {
-    Latest::iterator name;
+    Step(std::string_view its_ns, std::string_view key, Value&& its_value)
+        : ns(its_ns), value(std::move(its_value)) {
+      if (!value) erased = key;
+    }
+
+    std::string ns;
+    std::string erased;  // the key, if there is no value
     Value value;
+  };
+  // What a step has changed in Latest.
+  struct Indexed {
+    Latest::iterator name;
     size_t previous = 0;  // step of this key
   };
 
+  // Adds the steps that it lacks. Most units look nothing up after their change, and so never pay for that.
+  [[nodiscard]] const Latest& index() const;
   // 0 if there is none.
   [[nodiscard]] size_t latest(std::string_view ns, std::string_view key) const;
   [[nodiscard]] bool is_over(const Item& item) const {
@@ -102,8 +114,9 @@ class Overlay {
 
   const Keys* state_;
   int64_t horizon_ms_ = 0;
-  Latest latest_;
   std::vector<Step> steps_;
+  mutable Latest latest_;
+  mutable std::vector<Indexed> indexed_;  // for the first steps
   std::vector<News> news_;
   uint64_t last_id_ = 0;
 };

@@ -1,6 +1,7 @@
 // Commands of Redis clients as they are in the log. README.md says how they run.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -39,15 +40,24 @@ class Unpacker {
 
   // Empty at the end. Valid until the next call.
   Words next() {
-    words_.clear();
     if (in_.remaining() == 0) return {};
-    for (uint64_t left = in_.varint(); left > 0 && in_.ok(); --left) words_.push_back(in_.raw(in_.varint()));
-    return in_.ok() ? Words(words_) : Words();
+    const uint64_t count = in_.varint();
+    if (count > few_.size()) return read_many(count);
+    for (size_t i = 0; i < count; ++i) few_[i] = word();
+    return in_.ok() ? Words(few_.data(), count) : Words();
   }
 
  private:
+  std::string_view word() { return in_.raw(in_.varint()); }
+  Words read_many(uint64_t count) {
+    many_.clear();
+    while (many_.size() < count && in_.ok()) many_.push_back(word());
+    return in_.ok() ? Words(many_) : Words();
+  }
+
   Reader in_;
-  std::vector<std::string_view> words_;
+  std::array<std::string_view, 8> few_;  // most commands need no allocation
+  std::vector<std::string_view> many_;
 };
 
 struct Watched {

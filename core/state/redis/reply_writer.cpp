@@ -1,5 +1,8 @@
 #include "core/state/redis/reply_writer.h"
 
+#include <array>
+#include <charconv>
+
 #include "core/state/redis/text.h"
 
 namespace patronus::redis {
@@ -7,13 +10,16 @@ namespace {
 
 constexpr std::string_view kLineEnd = "\r\n";
 
+void append_line(std::string& out, char type, auto number) {
+  std::array<char, 24> line{type};
+  char* end = std::to_chars(line.data() + 1, line.data() + line.size() - kLineEnd.size(), number).ptr;
+  end += kLineEnd.copy(end, kLineEnd.size());
+  out.append(line.data(), static_cast<size_t>(end - line.data()));
+}
+
 }  // namespace
 
-void ReplyWriter::header(char type, uint64_t value) {
-  out_ += type;
-  out_ += std::to_string(value);
-  out_ += kLineEnd;
-}
+void ReplyWriter::header(char type, uint64_t value) { append_line(out_, type, value); }
 
 void ReplyWriter::simple(std::string_view text) {
   out_ += '+';
@@ -27,11 +33,7 @@ void ReplyWriter::error(std::string_view text) {
   out_ += kLineEnd;
 }
 
-void ReplyWriter::number(int64_t value) {
-  out_ += ':';
-  out_ += std::to_string(value);
-  out_ += kLineEnd;
-}
+void ReplyWriter::number(int64_t value) { append_line(out_, ':', value); }
 
 void ReplyWriter::text(std::string_view bytes) {
   header('$', bytes.size());

@@ -13,7 +13,7 @@ class ReplyWriter {
   // Appends to `out`, which it doesn't own.
   ReplyWriter(std::string& out, int protocol) : out_(out), protocol_(protocol) {}
 
-  void ok() { simple("OK"); }
+  void ok() { raw("+OK\r\n"); }
   // A short text without line ends, such as OK.
   void simple(std::string_view text);
   // Begins with a code in capitals, such as ERR. Line ends in the text become blanks.

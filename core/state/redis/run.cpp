@@ -58,7 +58,7 @@ void write_change(const Overlay::Change& change, Transaction& keys) {
     return;
   }
   const KeyView content = change.value.item.view();
-  if (content.is_collection()) keys.put_elements(CollectionHead::of(content.head).id, change.value.elements);
+  if (content.is_collection()) keys.put_elements(CollectionHead::id_of(content.head), change.value.elements);
   keys.put(change.ns, content);
 }
 
@@ -84,6 +84,7 @@ class EntryRun {
   Transaction& keys_;
   Overlay changes_;
   std::vector<std::pair<std::string, Item>> written_;
+  std::vector<std::string_view> grown_;  // namespaces of the unit that is committed
   WriteResult result_;
 };
 
@@ -93,6 +94,7 @@ WriteResult EntryRun::run() {
       op_.application, terms.caller, op_.protocol, {keys_.keys().lease_ms(), terms.wall_ms}, 0, true};
   context.version = terms.version;
   result_.units.reserve(op_.units.size());
+  written_.reserve(op_.units.size());
   EntryUnits units(op_, context, terms.at);
   while (std::optional<Ran> next = units.run_next(changes_)) {
     const Unit& unit = op_.units[result_.units.size()];
@@ -134,7 +136,7 @@ std::vector<KeyView> EntryRun::written_in(std::string_view ns) const {
 
 // A clearing can't be undone, so it comes last, and leaves the keys of this entry alone.
 bool EntryRun::commit_keys(Share share) {
-  std::vector<std::string_view> grown;
+  grown_.clear();
   std::map<std::string_view, size_t> cleared;  // by which change last
   for (size_t i = 0; i < changes_.changes(); ++i) {
     if (changes_.change(i).key.empty()) cleared[changes_.change(i).ns] = i;
@@ -154,9 +156,9 @@ bool EntryRun::commit_keys(Share share) {
     }
     write_change(change, keys_);
     if (change.value) written_.emplace_back(change.ns, change.value.item);
-    if (std::ranges::find(grown, change.ns) == grown.end()) grown.push_back(change.ns);
+    if (std::ranges::find(grown_, change.ns) == grown_.end()) grown_.push_back(change.ns);
   }
-  if (keys_.commit(grown, share)) return false;
+  if (keys_.commit(grown_, share)) return false;
   for (const auto& [ns, last] : cleared) {
     const std::vector<KeyView> later = written_in(ns);
     if (const size_t count = keys_.keys().count(ns) - later.size(); count > 0) {
@@ -233,8 +235,16 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
   return ran;
 }
 
+void EntryUnits::open_first_space(const Keys& state) {
+  std::string ns = redis_database(context_.application, op_.units.front().database);
+  if (!namespace_fault(ns) && (!context_.who || state.registry().permits(*context_.who, Action::kWrite, ns)))
+    open_space_ = std::move(ns);
+}
+
 std::optional<Ran> EntryUnits::run_next(Overlay& keys) {
   if (next_ == op_.units.size() || work_ >= limits::kRedisEntryWork) return std::nullopt;
+  if (next_ == 0) open_first_space(keys.state());
+  context_.open_space = open_space_;
   context_.seed = seed_of(at_, next_);
   if (op_.allowance > 0) context_.work_max = op_.allowance - work_;
   Ran ran = run_unit(keys, context_, op_.units[next_++], at_);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "core/state/kv/transaction.h"
@@ -35,9 +36,13 @@ class EntryUnits {
   [[nodiscard]] Work work() const { return work_; }
 
  private:
+  // No unit changes rights, so those to the first one's database are checked once for all.
+  void open_first_space(const Keys& state);
+
   const RedisOp& op_;
   Context context_;
   Index at_;
+  std::string open_space_;
   size_t next_ = 0;
   Work work_ = 0;
 };
