@@ -131,8 +131,8 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"sso", provider_login_operations},
                                    {"sso", provider_logout_operations}};
 
-const std::vector<Endpoint>& endpoints() {
-  static const std::vector<Endpoint> kEndpoints = make_endpoints(kResources);
+const Endpoints& endpoints() {
+  static const Endpoints kEndpoints(kResources);
   return kEndpoints;
 }
 

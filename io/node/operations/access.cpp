@@ -25,8 +25,10 @@ Who who_of(Identification&& found) {
 // By the Authorization header, which the request has.
 Who identify_bearer(Gateway& gateway, const http::Request& request, Now now, bool stale_will_do) {
   const std::string* header = request.header("authorization");
-  const bool twice = std::count_if(request.headers.begin(), request.headers.end(),
-                                   [](const http::Header& one) { return one.name == "authorization"; }) > 1;
+  const bool twice =
+      std::count_if(request.headers.begin(), request.headers.end(), [](const http::Header& one) {
+        return one.name == std::string_view("authorization");
+      }) > 1;
   if (twice) return Problem::bad_request("bad_header", "Authorization is given twice");
   // Clients of etcd send the token alone.
   const std::variant<auth::BearerToken, std::string> bearer =
@@ -52,8 +54,8 @@ Problem only_for_its_namespaces(const Gateway& gateway, const Caller& caller) {
 }
 
 std::string_view namespace_in_path(const Operation& operation, const http::Request& request) {
-  const bool is_in_path = operation.path.find("/{namespace}") != std::string_view::npos;
-  return is_in_path && operation.need != Need::kAdmin ? request.segments[3] : std::string_view();
+  return operation.names_namespace && operation.need != Need::kAdmin ? request.segments[3]
+                                                                     : std::string_view();
 }
 
 }  // namespace

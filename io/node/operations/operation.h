@@ -135,6 +135,7 @@ struct Operation {
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
   Handler handler = {};
   void (*translate)(http::Response&) = route.translate;
+  bool names_namespace = path.find("/{namespace}") != std::string_view::npos;
 
   [[nodiscard]] Schema schema_of(const Result& result) const {
     const bool is_answer =

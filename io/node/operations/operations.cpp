@@ -50,8 +50,9 @@ bool may_end_with_slash(std::span<const Endpoint> all, const Endpoint& endpoint,
 std::vector<std::string> segments_of_alias(Segments segments) {
   std::vector<std::string> usual;
   if (segments.empty()) return usual;
-  if (segments.front() == "ws") usual = {"api", "v1", "ws"};
-  if (segments.front() == "v3beta") usual = {"v3"};
+  const std::string_view first = segments.front();
+  if (first == "ws") usual = {"api", "v1", "ws"};
+  if (first == "v3beta") usual = {"v3"};
   if (!usual.empty()) usual.insert(usual.end(), segments.begin() + 1, segments.end());
   return usual;
 }
@@ -77,8 +78,6 @@ const Operation* operation_of(const Endpoint& endpoint, http::Method method) {
   return at == endpoint.operations.end() ? nullptr : *at;
 }
 
-}  // namespace
-
 std::vector<Endpoint> make_endpoints(std::span<const Resource> resources) {
   std::vector<Endpoint> all;
   for (const Resource& resource : resources) {
@@ -102,12 +101,41 @@ std::vector<Endpoint> make_endpoints(std::span<const Resource> resources) {
   return all;
 }
 
-Target find(std::span<const Endpoint> all, const http::Request& request) {
+}  // namespace
+
+Endpoints::Endpoints(std::span<const Resource> resources) : all_(make_endpoints(resources)) {
+  for (size_t position = 0; position < all_.size(); ++position) {
+    Branch* branch = &root_;
+    for (const std::string_view segment : all_[position].segments) {
+      const std::string_view word = segment.starts_with('{') ? std::string_view() : segment;
+      const auto known = std::ranges::find(branch->branches, word, &Branch::word);
+      branch = known != branch->branches.end() ? &*known : &branch->branches.emplace_back(Branch{word});
+    }
+    branch->ends.push_back(position);
+  }
+}
+
+size_t Endpoints::first_below(const Branch& branch, Segments rest, size_t from) const {
+  if (rest.empty()) {
+    const auto at = std::ranges::lower_bound(branch.ends, from);
+    return at == branch.ends.end() ? all_.size() : *at;
+  }
+  const std::string_view segment = rest.front();
+  size_t first = all_.size();
+  for (const Branch& next : branch.branches) {
+    if (next.word.empty() || next.word == segment)
+      first = std::min(first, first_below(next, rest.subspan(1), from));
+  }
+  return first;
+}
+
+Target find(const Endpoints& all, const http::Request& request) {
   const std::vector<std::string> usual = segments_of_alias(request.segments);
   const Segments segments = usual.empty() ? request.segments : usual;
   Target refused;
-  for (const Endpoint& endpoint : all) {
-    if (!fits_template(endpoint.segments, segments)) continue;
+  for (const Endpoint* at = all.first_fitting(segments, all.begin()); at != all.end();
+       at = all.first_fitting(segments, at + 1)) {
+    const Endpoint& endpoint = *at;
     if (request.ends_with_slash && !may_end_with_slash(all, endpoint, segments)) continue;
     const bool is_exact = endpoint.operations.front()->is_exact;
     if (is_exact && !is_spelt_out(endpoint, request)) continue;

@@ -1,6 +1,7 @@
 // The table of HTTP operations, and which of them a request calls.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <span>
 #include <string>
@@ -26,8 +27,34 @@ struct Resource {
   std::string_view tag;  // in openapi.json
   std::span<const Operation> (*operations)();
 };
-// Paths with fewer parameters come first, and so match first.
-[[nodiscard]] std::vector<Endpoint> make_endpoints(std::span<const Resource> resources);
+
+// A list in which paths with fewer parameters come first, and so match first.
+class Endpoints {
+ public:
+  explicit Endpoints(std::span<const Resource> resources);
+
+  [[nodiscard]] const Endpoint* begin() const { return all_.data(); }
+  [[nodiscard]] const Endpoint* end() const { return all_.data() + all_.size(); }
+  // The first one, from `from` on, whose template fits the segments; end() if there is none.
+  [[nodiscard]] const Endpoint* first_fitting(std::span<const std::string> segments,
+                                              const Endpoint* from) const {
+    return begin() + first_below(root_, segments, static_cast<size_t>(from - begin()));
+  }
+
+ private:
+  // The templates form a tree, with a level for each segment.
+  struct Branch {
+    std::string_view word;  // empty for any parameter
+    std::vector<Branch> branches = {};
+    std::vector<size_t> ends = {};  // positions in all_, in order
+  };
+
+  [[nodiscard]] size_t first_below(const Branch& branch, std::span<const std::string> rest,
+                                   size_t from) const;
+
+  std::vector<Endpoint> all_;
+  Branch root_;
+};
 
 // What a request calls. `endpoint` is null if the path is unknown, `operation` if the path doesn't take the
 // method.
@@ -44,7 +71,7 @@ struct Target {
   }
 };
 // A key may contain escaped slashes: it is one segment. /ws is also /api/v1/ws, and /v3beta is /v3.
-[[nodiscard]] Target find(std::span<const Endpoint> all, const http::Request& request);
+[[nodiscard]] Target find(const Endpoints& all, const http::Request& request);
 
 // Refuses an unknown path, or a method or header that the path doesn't take. nullopt if the target has an
 // operation that the request may call. `lacks_tls`: as in Remote.
