@@ -24,15 +24,20 @@ void require(bool holds) {
 constexpr redis::RequestLimits kLimits{2'000, 50};
 constexpr int64_t kWallMs = 1'700'000'000'000;
 
-std::vector<redis::Request> requests_in(std::string_view bytes, size_t piece, bool is_trusted) {
+struct OwnedRequest {
+  std::vector<std::string> words;
+  bool is_too_large = false;
+};
+
+std::vector<OwnedRequest> requests_in(std::string_view bytes, size_t piece, bool is_trusted) {
   redis::RequestReader reader(kLimits);
   if (is_trusted) reader.trust();
-  std::vector<redis::Request> all;
+  std::vector<OwnedRequest> all;
   for (size_t at = 0; at < bytes.size(); at += piece) {
     reader.feed(bytes.substr(at, piece));
-    while (std::optional<redis::Request> request = reader.next()) {
+    while (const std::optional<redis::Request> request = reader.next()) {
       require(!request->words.empty() && request->words.size() <= kLimits.words_max);
-      all.push_back(std::move(*request));
+      all.push_back({{request->words.begin(), request->words.end()}, request->is_too_large});
     }
   }
   if (!reader.fault().empty()) all.push_back({{reader.fault()}, true});
@@ -50,7 +55,7 @@ WriteResult apply_to(Store& store, WriteOp op) {
   return applied.result;
 }
 
-void try_command(const redis::Request& request, Store& store) {
+void try_command(const OwnedRequest& request, Store& store) {
   std::string packed;
   redis::pack(packed, request.words);
   const redis::Unit unit{0, Blob(packed)};
@@ -62,12 +67,12 @@ void try_command(const redis::Request& request, Store& store) {
     require(apply_to(store, EditOp{"redis", writes->at(0).edits}).outcome == Outcome::kOk);
 }
 
-void try_commands(const std::vector<redis::Request>& requests) {
+void try_commands(const std::vector<OwnedRequest>& requests) {
   Store store;
   const Configuration alone{{{1, 2}}, {{"a", Incarnation{1}, "a:1", "a:2", MemberState::kVoter}}};
   store.apply({Index{1}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(alone))});
   apply_to(store, RaiseVersionOp{protocol::kNewest});
-  for (const redis::Request& request : requests) try_command(request, store);
+  for (const OwnedRequest& request : requests) try_command(request, store);
   StoreLoader loader(store.base());
   store.for_each_row(
       [&](std::string_view key, const RowValue& value) { require(!loader.add(key, value.text())); });
@@ -80,8 +85,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   if (size == 0) return 0;
   const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
   const bool is_trusted = data[0] % 2 == 0;
-  const std::vector<redis::Request> whole = requests_in(bytes, std::max<size_t>(bytes.size(), 1), is_trusted);
-  const std::vector<redis::Request> cut = requests_in(bytes, 1 + data[0] / 2, is_trusted);
+  const std::vector<OwnedRequest> whole = requests_in(bytes, std::max<size_t>(bytes.size(), 1), is_trusted);
+  const std::vector<OwnedRequest> cut = requests_in(bytes, 1 + data[0] / 2, is_trusted);
   require(whole.size() == cut.size());
   for (size_t i = 0; i < whole.size(); ++i)
     require(whole[i].words == cut[i].words && whole[i].is_too_large == cut[i].is_too_large);

@@ -17,6 +17,9 @@ constexpr int64_t kWordBytesMax = 512LL * 1024 * 1024;
 constexpr int64_t kUntrustedWordsMax = 10;
 constexpr int64_t kUntrustedWordBytesMax = 16'384;
 
+// Room for so many words is kept between commands.
+constexpr size_t kKeptWords = 16;
+
 constexpr uint64_t kLineEndBytes = resp::kLineEnd.size();
 
 // A line of an HTTP request, or of a binary protocol such as TLS or TURN, in which a page can hide commands.
@@ -31,15 +34,20 @@ bool is_of_browser(std::string_view line) {
 
 void RequestReader::feed(std::string_view bytes) {
   if (!fault_.empty()) return;
-  if (at_ > input_.size() / 4) input_.erase(0, std::exchange(at_, 0));
+  release();
+  if (begin_ > input_.size() / 4) {
+    at_ -= begin_;
+    input_.erase(0, std::exchange(begin_, 0));
+  }
   input_.append(bytes);
 }
 
 bool RequestReader::fail(std::string why) {
   fault_ = "ERR Protocol error: " + std::move(why);
   input_ = {};
-  request_ = {};
-  at_ = held_ = 0;
+  places_ = {};
+  first_word_ = {};
+  at_ = begin_ = held_ = 0;
   return false;
 }
 
@@ -61,7 +69,7 @@ bool RequestReader::read_line_command() {
   if (refuses_browsers_ && is_of_browser(*line)) return fail("this port is for Redis clients without TLS");
   std::optional<std::vector<std::string>> words = split_words(*line);
   if (!words) return fail("unbalanced quotes in request");
-  request_.words = std::move(*words);
+  typed_ = std::move(*words);
   return true;
 }
 
@@ -85,13 +93,14 @@ bool RequestReader::read_word() {
     if (!size || *size < 0 || *size > kWordBytesMax) return fail("invalid bulk length");
     if (*size > kUntrustedWordBytesMax && !is_trusted_) return fail("unauthenticated bulk length");
     word_bytes_ = static_cast<uint64_t>(*size);
-    if (held_ + *word_bytes_ > limits_.bytes_max || request_.words.size() >= limits_.words_max)
-      request_.is_too_large = true;
-    if (request_.is_too_large) skipped_ = *word_bytes_ + kLineEndBytes;
+    if (held_ + *word_bytes_ > limits_.bytes_max || places_.size() >= limits_.words_max) is_too_large_ = true;
+    if (is_too_large_) skipped_ = *word_bytes_ + kLineEndBytes;
   }
-  if (request_.is_too_large) return skip_word();
+  if (is_too_large_) return skip_word();
   if (input_.size() - at_ < *word_bytes_ + kLineEndBytes) return false;
-  add(input_.substr(at_, *word_bytes_));
+  if (places_.empty()) begin_ = at_;
+  places_.push_back({at_ - begin_, *word_bytes_});
+  held_ += *word_bytes_;
   at_ += *word_bytes_ + kLineEndBytes;
   word_bytes_.reset();
   --words_left_;
@@ -100,10 +109,9 @@ bool RequestReader::read_word() {
 
 // The client gets an error for this command, and its connection continues. So the rest is read, but not kept.
 bool RequestReader::skip_word() {
-  if (request_.words.size() > 1) {
-    request_.words.resize(1);
-    request_.words.shrink_to_fit();
-    held_ = request_.words[0].size();
+  if (!places_.empty()) {
+    first_word_ = word_at(places_.front());
+    std::vector<Place>().swap(places_);
   }
   const uint64_t there = std::min<uint64_t>(skipped_, input_.size() - at_);
   skipped_ -= there;
@@ -114,31 +122,41 @@ bool RequestReader::skip_word() {
   return true;
 }
 
-void RequestReader::add(std::string&& word) {
-  held_ += word.size();
-  request_.words.push_back(std::move(word));
-}
-
-void RequestReader::free_input() {
+void RequestReader::release() {
+  typed_.clear();
+  words_.clear();
+  if (typed_.capacity() > kKeptWords) std::vector<std::string>().swap(typed_);
+  if (words_.capacity() > kKeptWords) std::vector<std::string_view>().swap(words_);
+  if (!places_.empty()) return;
+  begin_ = at_;
   if (at_ < input_.size()) return;
   if (input_.capacity() > kLineBytesMax) std::string().swap(input_);
   input_.clear();
-  at_ = 0;
+  at_ = begin_ = 0;
+}
+
+Request RequestReader::finish_command() {
+  if (is_too_large_) typed_.push_back(std::exchange(first_word_, {}));
+  words_.reserve(typed_.size() + places_.size());
+  for (const std::string& word : typed_) words_.emplace_back(word);
+  for (const Place place : places_) words_.push_back(word_at(place));
+  places_.clear();
+  if (places_.capacity() > kKeptWords) std::vector<Place>().swap(places_);
+  held_ = 0;
+  return {words_, std::exchange(is_too_large_, false)};
 }
 
 std::optional<Request> RequestReader::next() {
+  release();
   while (fault_.empty() && (words_left_ > 0 || at_ < input_.size())) {
     const bool is_read = words_left_ > 0      ? read_word()
                          : input_[at_] == '*' ? begin_array()
                                               : read_line_command();
-    free_input();
-    if (!is_read) return std::nullopt;
+    if (!is_read) break;
     // Empty lines and arrays are no commands.
-    if (words_left_ > 0 || (request_.words.empty() && !request_.is_too_large)) continue;
-    held_ = 0;
-    if (request_.words.empty()) request_.words.emplace_back();
-    return std::exchange(request_, {});
+    if (words_left_ == 0 && (!places_.empty() || !typed_.empty() || is_too_large_)) return finish_command();
   }
+  release();
   return std::nullopt;
 }
 

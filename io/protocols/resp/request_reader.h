@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,8 +18,8 @@ struct RequestLimits {
 };
 
 struct Request {
-  std::vector<std::string> words;  // at least one
-  bool is_too_large = false;       // the command was above a limit, and only its first word was kept
+  std::span<std::string_view> words;  // at least one; they point into the reader
+  bool is_too_large = false;          // the command was above a limit, and only its first word was kept
 };
 
 class RequestReader {
@@ -26,8 +27,11 @@ class RequestReader {
   explicit RequestReader(const RequestLimits& limits) : limits_(limits) {}
 
   void feed(std::string_view bytes);
-  // The next complete command. nullopt: the rest of it hasn't arrived, or there is a fault.
+  // The next complete command. nullopt: the rest of it hasn't arrived, or there is a fault. It is valid until
+  // feed(), next() or release().
   [[nodiscard]] std::optional<Request> next();
+  // Frees the last command and the input that was read, so that a client that waits takes no memory.
+  void release();
   // What is wrong with the bytes; empty if nothing is. Nothing more is read then, so the connection must be
   // closed.
   [[nodiscard]] const std::string& fault() const { return fault_; }
@@ -38,10 +42,16 @@ class RequestReader {
 
   // Memory held for commands that next() hasn't returned.
   [[nodiscard]] size_t buffered_bytes() const {
-    return input_.size() + held_ + request_.words.size() * sizeof(std::string);
+    return input_.size() + first_word_.size() + places_.size() * sizeof(Place);
   }
 
  private:
+  // Of a word, counted from begin_.
+  struct Place {
+    size_t at = 0;
+    size_t size = 0;
+  };
+
   // The text up to the next '\n', without its end; nullopt if it hasn't arrived. `what` names it in the error
   // if it is too long.
   std::optional<std::string_view> take_line(std::string_view what);
@@ -50,23 +60,30 @@ class RequestReader {
   bool begin_array();
   bool read_word();
   bool skip_word();
-  void add(std::string&& word);
-  // Drops the input that was read, so that a client that waits takes no memory.
-  void free_input();
+  [[nodiscard]] std::string_view word_at(Place place) const {
+    return {&input_[begin_ + place.at], place.size};
+  }
+  [[nodiscard]] Request finish_command();
   bool fail(std::string why);
 
   const RequestLimits limits_;
   std::string input_;
-  size_t at_ = 0;  // what comes before was read
+  size_t at_ = 0;     // what comes before was read
+  size_t begin_ = 0;  // what comes before isn't needed any more
   std::string fault_;
   bool is_trusted_ = false;
   bool refuses_browsers_ = false;
-  // The command that is being read.
-  Request request_;
-  size_t held_ = 0;  // bytes of its words
+  // The command that is being read. Its words stay in the input, unless it is too large.
+  std::vector<Place> places_;
+  bool is_too_large_ = false;
+  std::string first_word_;  // of one that is too large
+  size_t held_ = 0;         // bytes of its words
   uint64_t words_left_ = 0;
   std::optional<uint64_t> word_bytes_;  // of its next word, if known
   uint64_t skipped_ = 0;                // bytes of a word that are still to be dropped
+  // The command that next() has returned.
+  std::vector<std::string> typed_;  // the words of a line, or the first word
+  std::vector<std::string_view> words_;
 };
 
 }  // namespace patronus::redis

@@ -73,12 +73,15 @@ struct Connection {
   RequestReader reader;
   Session session;
   activity::Client client;  // it has a ledger while the session is known
+  // The time and the applied entry at which its token was last found valid. One check covers a pipeline.
+  std::optional<std::pair<Instant, Index>> confirmed;
   bool needs_no_password = false;
   bool was_served = false;  // the cluster has answered one of its commands
   std::string output;
   Transaction transaction;
   std::deque<Task> tasks;                    // understood, but not begun
   std::vector<Task> group;                   // the core works on them
+  size_t last_group_size = 0;                // the next one is probably as large
   Instant repeats_since = Instant::never();  // its group, without any effect
   int short_entries = 0;                     // in a row, that have stopped before the last command
   Work uncharged = 0;                        // of its answered commands, for one Gateway::charge()

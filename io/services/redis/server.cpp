@@ -121,6 +121,7 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
   const TaskKind kind = first.kind;
   const size_t count_max = kind == TaskKind::kScript ? limits::kScriptsAtOnceMax : limits::kRedisUnitsMax;
   size_t bytes = first.bytes;
+  one.group.reserve(one.last_group_size);
   one.group.push_back(std::move(first));
   while (one.group.size() < count_max && !stands_alone(one.group.front())) {
     std::optional<Task> more = next_task(conn, one, now);
@@ -132,6 +133,7 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
     }
     one.group.push_back(std::move(*more));
   }
+  one.last_group_size = one.group.size();
   kind == TaskKind::kRead ? begin_reads(conn, true, now) : begin_writes(conn, one, now);
 }
 
@@ -155,6 +157,7 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   const Session& session = one.session;
   RedisOp commands{session.first_namespace, first.kind == TaskKind::kScript,
                    static_cast<uint8_t>(session.protocol)};
+  commands.units.reserve(one.group.size());
   EditOp edits;
   size_t bytes = 0;
   size_t words = 0;

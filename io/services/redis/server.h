@@ -132,7 +132,9 @@ class Server final : public ClientServer, private Gateway::Codec {
   };
 
   // tasks.cpp: from words to tasks, and those that need no other node.
-  Task understand(Request&& request, Conn& one, Now now);
+  // These two fill in an empty task.
+  void understand(const Request& request, Conn& one, Task& task, Now now);
+  void read_task(ConnId conn, const Request& request, Conn& one, Task& task, Now now);
   std::optional<Task> next_task(ConnId conn, Conn& one, Now now);
   void make_unit(Conn& one, Task& task, Now now);
   void make_transaction(Conn& one, Task& task, Now now);

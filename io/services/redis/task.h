@@ -29,7 +29,8 @@ struct Task {
   TaskKind kind = TaskKind::kLocal;
   std::string error = {};               // not empty: the reply, and nothing else happens
   std::string_view reply = {};          // the same, for a short text such as QUEUED
-  std::vector<std::string> words = {};  // until it is packed; the node's own commands keep them
+  Words read = {};                      // they point into the reader, until next_task() packs or copies them
+  std::vector<std::string> words = {};  // of a command that has no unit
   Unit unit = {};
   std::vector<Write> edits = {};        // for each command of the unit
   std::optional<int64_t> selects = {};  // the database after a transaction
@@ -41,6 +42,7 @@ struct Task {
   [[nodiscard]] static Task failed(const CommandInfo* info, std::string_view error) {
     return {.info = info, .error = std::string(error)};
   }
+  void fail(std::string_view why) { *this = failed(info, why); }
   [[nodiscard]] bool is(Handling handling) const { return own != nullptr && own->handling == handling; }
   [[nodiscard]] bool blocks() const { return info->has(kBlocks); }
   // It looks at many keys.

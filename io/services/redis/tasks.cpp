@@ -1,5 +1,6 @@
 // From a client's words to a task; and the tasks that need no other node.
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "core/state/redis/run.h"
@@ -33,26 +34,28 @@ std::string too_large() {
 
 }  // namespace
 
-Task Server::understand(Request&& request, Conn& one, Now now) {
+void Server::understand(const Request& request, Conn& one, Task& task, Now now) {
   Session& session = one.session;
-  std::vector<std::string>& own = request.words;
+  const std::span<std::string_view> own = request.words;
   const bool sets_events = own.size() == 4 && is_word(own[0], "config") && is_word(own[1], "set") &&
                            is_word(own[2], "notify-keyspace-events");
-  if (sets_events) own = {"@events", own[3]};
-  const std::vector<std::string_view> words = views_of(own);
-  Task task{.info = find_command(words)};
+  if (sets_events) own[2] = "@events";
+  const Words words = sets_events ? own.subspan(2) : own;
+  task.info = find_command(words);
   if (task.info != nullptr && task.info->is_internal() && !sets_events) task.info = nullptr;
   if (task.info == nullptr) task.own = find_node_command(words[0]);
   if (task.own != nullptr) task.info = &task.own->info;
-  if (request.is_too_large) return Task::failed(task.info, too_large());
-  if (task.info == nullptr) return Task::failed(nullptr, unknown_command(words));
-  if (!task.info->takes(words.size())) return Task::failed(task.info, wrong_word_count(task.info->name));
+  if (request.is_too_large) return task.fail(too_large());
+  if (task.info == nullptr) return task.fail(unknown_command(words));
+  if (!task.info->takes(words.size())) return task.fail(wrong_word_count(task.info->name));
   // A client whose token was revoked keeps its user, and must not go on in the shared databases.
   if (one.needs_no_password && session.user.empty() && !task.is(Handling::kGreet)) {
     const std::string_view error = log_in(one, api::identify_without_password(gateway_, now), now);
-    if (!error.empty()) return Task::failed(task.info, error);
+    if (!error.empty()) return task.fail(error);
   }
-  if (session.is_known() && !gateway_.confirm(session.caller, now)) {
+  const std::pair moment(now.mono, gateway_.store().applied());
+  if (session.is_known() && std::exchange(one.confirmed, moment) != moment &&
+      !gateway_.confirm(session.caller, now)) {
     one.closes = one.is_monitor;
     log_out(one);
   }
@@ -61,48 +64,52 @@ Task Server::understand(Request&& request, Conn& one, Now now) {
                           (!session.is_known() && is_for_sentinel(task, one, words));
   const int64_t database = one.transaction.database().value_or(session.database);
   if (const auto refusal = is_for_all ? std::nullopt : obstacle(gateway_, session, *task.info, database, now))
-    return Task::failed(task.info, *refusal);
+    return task.fail(*refusal);
   if (session.protocol == 2 && !one.subscriptions.empty() && !suits_subscriber(task)) {
-    return Task::failed(
-        task.info,
+    return task.fail(
         "ERR Can't execute '" + std::string(task.info->name) +
-            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+        "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
   }
   if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
-    return Task::failed(task.info, kNoLeader);
+    return task.fail(kNoLeader);
   if (one.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
-    return Task::failed(task.info,
-                        "ERR a connection that monitors can't use keys or channels; send RESET first");
+    return task.fail("ERR a connection that monitors can't use keys or channels; send RESET first");
   one.client.last_command = task.info->name;
   if (one.client.ledger()) observe(one, task, words, database, now);
   task.kind = task.is(Handling::kSubscribe) || task.is(Handling::kMonitor) ? TaskKind::kLocal
                                                                            : kind_of(task.info->flags);
   if (task.info->name.ends_with("publish")) one.has_published = true;
-  task.words = std::move(own);
-  return task;
+  task.read = words;
 }
 
 std::optional<Task> Server::next_task(ConnId conn, Conn& one, Now now) {
+  std::optional<Task> task;
   if (!one.tasks.empty()) {
-    Task task = std::move(one.tasks.front());
+    task.emplace(std::move(one.tasks.front()));
     one.tasks.pop_front();
-    return task;
+  } else if (const std::optional<Request> request = one.reader.next()) {
+    read_task(conn, *request, one, task.emplace(), now);
+    one.reader.release();
   }
-  std::optional<Request> request = one.reader.next();
-  if (!request) return std::nullopt;
-  const size_t words = request->words.size();
+  return task;
+}
+
+void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& task, Now now) {
   size_t sent_bytes = 0;
-  for (const std::string& word : request->words) sent_bytes += word.size();
-  Task task = one.transaction.take(understand(std::move(*request), one, now));
+  for (const std::string_view word : request.words) sent_bytes += word.size();
+  understand(request, one, task, now);
+  one.transaction.take(task);
   if (task.unit.is_transaction) make_transaction(one, task, now);
   if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
   if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
-  if (!task.words.empty()) task.bytes += sent_bytes;
+  if (const Words unpacked = std::exchange(task.read, {}); !unpacked.empty()) {
+    task.words = std::vector<std::string>(unpacked.begin(), unpacked.end());
+    task.bytes += sent_bytes;
+  }
   task.sent_bytes = sent_bytes;
   task.began = now.mono;
-  gateway_.meter().add(limits::kRedisParsingWork + words * limits::kLookedKeyWork +
+  gateway_.meter().add(limits::kRedisParsingWork + request.words.size() * limits::kLookedKeyWork +
                        work_of_bytes(task.bytes));
-  return task;
 }
 
 // The node answers its own commands at once, so the unit has only their replies.
@@ -142,34 +149,33 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
     std::string packed;
     if (task.lists()) {
       size_t looks = 0;
-      pack_with_place(packed, views_of(task.words), cursors_, one.session.ns(), store.kv(),
-                      store.change_log(), looks);
+      pack_with_place(packed, task.read, cursors_, one.session.ns(), store.kv(), store.change_log(), looks);
     } else {
       size_t bytes = 0;
-      for (const std::string& word : task.words) bytes += word.size() + 3;
+      for (const std::string_view word : task.read) bytes += word.size() + 3;
       packed.reserve(bytes);
-      pack(packed, task.words);
+      pack(packed, task.read);
     }
     task.unit.commands = Blob(std::move(packed));
   }
-  task.word_count += task.words.size() + task.unit.watched.size();
-  task.words = {};
+  task.word_count += task.read.size() + task.unit.watched.size();
+  task.read = {};
   task.unit.database = static_cast<uint8_t>(one.session.database);
   task.bytes = task.unit.bytes();
   if (task.unit.commands.size() > limits::kRedisCommandBytesMax ||
       task.bytes > limits::kRedisCommandBytesMax + limits::kRedisInputEnough) {
-    task = Task::failed(task.info, too_large());
+    task.fail(too_large());
   } else if (store.version() >= protocol::kCollections || (task.kind == TaskKind::kRead && !task.blocks())) {
     return;
   } else if (!gateway_.vouches(now)) {
-    task = Task::failed(task.info, kNoLeader);  // it may not have applied the upgrade yet
+    task.fail(kNoLeader);  // it may not have applied the upgrade yet
   } else if (task.kind == TaskKind::kRead) {
-    task = Task::failed(task.info, kNeedsUpgrade);
+    task.fail(kNeedsUpgrade);
   } else {
     auto edits =
         edits_of(task.unit, gateway_.cluster_stamp(now).wall_ms, version_one::lacks_room_for_edits(store));
     if (const auto* error = std::get_if<std::string>(&edits)) {
-      task = Task::failed(task.info, *error);
+      task.fail(*error);
       return;
     }
     task.kind = TaskKind::kEdits;
@@ -272,6 +278,7 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
     end_subscriptions(one.place.conn, one, now);
   }
   session.caller = std::move(*caller);
+  one.confirmed.reset();
   join_application(one);
   session.user = token.name;
   session.first_namespace = application;

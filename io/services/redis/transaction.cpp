@@ -9,7 +9,7 @@
 namespace patronus::redis {
 namespace {
 
-Task with_reply(const CommandInfo* info, std::string_view reply) { return {.info = info, .reply = reply}; }
+void reply_with(Task& task, std::string_view reply) { task = {.info = task.info, .reply = reply}; }
 
 }  // namespace
 
@@ -19,15 +19,17 @@ std::optional<int64_t> selected_by(Words words) {
   return number >= 0 && number < limits::kRedisDatabases ? std::optional(number) : std::nullopt;
 }
 
-Task Transaction::take(Task&& task) {
+void Transaction::take(Task& task) {
   if (task.is(Handling::kMulti)) {
-    if (std::exchange(is_open_, true)) return Task::failed(task.info, "ERR MULTI calls can not be nested");
-    return with_reply(task.info, "OK");
+    if (std::exchange(is_open_, true)) return task.fail("ERR MULTI calls can not be nested");
+    return reply_with(task, "OK");
   }
   const bool executes = task.is(Handling::kExec);
-  if (!executes && !task.is(Handling::kDiscard)) return is_open_ ? queue(std::move(task)) : std::move(task);
-  if (!is_open_)
-    return Task::failed(task.info, executes ? "ERR EXEC without MULTI" : "ERR DISCARD without MULTI");
+  if (!executes && !task.is(Handling::kDiscard)) {
+    if (is_open_) queue(task);
+    return;
+  }
+  if (!is_open_) return task.fail(executes ? "ERR EXEC without MULTI" : "ERR DISCARD without MULTI");
   Transaction ended = std::exchange(*this, {});
   if (!executes) {
     task.reply = "OK";
@@ -38,26 +40,25 @@ Task Transaction::take(Task&& task) {
     task.unit = {.commands = Blob(std::move(ended.commands_)), .is_transaction = true};
     task.selects = ended.database_;
   }
-  return std::move(task);
 }
 
-Task Transaction::queue(Task&& task) {
-  if (task.is(Handling::kQuit) || task.is(Handling::kReset)) return std::move(task);
-  if (task.is(Handling::kWatch)) return Task::failed(task.info, "ERR WATCH inside MULTI is not allowed");
+void Transaction::queue(Task& task) {
+  if (task.is(Handling::kQuit) || task.is(Handling::kReset)) return;
+  if (task.is(Handling::kWatch)) return task.fail("ERR WATCH inside MULTI is not allowed");
   if (task.own != nullptr && task.own->answer == nullptr && !task.is(Handling::kUnwatch))
     task.error = "ERR Command not allowed inside a transaction";
-  if (task.error.empty() && !is_broken_) pack(commands_, task.words);
+  if (task.error.empty() && !is_broken_) pack(commands_, task.read);
   if (commands_.size() > limits::kRedisCommandBytesMax)
     task.error = "ERR a transaction has at most " + std::to_string(limits::kRedisCommandBytesMax) + " bytes";
   if (!task.error.empty()) {
     is_broken_ = true;
     commands_ = {};
-    return Task::failed(task.info, task.error);
+    return task.fail(task.error);
   }
   ++queued_;
   flags_ |= task.info->flags;
-  if (const std::optional<int64_t> selected = selected_by(views_of(task.words))) database_ = selected;
-  return with_reply(task.info, "QUEUED");
+  if (const std::optional<int64_t> selected = selected_by(task.read)) database_ = selected;
+  reply_with(task, "QUEUED");
 }
 
 }  // namespace patronus::redis

@@ -14,9 +14,9 @@ namespace patronus::redis {
 
 class Transaction {
  public:
-  // Takes the client's next command. Returns what to do now: the command itself, or what stands for it. For
-  // EXEC, the unit has the commands as the client has sent them.
-  [[nodiscard]] Task take(Task&& task);
+  // Takes the client's next command. Leaves in it what to do now: the command itself, or what stands for it.
+  // For EXEC, the unit has the commands as the client has sent them.
+  void take(Task& task);
   [[nodiscard]] bool is_open() const { return is_open_; }
   // The database that its commands have selected so far.
   [[nodiscard]] std::optional<int64_t> database() const { return database_; }
@@ -26,7 +26,7 @@ class Transaction {
   [[nodiscard]] size_t bytes() const { return commands_.size(); }
 
  private:
-  [[nodiscard]] Task queue(Task&& task);
+  void queue(Task& task);
 
   bool is_open_ = false;
   bool is_broken_ = false;  // a command was refused

@@ -24,9 +24,9 @@ std::vector<Words> commands_in(std::string_view bytes, size_t piece, bool is_tru
   std::vector<Words> all;
   for (size_t at = 0; at < bytes.size(); at += piece) {
     reader.feed(bytes.substr(at, piece));
-    while (std::optional<Request> request = reader.next()) {
-      if (request->is_too_large) request->words.push_back("too large");
-      all.push_back(request->words);
+    while (const std::optional<Request> request = reader.next()) {
+      all.emplace_back(request->words.begin(), request->words.end());
+      if (request->is_too_large) all.back().push_back("too large");
     }
   }
   if (!reader.fault().empty()) all.push_back({reader.fault()});
@@ -81,6 +81,33 @@ TEST(RedisRequests, KeepNothingThatIsOver) {
   EXPECT_TRUE(reader.next());
   EXPECT_FALSE(reader.next());
   EXPECT_EQ(reader.buffered_bytes(), 0U);
+}
+
+TEST(RedisRequests, AreFreedWithoutTheNextOne) {
+  RequestReader reader(kLimits);
+  reader.feed("*2\r\n$4\r\nECHO\r\n$2\r\nhi\r\n");
+  EXPECT_EQ(reader.next().value().words[1], "hi");
+  reader.release();
+  EXPECT_EQ(reader.buffered_bytes(), 0U);
+}
+
+TEST(RedisRequests, KeepTheirWordsWhileEarlierInputIsDropped) {
+  const std::string value(40, 'v');
+  const std::string command = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$40\r\n" + value + "\r\n";
+  std::string bytes;
+  for (int i = 0; i < 5; ++i) bytes += command;
+  for (size_t piece = 1; piece < bytes.size(); ++piece)
+    ASSERT_EQ(commands_in(bytes, piece), std::vector<Words>(5, {"SET", "k", value})) << piece;
+}
+
+TEST(RedisRequests, OneThatIsTooLargeTakesNoMemoryWhileItArrives) {
+  RequestReader reader(kLimits);
+  reader.feed("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$5000\r\n");
+  for (int i = 0; i < 5; ++i) {
+    reader.feed(std::string(1000, 'v'));
+    EXPECT_FALSE(reader.next());
+    EXPECT_EQ(reader.buffered_bytes(), 3U) << "only its name";
+  }
 }
 
 TEST(RedisReplies, DifferBetweenVersions) {
