@@ -195,7 +195,9 @@ void write_fields(json::Writer& out, const Object& table, const void* body) {
 }
 
 std::string to_json(const Object& table, const void* body) {
+  constexpr size_t kUsualBytes = 127;
   std::string text;
+  text.reserve(kUsualBytes);
   json::Writer out(text);
   write_fields(out.begin_object(), table, body);
   out.finish();

@@ -38,7 +38,7 @@ template <typename T>
 void append_integer(std::string& out, T number) {
   std::array<char, 24> digits;
   const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  out.append(digits.data(), end);
+  out.append(digits.data(), static_cast<size_t>(end - digits.data()));
 }
 
 }  // namespace

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "io/base/appender.h"
 #include "io/base/limits.h"
 #include "io/node/operations/problem.h"
+#include "io/protocols/http/answer_writer.h"
 
 namespace patronus {
 namespace {
@@ -139,18 +141,20 @@ void HttpServer::prepare(Now now) {
 }
 
 void HttpServer::sign(http::Response& response, const std::string& request_id) const {
-  response.headers.reserve(response.headers.size() + 6);
-  response.headers.push_back({"X-Patronus-Node", node_.self});
-  const NodeId leader = node_.control.leader_id();
-  if (!leader.empty()) response.headers.push_back({"X-Patronus-Leader", leader});
-  response.headers.push_back({"X-Patronus-Revision", std::to_string(node_.control.applied_index().value)});
-  response.headers.push_back({"X-Request-Id", request_id});
+  constexpr size_t kUsualBytes = 220;
+  Appender lines(response.header_lines, kUsualBytes);
+  http::add_header_line(lines, "X-Patronus-Node", node_.self);
+  if (const NodeId leader = node_.control.leader_id(); !leader.empty())
+    http::add_header_line(lines, "X-Patronus-Leader", leader);
+  lines.add("X-Patronus-Revision: ").add_number(node_.control.applied_index().value).add("\r\n");
+  http::add_header_line(lines, "X-Request-Id", request_id);
   // Browsers must not guess another type for the content, such as a script.
-  response.headers.push_back({"X-Content-Type-Options", "nosniff"});
+  lines.add("X-Content-Type-Options: nosniff\r\n");
   // Answers may hold secrets, so caches must not store them unless the route allows it.
-  const bool says_so = std::any_of(response.headers.begin(), response.headers.end(),
-                                   [](const http::Header& one) { return one.name == "Cache-Control"; });
-  if (!says_so) response.headers.push_back({"Cache-Control", "no-store"});
+  const bool says_so = std::ranges::any_of(response.headers, [](const http::Header& one) {
+    return one.name == std::string_view("Cache-Control");
+  });
+  if (!says_so) lines.add("Cache-Control: no-store\r\n");
 }
 
 http::Response HttpServer::refuse(const http::Refusal& refusal) {

@@ -31,9 +31,10 @@ bool is_identity(std::string_view content_encoding) {
 }
 
 std::optional<Problem> fault_of_read(const http::Header& header) {
-  const auto& [name, value] = header;
+  const std::string_view name = header.name;
+  const std::string& value = header.value;
   if ((name == "if-match" || name == "if-none-match") && !read_tags(value)) {
-    return bad_header(name + " is * or a list of entity tags such as \"17\", not '" + value + "'");
+    return bad_header(header.name + " is * or a list of entity tags such as \"17\", not '" + value + "'");
   }
   return std::nullopt;
 }
@@ -63,7 +64,8 @@ std::optional<Problem> fault_of_write(const Operation& operation, std::string_vi
 
 // Headers that change the meaning of a body or of the request.
 std::optional<Problem> fault_of_any(const http::Header& header) {
-  const auto& [name, value] = header;
+  const std::string_view name = header.name;
+  const std::string& value = header.value;
   if (name == "content-range") {
     return bad_header(
         "Content-Range is not supported: a value is stored whole; send all of it without this "

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <charconv>
 #include <cstdio>
 #include <ctime>
 
@@ -9,6 +10,8 @@
 
 namespace patronus::api {
 namespace {
+
+constexpr size_t kUsualHeaders = 2;  // the type and an ETag
 
 Problem responses_exhausted(const WriteResult& result) {
   const int64_t seconds = std::max<int64_t>(static_cast<int64_t>((result.number + 999) / 1'000), 1);
@@ -26,6 +29,7 @@ Problem responses_exhausted(const WriteResult& result) {
 http::Response json_response(int status, std::string body) {
   http::Response response;
   response.status = status;
+  response.headers.reserve(kUsualHeaders);
   response.headers.push_back({"Content-Type", "application/json"});
   response.body = std::move(body);
   return response;
@@ -37,7 +41,12 @@ http::Response no_content() {
   return response;
 }
 
-std::string etag(Index revision) { return "\"" + std::to_string(revision.value) + "\""; }
+std::string etag(Index revision) {
+  std::array<char, 22> text{'"'};
+  char* end = std::to_chars(&text[1], &text.back(), revision.value).ptr;
+  *end++ = '"';
+  return {text.data(), end};
+}
 
 Problem upgrade_pending() {
   return Problem::conflict("upgrade_pending",

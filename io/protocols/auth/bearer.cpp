@@ -11,12 +11,13 @@ namespace {
 // A table, since tokens are long and their characters can't be predicted.
 constexpr std::array<bool, 256> kToken68Chars = http::alphanumerics_and("-._~+/");
 
-bool is_token68_char(char c) { return kToken68Chars[static_cast<uint8_t>(c)]; }
-
 // The b64token of RFC 6750 section 2.1: at least one such character, then any number of "=".
 bool is_token68(std::string_view text) {
-  const auto end = std::find_if_not(text.begin(), text.end(), is_token68_char);
-  return end != text.begin() && std::all_of(end, text.end(), [](char c) { return c == '='; });
+  while (text.ends_with('=')) text.remove_suffix(1);
+  bool is_valid = !text.empty();
+#pragma GCC unroll 8
+  for (const char c : text) is_valid &= kToken68Chars[static_cast<uint8_t>(c)];
+  return is_valid;
 }
 
 }  // namespace

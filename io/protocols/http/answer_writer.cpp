@@ -21,22 +21,10 @@ bool is_own_header(std::string_view name) {
          equals_ignoring_case(name, "date") || equals_ignoring_case(name, "transfer-encoding");
 }
 
-bool is_control(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F; }
+// Of the status line, and the headers that the connection sets itself.
+constexpr size_t kUsualHeadBytes = 160;
 
-void append_header(std::string& out, const Header& header) {
-  if (!is_token(header.name) || is_own_header(header.name)) return;
-  out.append(header.name).append(": ");
-  const size_t begin = out.size();
-  out.append(header.value);
-  std::replace_if(out.begin() + static_cast<std::ptrdiff_t>(begin), out.end(), is_control, ' ');
-  out.append("\r\n");
-}
-
-void append_number(std::string& out, uint64_t number) {
-  std::array<char, 20> digits{};
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
-  out.append(digits.data(), end);
-}
+char without_control(char c) { return static_cast<unsigned char>(c) < 0x20 || c == 0x7F ? ' ' : c; }
 
 }  // namespace
 
@@ -61,41 +49,51 @@ std::string_view DateText::at(WallTime wall) {
   return {text_.data(), text_.size()};
 }
 
+void add_header_line(Appender& out, std::string_view name, std::string_view value) {
+  char* at = std::copy_n(name.data(), name.size(), out.extend(name.size() + value.size() + 4).data());
+  at = std::copy_n(": ", 2, at);
+  at = std::transform(value.begin(), value.end(), at, [](char c) { return without_control(c); });
+  std::copy_n("\r\n", 2, at);
+}
+
 void append_answer(std::string& out, const Response& answer, const AnswerFrame& frame) {
   if (answer.is_bare) return void(out.append(answer.body));
   const bool upgrades = answer.status == 101 && answer.streams;
   const int status = upgrades || (answer.status >= 200 && answer.status <= 999) ? answer.status : 500;
   const bool is_bodiless = status == 204 || status == 205 || status == 304;
-  size_t estimate = 160 + (frame.is_head ? 0 : answer.body.size());
-  for (const Header& header : answer.headers) estimate += header.name.size() + header.value.size() + 4;
+  const bool in_chunks = answer.streams && !upgrades && !frame.is_head && !frame.say_keep_alive;
+  size_t head_bytes = kUsualHeadBytes + answer.header_lines.size();
+  for (const Header& header : answer.headers) head_bytes += header.name.size() + header.value.size() + 4;
+  const size_t estimate = head_bytes + (frame.is_head ? 0 : answer.body.size());
   // Grow at least by doubling: reserving the exact size would copy the buffer for each response.
   if (out.capacity() - out.size() < estimate)
     out.reserve(std::max(out.size() + estimate, out.capacity() * 2));
-  out.append("HTTP/1.1 ");
-  append_number(out, static_cast<uint64_t>(status));
-  out.append(" ").append(reason_phrase(status)).append("\r\n");
-  for (const Header& header : answer.headers) append_header(out, header);
-  const bool in_chunks = answer.streams && !upgrades && !frame.is_head && !frame.say_keep_alive;
-  if (in_chunks) out.append("Transfer-Encoding: chunked\r\n");
-  // In a 304, Content-Length would be that of the full response (RFC 9110 section 8.6). Without a body it is
-  // unknown.
-  if (!answer.streams && status != 204 && (status != 304 || !answer.body.empty())) {
-    out.append("Content-Length: ");
-    append_number(out, status == 205 ? 0 : answer.body.size());
-    out.append("\r\n");
+  {
+    Appender head(out, head_bytes);
+    head.add("HTTP/1.1 ").add_number(static_cast<uint64_t>(status)).add(" ");
+    head.add(reason_phrase(status)).add("\r\n");
+    for (const auto& [name, value] : answer.headers) {
+      if (is_token(name) && !is_own_header(name)) add_header_line(head, name, value);
+    }
+    head.add(answer.header_lines);
+    if (in_chunks) head.add("Transfer-Encoding: chunked\r\n");
+    // In a 304, Content-Length would be that of the full response (RFC 9110 section 8.6). Without a body it
+    // is unknown.
+    if (!answer.streams && status != 204 && (status != 304 || !answer.body.empty()))
+      head.add("Content-Length: ").add_number(status == 205 ? 0 : answer.body.size()).add("\r\n");
+    if (frame.date) head.add("Date: ").add(*frame.date).add("\r\n");
+    // A streamed body doesn't announce that the connection closes after it. Python's HTTP client would give
+    // away its socket, and Patroni could not end a watch that hangs: after a partition it acted on an old
+    // state, beside the new primary.
+    if (upgrades) {
+      head.add("Connection: Upgrade\r\n");
+    } else if (frame.close && !in_chunks) {
+      head.add("Connection: close\r\n");
+    } else if (frame.say_keep_alive && !frame.close) {
+      head.add("Connection: keep-alive\r\n");
+    }
+    head.add("\r\n");
   }
-  if (frame.date) out.append("Date: ").append(*frame.date).append("\r\n");
-  // A streamed body doesn't announce that the connection closes after it. Python's HTTP client would give
-  // away its socket, and Patroni could not end a watch that hangs: after a partition it acted on an old
-  // state, beside the new primary.
-  if (upgrades) {
-    out.append("Connection: Upgrade\r\n");
-  } else if (frame.close && !in_chunks) {
-    out.append("Connection: close\r\n");
-  } else if (frame.say_keep_alive && !frame.close) {
-    out.append("Connection: keep-alive\r\n");
-  }
-  out.append("\r\n");
   if (frame.is_head || is_bodiless) return;
   if (in_chunks) {
     if (!answer.body.empty()) append_chunk(out, answer.body);

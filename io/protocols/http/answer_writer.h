@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "core/base/time.h"
+#include "io/base/appender.h"
 #include "io/protocols/http/message.h"
 
 namespace patronus::http {
@@ -35,6 +36,8 @@ struct AnswerFrame {
 // that the connection sets itself. Control characters in a value become spaces, so that a value can't end its
 // line.
 void append_answer(std::string& out, const Response& answer, const AnswerFrame& frame);
+// `name` is a token. Control characters in the value become spaces.
+void add_header_line(Appender& out, std::string_view name, std::string_view value);
 // Appends a part of a body whose length was not known at its beginning (RFC 9112 section 7.1); not empty.
 void append_chunk(std::string& out, std::string_view part);
 inline constexpr std::string_view kLastChunk = "0\r\n\r\n";

@@ -3,6 +3,8 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdint>
 #include <string>
 
 #include "io/base/percent.h"
@@ -14,9 +16,9 @@ namespace {
 constexpr size_t kHostBytesMax = 255;
 
 // RFC 3986 section 2: unreserved characters and sub-delimiters.
-bool is_name_char(char c) {
-  return is_alphanumeric(c) || std::string_view("-._~!$&'()*+,;=").find(c) != std::string_view::npos;
-}
+constexpr std::array<bool, 256> kNameChars = alphanumerics_and("-._~!$&'()*+,;=");
+
+bool is_name_char(char c) { return kNameChars[static_cast<uint8_t>(c)]; }
 
 // A registered name or an IPv4 address; both have the same characters. May be empty.
 bool is_name(std::string_view host) {

@@ -43,7 +43,7 @@ void Connection::feed(Instant now, std::string_view bytes) {
   if (input_.empty()) {
     // Most requests arrive complete; then nothing is copied.
     const size_t used = pump(now, bytes);
-    if (!is_stopped_) keep_rest(bytes.substr(used));
+    if (!is_stopped_ && used < bytes.size()) input_.assign(bytes.substr(used));
   } else {
     input_.append(bytes);
     pump_buffered(now);
@@ -184,8 +184,6 @@ void Connection::pump_buffered(Instant now) {
   }
 }
 
-void Connection::keep_rest(std::string_view rest) { input_.assign(rest); }
-
 // Reads all requests in `data` and returns how many bytes were used. An incomplete head is not used up.
 size_t Connection::pump(Instant now, std::string_view data) {
   const size_t size = data.size();
@@ -302,8 +300,8 @@ bool Connection::judge_body(Instant now) {
   return true;
 }
 
+// Fills in request_, which is empty between requests.
 std::optional<Refusal> Connection::begin_request(std::string_view data, Framing& framing) {
-  request_ = {};
   request_.method_name = head_.method(data);
   request_.method = method_of(request_.method_name);
   request_.target.reserve(head_.target(data).size());
@@ -321,12 +319,10 @@ std::optional<Refusal> Connection::begin_request(std::string_view data, Framing&
 
 // Passes the complete request to the owner.
 void Connection::finish_request() {
-  if (slots_.empty()) slots_.resize(limits_.pipeline_max + 1);  // one more for a refusal
-  Slot& slot = slot_of(next_id_);
+  Slot& slot = slots_.emplace_back();
   slot.is_head = request_.method == Method::kHead;
   slot.keep_alive = request_.keep_alive;
   slot.is_http10 = is_http10_;
-  slot.is_answered = false;
   ready_bytes_ += size_of(request_);
   if (!request_.keep_alive || is_draining_) is_stopped_ = true;
   ready_.push_back({next_id_++, std::move(request_)});
@@ -340,11 +336,10 @@ void Connection::fail(Instant now, const Refusal& refusal, bool is_head) {
 
 void Connection::end_with(Instant now, Response&& answer, bool is_head) {
   stop();
-  if (slots_.empty()) slots_.resize(limits_.pipeline_max + 1);
-  Slot& slot = slot_of(next_id_++);
+  Slot& slot = slots_.emplace_back();
+  ++next_id_;
   slot.is_head = is_head;
   slot.keep_alive = false;
-  slot.is_http10 = false;
   slot.is_answered = true;
   slot.answer = std::move(answer);
   slot.answer.close = true;
@@ -368,15 +363,17 @@ void Connection::abandon() {
   output_.clear();
   ready_.clear();
   ready_at_ = ready_bytes_ = waiting_bytes_ = unwritten_ = 0;
+  slots_.clear();
   first_id_ = next_id_;
 }
 
 // Appends to the output all responses that are next in order.
 void Connection::flush(Instant now) {
-  if (first_id_ == next_id_ || !slot_of(first_id_).is_answered) return;
+  if (slots_.empty() || !slots_.front().is_answered) return;
   const size_t before = output_.size();
-  while (first_id_ != next_id_ && slot_of(first_id_).is_answered) {
-    Slot& slot = slot_of(first_id_++);
+  while (!slots_.empty() && slots_.front().is_answered) {
+    const Slot& slot = slots_.front();
+    ++first_id_;
     const bool switches = slot.answer.status == 101;
     if (switches && !may_switch(slot)) return abandon();
     const bool is_last = is_stopped_ && first_id_ == next_id_;
@@ -392,13 +389,14 @@ void Connection::flush(Instant now) {
                      : slot.is_http10 ? BodyStream::kPlain
                                       : BodyStream::kChunked;
     }
-    slot.answer = {};
+    slots_.erase(slots_.begin());
     if (!frame.close) continue;
     // The client must repeat anything it sent after this request on another connection (RFC 9112 section
     // 9.6).
     stop();
     ready_.clear();
     ready_at_ = ready_bytes_ = waiting_bytes_ = 0;
+    slots_.clear();
     first_id_ = next_id_;
   }
   if (first_id_ == next_id_) idle_since_ = now;

@@ -130,14 +130,13 @@ class Connection final : public Outlet {
 
   [[nodiscard]] bool is_paused() const;
   [[nodiscard]] bool has_partial_head() const;
-  [[nodiscard]] Slot& slot_of(StreamId id) { return slots_[id % slots_.size()]; }
+  [[nodiscard]] Slot& slot_of(StreamId id) { return slots_[id - first_id_]; }
   void pump_buffered(Instant now);
   [[nodiscard]] size_t pump(Instant now, std::string_view data);
   [[nodiscard]] bool pump_head(Instant now, std::string_view& data);
   [[nodiscard]] bool pump_body(Instant now, std::string_view& data);
   [[nodiscard]] std::optional<Refusal> begin_request(std::string_view data, Framing& framing);
   void finish_request();
-  void keep_rest(std::string_view rest);
   void fail(Instant now, const Refusal& refusal, bool is_head);
   void end_with(Instant now, Response&& answer, bool is_head);
   // Returns false if the request is refused.
@@ -176,7 +175,7 @@ class Connection final : public Outlet {
   size_t ready_at_ = 0;
   size_t ready_bytes_ = 0;
 
-  std::vector<Slot> slots_;  // by id modulo size, for ids from first_id_ up to next_id_
+  std::vector<Slot> slots_;  // for the ids from first_id_ up to next_id_
   StreamId first_id_ = 1;
   StreamId next_id_ = 1;
   size_t waiting_bytes_ = 0;  // bodies of responses that wait for earlier ones

@@ -39,7 +39,7 @@ int on_header_field(llhttp_t* parser, const char* at, size_t size) {
   const size_t before = name.size();
   name.append(at, size);
   std::transform(name.begin() + static_cast<std::ptrdiff_t>(before), name.end(),
-                 name.begin() + static_cast<std::ptrdiff_t>(before), to_lower);
+                 name.begin() + static_cast<std::ptrdiff_t>(before), [](char c) { return to_lower(c); });
   return 0;
 }
 
@@ -55,8 +55,7 @@ int on_header_value(llhttp_t* parser, const char* at, size_t size) {
 
 int on_header_value_complete(llhttp_t* parser) {
   std::string& value = reading_of(parser).request.headers.back().value;
-  const size_t last = value.find_last_not_of(" \t");
-  value.erase(last == std::string::npos ? 0 : last + 1);
+  while (!value.empty() && is_blank(value.back())) value.pop_back();
   return 0;
 }
 
@@ -98,8 +97,6 @@ Refusal refusal_of(const llhttp_t& parser) {
 
 std::optional<Refusal> parse_head(std::string_view head, Request& request) {
   static const llhttp_settings_t kSettings = make_settings();
-  constexpr size_t kHeadersExpected = 8;
-  request.headers.reserve(kHeadersExpected);
   Reading reading{request};
   llhttp_t parser;
   llhttp_init(&parser, HTTP_REQUEST, &kSettings);

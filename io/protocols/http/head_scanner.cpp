@@ -19,7 +19,6 @@ constexpr size_t kMethodBytesMax = 32;
 void HeadScanner::reset() {
   line_begin_ = scanned_ = line_count_ = header_bytes_ = method_size_ = target_size_ = 0;
   is_http10_ = is_head_method_ = false;
-  refusal_ = {};
 }
 
 HeadScanner::Result HeadScanner::scan(std::string_view data) {
@@ -73,7 +72,7 @@ bool HeadScanner::check_request_line(std::string_view line) {
   method_size_ = std::min(line.find(' '), line.size());
   const std::string_view method = line.substr(0, method_size_);
   is_head_method_ = method == "HEAD";
-  if (!std::all_of(line.begin(), line.end(), [](char c) { return c >= 0x20 && c < 0x7F; })) {
+  if (!all_bytes(line, [](uint8_t c) { return c >= 0x20 && c < 0x7F; })) {
     return refuse(bad_request("a control or non-ASCII character in the request line"));
   }
   if (!is_token(method)) return refuse(bad_request("an invalid character in the method"));

@@ -9,7 +9,7 @@ namespace {
 
 std::string lower(std::string_view text) {
   std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), to_lower);
+  std::transform(out.begin(), out.end(), out.begin(), [](char c) { return to_lower(c); });
   return out;
 }
 
@@ -17,12 +17,13 @@ std::string lower(std::string_view text) {
 
 std::optional<MediaType> parse_media_type(std::string_view text) {
   text = trim(text);
+  const std::string_view whole = text;
   const std::string_view type = take_token(text);
   if (type.empty() || !text.starts_with('/')) return std::nullopt;
   text.remove_prefix(1);
   const std::string_view subtype = take_token(text);
   if (subtype.empty()) return std::nullopt;
-  MediaType parsed{lower(type) + '/' + lower(subtype), {}};
+  MediaType parsed{lower(whole.substr(0, type.size() + 1 + subtype.size())), {}};
   while (true) {
     text = trim(text);
     if (text.empty()) return parsed;

@@ -60,6 +60,8 @@ struct Response {
   std::string_view problem = {};  // an error's code, in static storage; for logs
   bool is_retryable = false;      // the error will pass
   grpc::Status rpc = {};          // instead of `status`, for a gRPC client
+  // The server's own headers, written by add_header_line(). They are sent as they are, after `headers`.
+  std::string header_lines = {};
 };
 
 [[nodiscard]] Method method_of(std::string_view name);

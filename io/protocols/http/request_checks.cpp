@@ -59,7 +59,8 @@ void read_connection(std::string_view value, Seen& seen) {
 
 std::optional<Refusal> check_header(const Header& header, bool is_http10, const Limits& limits, Seen& seen,
                                     Framing& framing) {
-  const auto& [name, value] = header;
+  const std::string_view name = header.name;
+  const std::string& value = header.value;
   if (name == "host") return check_host(value, seen);
   if (name == "content-length") return check_length(value, limits, seen, framing);
   if (name == "transfer-encoding") {

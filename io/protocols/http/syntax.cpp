@@ -23,10 +23,8 @@ bool is_quoted_char(char c) {
 bool is_token_char(char c) { return kTokenChars[static_cast<uint8_t>(c)]; }
 
 bool is_token(std::string_view text) {
-  return !text.empty() && std::all_of(text.begin(), text.end(), is_token_char);
+  return !text.empty() && std::all_of(text.begin(), text.end(), [](char c) { return is_token_char(c); });
 }
-
-bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 bool is_alphanumeric(char c) { return is_digit(c) || (to_lower(c) >= 'a' && to_lower(c) <= 'z'); }
 
@@ -37,17 +35,10 @@ std::optional<uint64_t> parse_number(std::string_view text) {
   return value;
 }
 
-char to_lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
-
-bool equals_ignoring_case(std::string_view text, std::string_view lower) {
-  return text.size() == lower.size() &&
-         std::equal(text.begin(), text.end(), lower.begin(), [](char a, char b) { return to_lower(a) == b; });
-}
-
 std::string_view trim(std::string_view text) {
-  const size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t") - first + 1);
+  while (!text.empty() && is_blank(text.front())) text.remove_prefix(1);
+  while (!text.empty() && is_blank(text.back())) text.remove_suffix(1);
+  return text;
 }
 
 std::optional<Refusal> check_field_line(std::string_view line, bool is_first) {
@@ -63,18 +54,13 @@ std::optional<Refusal> check_field_line(std::string_view line, bool is_first) {
     return bad_request("white space between a header's name and its colon");
   }
   if (!is_token(name)) return bad_request("an invalid character in a header's name");
-  // Without an early exit, the compiler checks many bytes at once.
-  uint8_t is_invalid = 0;
-  for (const char c : line.substr(colon + 1)) {
-    const auto byte = static_cast<uint8_t>(c);
-    is_invalid |= static_cast<uint8_t>((byte < 0x20 && c != '\t') || byte == 0x7F);
-  }
-  if (is_invalid != 0) return bad_request("an invalid character in the value of header " + std::string(name));
+  if (!all_bytes(line.substr(colon + 1), [](uint8_t c) { return !((c < 0x20 && c != '\t') || c == 0x7F); }))
+    return bad_request("an invalid character in the value of header " + std::string(name));
   return std::nullopt;
 }
 
 std::string_view take_token(std::string_view& text) {
-  const auto end = std::find_if_not(text.begin(), text.end(), is_token_char);
+  const auto end = std::find_if_not(text.begin(), text.end(), [](char c) { return is_token_char(c); });
   const std::string_view token = text.substr(0, static_cast<size_t>(end - text.begin()));
   text.remove_prefix(token.size());
   return token;

@@ -1,6 +1,7 @@
 // Small grammars of RFC 9110 section 5, used in several checks.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -21,16 +22,30 @@ constexpr std::array<bool, 256> alphanumerics_and(std::string_view extra) {
   return table;
 }
 
+// Like std::all_of, but without an early exit, so that the compiler tests many bytes at once.
+template <typename Test>
+[[nodiscard]] bool all_bytes(std::string_view text, Test test) {
+  uint8_t has_other = 0;
+  for (const char c : text) has_other |= static_cast<uint8_t>(!test(static_cast<uint8_t>(c)));
+  return has_other == 0;
+}
+
 // RFC 9110 section 5.6.2: the characters of a token.
 [[nodiscard]] bool is_token_char(char c);
 [[nodiscard]] bool is_token(std::string_view text);
-[[nodiscard]] bool is_digit(char c);
+[[nodiscard]] constexpr bool is_digit(char c) { return c >= '0' && c <= '9'; }
+[[nodiscard]] constexpr bool is_blank(char c) { return c == ' ' || c == '\t'; }
 [[nodiscard]] bool is_alphanumeric(char c);
 // A number of digits only; nullopt for any other text, and for numbers above 64 bits.
 [[nodiscard]] std::optional<uint64_t> parse_number(std::string_view text);
 // ASCII only, so that no locale can change what a header means.
-[[nodiscard]] char to_lower(char c);
-[[nodiscard]] bool equals_ignoring_case(std::string_view text, std::string_view lower);
+[[nodiscard]] constexpr char to_lower(char c) {
+  return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
+}
+[[nodiscard]] constexpr bool equals_ignoring_case(std::string_view text, std::string_view lower) {
+  return text.size() == lower.size() &&
+         std::equal(text.begin(), text.end(), lower.begin(), [](char a, char b) { return to_lower(a) == b; });
+}
 // Removes spaces and tabs from both ends.
 [[nodiscard]] std::string_view trim(std::string_view text);
 

@@ -34,14 +34,20 @@ std::optional<Refusal> decode(std::string_view text, Part part, std::string& out
 
 std::optional<Refusal> parse_path(std::string_view path, std::vector<std::string>& segments) {
   segments.reserve(static_cast<size_t>(std::count(path.begin(), path.end(), '/')));
+  const bool has_escapes = path.find('%') != std::string_view::npos;
   size_t begin = 1;
   while (begin < path.size()) {
     const size_t end = std::min(path.find('/', begin), path.size());
     if (end == begin) return bad_target("an empty segment in the path");
-    std::string& segment = segments.emplace_back();
-    if (auto refusal = decode(path.substr(begin, end - begin), Part::kPath, segment)) return refusal;
+    const std::string_view written(&path[begin], end - begin);
+    std::string& decoded = segments.emplace_back(written);
+    if (has_escapes) {
+      if (auto refusal = decode(written, Part::kPath, decoded)) return refusal;
+    }
+    const std::string_view segment = decoded;
     // Check this after decoding, or "%2e%2e" would work where ".." is refused.
-    if (segment == "." || segment == "..") return bad_target("a dot segment in the path");
+    if (segment.starts_with('.') && (segment == "." || segment == ".."))
+      return bad_target("a dot segment in the path");
     begin = end + 1;
   }
   return std::nullopt;
@@ -84,9 +90,8 @@ std::optional<Refusal> reduce_to_origin_form(std::string& target) {
 }  // namespace
 
 std::optional<Refusal> parse_target(Request& request) {
-  if (request.target == "*" && request.method == Method::kOptions) return std::nullopt;
-  if (!std::all_of(request.target.begin(), request.target.end(),
-                   [](char c) { return c > 0x20 && c < 0x7F; })) {
+  if (request.method == Method::kOptions && request.target == "*") return std::nullopt;
+  if (!all_bytes(request.target, [](uint8_t c) { return c > 0x20 && c < 0x7F; })) {
     return bad_target("a control or non-ASCII character in the request target");
   }
   if (!request.target.starts_with('/')) {

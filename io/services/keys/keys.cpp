@@ -61,6 +61,7 @@ http::Response key_response(const KeyView& one, bool with_meta, int64_t lease_ms
   if (with_meta) {
     response = respond_with(item_of(one, true, lease_ms));
   } else {
+    response.headers.reserve(3);
     response.headers.push_back({"Content-Type", std::string(one.content_type)});
     // Clients choose the content type. A stored page must not run scripts as if it were part of the
     // dashboard.
@@ -94,6 +95,18 @@ std::variant<KeysAt, Problem> past_keys(const StateView& store, const std::strin
                                         std::to_string(revision.value) + "; read the present again");
 }
 
+struct KeyWanted {
+  std::string ns;
+  std::string key;
+  PageWanted page;  // if it is a collection
+  bool with_meta = false;
+};
+
+Step show_key(const StateView& store, const KeyWanted& wanted, const KeyView& one, int64_t lease_ms) {
+  return one.is_collection() ? collection_response(store, wanted.ns, one, wanted.page, lease_ms)
+                             : Step(key_response(one, wanted.with_meta, lease_ms));
+}
+
 Step get_key(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
@@ -103,28 +116,26 @@ Step get_key(View& node, Call& call, Now) {
   if (!revision) return problem;
   const std::string& ns = request.segments[3];
   const std::string& key = request.segments[4];
-  const std::optional<PageWanted> page = page_wanted(request, problem);
+  std::optional<PageWanted> page = page_wanted(request, problem);
   if (!page) return problem;
-  const auto show = [&node, ns, page = *page, with_meta = *meta](const KeyView& one, int64_t lease_ms) {
-    return one.is_collection() ? collection_response(node.state, ns, one, page, lease_ms)
-                               : Step(key_response(one, with_meta, lease_ms));
-  };
+  KeyWanted wanted{ns, key, std::move(*page), *meta};
   if (!*revision) {
     return read_for(request, GetQuery{ns, key}, Consistency::kLinearizable,
-                    [&node, ns, key, show](const ReadResult& read, Now) -> Step {
-                      if (!read.record) return key_not_found(key);
+                    [&node, asked = std::move(wanted)](const ReadResult& read, Now) -> Step {
+                      if (!read.record) return key_not_found(asked.key);
                       const std::optional<KeyView> one = may_be_collection(*read.record)
-                                                             ? node.state.get(ns, key)
-                                                             : view_of(key, *read.record);
-                      return one ? show(*one, read.lease_ms) : key_not_found(key);
+                                                             ? node.state.get(asked.ns, asked.key)
+                                                             : view_of(asked.key, *read.record);
+                      return one ? show_key(node.state, asked, *one, read.lease_ms)
+                                 : key_not_found(asked.key);
                     });
   }
-  const auto respond = [&node, ns, key, at = *revision, show](const ReadResult& read, Now) {
-    std::variant<KeysAt, Problem> keys = past_keys(node.state, ns, {key}, at);
+  const auto respond = [&node, wanted, at = *revision](const ReadResult& read, Now) {
+    std::variant<KeysAt, Problem> keys = past_keys(node.state, wanted.ns, {wanted.key}, at);
     if (auto* wrong = std::get_if<Problem>(&keys)) return Step(std::move(*wrong));
-    Step step = key_not_found(key);
+    Step step = key_not_found(wanted.key);
     std::get<KeysAt>(keys).for_each(1, [&](const KeyView& one) {
-      step = show(one, read.lease_ms);
+      step = show_key(node.state, wanted, one, read.lease_ms);
       return false;
     });
     return step;
@@ -218,7 +229,7 @@ Step put_key(View& node, Call& call, Now) {
     return Problem::bad_request("bad_parameter",
                                 "give ttl_seconds or lease, not both; a lease has its own time");
   }
-  std::string content_type = "application/octet-stream";
+  std::string_view content_type = "application/octet-stream";
   if (const std::string* type = request.header("content-type"); type != nullptr && !type->empty()) {
     if (const auto fault = content_type_fault(*type))
       return Problem::invalid("invalid_content_type", "the content type " + *fault);
@@ -238,9 +249,9 @@ Step put_key(View& node, Call& call, Now) {
   const std::string& key = request.segments[4];
   Blob value(std::move(request.body));
   WriteOp op = bonds->lease || !bonds->lock.empty()
-                   ? bound_write(ns, {StepKind::kPut, key, std::move(value), std::move(content_type), *ttl},
+                   ? bound_write(ns, {StepKind::kPut, key, std::move(value), std::string(content_type), *ttl},
                                  expected, *bonds)
-                   : WriteOp(PutOp{ns, key, std::move(value), std::move(content_type), expected, *ttl});
+                   : WriteOp(PutOp{ns, key, std::move(value), std::string(content_type), expected, *ttl});
   ClientWrite write = write_by(*call.caller, std::move(op));
   write.idempotency = std::move(idempotency_key);
   return Write{std::move(write), [key](const WriteResult& result, Now) { return put_result(key, result); }};

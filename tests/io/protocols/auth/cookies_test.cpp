@@ -105,6 +105,16 @@ TEST(Authorization, HasASchemeInAnyCase) {
   EXPECT_EQ(credentials_of("Bearer abc", "setup"), std::nullopt);
 }
 
+TEST(Bearer, TakesTheCharactersOfItsGrammarAndNoOthers) {
+  const std::string_view allowed = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~+/";
+  for (int byte = 0; byte < 256; ++byte) {
+    const auto c = static_cast<char>(byte);
+    const std::string token = std::string(40, 'a') + c + std::string(40, 'a');
+    EXPECT_EQ(bearer("Bearer " + token) == "token " + token, allowed.find(c) != std::string_view::npos)
+        << byte;
+  }
+}
+
 TEST(Bearer, ReadsOneToken) {
   EXPECT_EQ(bearer("Bearer abc"), "token abc");
   EXPECT_EQ(bearer("bearer abc"), "token abc");
