@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "io/base/appender.h"
 #include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/node/calls/dispatcher.h"
@@ -49,7 +50,10 @@ Work work_of_response(const http::Response& response) {
 
 std::string Dispatcher::new_request_id(const std::string* given) {
   if (given != nullptr && is_token(*given)) return *given;
-  return node_.self + "-" + to_hex(next_request_++);
+  const std::string number = to_hex(next_request_++);
+  std::string id;
+  Appender(id, node_.self.size() + 1 + number.size()).add(node_.self).add("-").add(number);
+  return id;
 }
 
 void Dispatcher::begin(ConnId conn, http::Request&& request, Now now) {
@@ -112,7 +116,7 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   if (call.caller) waiting.user = call.caller->user;
   const std::string_view ns =
       call.caller ? api::namespace_in(gateway_, *call.caller, operation, call.request) : "";
-  if (!ns.empty() && !operation.writes) waiting.reader = {*call.caller, std::string(ns)};
+  if (!ns.empty() && !operation.writes) waiting.reader.emplace(*call.caller, ns);
   if (waiting.counted.ledger) note_place(waiting, call, ns);
   if (operation.writes) {
     waiting.body_bytes = call.body().size();
@@ -196,7 +200,7 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
     return false;
   }
   if (!call.caller) return true;
-  gateway_.keep_alive(*call.caller);
+  if (!call.caller->was_seen_lately) gateway_.keep_alive(*call.caller);
   CallingClient* client = client_of(call.conn);
   if (client == nullptr || client->claim(application, now)) return true;
   if (waiting.counted.ledger) ++waiting.counted.ledger->refused;

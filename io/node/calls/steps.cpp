@@ -279,8 +279,9 @@ void Dispatcher::serve_postponed(Now now) {
 }
 
 void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
-  std::optional<Waiting> waiting = take_waiting(request.value);
-  if (!waiting) return;
+  const auto taken = waiting_.extract(request.value);
+  if (taken.empty()) return;
+  Waiting* const waiting = &taken.mapped();
   gateway_.meter().add(limits::kRequestWork);
   const auto* read = std::get_if<ReadResult>(&core_answer);
   if (waiting->replay) {

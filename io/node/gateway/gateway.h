@@ -78,7 +78,9 @@ class Gateway {
   // Where the caller's keys of etcd's API are. Valid until the next entry.
   [[nodiscard]] std::string_view etcd_namespace(const Caller& caller) const;
   // The caller's session was used, so it doesn't expire.
-  void keep_alive(const Caller& caller) { core_.on_session_used(caller.session); }
+  void keep_alive(const Caller& caller) {
+    if (!caller.is_program()) core_.on_session_used(caller.session);
+  }
 
   // Whether the caller may read or write the keys and locks of a namespace, by this node's present state.
   // To watch, and to fence by a lock, is to read.

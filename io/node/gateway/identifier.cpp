@@ -24,8 +24,12 @@ bool is_of_wrong_time(const auth::Claims& claims, int64_t wall_ms) {
   return claims.exp > (wall_ms + in_ms(limits::kAccessTokenLife) + limits::kWallOffsetMaxMs) / 1000;
 }
 
-Caller caller_of(const User& user, std::string_view session, const Registry& registry) {
-  return {user.id, std::string(session), user.role, false, lacks_factor(user, registry)};
+Caller caller_of(const User& user, const SessionView& session, const Stamp& time, const Registry& registry) {
+  return {.user = user.id,
+          .session = std::string(session.id),
+          .role = user.role,
+          .lacks_factor = lacks_factor(user, registry),
+          .was_seen_lately = time.lease_ms - session.seen_lease_ms < in_ms(limits::kTouchGranularity)};
 }
 
 }  // namespace
@@ -126,7 +130,7 @@ Identification Identifier::identify_user(std::string_view token, Now now) {
   const bool over = session && is_over(*session, time);
   if (user == nullptr || user->disabled || user->id != claims.sub || over)
     return unknown("the session has ended; log in again", now);
-  return caller_of(*user, session->id, node_.store().registry());
+  return caller_of(*user, *session, time, node_.store().registry());
 }
 
 Identification Identifier::identify_program(std::string id, Now now, bool stale_will_do) const {
@@ -163,11 +167,12 @@ Identification Identifier::identify(const shown::Sessions& sessions, Now now, bo
   if (sessions.ids.empty()) return Nobody{};
   if (!stale_will_do && !node_.vouches(now)) return too_old(now);
   const Accounts& accounts = node_.store().accounts();
+  const Stamp time = node_.cluster_stamp(now);
   for (const std::string& id : sessions.ids) {
     const std::optional<SessionView> session = accounts.session_view(id);
     const User* user = session ? accounts.user(session->user_id) : nullptr;
-    if (user != nullptr && !user->disabled && !is_over(*session, node_.cluster_stamp(now)))
-      return caller_of(*user, session->id, node_.store().registry());
+    if (user != nullptr && !user->disabled && !is_over(*session, time))
+      return caller_of(*user, *session, time, node_.store().registry());
   }
   // The user may have logged in at another node a moment ago.
   if (!stale_will_do) return NotYet{};
@@ -181,11 +186,12 @@ Identification Identifier::identify(const shown::RefreshToken& refresh, Now now,
   const Accounts& accounts = node_.store().accounts();
   const std::optional<SessionView> session = accounts.session_view(token->sid);
   const User* user = session ? accounts.user(session->user_id) : nullptr;
+  const Stamp time = node_.cluster_stamp(now);
   // The response to the last refresh may have been lost with the leader.
-  if (user == nullptr || user->disabled || is_over(*session, node_.cluster_stamp(now)) ||
+  if (user == nullptr || user->disabled || is_over(*session, time) ||
       token->generation + 1 < session->generation)
     return unknown("the session has ended; log in again", now);
-  Caller caller = caller_of(*user, token->sid, node_.store().registry());
+  Caller caller = caller_of(*user, *session, time, node_.store().registry());
   if (includes(caller.role, UserRole::kViewer)) caller.role = UserRole::kViewer;
   return caller;
 }

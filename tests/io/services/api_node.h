@@ -184,10 +184,11 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
 
   mutable LoneNode node;
   auth::ClusterSecrets crypto{sim::sim_secrets({"secret"}, 1)};
-  std::string token;                  // sent with each request, unless it is empty
-  Remote remote{"192.0.2.7", true};   // where requests come from
-  std::optional<Status> status;       // instead of the node's own
-  std::vector<LoginFailed> failures;  // of logins, as told to other nodes
+  std::string token;                       // sent with each request, unless it is empty
+  Remote remote{"192.0.2.7", true};        // where requests come from
+  std::optional<Status> status;            // instead of the node's own
+  std::vector<LoginFailed> failures;       // of logins, as told to other nodes
+  std::vector<std::string> used_sessions;  // as told to the node
   RecoveryInfo recovery;
   ProcessFigures figures;
   std::map<std::string, std::vector<history::Point>> past;  // the node's history
@@ -286,7 +287,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
     return true;
   }
   Status node_status() const override { return status ? *status : status_of(*node, node.now()); }
-  void on_session_used(const std::string&) override {}
+  void on_session_used(const std::string& id) override { used_sessions.push_back(id); }
   void share_login_failure(LoginFailed&& failure) override { failures.push_back(std::move(failure)); }
   void hurry_copies() override {}
   bool drain_for_operator(bool on, const std::string& by) override {

@@ -13,6 +13,16 @@
 namespace patronus::api::access_tokens_test {
 namespace {
 
+TEST(AccessToken, KeepsItsSessionAliveOnceTheLastUseIsOld) {
+  test::ApiNode api;
+  EXPECT_EQ(api.ask("GET /api/v1/auth/me").status, 200);
+  EXPECT_TRUE(api.used_sessions.empty());
+  api.pass(limits::kTouchGranularity + std::chrono::seconds(1));
+  api.token = api.token_of("u", "s", "admin");
+  EXPECT_EQ(api.ask("GET /api/v1/auth/me").status, 200);
+  EXPECT_EQ(api.used_sessions, std::vector<std::string>{"s"});
+}
+
 TEST(AccessToken, EachClaimIsCheckedEvenIfTheSignatureIsRight) {
   test::ApiNode api;
   api.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kViewer, "stored", false});
