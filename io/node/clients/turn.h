@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -20,25 +21,31 @@ template <typename Item>
 class RoundRobin {
  public:
   void add(std::string_view application, Item item) {
-    queues_[std::string(application)].push_back(std::move(item));
+    auto at = queues_.find(application);
+    if (at == queues_.end()) {
+      if (empty()) queues_.clear();
+      at = queues_.try_emplace(std::string(application)).first;
+    }
+    at->second.push_back(std::move(item));
     ++size_;
   }
   // It must not be empty.
   [[nodiscard]] Item take() {
     auto at = queues_.upper_bound(last_);
     if (at == queues_.end()) at = queues_.begin();
-    last_ = at->first;
+    if (last_ != at->first) last_ = at->first;
     Item item = std::move(at->second.front());
     at->second.pop_front();
-    if (at->second.empty()) queues_.erase(at);
     --size_;
+    if (at->second.empty() && !empty()) queues_.erase(at);
     return item;
   }
-  [[nodiscard]] bool empty() const { return queues_.empty(); }
+  [[nodiscard]] bool empty() const { return size_ == 0; }
   [[nodiscard]] size_t size() const { return size_; }
 
  private:
-  std::map<std::string, std::deque<Item>> queues_;
+  // None is empty, except that the last one stays for its next item.
+  std::map<std::string, std::deque<Item>, std::less<>> queues_;
   std::string last_;
   size_t size_ = 0;
 };

@@ -5,6 +5,7 @@
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <span>
 
 #include "core/base/assert.h"
 #include "io/base/percent.h"
@@ -20,26 +21,37 @@ constexpr size_t kHeaderOverhead = 32;
 constexpr uint32_t kCallWindow = limits::kMiB;
 constexpr int32_t kConnectionWindow = 16 * limits::kMiB;
 
-// The headers of a status, which must live as long as they do.
-class Trailers {
- public:
-  explicit Trailers(const Status& status)
-      : code_(std::to_string(static_cast<int>(status.code))),
-        text_(percent_encoded(status.text, " :;,'\"/()")) {}
-
-  void add_to(std::vector<nghttp2_nv>& headers) const {
-    headers.push_back(header("grpc-status", code_));
-    if (!text_.empty()) headers.push_back(header("grpc-message", text_));
-  }
-
- private:
-  std::string code_;
-  std::string text_;
-};
+// Of one call that is answered at once.
+constexpr size_t kUsualEvents = 4;
+constexpr size_t kUsualFramingBytes = 96;
 
 std::array<nghttp2_nv, 2> response_headers(std::string_view status = "200") {
   return {header(":status", status), header("content-type", "application/grpc")};
 }
+
+// The last headers of a call: `first`, which are at most two, and those of its status.
+class Trailers {
+ public:
+  explicit Trailers(const Status& status, std::span<const nghttp2_nv> first = {})
+      : code_(std::to_string(static_cast<int>(status.code))) {
+    for (const nghttp2_nv& one : first) all_.at(size_++) = one;
+    all_.at(size_++) = header("grpc-status", code_);
+    if (status.text.empty()) return;
+    text_ = percent_encoded(status.text, " :;,'\"/()");
+    all_.at(size_++) = header("grpc-message", text_);
+  }
+  Trailers(const Trailers&) = delete;
+  Trailers& operator=(const Trailers&) = delete;
+
+  [[nodiscard]] const nghttp2_nv* data() const { return all_.data(); }
+  [[nodiscard]] size_t size() const { return size_; }
+
+ private:
+  std::string code_;
+  std::string text_;
+  std::array<nghttp2_nv, 4> all_{};  // they point into the texts
+  size_t size_ = 0;
+};
 
 // Also with a suffix for the encoding, or parameters.
 bool is_grpc_type(std::string_view type) {
@@ -86,14 +98,23 @@ struct Connection::Access {
     if (call->head_bytes > limits::kGrpcHeaderBytesMax) return 0;
     const std::string_view name = text_of(name_bytes, name_size);
     const std::string_view value = text_of(value_bytes, value_size);
-    if (name == ":path") call->head.method = value;
-    if (name == ":method") call->is_post = value == "POST";
-    if (name == "content-type") call->is_grpc = is_grpc_type(value);
-    if (name == "token" || name == "authorization") call->head.token = value;
-    if (name == "x-request-id") call->head.request_id = value;
-    if (name == "grpc-timeout") call->head.timeout = timeout_in(value);
-    if (name == "user-agent") call->head.is_of_python = value.find("grpc-python") != std::string_view::npos;
-    if (name == "hasleader") call->head.needs_leader = value == "true";
+    if (name == ":path") {
+      call->head.method = value;
+    } else if (name == ":method") {
+      call->is_post = value == "POST";
+    } else if (name == "content-type") {
+      call->is_grpc = is_grpc_type(value);
+    } else if (name == "token" || name == "authorization") {
+      call->head.token = value;
+    } else if (name == "user-agent") {
+      call->head.is_of_python = value.find("grpc-python") != std::string_view::npos;
+    } else if (name == "x-request-id") {
+      call->head.request_id = value;
+    } else if (name == "grpc-timeout") {
+      call->head.timeout = timeout_in(value);
+    } else if (name == "hasleader") {
+      call->head.needs_leader = value == "true";
+    }
     return 0;
   }
 
@@ -153,9 +174,7 @@ struct Connection::Access {
     } else if (call.output.rest().empty()) {
       *flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
       const Trailers trailers(*call.status);
-      std::vector<nghttp2_nv> headers;
-      trailers.add_to(headers);
-      connection.check(nghttp2_submit_trailer(session, id, headers.data(), headers.size()));
+      connection.check(nghttp2_submit_trailer(session, id, trailers.data(), trailers.size()));
     }
     return static_cast<ssize_t>(part.size());
   }
@@ -188,8 +207,8 @@ struct Connection::Access {
 void Connection::Queue::drop(size_t count) {
   taken += count;
   if (2 * taken < bytes.size()) return;
-  bytes = bytes.substr(std::exchange(taken, 0));
-  bytes.shrink_to_fit();
+  if (taken > 0) std::string(rest()).swap(bytes);
+  taken = 0;
 }
 
 Connection::Connection() : session_(Access::new_session(*this), nghttp2_session_del) {
@@ -215,6 +234,7 @@ Connection::Call* Connection::open_call(CallId id) {
 }
 
 void Connection::note(Event::Kind kind, CallId id) {
+  events_.reserve(kUsualEvents);
   if (events_.empty() || events_.back().kind != kind || events_.back().call != id)
     events_.push_back({kind, id});
 }
@@ -316,9 +336,7 @@ void Connection::finish(CallId id, const Status& status) {
   // A client that knows no gRPC must not take it for a success.
   const auto first =
       response_headers(call->is_grpc || call->head_bytes > limits::kGrpcHeaderBytesMax ? "200" : "415");
-  std::vector<nghttp2_nv> headers(first.begin(), first.end());
-  const Trailers trailers(status);
-  trailers.add_to(headers);
+  const Trailers headers(status, first);
   check(nghttp2_submit_response(session_.get(), id, headers.data(), headers.size(), nullptr));
 }
 
@@ -353,6 +371,8 @@ std::string Connection::take_output(size_t enough) {
     const ssize_t size = nghttp2_session_mem_send(session_.get(), &bytes);
     if (size < 0) is_broken_ = true;
     if (size <= 0) break;
+    if (output.empty())
+      output.reserve(std::min(enough, static_cast<size_t>(size) + output_bytes_ + kUsualFramingBytes));
     output += text_of(bytes, static_cast<size_t>(size));
   }
   return output;

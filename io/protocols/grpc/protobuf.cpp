@@ -1,8 +1,9 @@
 #include "io/protocols/grpc/protobuf.h"
 
+#include <array>
 #include <protozero/exception.hpp>
 #include <protozero/pbf_reader.hpp>
-#include <protozero/pbf_writer.hpp>
+#include <protozero/types.hpp>
 #include <protozero/varint.hpp>
 #include <ranges>
 
@@ -11,9 +12,25 @@ namespace {
 
 constexpr size_t kUsualFields = 6;
 
-uint64_t tag_of_bytes(uint32_t number) {
-  return uint64_t{number} << 3U | static_cast<uint64_t>(protozero::pbf_wire_type::length_delimited);
+uint64_t tag_of(uint32_t number, protozero::pbf_wire_type type) {
+  return uint64_t{number} << 3U | static_cast<uint64_t>(type);
 }
+
+uint64_t tag_of_bytes(uint32_t number) { return tag_of(number, protozero::pbf_wire_type::length_delimited); }
+
+// A field begins with two numbers: its tag, and its value or size.
+class FieldHead {
+ public:
+  FieldHead(uint64_t tag, uint64_t number) {
+    size_ = protozero::add_varint_to_buffer(bytes_.data(), tag);
+    size_ += protozero::add_varint_to_buffer(bytes_.data() + size_, number);
+  }
+  [[nodiscard]] std::string_view view() const { return {bytes_.data(), static_cast<size_t>(size_)}; }
+
+ private:
+  std::array<char, 2 * size_t{protozero::max_varint_length}> bytes_{};
+  int size_ = 0;
+};
 
 }  // namespace
 
@@ -72,19 +89,16 @@ std::string_view Fields::bytes(uint32_t number) const {
 }
 
 void append_integer(std::string& out, uint32_t number, uint64_t value) {
-  protozero::pbf_writer(out).add_uint64(number, value);
+  out.append(FieldHead(tag_of(number, protozero::pbf_wire_type::varint), value).view());
 }
 
 void append_bytes(std::string& out, uint32_t number, std::string_view value) {
-  protozero::pbf_writer(out).add_bytes(number, value.data(), value.size());
+  out.append(FieldHead(tag_of_bytes(number), value.size()).view()).append(value);
 }
 
 // protozero's own nested writers leave out a message that is empty, but its presence has a meaning.
 void wrap_field(std::string& out, size_t begin, uint32_t number) {
-  std::string head;
-  protozero::add_varint_to_buffer(&head, tag_of_bytes(number));
-  protozero::add_varint_to_buffer(&head, out.size() - begin);
-  out.insert(begin, head);
+  out.insert(begin, FieldHead(tag_of_bytes(number), out.size() - begin).view());
 }
 
 size_t field_size(uint32_t number, size_t bytes) {

@@ -22,17 +22,19 @@ api::AnyRoute method_at(std::string_view path, const api::Object* answer) {
   return route;
 }
 
+Responder::Responder(api::View& view, const api::Call& call)
+    : node(&view), encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson) {}
+
 Client::Client(api::View& view, const api::Call& call)
-    : node(&view),
-      encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson),
+    : Responder(view, call),
       caller(call.caller.value_or(Caller{})),
       ns(view.gateway.etcd_namespace(caller)) {}
 
-Header Client::header(Index revision) const {
+Header Responder::header(Index revision) const {
   return {node->gateway.cluster_id().words[0], number_of(node->self), revision, node->gateway.term()};
 }
 
-void Client::append(std::string& text, Call call, Index revision, const PutFields& put) const {
+void Responder::append(std::string& text, Call call, Index revision, const PutFields& put) const {
   const bool is_line = encoding == Encoding::kJson && call == Call::kStream;
   const size_t begin = text.size();
   if (is_line) text += R"({"result":)";
@@ -46,12 +48,12 @@ void Client::append(std::string& text, Call call, Index revision, const PutField
     text.replace(begin, grpc::kFrameHeadBytes, grpc::frame_head(text.size() - begin - grpc::kFrameHeadBytes));
 }
 
-http::Response Client::response(std::string&& messages) const {
+http::Response Responder::response(std::string&& messages) const {
   if (encoding == Encoding::kJson) return api::json_response(200, std::move(messages));
   return {.headers = {}, .body = std::move(messages)};
 }
 
-http::Response Client::respond(Index revision, const PutFields& put) const {
+http::Response Responder::respond(Index revision, const PutFields& put) const {
   std::string body;
   body.reserve(kUsualResponseBytes);
   append(body, Call::kSingle, revision, put);
@@ -63,8 +65,8 @@ ClientWrite Client::write(BatchOp&& batch) const {
   return write_by(caller, std::move(batch));
 }
 
-api::Step Client::run(BatchOp&& batch, PutResult&& put) const {
-  return api::Write{write(std::move(batch)),
+api::Step Responder::submit(ClientWrite&& write, PutResult&& put) const {
+  return api::Write{std::move(write),
                     [client = *this, put = std::move(put)](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome != Outcome::kOk) return failure_of(result);
                       return client.respond(result.revision, [&](Out& out) { put(out, result); });

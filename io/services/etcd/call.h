@@ -58,6 +58,7 @@ template <typename Result>
 // The same for a call that has one message.
 template <typename Result>
 [[nodiscard]] std::variant<Result, Error> understand(const api::Call& request, const auto& read) {
+  if (request.rpc) return understand_one<Result>(std::string_view(request.body()), read);
   std::variant<std::vector<Result>, Error> all = understand_all<Result>(request, Call::kSingle, read);
   if (const auto* error = std::get_if<Error>(&all)) return *error;
   return std::move(std::get<std::vector<Result>>(all).front());
@@ -67,26 +68,37 @@ template <typename Result>
 using PutFields = std::function<void(Out& out)>;
 using PutResult = std::function<void(Out& out, const WriteResult& result)>;
 
-// Who asks, and how they are answered.
-struct Client {
-  Client(api::View& view, const api::Call& call);
+// How a client is answered.
+struct Responder {
+  Responder(api::View& view, const api::Call& call);
 
   [[nodiscard]] const StateView& store() const { return node->gateway.store(); }
-  [[nodiscard]] bool may(Action action) const {
-    return node->gateway.authorize(caller, action, ns) == Permission::kGiven;
-  }
   [[nodiscard]] Header header(Index revision) const;
   // Appends a whole message. In a stream of JSON, each is a `result` on a line.
   void append(std::string& text, Call call, Index revision, const PutFields& put) const;
   [[nodiscard]] http::Response response(std::string&& messages) const;
   [[nodiscard]] http::Response respond(Index revision, const PutFields& put) const;
   [[nodiscard]] http::Response respond(const PutFields& put) const { return respond(store().applied(), put); }
-  // Writes the batch to the client's namespace.
-  [[nodiscard]] ClientWrite write(BatchOp&& batch) const;
-  [[nodiscard]] api::Step run(BatchOp&& batch, PutResult&& put) const;
+  // Responds once the write is done.
+  [[nodiscard]] api::Step submit(ClientWrite&& write, PutResult&& put) const;
 
   api::View* node;
   Encoding encoding;
+};
+
+// Also who asks.
+struct Client : Responder {
+  Client(api::View& view, const api::Call& call);
+
+  [[nodiscard]] bool may(Action action) const {
+    return node->gateway.authorize(caller, action, ns) == Permission::kGiven;
+  }
+  // Writes the batch to the client's namespace.
+  [[nodiscard]] ClientWrite write(BatchOp&& batch) const;
+  [[nodiscard]] api::Step run(BatchOp&& batch, PutResult&& put) const {
+    return submit(write(std::move(batch)), std::move(put));
+  }
+
   Caller caller;  // empty if the operation needs none
   std::string ns;
 };

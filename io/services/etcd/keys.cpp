@@ -34,22 +34,24 @@ api::Step range(api::View& node, api::Call& call, Now) {
       });
 }
 
+api::Step run_step(api::View& node, api::Call& call, std::variant<BatchStep, Error>&& read,
+                   PutResult&& fields) {
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  auto& step = std::get<BatchStep>(read);
+  call.key = step.key;
+  const std::string_view ns = node.gateway.etcd_namespace(*call.caller);
+  return Responder(node, call)
+      .submit(write_by(*call.caller, write_of(ns, std::move(step))), std::move(fields));
+}
+
 api::Step put(api::View& node, api::Call& call, Now) {
-  std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_put);
-  if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
-  call.key = first_key(std::get<BatchOp>(batch));
-  return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
-    put_put(out, result.steps.front());
-  });
+  return run_step(node, call, understand<BatchStep>(call, read_put),
+                  [](Out& out, const WriteResult& result) { put_put(out, result.steps.front()); });
 }
 
 api::Step delete_range(api::View& node, api::Call& call, Now) {
-  std::variant<BatchOp, Error> batch = understand<BatchOp>(call, read_deletion);
-  if (const auto* error = std::get_if<Error>(&batch)) return error_response(*error);
-  call.key = first_key(std::get<BatchOp>(batch));
-  return Client(node, call).run(std::get<BatchOp>(std::move(batch)), [](Out& out, const WriteResult& result) {
-    put_deletion(out, result.steps.front());
-  });
+  return run_step(node, call, understand<BatchStep>(call, read_deletion),
+                  [](Out& out, const WriteResult& result) { put_deletion(out, result.steps.front()); });
 }
 
 api::Step run_txn(const Client& client, TxnRequest&& request) {

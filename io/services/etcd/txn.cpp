@@ -220,12 +220,6 @@ std::optional<Written> written_by(const BatchOp& op, const std::vector<BatchStep
   return all;
 }
 
-std::variant<BatchOp, Error> batch_of(TxnReader&& reader, BatchStep&& step) {
-  if (reader.fault) return std::move(*reader.fault);
-  reader.batch.then.push_back(std::move(step));
-  return std::move(reader.batch);
-}
-
 // Writes the results, which are in the order of execution.
 class ResultWriter {
  public:
@@ -277,16 +271,24 @@ class ResultWriter {
 
 }  // namespace
 
-std::variant<BatchOp, Error> read_put(const Message& in) {
+std::variant<BatchStep, Error> read_put(const Message& in) {
   TxnReader reader;
   BatchStep step = reader.read_put(in);
-  return batch_of(std::move(reader), std::move(step));
+  if (reader.fault) return std::move(*reader.fault);
+  return step;
 }
 
-std::variant<BatchOp, Error> read_deletion(const Message& in) {
+std::variant<BatchStep, Error> read_deletion(const Message& in) {
   TxnReader reader;
   BatchStep step = reader.read_deletion(in);
-  return batch_of(std::move(reader), std::move(step));
+  if (reader.fault) return std::move(*reader.fault);
+  return step;
+}
+
+WriteOp write_of(std::string_view ns, BatchStep&& step) {
+  BatchOp batch{std::string(ns), {}, {}, std::vector<BatchStep>(), {}};
+  batch.then.push_back(std::move(step));
+  return batch;
 }
 
 std::variant<TxnRequest, Error> read_txn(const Message& in) {

@@ -5,10 +5,12 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string_view>
 #include <variant>
 #include <vector>
 
 #include "core/state/kv/key_ops.h"
+#include "core/state/operations.h"
 #include "core/state/result.h"
 #include "io/services/etcd/errors.h"
 #include "io/services/etcd/message.h"
@@ -36,10 +38,14 @@ struct TxnRequest {
   uint64_t past_count = 0;
 };
 
-// Reads a PutRequest or DeleteRangeRequest as a batch of one step. Batches lack their namespace.
-[[nodiscard]] std::variant<BatchOp, Error> read_put(const Message& in);
-[[nodiscard]] std::variant<BatchOp, Error> read_deletion(const Message& in);
+// Read a PutRequest and a DeleteRangeRequest.
+[[nodiscard]] std::variant<BatchStep, Error> read_put(const Message& in);
+[[nodiscard]] std::variant<BatchStep, Error> read_deletion(const Message& in);
+// The batch lacks its namespace.
 [[nodiscard]] std::variant<TxnRequest, Error> read_txn(const Message& in);
+
+// The write that does this step and nothing else.
+[[nodiscard]] WriteOp write_of(std::string_view ns, BatchStep&& step);
 
 // Why this can't be stored; nullopt if it can.
 [[nodiscard]] std::optional<Error> put_fault(const BatchStep& step);
