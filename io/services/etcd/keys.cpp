@@ -45,8 +45,9 @@ api::Step run_step(api::View& node, api::Call& call, std::variant<BatchStep, Err
 }
 
 api::Step put(api::View& node, api::Call& call, Now) {
-  return run_step(node, call, understand<BatchStep>(call, read_put),
-                  [](Out& out, const WriteResult& result) { put_put(out, result.steps.front()); });
+  return run_step(node, call, understand<BatchStep>(call, read_put), [](Out& out, const WriteResult& result) {
+    if (!result.steps.empty()) put_put(out, result.steps.front());
+  });
 }
 
 api::Step delete_range(api::View& node, api::Call& call, Now) {

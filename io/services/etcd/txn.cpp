@@ -286,6 +286,11 @@ std::variant<BatchStep, Error> read_deletion(const Message& in) {
 }
 
 WriteOp write_of(std::string_view ns, BatchStep&& step) {
+  const bool is_plain_put = step.kind == StepKind::kPut && !step.lease && !step.returns_old &&
+                            !step.keeps_value && !step.keeps_life && !is_system_namespace(ns);
+  if (is_plain_put)
+    return PutOp{
+        std::string(ns), std::move(step.key), std::move(step.value), std::move(step.content_type), {}};
   BatchOp batch{std::string(ns), {}, {}, std::vector<BatchStep>(), {}};
   batch.then.push_back(std::move(step));
   return batch;

@@ -44,7 +44,8 @@ struct TxnRequest {
 // The batch lacks its namespace.
 [[nodiscard]] std::variant<TxnRequest, Error> read_txn(const Message& in);
 
-// The write that does this step and nothing else.
+// The write that does this step and nothing else: a PutOp if that can say it, since every node applies one
+// faster than a batch. Its result has no steps.
 [[nodiscard]] WriteOp write_of(std::string_view ns, BatchStep&& step);
 
 // Why this can't be stored; nullopt if it can.
