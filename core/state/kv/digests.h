@@ -35,10 +35,11 @@ class Lead {
   std::string_view bytes_;
 };
 
-// Makes room for one more. It adds few places, since doubling would leave a third of them empty.
+// Makes room for one more. Doubling would leave a third of the places empty; smaller steps would pass through
+// more of the allocator's sizes, and leave half-used pages in each.
 template <typename T>
 void grow_tightly(std::vector<T>& all) {
-  constexpr size_t kGrowthStep = 16;
+  constexpr size_t kGrowthStep = 32;
   if (all.size() == all.capacity()) all.reserve(all.size() + std::clamp<size_t>(all.size(), 1, kGrowthStep));
 }
 
