@@ -176,6 +176,8 @@ class ZonesBench:
     def run(self) -> None:
         self.start()
         self.compare_latencies()
+        if self.arguments.loaded_only:
+            return
         kill(self.etcd)
         self.cut_each_zone()
 
@@ -247,7 +249,7 @@ class ZonesBench:
         say(f"{cluster.name}: one client at a time")
         for kind, voter in itertools.product(requests, range(len(VOTERS))):
             client = Client(self.network, cluster, voter, kind, alone)
-            for _ in range(LONE_REQUESTS):
+            for _ in range(1 if self.arguments.loaded_only else LONE_REQUESTS):
                 client.ask(*requests[kind])
         voters = [voter for zone in ZONES for voter in itertools.islice(
             itertools.cycle(voter for voter, its in enumerate(VOTERS) if its == zone), self.arguments.clients)]
@@ -371,6 +373,8 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--clients", type=int, default=4, help="under load, for each zone and kind of request; 1 to 32 (4)")
     parser.add_argument("--seconds", type=float, default=8, help="of each system's latencies under load; 1 to 60 (8)")
+    parser.add_argument("--loaded-only", action="store_true",
+                        help="cut off no zone, and send each node only one lone request of each kind; takes half a minute")
     parser.add_argument("--keep", action="store_true", help="keep the nodes' logs and data")
     arguments = parser.parse_args()
     if not (1 <= arguments.clients <= 32 and 1 <= arguments.seconds <= 60):
@@ -378,7 +382,7 @@ def main() -> int:
     faults = run_to_end("zones", lambda: ZonesBench(arguments)).faults
     for fault in faults:
         say(f"zones: {fault}")
-    if not faults:
+    if not faults and not arguments.loaded_only:
         print(f'Nobody was logged out. Before and after each cut, status said "{SURVIVES}".')
     return 1 if faults else 0
 

@@ -171,6 +171,8 @@ inline constexpr size_t kReadsInFlightMax = 16'384;   // reads one node waits fo
 inline constexpr Duration kBoundedReadPatience = 1s;  // for the leader, if the state is older than asked for
 inline constexpr Duration kStalenessKeptMin = 100ms;  // a node keeps its state within bounds from this on,
 inline constexpr Duration kStalenessWishKept = 5min;  // for this long after a read has asked for one
+inline constexpr int64_t kReadQuestionsPerRoundTrip = 32;  // to far members (core/raft/read_window.h)
+inline constexpr size_t kReadQuestionsMax = 64;            // under way
 
 // What the whole cluster shares.
 inline constexpr size_t kSettingsMax = 64;

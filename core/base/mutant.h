@@ -101,6 +101,8 @@ enum class Mutant {
   kLastProxyAlone,            // only the last of several X-Forwarded-For headers is read
   kKeepExpired,               // keys don't expire
   kReadByEarlierRound,        // a read is confirmed by a round that began before it
+  kRoundConfirmsLater,        // a round also confirms the reads of the rounds that began after it
+  kIndexForLaterReads,        // a read index also serves the reads of the requests that began after its own
   kRepeatLastOfPage,          // the audit log's next page begins with the last record again
   kLeaseFromLog,              // a new leader's lease time continues from its last entry
   kLeaseFromZero,             // a cluster that replaces a lost one begins with lease time 0

@@ -317,7 +317,8 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
   if (const auto* refused = std::get_if<WritesRefused>(&body)) requests_.on_refused(*refused, out);
   if (const auto* request = std::get_if<ReadIndexRequest>(&body))
     requests_.on_read_request(now, event.from, *request, out);
-  if (const auto* response = std::get_if<ReadIndexResponse>(&body)) requests_.on_read_response(*response);
+  if (const auto* response = std::get_if<ReadIndexResponse>(&body))
+    requests_.on_read_response(now, *response);
   if (const auto* request = std::get_if<TransferRequest>(&body))
     transfer_requests_.on_request(now, event, *request, out);
   if (const auto* refused = std::get_if<TransferRefused>(&body))

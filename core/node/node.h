@@ -115,6 +115,7 @@ class Node {
   const StateComparison& comparison() const { return comparison_; }
   const DatabaseCopy& database() const { return database_; }
   const ReplicaFeed& replica_feed() const { return replica_feed_; }
+  const Requests& requests() const { return requests_; }
   const TransferRequests& transfer_requests() const { return transfer_requests_; }
   // Another node with this node's id; the text is empty if there is none.
   struct Namesake {

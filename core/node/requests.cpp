@@ -249,23 +249,23 @@ void Requests::ask_for_indexes(Now now, Effects& out) {
   for (const ReadTicket& failed : raft_.take_failed_reads()) {
     if (failed.peer.empty() && failed.ticket == reads_.ticket()) reads_.drop_request();
   }
-  if (!boot_.waits_for_flush) ask_for_index(now, out);
+  if (!boot_.waits_for_flush || reads_.asked()) ask_for_index(now, out);
   for (const ReadReady& ready : raft_.take_ready_reads()) {
     if (ready.ticket.peer.empty()) {
-      reads_.answered(ready.ticket.ticket, ready.index);
+      reads_.answered(now.mono, ready.ticket.ticket, ready.index);
     } else {
       node_.send(ready.ticket.peer, ReadIndexResponse{ready.ticket.ticket, ready.index}, out);
     }
   }
 }
 
-bool Requests::may_ask_for_index() const {
-  return reads_.wants_index() && !node_.known_leader.empty() &&
+bool Requests::has_way_to_ask() const {
+  return !node_.known_leader.empty() &&
          (raft_.is_leader() ? raft_.has_room_for_read() : node_.links.contains(node_.known_leader));
 }
 
 void Requests::ask_for_index(Now now, Effects& out) {
-  if (!may_ask_for_index()) return;
+  if (now.mono < reads_.next_request() || !has_way_to_ask()) return;
   if (raft_.is_leader()) {
     raft_.request_read(now, {NodeId{}, reads_.ask(now.mono)}, out);
   } else {

@@ -34,8 +34,8 @@ class Requests : public Duty {
   void on_forwarded(Now now, const PeerMessage& event, const ForwardWrites& writes, Effects& out);
   void on_refused(const WritesRefused& refused, Effects& out);
   void on_read_request(Now now, const NodeId& from, const ReadIndexRequest& request, Effects& out);
-  void on_read_response(const ReadIndexResponse& response) {
-    reads_.answered(response.ticket, response.index);
+  void on_read_response(Now now, const ReadIndexResponse& response) {
+    reads_.answered(now.mono, response.ticket, response.index);
   }
   // An entry of the log was applied.
   void applied(const Entry& entry, Applied&& applied, Effects& out);
@@ -51,7 +51,9 @@ class Requests : public Duty {
   }
   // Sends the leader the writes and the request for a read index that have waited for the event Flush.
   void flush(Now now, Effects& out);
-  bool needs_flush() const { return !to_forward_.empty() || (boot_.waits_for_flush && may_ask_for_index()); }
+  bool needs_flush() const {
+    return !to_forward_.empty() || (boot_.waits_for_flush && reads_.wants_index() && has_way_to_ask());
+  }
   // Sends the leader the writes that wait for the event Flush, without waiting for it.
   void send_forwarded(Effects& out);
   // Answers reads. Comes after all committed entries are applied.
@@ -60,11 +62,13 @@ class Requests : public Duty {
   // that could still serve them.
   void retry_and_expire(Now now, Effects& out);
   Instant deadline() const {
-    return std::min({writes_->deadline(), reads_.deadline(), next_retry_, next_refresh()});
+    return std::min(
+        {writes_->deadline(), reads_.deadline(), next_retry_, next_refresh(), next_further_request()});
   }
 
   uint64_t next_sequence() const { return writes_->next_sequence(); }
   size_t unanswered() const { return writes_->size() + reads_.size(); }
+  size_t index_requests() const { return reads_.under_way(); }
 
  private:
   // Accepts a write for this leader's log, or returns why not. kNoLeader: this leader is transferring
@@ -80,7 +84,12 @@ class Requests : public Duty {
   void ask_for_indexes(Now now, Effects& out);
   [[nodiscard]] std::optional<Outcome> send_write(Now now, PendingWrite& write, Effects& out);
   void forward(const Blob& command, Effects& out);
-  bool may_ask_for_index() const;
+  bool has_way_to_ask() const;
+  // When to ask for a read index although a request is under way.
+  Instant next_further_request() const {
+    const Instant next = reads_.asked() ? reads_.next_request() : Instant::never();
+    return next != Instant::never() && has_way_to_ask() ? next : Instant::never();
+  }
   void ask_for_index(Now now, Effects& out);
   void retry_lost(Now now, Effects& out);
   void expire(Now now, Effects& out);

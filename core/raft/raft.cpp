@@ -67,6 +67,7 @@ void Raft::tick(Now now, RaftOutput& out) {
     if (leader->transfer && (now.mono >= leader->transfer->deadline || BUGGIFY(kTransferTimesOut)))
       leader->transfer.reset();
     if (now.mono >= leader->next_tick) lead(now, out);
+    if (is_leader() && now.mono >= leader->reads.deadline()) start_read_round(now, out);
     if (is_leader()) retire(now, out);
     return;
   }
@@ -84,7 +85,8 @@ void Raft::tick(Now now, RaftOutput& out) {
 
 Instant Raft::deadline() const {
   if (const auto* leader = std::get_if<Leader>(&role_)) {
-    return leader->transfer ? std::min(leader->next_tick, leader->transfer->deadline) : leader->next_tick;
+    const Instant next = std::min(leader->next_tick, leader->reads.deadline());
+    return leader->transfer ? std::min(next, leader->transfer->deadline) : next;
   }
   return starts_elections() ? timer_.deadline() : Instant::never();
 }
@@ -99,7 +101,7 @@ void Raft::flush(Now now, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   leader.needs_flush = false;
   for (auto& [id, peer] : leader.peers) send_appends(now, id, peer, out);
-  if (leader.reads.anyone_waits() && !leader.reads.under_way()) start_read_round(now, out);
+  if (leader.reads.next_start() <= now.mono) start_read_round(now, out);
 }
 
 void Raft::write(std::span<const Entry> entries, bool hard, RaftOutput& out) {

@@ -23,8 +23,8 @@ void Raft::request_read(Now now, ReadTicket ticket, RaftOutput& out) {
     return;
   }
   leader->reads.wait(std::move(ticket));
-  if (MUTANT(kReadByEarlierRound) && leader->reads.under_way()) leader->reads.join_round();
-  if (!leader->reads.under_way()) want_read_round(now, out);
+  if (MUTANT(kReadByEarlierRound) && leader->reads.under_way() > 0) leader->reads.join_round();
+  if (leader->reads.next_start() <= now.mono) want_read_round(now, out);
 }
 
 void Raft::want_read_round(Now now, RaftOutput& out) {
@@ -39,7 +39,7 @@ void Raft::start_read_round(Now now, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   // Until its first entry is committed, a leader doesn't know what is committed (paper, section 8).
   if (commit_ < leader.first_index && !MUTANT(kReadBeforeTermCommit)) return;
-  leader.reads.start(MUTANT(kReadAtApplied) ? applied_ : commit_);
+  leader.reads.start(now.mono, MUTANT(kReadAtApplied) ? applied_ : commit_);
   send_heartbeats(now, false, out);
   finish_read_rounds(now, out);
 }
@@ -51,11 +51,10 @@ void Raft::finish_read_rounds(Now now, RaftOutput& out) {
   };
   const Round confirmed = quorum::reached_by_majority<Round>(log_.configuration(), reached);
   confirm_clocks(now, confirmed, out);
-  if (!leader.reads.under_way() || confirmed < leader.reads.wanted()) return;
-  std::vector<ReadReady> ready = leader.reads.finish();
-  finished_reads_.ready.insert(finished_reads_.ready.end(), std::make_move_iterator(ready.begin()),
-                               std::make_move_iterator(ready.end()));
-  if (leader.reads.anyone_waits()) want_read_round(now, out);
+  if (!leader.reads.is_confirmed_by(confirmed)) return;
+  leader.reads.finish(now.mono, MUTANT(kRoundConfirmsLater) ? leader.reads.round() : confirmed,
+                      finished_reads_.ready);
+  if (leader.reads.next_start() <= now.mono) want_read_round(now, out);
 }
 
 // Until its first entry is committed, a leader doesn't know what is committed, so it confirms nothing.
@@ -70,10 +69,6 @@ void Raft::confirm_clocks(Now now, Round confirmed, RaftOutput& out) {
   freshness_.confirmed(leader.own_clock.reading(), commit_, applied_, now.mono);
 }
 
-void Raft::fail_reads() {
-  std::vector<ReadTicket> failed = std::get<Leader>(role_).reads.fail();
-  finished_reads_.failed.insert(finished_reads_.failed.end(), std::make_move_iterator(failed.begin()),
-                                std::make_move_iterator(failed.end()));
-}
+void Raft::fail_reads() { std::get<Leader>(role_).reads.fail(finished_reads_.failed); }
 
 }  // namespace patronus

@@ -274,7 +274,8 @@ void Raft::maybe_commit(Now now, RaftOutput& out) {
   const bool knows_now = commit_ < leader.first_index;
   advance_commit(index);
   for (auto& [id, peer] : leader.peers) replicate(now, id, peer, out);
-  if ((leader.reads.anyone_waits() || knows_now) && !leader.reads.under_way()) start_read_round(now, out);
+  if (leader.reads.next_start() <= now.mono || (knows_now && leader.reads.under_way() == 0))
+    start_read_round(now, out);
 }
 
 void Raft::advance_commit(Index to) {
@@ -394,7 +395,7 @@ void Raft::on(Now now, const NodeId& from, Incarnation incarnation, const Heartb
   finish_read_rounds(now, out);
   // A node that has just started or was cut off has no fresh state. It shouldn't have to wait for the next
   // heartbeats.
-  if (is_urgent && is_leader() && !leader->reads.under_way()) start_read_round(now, out);
+  if (is_urgent && is_leader() && leader->reads.under_way() == 0) start_read_round(now, out);
   if (is_leader()) replicate(now, from, peer, out);
 }
 

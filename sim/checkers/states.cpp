@@ -24,11 +24,20 @@ enum ActivityRow : size_t {
   kCatchesUp,
   kRestoreStaged,
   kDrains,
-  kDiskFull
+  kDiskFull,
+  kSeveralReadRounds,
+  kSeveralIndexRequests
 };
-constexpr std::array<std::string_view, 8> kActivityNames = {
-    "nothing",    "transfers leadership", "receives a state", "gives a state",
-    "catches up", "restore staged",       "drains",           "disk full"};
+constexpr std::array<std::string_view, 10> kActivityNames = {"nothing",
+                                                             "transfers leadership",
+                                                             "receives a state",
+                                                             "gives a state",
+                                                             "catches up",
+                                                             "restore staged",
+                                                             "drains",
+                                                             "disk full",
+                                                             "several read rounds",
+                                                             "several read requests"};
 
 // A node that has applied this many entries less than are committed catches up. Fewer are often on their way.
 constexpr uint64_t kCatchUpEntriesMin = 20;
@@ -53,13 +62,16 @@ uint32_t activities_of(const Host& host) {
   const Raft& raft = node.raft();
   const auto& restoration = node.store().staging().last();
   const uint64_t committed = std::max(raft.leader_commit(), raft.commit()).value;
+  const auto* leader = std::get_if<Leader>(&raft.role());
   const auto bit = [](bool is_so, ActivityRow activity) { return is_so ? 1U << activity : 0U; };
   const uint32_t activities =
       bit(raft.is_transferring(), kTransfersLeadership) | bit(node.receives_state(), kReceivesState) |
       bit(gives_state(raft), kGivesState) |
       bit(committed >= node.store().applied().value + kCatchUpEntriesMin, kCatchesUp) |
       bit(restoration && restoration->stage == RestoreStage::kStaging, kRestoreStaged) |
-      bit(node.is_draining(), kDrains) | bit(host.has_full_disk(), kDiskFull);
+      bit(node.is_draining(), kDrains) | bit(host.has_full_disk(), kDiskFull) |
+      bit(leader != nullptr && leader->reads.under_way() > 1, kSeveralReadRounds) |
+      bit(node.requests().index_requests() > 1, kSeveralIndexRequests);
   return activities == 0 ? 1U << kNothing : activities;
 }
 

@@ -26,7 +26,7 @@ class StateCounts {
  private:
   static constexpr size_t kRoles = 5;
   static constexpr size_t kConfigurations = 6;
-  static constexpr size_t kActivities = 8;
+  static constexpr size_t kActivities = 10;
 
   // What was last seen of a node.
   struct Seen {

@@ -44,6 +44,7 @@ Network::Stream* Network::find(StreamId id) {
 Duration Network::latency(HostId from, HostId to) {
   Duration latency = latency_.between(profile_.latency_min, profile_.latency_max);
   if (const auto slow = slow_.find({from, to}); slow != slow_.end()) latency += slow->second;
+  if (frame_faults_ && std::max(from, to) < kFirstClient) latency += profile_.distance;
   return latency;
 }
 

@@ -191,6 +191,14 @@ ArchiveProfile draw_archive(Track& tape) {
   return archive;
 }
 
+// Nodes are far from each other and clients ask often, so that several read rounds are under way at once.
+void draw_distance(Track& tape, Profile& p) {
+  if (!tape.chance(200) || p.election_timeout < 100ms || p.latency_max > p.election_timeout / 20) return;
+  p.distance = tape.between(limits::kFarRoundTrip / 2, p.election_timeout / 16);
+  p.clients = std::max(p.clients, 5U);
+  p.think_max = std::min<Duration>(p.think_max, 20ms);
+}
+
 // A clone must not take part while the usual checkers run, so all nodes must know each other's addresses.
 bool allows_clones(const Profile& p) { return !p.churn && !p.by_name && !p.uncapped && wanted_trial.empty(); }
 
@@ -284,6 +292,7 @@ Profile draw_profile(Tape& tape) {
     profile.clones = allows_clones(profile) && track.chance(400);
     // A restore would take their elements and their counter back.
     profile.workers = !profile.restores && track.chance(350);
+    draw_distance(tape.track("distance"), profile);
   }
   // Where committed entries are lost, a revision has more than one state.
   if (!profile.loses) profile.archive = draw_archive(tape.track("archive-profile"));
@@ -307,6 +316,7 @@ std::string Profile::describe() const {
   name(duplication, "duplication");
   name(reordering, "reordering");
   name(slow_links, "slow-links");
+  name(distance > Duration{0}, "far");
   name(resets, "resets");
   name(refused_redials, "refused-redials");
   name(crashes, "crashes");

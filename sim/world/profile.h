@@ -45,6 +45,7 @@ struct Profile {
   std::optional<Duration> paper_elections;  // see Boot::paper_elections
   Duration latency_min{};
   Duration latency_max{};
+  Duration distance{};  // added to the latency between nodes, until the faults are healed
   Duration sync_min{};
   Duration sync_max{};
   Duration think_max{};

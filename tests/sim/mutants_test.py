@@ -75,6 +75,8 @@ CAUGHT = [
     ("ignore-log-reports", "a node follows a leader that has lost its committed entries, and gives other answers"),
     ("forget-commit", "a restarted node drops committed entries that a rolled-back majority has lost"),
     ("read-by-earlier-round", "scenario 32: a deposed leader serves a read that came after its last round began"),
+    ("round-confirms-later", "scenario 32: a deposed leader serves the reads of all its rounds once the first is answered"),
+    ("index-for-later-reads", "scenario 32: a node serves reads by a read index that it asked for before they came"),
     ("repeat-last-of-page", "a record of the audit log is on two pages"),
     ("join-twice", "a join token lets in more than one machine"),
     ("secret-for-balancers", "a load balancer's invitation yields the cluster secret"),

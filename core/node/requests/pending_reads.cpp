@@ -24,33 +24,33 @@ void PendingReads::add(ClientRead read) {
 }
 
 uint64_t PendingReads::ask(Instant now) {
-  PATRONUS_ASSERT(wants_index(), "an index is requested only for reads that need one");
-  requested_ = std::move(without_index_);
+  PATRONUS_ASSERT(next_request() <= now, "an index is requested only for reads that need one, in their turn");
+  window_.begin(now, ++ticket_);
+  for (const uint64_t id : without_index_) requested_.push_back({ticket_, id});
   without_index_.clear();
-  asked_ = true;
   asked_at_ = now;
-  return ++ticket_;
+  return ticket_;
 }
 
 void PendingReads::drop_request() {
-  if (!asked_) return;
-  asked_ = false;
-  // Some may have waited too long meanwhile.
-  std::erase_if(requested_, [&](uint64_t id) { return !reads_.contains(id); });
-  without_index_.insert(without_index_.begin(), requested_.begin(), requested_.end());
+  std::vector<uint64_t> again;
+  for (const Requested& one : requested_) again.push_back(one.id);
+  without_index_.insert(without_index_.begin(), again.begin(), again.end());
   requested_.clear();
+  window_.clear();
 }
 
-void PendingReads::answered(uint64_t ticket, Index index) {
-  if (!asked_ || ticket != ticket_) return;
-  asked_ = false;
-  for (const uint64_t id : requested_) set_index(id, index);
-  requested_.clear();
+void PendingReads::answered(Instant now, uint64_t ticket, Index index) {
+  if (!window_.has(ticket)) return;
+  const uint64_t last = MUTANT(kIndexForLaterReads) ? ticket_ : ticket;
+  window_.answered(now, last);
+  for (; !requested_.empty() && requested_.front().ticket <= last; requested_.pop_front())
+    set_index(requested_.front().id, index);
 }
 
 void PendingReads::set_index(uint64_t id, Index index) {
   const auto at = reads_.find(id);
-  if (at == reads_.end()) return;  // its deadline passed meanwhile
+  PATRONUS_ASSERT(at != reads_.end(), "only a read that waits gets an index");
   at->second.needs = std::max(MUTANT(kReadBehindIndex) ? Index{} : index, at->second.read.min_revision);
   by_index_.emplace(*at->second.needs, id);
 }
@@ -76,8 +76,11 @@ std::optional<PendingReads::Expired> PendingReads::take_expired(Instant now) {
   Expired expired{std::move(at->second.read), at->second.needs.has_value()};
   if (at->second.needs) by_index_.erase({*at->second.needs, id});
   reads_.erase(at);
-  // The request for an index may still name reads that are gone. They are few, and are dropped with it.
-  std::erase(without_index_, id);
+  if (expired.has_index || std::erase(without_index_, id) > 0) return expired;
+  // Its request has it. Reads mostly expire in their order, so it is near the front.
+  const auto requested = std::ranges::find(requested_, id, &Requested::id);
+  PATRONUS_ASSERT(requested != requested_.end(), "a read without an index waits for one");
+  requested_.erase(requested);
   return expired;
 }
 

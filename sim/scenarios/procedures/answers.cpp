@@ -22,6 +22,7 @@ class AnswerTrials final : public LeadingTrials {
   void requests_outlast_a_leader();
   void a_busy_cluster_answers_in_time();
   void reads_over_a_slow_link_are_recent();
+  void a_far_leader_that_is_replaced_shows_nothing_old();
   void a_refusal_says_whether_it_was_written();
 
   // A request under way.
@@ -54,6 +55,8 @@ std::vector<Trials::Trial> AnswerTrials::all() {
       {"a busy cluster answers in time", true, apart(false, &AnswerTrials::a_busy_cluster_answers_in_time)},
       {"reads over a slow link are recent", true,
        apart(true, &AnswerTrials::reads_over_a_slow_link_are_recent)},
+      {"a far leader that is replaced shows nothing old", true,
+       apart(true, &AnswerTrials::a_far_leader_that_is_replaced_shows_nothing_old)},
       {"a refusal says whether it was written", true,
        apart(false, &AnswerTrials::a_refusal_says_whether_it_was_written)},
   };
@@ -158,8 +161,8 @@ void AnswerTrials::judge_far_read(uint32_t hand, Duration delay) {
   Asked& asked = asked_[hand];
   if (!std::exchange(asked.is_open, false)) return;
   const HttpAnswer answer = finish(hand);
-  // A read waits for the question before its own, for the answer to its own, and for the log. If the leader
-  // has compacted that, the node must first be offered the state, ask for it and receive it.
+  // A read may wait for the question before its own, for the answer to its own, and for the log. If the
+  // leader has compacted that, the node must first be offered the state, ask for it and receive it.
   if (answer.status != 200 && profile_.request_timeout < 6 * delay + 500ms) return;
   if (answer.status != 200)
     fail("over a link that delays by " + said(delay) + " a read is answered " +
@@ -208,6 +211,51 @@ void AnswerTrials::reads_over_a_slow_link_are_recent() {
     pass(tape_.between(1ms, 60ms));
   }
   for (uint32_t hand = 1; hand <= kReaders; ++hand) judge_far_read(hand, delay);
+  mend();
+}
+
+// The leader hears the others late. So answers to its earlier read rounds still arrive when the next leader
+// has confirmed writes.
+void AnswerTrials::a_far_leader_that_is_replaced_shows_nothing_old() {
+  mend();
+  const HostId far = leader()->id();
+  const HostId next = one_of(others(far));
+  const Duration delay = tape_.between(50ms, 250ms);
+  constexpr uint32_t kWriter = 1;
+  uint64_t number = 0;
+  const auto begin_write = [&] {
+    number = ++users_;
+    begin(kWriter, put(next, "far", "number " + std::to_string(number)));
+  };
+  const auto end_write = [&] {
+    // A write without a result might be applied after a later one.
+    if (finish(kWriter).status >= 300) throw GiveUp{};
+    confirmed_.emplace_back(events_.now(), number);
+  };
+  begin_write();
+  end_write();
+  for (const HostId other : others(far)) network_.slow_down(other, far, delay);
+  // From this read, the leader learns how far the others are.
+  pass(limits::kNearMemory + delay);
+  begin_far_read(kWriter + 1, far);
+  judge_far_read(kWriter + 1, delay);
+  begin(0, force_election(far, host(next).name()));
+  begin_write();
+  Instant next_read = events_.now();
+  for (const Instant end = events_.now() + 4 * delay; events_.now() < end; pass(1ms)) {
+    if (!is_under_way(kWriter)) {
+      end_write();
+      begin_write();
+    }
+    for (uint32_t hand = kWriter + 1; hand < kExaminerHands && events_.now() >= next_read; ++hand) {
+      if (is_under_way(hand)) continue;
+      judge_far_read(hand, delay);
+      begin_far_read(hand, far);
+      next_read = events_.now() + tape_.between(delay / 8, delay / 3);
+    }
+  }
+  for (uint32_t hand = kWriter + 1; hand < kExaminerHands; ++hand) judge_far_read(hand, delay);
+  for (const uint32_t hand : {0U, kWriter}) (void)finish(hand);
   mend();
 }
 

@@ -139,6 +139,30 @@ TEST_F(FlushTest, TheFirstReadOfABurstDoesNotLeaveTheOthersBehind) {
   EXPECT_EQ(a_->unanswered(), 0U);
 }
 
+TEST_F(FlushTest, AFollowerAsksAFarLeaderAgainBeforeItHasAnswered) {
+  follow("b", kB, 2);
+  read();
+  a_.step(Flush{});
+  a_.pass(32ms);
+  a_.hear("b", kB, 2, ReadIndexResponse{sent_to<ReadIndexRequest>("b").at(0).ticket, Index{1}});
+  a_.sent.clear();
+  for (int i = 0; i < 3; ++i) {
+    read();
+    a_.step(Flush{});
+  }
+  EXPECT_EQ(sent_to<ReadIndexRequest>("b").size(), 1U);
+  EXPECT_EQ(a_->deadline(), a_.now().mono + 1ms);
+  a_.pass(1ms);
+  const std::vector<ReadIndexRequest> asked = sent_to<ReadIndexRequest>("b");
+  ASSERT_EQ(asked.size(), 2U);
+  a_.hear("b", kB, 2, ReadIndexResponse{asked[0].ticket, Index{1}});
+  EXPECT_EQ(a_->unanswered(), 2U);
+  a_.pass(limits::kReadRetry / 2);
+  follow("b", kB, 2);
+  a_.pass(limits::kReadRetry / 2);
+  EXPECT_EQ(sent_to<ReadIndexRequest>("b").at(0).ticket, asked[1].ticket) << "the last one is repeated";
+}
+
 TEST_F(FlushTest, ReadsWithoutALeaderNeedOnlyTheFlushThatEndsTheirBurst) {
   read();
   EXPECT_TRUE(a_->needs_flush());

@@ -10,6 +10,7 @@
 #include "core/base/mutant.h"
 #include "core/node/requests/pending_reads.h"
 #include "core/node/requests/pending_writes.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::pending_test {
 namespace {
@@ -179,7 +180,7 @@ TEST(PendingReads, ALinearizableReadWaitsForAnIndexAndForItToBeApplied) {
   const uint64_t ticket = reads.ask(at(7));
   EXPECT_EQ(reads.asked_at(), at(7));
   EXPECT_FALSE(reads.wants_index());
-  reads.answered(ticket, Index{9});
+  reads.answered(at(8), ticket, Index{9});
   EXPECT_FALSE(reads.asked());
   EXPECT_EQ(take_all_ready(reads, 8), std::vector<uint64_t>{});
   EXPECT_EQ(take_all_ready(reads, 9), std::vector<uint64_t>{1});
@@ -191,7 +192,7 @@ TEST(PendingReads, AreServedInTheOrderOfTheIndexesThatTheyNeed) {
   reads.add(read(2, Consistency::kLinearizable, 2));
   reads.add(read(3, Consistency::kStale, 4));
   reads.add(linearizable(4));
-  reads.answered(reads.ask(at(0)), Index{5});
+  reads.answered(at(1), reads.ask(at(0)), Index{5});
   EXPECT_EQ(take_all_ready(reads, 8), (std::vector<uint64_t>{3, 2, 4}));
   EXPECT_EQ(take_all_ready(reads, 9), std::vector<uint64_t>{1});
 }
@@ -204,10 +205,10 @@ TEST(PendingReads, AReadAfterTheRequestNeedsAnotherRequest) {
   const uint64_t first = reads.ask(at(0));
   reads.add(linearizable(2));
   EXPECT_FALSE(reads.wants_index()) << "one question at a time";
-  reads.answered(first, Index{3});
+  reads.answered(at(1), first, Index{3});
   EXPECT_EQ(take_all_ready(reads, 100), std::vector<uint64_t>{1});
   EXPECT_TRUE(reads.wants_index());
-  reads.answered(reads.ask(at(1)), Index{4});
+  reads.answered(at(1), reads.ask(at(1)), Index{4});
   EXPECT_EQ(take_all_ready(reads, 100), std::vector<uint64_t>{2});
 }
 
@@ -218,15 +219,59 @@ TEST(PendingReads, AResponseToAnotherRequestIsIgnored) {
   const uint64_t lost = reads.ask(at(0));
   reads.drop_request();
   EXPECT_TRUE(reads.wants_index());
-  reads.answered(lost, Index{1});
+  reads.answered(at(1), lost, Index{1});
   EXPECT_EQ(take_all_ready(reads, 100), std::vector<uint64_t>{});
   const uint64_t again = reads.ask(at(1));
   EXPECT_NE(again, lost);
-  reads.answered(lost, Index{1});
+  reads.answered(at(1), lost, Index{1});
   EXPECT_TRUE(reads.asked());
-  reads.answered(again, Index{2});
-  reads.answered(again, Index{2});
+  reads.answered(at(1), again, Index{2});
+  reads.answered(at(1), again, Index{2});
   EXPECT_EQ(take_all_ready(reads, 2), std::vector<uint64_t>{1});
+}
+
+// Reads 1 to 3 each have a request under way to a far leader.
+class FarReadsTest : public ::testing::Test {
+ protected:
+  FarReadsTest() {
+    reads_.add(linearizable(9));
+    reads_.answered(at(64), reads_.ask(at(0)), Index{1});
+    EXPECT_TRUE(reads_.take_ready(Index{1}));
+    for (int64_t i = 1; i <= 3; ++i) {
+      reads_.add(linearizable(static_cast<uint64_t>(i), 1000 * i));
+      tickets_.push_back(reads_.ask(at(100 + 2 * i)));
+    }
+  }
+
+  PendingReads reads_;
+  std::vector<uint64_t> tickets_;
+};
+
+TEST_F(FarReadsTest, AResponseServesItsOwnReadsAndEarlierOnes) {
+  reads_.answered(at(170), tickets_[1], Index{5});
+  EXPECT_EQ(take_all_ready(reads_, 100), (std::vector<uint64_t>{1, 2}));
+  reads_.answered(at(171), tickets_[0], Index{4});
+  reads_.answered(at(171), tickets_[2] + 1, Index{4});
+  EXPECT_EQ(take_all_ready(reads_, 100), std::vector<uint64_t>{});
+  reads_.answered(at(172), tickets_[2], Index{6});
+  EXPECT_EQ(take_all_ready(reads_, 5), std::vector<uint64_t>{});
+  EXPECT_EQ(take_all_ready(reads_, 6), std::vector<uint64_t>{3});
+}
+
+TEST_F(FarReadsTest, TheMutantServesLaterOnesToo) {
+  const test::MutantGuard mutant(Mutant::kIndexForLaterReads);
+  reads_.answered(at(170), tickets_[0], Index{5});
+  EXPECT_EQ(take_all_ready(reads_, 100), (std::vector<uint64_t>{1, 2, 3}));
+}
+
+TEST_F(FarReadsTest, ThoseOfLostRequestsShareTheNextOne) {
+  EXPECT_EQ(reads_.take_expired(at(1000))->read.request, RequestId{1});
+  reads_.drop_request();
+  const uint64_t again = reads_.ask(at(1000));
+  reads_.answered(at(1001), tickets_[2], Index{5});
+  EXPECT_EQ(take_all_ready(reads_, 100), std::vector<uint64_t>{});
+  reads_.answered(at(1064), again, Index{5});
+  EXPECT_EQ(take_all_ready(reads_, 100), (std::vector<uint64_t>{2, 3}));
 }
 
 TEST(PendingReads, ExpireWithOrWithoutAnIndex) {
@@ -251,7 +296,7 @@ TEST(PendingReads, AResponseForAnExpiredReadIsIgnored) {
   reads.add(linearizable(2, 1000));
   const uint64_t ticket = reads.ask(at(0));
   EXPECT_TRUE(reads.take_expired(at(100)));
-  reads.answered(ticket, Index{1});
+  reads.answered(at(1), ticket, Index{1});
   EXPECT_EQ(take_all_ready(reads, 100), std::vector<uint64_t>{2});
 }
 
@@ -281,10 +326,11 @@ RC_GTEST_PROP(PendingReadsModel, EachComesOutOnce, ()) {
                        *rc::gen::inRange(0, 100)));
         break;
       case 2:
-        if (reads.wants_index()) ticket = reads.ask(at(i));
+        if (reads.next_request() <= at(10 * i)) ticket = reads.ask(at(10 * i));
         break;
       case 3:
-        reads.answered(*rc::gen::element(ticket, ticket + 1, uint64_t{1}), Index{some});
+        reads.answered(at(10 * i), *rc::gen::element(ticket, ticket - 1, ticket + 1, uint64_t{1}),
+                       Index{some});
         break;
       case 4:
         reads.drop_request();
