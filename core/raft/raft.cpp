@@ -207,6 +207,9 @@ void Raft::link_up(Now now, const NodeId& peer, Incarnation incarnation, RaftOut
   if (at == leader->peers.end()) return;
   at->second.relink();
   replicate(now, peer, at->second, out);
+  // A node that has just started is ready only once a reading of its clock is confirmed, and it sends one
+  // only in response to a heartbeat.
+  send_heartbeat(now, peer, at->second, reports_.for_members(*this, now), out);
 }
 
 void Raft::persisted(Now now, PersistId id, RaftOutput& out) {

@@ -29,6 +29,14 @@ TEST(LeaderHeartbeats, GoToEachMemberAndCommitOnlyWhatItHas) {
   EXPECT_EQ(commits, (std::vector<uint64_t>{3, 2, 0}));
 }
 
+TEST(LeaderHeartbeats, GoToAMemberAsSoonAsItIsLinked) {
+  LoneRaft leader;
+  leader.win();
+  const LoneRaft::Sends sends =
+      leader.act([&](Raft& raft, RaftOutput& out) { raft.link_up(leader.now(), "n3", Incarnation{3}, out); });
+  EXPECT_EQ(receivers<Heartbeat>(sends), "n3");
+}
+
 TEST(LeaderHeartbeats, NeedResponsesOfAMajorityWithinAnElectionTimeout) {
   // The members, the first one that responds (all after it do too), and whether that is enough.
   const std::tuple<std::string_view, size_t, bool> cases[] = {{"vv", 2, true},    {"vv", 3, false},
