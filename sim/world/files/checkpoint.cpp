@@ -30,7 +30,7 @@ std::string difference(const std::string& path, const Disk::CheckpointStore& wan
   if (const auto* error = std::get_if<CheckpointError>(&read)) return error->text;
   const auto& about = std::get<std::optional<CheckpointInfo>>(read);
   if (!about || is_empty) return !about && is_empty ? "" : "it has a checkpoint or not";
-  if (*about != CheckpointInfo{wanted.incarnation, wanted.end, wanted.rows.size(), wanted.installed})
+  if (*about != CheckpointInfo{wanted.incarnation, wanted.end, about->rows, wanted.installed})
     return "it is of entry " + std::to_string(about->end.base.index.value) + " and not of entry " +
            std::to_string(wanted.end.base.index.value);
   auto row = wanted.rows.begin();
