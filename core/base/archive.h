@@ -173,7 +173,7 @@ class InputArchive : public VersionedArchive {
 
   void operator()(std::string& text, size_t size_max) {
     const std::string_view found = in_.bytes(size_max);
-    if (!skips_texts_) text = std::string(found);
+    if (!skips_texts_) text.assign(found);
   }
   // Valid as long as the bytes that are read.
   void operator()(std::string_view& text, size_t size_max) { text = in_.bytes(size_max); }

@@ -20,6 +20,17 @@ bool has_valid_report(const MessageBody& body) {
   return response == nullptr || decode_report(response->report.view()).has_value();
 }
 
+// A string that grows by doubling would copy the commands of a large message again and again.
+size_t expected_bytes(const MessageBody& body) {
+  size_t bytes = 128;
+  if (const auto* append = std::get_if<AppendRequest>(&body)) {
+    for (const Entry& entry : append->entries) bytes += entry.encoded_bytes();
+  } else if (const auto* writes = std::get_if<ForwardWrites>(&body)) {
+    for (const Blob& command : writes->commands) bytes += sizeof(uint32_t) + command.size();
+  }
+  return bytes;
+}
+
 }  // namespace
 
 template <size_t... kPlaces>
@@ -76,6 +87,7 @@ std::string_view message_kind_name(size_t kind) {
 std::string_view message_name(const Message& message) { return message_kind_name(message.body.index()); }
 
 void encode_message(std::string& bytes, const Message& message) {
+  bytes.reserve(bytes.size() + expected_bytes(message.body));
   Writer out(bytes);
   OutputArchive ar(out);
   ar(tag_of(message.body));

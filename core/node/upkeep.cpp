@@ -15,8 +15,8 @@ constexpr Duration kProposalSpacing = std::chrono::milliseconds(20);
 
 }  // namespace
 
-void SessionKeeper::touch(const SessionView& session, const Stamp& now) {
-  if (now.lease_ms - session.seen_lease_ms < in_ms(limits::kTouchGranularity)) return;
+void SessionKeeper::touch(const SessionView& session, int64_t lease_ms) {
+  if (lease_ms - session.seen_lease_ms < in_ms(limits::kTouchGranularity)) return;
   if (touched_.size() < limits::kTouchesPerEntryMax) touched_.emplace(session.id);
 }
 
@@ -88,7 +88,7 @@ std::optional<DropStagedOp> StagingKeeper::take_drop(const Staging& staging, int
 
 void Upkeep::session_used(Now now, std::string_view id) {
   if (const std::optional<SessionView> session = store_.accounts().session_view(id))
-    sessions_.touch(*session, raft_.cluster_stamp(now));
+    sessions_.touch(*session, raft_.lease_ms(now));
 }
 
 void Upkeep::step(Now now, Effects& out) {

@@ -20,7 +20,7 @@ namespace patronus {
 class SessionKeeper {
  public:
   // The session was used. This is not recorded if it was seen shortly before, or if the next entry is full.
-  void touch(const SessionView& session, const Stamp& now);
+  void touch(const SessionView& session, int64_t lease_ms);
   // The entry to propose now; nullopt if there is none.
   std::optional<TouchSessionsOp> take_touches(Instant now);
 

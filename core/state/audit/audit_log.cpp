@@ -26,7 +26,7 @@ void AuditLog::add(AuditRecord record) {
 }
 
 const AuditRecord* AuditLog::latest_of_keys(std::string_view user, std::string_view ns) const {
-  const auto at = of_keys_.find({std::string(user), std::string(ns)});
+  const auto at = of_keys_.find(Names(user, ns));
   return at == of_keys_.end() ? nullptr : find(at->second);
 }
 

@@ -56,8 +56,14 @@ class AuditLog : public RowTable<RowKind::kAudit, std::map<Index, AuditRecord>> 
   const AuditRecord* latest_of_keys(std::string_view user, std::string_view ns) const;
 
  private:
-  std::map<std::pair<std::string, std::string>, Index> of_keys_;  // by user and namespace
-  std::array<std::deque<Index>, 3> kinds_;                        // the records by role, the oldest first
+  using Names = std::pair<std::string_view, std::string_view>;  // of a user and a namespace
+  struct ByNames {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming): the standard library's name
+    bool operator()(Names a, Names b) const { return a < b; }
+  };
+
+  std::map<std::pair<std::string, std::string>, Index, ByNames> of_keys_;
+  std::array<std::deque<Index>, 3> kinds_;  // the records by role, the oldest first
 };
 
 }  // namespace patronus

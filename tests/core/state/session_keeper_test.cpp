@@ -122,15 +122,15 @@ TEST(SessionKeeper, TouchesAreBatchedAndNotRepeated) {
   world.create("a");
   EXPECT_EQ(world.open("s", "a"), Outcome::kOk);
   SessionKeeper keeper;
-  keeper.touch(*world.accounts.session_view("s"), world.now);
+  keeper.touch(*world.accounts.session_view("s"), world.now.lease_ms);
   EXPECT_FALSE(keeper.take_touches(Instant{}));
   world.pass(2 * kMinute);
-  keeper.touch(*world.accounts.session_view("s"), world.now);
-  keeper.touch(*world.accounts.session_view("s"), world.now);
+  keeper.touch(*world.accounts.session_view("s"), world.now.lease_ms);
+  keeper.touch(*world.accounts.session_view("s"), world.now.lease_ms);
   const auto touches = keeper.take_touches(Instant{});
   ASSERT_TRUE(touches);
   EXPECT_EQ(touches->ids, std::vector<std::string>{"s"});
-  keeper.touch(*world.accounts.session_view("s"), world.now);
+  keeper.touch(*world.accounts.session_view("s"), world.now.lease_ms);
   EXPECT_FALSE(keeper.take_touches(Instant{} + limits::kTouchInterval / 2));
   EXPECT_EQ(keeper.deadline(), Instant{} + limits::kTouchInterval);
 }

@@ -18,7 +18,7 @@ TEST(SessionTimers, SessionsThatWereNotSeenForAMinuteShareOneEntryASecond) {
   const auto touch = [&](const std::string& id, int64_t lease_ms) {
     SessionView session;
     session.id = id;
-    keeper.touch(session, {lease_ms, 0});
+    keeper.touch(session, lease_ms);
   };
   for (const Instant now : {Instant{}, Instant{} + 1s}) {
     touch("recent", 59'999);
