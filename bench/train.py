@@ -14,17 +14,29 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-import redis_clients
 from interruption import BenchError, run_to_end, say
-from load_generator import fill, run_load
-from patronus import Patronus, find_binary
+from load_generator import run_load
+from neighbour_clients import Redis
+from patronus import Authority, Patronus, find_binary
+from redis_clients import SETTING, make_token
+from systems import end_with_parent
 
 KEYS = 10_000
+SECONDS = 2
 # Workload, clients, and further options of patronus-load.
-LOADS = (("patronus-write", 64, []), ("patronus-write", 1, []), ("patronus-write", 64, ["--new-keys", str(KEYS)]),
-         ("patronus-read", 64, []), ("patronus-read", 1, []))
-SECONDS = 3
-REDIS_REQUESTS = 40_000
+LOADS = (("patronus-write", 64, ["--each-key-once"]), ("etcd-grpc-write", 64, ["--each-key-once"]),
+         *((f"{protocol}-{op}", clients, ["--seconds", str(SECONDS if clients > 1 else 1)])
+           for protocol in ("patronus", "etcd-grpc") for op in ("write", "read") for clients in (64, 1)),
+         ("patronus-write", 64, ["--seconds", str(SECONDS), "--new-keys", str(KEYS)]))
+VALUE = "v" * 200
+# Each @ is one of so many numbers. The first commands write enough for several checkpoints, and some of their keys expire.
+COMMANDS = (("SET session:@ VALUE EX 7200", 10**9, 300_000), ("SET short:@ v PX 2000", 10**9, 20_000), ("SET key:@ VALUE", KEYS, 100_000),
+            *((words, KEYS, 40_000) for words in (
+                "GET key:@", "INCR count:@", "EXPIRE key:@ 7200", "DEL count:@", "HSET hash field:@ VALUE", "HGET hash field:@",
+                "LPUSH list VALUE", "RPOP list", "SADD set member:@", "ZADD zset @ member:@", "XADD stream * f v")))
+# The compiler makes what the profile doesn't show small rather than fast, and these must not hold up other clients.
+LARGE_COMMANDS = ("HGETALL hash", "SMEMBERS set", "ZRANGE zset 0 -1 WITHSCORES", "XRANGE stream - +", "SCAN 0 COUNT 10000 MATCH *9",
+                  "ZUNIONSTORE both 2 zset set", "ZREMRANGEBYRANK both 0 -2", "SORT set ALPHA STORE sorted", "LRANGE sorted 0 -1")
 
 
 def parse_arguments() -> argparse.Namespace:
@@ -39,30 +51,45 @@ class Training:
         self.profile = arguments.profile
         self.load = find_binary("patronus-load", "PATRONUS_LOAD", "run `make build-optimised`")
         self.directory = Path(tempfile.mkdtemp(prefix="training-", dir=self.profile.parent)).resolve()
+        # Nodes speak TLS with each other, as in production. The load generators speak none.
+        authority = Authority(find_binary("patronusctl", "PATRONUSCTL"), self.directory / "tls")
         self.cluster = Patronus(str(arguments.program.resolve()), self.directory,
-                                [redis_clients.SETTING, "PATRONUS_DRAIN_GRACE=0s", "LLVM_PROFILE_FILE={data}-%p.profraw"])
+                                [SETTING, "PATRONUS_LISTEN_PLAIN=127.0.0.1:{port}", "PATRONUS_ETCD_ADDR=127.0.0.1:{port}",
+                                 "PATRONUS_DRAIN_GRACE=0s", "LLVM_PROFILE_FILE={data}-%p.profraw"], authority=authority)
+
+    def addresses(self, setting: str) -> list[str]:
+        return [node.environment[setting] for node in self.cluster.nodes]
 
     def run(self) -> None:
         cluster = self.cluster
         cluster.start()
-        fill(self.load, "patronus-write", cluster, KEYS, 120)
         for workload, clients, options in LOADS:
             say(f"training: {workload} by {clients} clients")
-            run_load(self.load, workload, cluster, cluster.addresses,
-                     ["--keys", str(KEYS), "--clients", str(clients), "--seconds", str(SECONDS), *options], 120)
-        say("training: Redis clients")
-        credentials = ["-a", redis_clients.make_token(cluster)]
-        for command in ("SET", "GET"):
-            for node in cluster.nodes:
-                redis_clients.RedisComparison.benchmark(command, node.environment["PATRONUS_REDIS_ADDR"], credentials,
-                                                        REDIS_REQUESTS)
-        # What the profile doesn't show is compiled for size, and a start must not become slower.
+            addresses = self.addresses("PATRONUS_ETCD_ADDR" if "grpc" in workload else "PATRONUS_LISTEN_PLAIN")
+            run_load(self.load, workload, cluster, addresses, ["--keys", str(KEYS), "--clients", str(clients), *options], 120)
+        self.run_redis_clients(make_token(cluster))
         say("training: a restart")
         cluster.nodes[0].stop()
         cluster.nodes[0].start()
         cluster.wait_for("the node to be back", cluster.is_settled, 120)
         cluster.stop()
         self.merge(len(cluster.nodes) + 1)
+
+    def run_redis_clients(self, token: str) -> None:
+        addresses = self.addresses("PATRONUS_REDIS_ADDR")
+        for number, (text, numbers, count) in enumerate(COMMANDS):
+            say(f"training: {text}")
+            words = text.replace("@", "__rand_int__").replace("VALUE", VALUE).split()
+            for pipeline, requests in ((16, count), (1, count // 10)):
+                port = addresses[(number + pipeline) % len(addresses)].rpartition(":")[2]
+                line = ["redis-benchmark", "-q", "-p", port, "-a", token, "-r", str(numbers), "-n", str(requests), "-P", str(pipeline)]
+                done = subprocess.run([*line, *words], capture_output=True, text=True, timeout=600, preexec_fn=end_with_parent)
+                if done.returncode != 0:
+                    raise BenchError(f"redis-benchmark {text}: {done.stderr.strip()}")
+        say("training: large commands")
+        client = Redis(addresses[0], token)
+        for text in LARGE_COMMANDS * 10:
+            client.do(*text.split())
 
     def merge(self, processes: int) -> None:
         """A node writes its profile when it ends in order."""
