@@ -14,7 +14,8 @@ namespace patronus {
   int64_t number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return std::to_string(number) == text ? std::optional(number) : std::nullopt;
+  const bool is_padded = text.starts_with("-0") || (text.size() > 1 && text.front() == '0');
+  return is_padded ? std::nullopt : std::optional(number);
 }
 
 }  // namespace patronus
