@@ -87,6 +87,11 @@ class GrpcProtocol final : public Protocol {
   GrpcProtocol(const Options& options, const Target& target, const Values& values)
       : values_(values), authority_(target.authority()) {
     for (const std::string& line : options.headers) {
+      // As etcd's own client does. HPACK then sends the token once for a connection.
+      if (constexpr std::string_view kBearer = "Authorization: Bearer "; line.starts_with(kBearer)) {
+        metadata_.emplace_back("token", line.substr(kBearer.size()));
+        continue;
+      }
       const std::size_t colon = line.find(':');
       metadata_.emplace_back(line.substr(0, colon),
                              line.substr(std::min(line.find_first_not_of(' ', colon + 1), line.size())));
