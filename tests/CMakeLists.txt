@@ -42,7 +42,7 @@ patronus_tests(core/snapshot test_driver_headers patronus_core)
 patronus_tests(core/node test_driver_headers patronus_driver patronus_sim_scripts)
 set(SERVED patronus_driver patronus_secrets patronus_sim_crypto patronus_sim_scripts)
 patronus_tests(io/base test_headers patronus_io_base patronus_json)
-patronus_tests(io/protocols test_headers patronus_redis patronus_secrets patronus_tls patronus_websocket patronus_sim_crypto)
+patronus_tests(io/protocols test_headers patronus_grpc patronus_redis patronus_secrets patronus_tls patronus_websocket patronus_sim_crypto)
 patronus_tests(io/storage test_driver_headers patronus_objects patronus_loop patronus_secrets)
 set_source_files_properties(io/storage/archive/archive_fixtures_test.cpp
   PROPERTIES COMPILE_DEFINITIONS PATRONUS_FIXTURES="${CMAKE_CURRENT_SOURCE_DIR}/fixtures")

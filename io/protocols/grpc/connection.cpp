@@ -375,6 +375,8 @@ std::string Connection::take_output(size_t enough) {
       output.reserve(std::min(enough, static_cast<size_t>(size) + output_bytes_ + kUsualFramingBytes));
     output += text_of(bytes, static_cast<size_t>(size));
   }
+  // Flow control may have held the responses back, and a socket's queue counts only the size.
+  if (output.capacity() > 2 * (output.size() + kUsualFramingBytes)) output.shrink_to_fit();
   return output;
 }
 
