@@ -109,6 +109,10 @@ struct AnyRoute {
   void (*translate)(http::Response&) = nullptr;
 };
 
+[[nodiscard]] constexpr bool has_namespace(std::string_view path) {
+  return path.find("/{namespace}") != std::string_view::npos;
+}
+
 struct Operation {
   AnyRoute route = {};                 // a row that no program of ours calls may have the next two instead
   http::Method method = route.method;  // GET includes HEAD
@@ -135,7 +139,7 @@ struct Operation {
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
   Handler handler = {};
   void (*translate)(http::Response&) = route.translate;
-  bool names_namespace = path.find("/{namespace}") != std::string_view::npos;
+  bool names_namespace = has_namespace(path);
 
   [[nodiscard]] Schema schema_of(const Result& result) const {
     const bool is_answer =

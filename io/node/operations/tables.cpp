@@ -57,6 +57,7 @@ Operation like(Operation row, const AnyRoute& route, std::string_view id, std::s
                Handler handler) {
   row.route = route;
   row.path = route.path;
+  row.names_namespace = has_namespace(row.path);
   row.id = id;
   row.summary = summary;
   if (route.body != nullptr) row.body.schema = object(*route.body);
