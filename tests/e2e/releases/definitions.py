@@ -14,7 +14,7 @@ FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "
         "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kGrowthStep", "kFetchedAhead",
         "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax",
         "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork",
-        "kRowNumbersBytesMax", "kUsualNumbersBytes"}
+        "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep"}
 NEVER_ENCODED = {"EditOutcome"}
 
 COMMENT = re.compile(r"//.*")

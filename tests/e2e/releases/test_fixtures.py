@@ -11,7 +11,7 @@ from archived import SECRET
 from case import main
 from client import Client
 from cluster import ADMIN, PASSWORD, ROOT, Cluster, Node
-from definitions import definitions
+from definitions import FREE, definitions
 from fixtures import FIXTURES, NEXT, Fixture, contains
 from offsite import restore
 from operators import Ctl, Operator
@@ -128,7 +128,7 @@ class Fixtures(Ctl):
     def test_limits_and_numbers_are_those_of_their_versions(self) -> None:
         now = set(definitions(ROOT))
         for release in LATER:
-            pinned = set((FIXTURES / release / "definitions.txt").read_text().splitlines())
+            pinned = {line for line in (FIXTURES / release / "definitions.txt").read_text().splitlines() if line.split()[0] not in FREE}
             self.assertEqual(sorted(pinned - now), [], f"of {release}; see 'A change of a format' in ARCHITECTURE.md")
         self.assertEqual(sorted(now - pinned), [], "these are new; run make fixtures")
 
