@@ -227,7 +227,9 @@ void compare_entries(Walk& old, Walk& made, const Tree::DiffVisitor& visit) {
   const int order = old.has_ended() ? 1 : made.has_ended() ? -1 : was.key.compare(is.key);
   if (order < 0) visit(was.key, was.value, std::nullopt);
   if (order > 0) visit(is.key, std::nullopt, is.value);
-  if (order == 0 && was.value != is.value) visit(is.key, was.value, is.value);
+  // A leaf that both trees share may have a large value.
+  const bool is_shared = was.value.data() == is.value.data() && was.value.size() == is.value.size();
+  if (order == 0 && !is_shared && was.value != is.value) visit(is.key, was.value, is.value);
   if (order <= 0) old.skip_entry();
   if (order >= 0) made.skip_entry();
 }
