@@ -192,8 +192,8 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
 }
 
 void Keys::follow_collection(const KeyView& old, const KeyView& made) {
-  const uint64_t old_id = old.is_collection() ? CollectionHead::of(old.head).id : 0;
-  const uint64_t made_id = made.is_collection() ? CollectionHead::of(made.head).id : 0;
+  const uint64_t old_id = old.is_collection() ? CollectionHead::id_of(old.head) : 0;
+  const uint64_t made_id = made.is_collection() ? CollectionHead::id_of(made.head) : 0;
   if (old_id == made_id && old.type == made.type) return;
   if (old.is_collection()) elements_.refer(old_id, old.type, false);
   if (made.is_collection()) elements_.refer(made_id, made.type, true);
