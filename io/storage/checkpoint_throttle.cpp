@@ -23,7 +23,7 @@ Duration CheckpointThrottle::delay(const UnderWay& checkpoint, Instant now) cons
   const Duration elapsed = now - checkpoint.began;
   const bool is_late =
       elapsed >= limits::kCheckpointSpreadTime || checkpoint.log_bytes >= limits::kCheckpointSpreadLogBytes;
-  const bool is_idle = !last_write_ || now - *last_write_ > limits::kCheckpointDelayMax;
+  const bool is_idle = !last_write_ || now - *last_write_ > limits::kCheckpointIdleTime;
   if (is_late || is_idle) return {};
   if (checkpoint.log_bytes <= limits::kCheckpointDelayLogBytes) return limits::kCheckpointDelayMax;
   // On a faster machine the log grows faster, and the checkpoint must keep up with it.

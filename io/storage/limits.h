@@ -31,6 +31,7 @@ inline constexpr size_t kQuarantinedMax = 4;  // damaged data directories that a
 // While clients write, each piece of a checkpoint waits for as long as the log needs to grow by some bytes.
 inline constexpr size_t kCheckpointDelayLogBytes = 48 * kKiB;
 inline constexpr Duration kCheckpointDelayMax = 10ms;
+inline constexpr Duration kCheckpointIdleTime = 100ms;  // without a write, after which pieces don't wait
 // After either of these, the rest is written at full speed. The checkpoint must end before the next is due.
 inline constexpr Duration kCheckpointSpreadTime = 8s;
 inline constexpr size_t kCheckpointSpreadLogBytes = kCheckpointBytes / 8 * 7;

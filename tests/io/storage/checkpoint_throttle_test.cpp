@@ -38,7 +38,8 @@ TEST_F(CheckpointThrottleTest, PiecesWaitOnlyWhileClientsWrite) {
   EXPECT_EQ(after(1ms, 0), 0ms);
   EXPECT_EQ(after(1ms, 0), 0ms);
   EXPECT_EQ(after(1ms, 500), limits::kCheckpointDelayMax);
-  EXPECT_EQ(after(limits::kCheckpointDelayMax + 1ms, 0), 0ms);
+  EXPECT_EQ(after(limits::kCheckpointIdleTime, 0), limits::kCheckpointDelayMax);
+  EXPECT_EQ(after(1ms, 0), 0ms);
 }
 
 TEST_F(CheckpointThrottleTest, TheFasterTheLogGrowsTheShorterTheyWait) {
