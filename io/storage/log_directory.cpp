@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 #include <filesystem>
+#include <utility>
 #include <vector>
 
 #include "core/wal/judgement.h"
@@ -53,7 +54,7 @@ std::optional<std::string> load_segments(const std::string& directory, std::vect
 // such pages as clean, so a sync alone wouldn't write them. The rest of the segment is filled with zeros, so
 // that parts of a torn batch can never look like a later one.
 std::optional<std::string> settle(const std::string& directory, const wal::Position& position,
-                                  const std::vector<LoadedSegment>& loaded) {
+                                  std::vector<LoadedSegment>&& loaded) {
   const uint64_t last = loaded.back().segment;
   for (uint64_t segment = last; segment > position.segment; --segment) {
     if (::unlink(segment_path(directory, segment).c_str()) != 0 && errno != ENOENT) {
@@ -63,7 +64,8 @@ std::optional<std::string> settle(const std::string& directory, const wal::Posit
   std::variant<File, std::string> opened = File::open(segment_path(directory, position.segment), O_RDWR);
   if (auto* error = std::get_if<std::string>(&opened)) return *error;
   auto& file = std::get<File>(opened);
-  std::string content = loaded[position.segment - loaded.front().segment].bytes.substr(0, position.offset);
+  std::string& content = loaded[position.segment - loaded.front().segment].bytes;
+  content.resize(position.offset);
   content.resize(segment_bytes(), '\0');
   if (auto error = file.write_at(0, content)) return error;
   if (auto error = file.sync_data()) return error;
@@ -119,7 +121,7 @@ std::optional<std::string> read_log(LogDirectory& directory, Incarnation fresh) 
       return create_segment(directory.path, fresh, directory.recovered.position);
     case wal::Verdict::kTorn:
     case wal::Verdict::kWhole:
-      return settle(directory.path, directory.recovered.position, loaded);
+      return settle(directory.path, directory.recovered.position, std::move(loaded));
   }
   return std::nullopt;
 }
