@@ -51,5 +51,6 @@ inline constexpr Version kUnscopedLeases = 3;  // any writer ends a lease of ver
 inline constexpr Version kApplications = 3;    // applications own namespaces, tokens and login rules
 inline constexpr Version kBalancers = 3;       // enrolled load balancers; invitations with a kind and a count
 inline constexpr Version kEvents = 3;          // a history of findings, and notifications of them
+inline constexpr Version kSortedRuns = 3;      // the checkpoint store appends rows instead of replacing them
 
 }  // namespace patronus::protocol

@@ -12,63 +12,16 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/bytes.h"
-#include "core/base/crc32c.h"
+#include "core/base/protocol.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
 
 namespace patronus {
 namespace {
 
-constexpr uint32_t kFormat = 1;
-constexpr uint32_t kFormatWithVersion = 3;  // 2 was the first release's
 constexpr const char* kRowsName = "rows";
 constexpr const char* kAboutName = "about";
 constexpr std::string_view kAboutKey = "about";
-
-MDB_val value_of(std::string_view bytes) { return {bytes.size(), const_cast<char*>(bytes.data())}; }
-std::string_view view(const MDB_val& value) {
-  return {static_cast<const char*>(value.mv_data), value.mv_size};
-}
-
-std::string encode_about(const CheckpointInfo& about) {
-  std::string bytes;
-  Writer out(bytes);
-  out.u32(about.end.version > protocol::kOldest ? kFormatWithVersion : kFormat);
-  out.u64(about.incarnation.value);
-  encode(out, about.end);
-  out.u64(about.rows);
-  out.boolean(about.installed);
-  out.u32(crc32c(bytes));
-  return bytes;
-}
-
-std::optional<CheckpointInfo> decode_about(std::string_view bytes) {
-  if (bytes.size() < 4 ||
-      Reader(bytes.substr(bytes.size() - 4)).u32() != crc32c(bytes.substr(0, bytes.size() - 4)))
-    return std::nullopt;
-  Reader in(bytes.substr(0, bytes.size() - 4));
-  CheckpointInfo about;
-  const uint32_t format = in.u32();
-  if (format != kFormat && format != kFormatWithVersion) in.fail();
-  about.incarnation = Incarnation{in.u64()};
-  about.end = decode_checkpoint_end(in, format == kFormatWithVersion);
-  about.rows = in.u64();
-  about.installed = in.boolean();
-  if (!in.done()) return std::nullopt;
-  return about;
-}
-
-// True if it is intact, and of a format or a cluster's version that this program can't read.
-bool is_foreign(std::string_view bytes) {
-  Reader in(bytes);
-  const bool whole = bytes.size() > 4 && Reader(bytes.substr(bytes.size() - 4)).u32() ==
-                                             crc32c(bytes.substr(0, bytes.size() - 4));
-  const std::optional<CheckpointInfo> about = decode_about(bytes);
-  if (about) return about->end.version > protocol::kNewest;
-  const uint32_t format = in.u32();
-  return whole && format > kFormat && format != kFormatWithVersion;
-}
 
 size_t bytes_of_pages(MDB_env* environment) {
   MDB_envinfo info{};
@@ -98,36 +51,6 @@ bool is_at(const std::string& path, MDB_env* environment) {
          ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
 }
 
-using Cursor = std::unique_ptr<MDB_cursor, void (*)(MDB_cursor*)>;
-
-// Writes or deletes a row. `flags` are those of mdb_cursor_put(). Returns LMDB's error, or 0.
-int write_row(MDB_cursor* cursor, const Row& row, unsigned flags) {
-  MDB_val key = value_of(row.key);
-  if (!row.value) {
-    const int code = mdb_cursor_get(cursor, &key, nullptr, MDB_SET);
-    if (code != 0) return code == MDB_NOTFOUND ? 0 : code;
-    return mdb_cursor_del(cursor, 0);
-  }
-  MDB_val value{row.value->size(), nullptr};
-  if (const int code = mdb_cursor_put(cursor, &key, &value, MDB_RESERVE | flags)) return code;
-  auto* place = static_cast<char*>(value.mv_data);
-  std::memcpy(place, row.value->head.data(), row.value->head.size());
-  const std::string_view tail = row.value->tail.view();
-  if (!tail.empty()) std::memcpy(place + row.value->head.size(), tail.data(), tail.size());
-  return 0;
-}
-
-// Most rows come in the order of their keys, and a cursor first looks at the page of the row before.
-int write_rows(MDB_txn* transaction, MDB_dbi table, const std::vector<Row>& rows, unsigned flags) {
-  MDB_cursor* opened = nullptr;
-  if (const int code = mdb_cursor_open(transaction, table, &opened)) return code;
-  const Cursor cursor(opened, mdb_cursor_close);
-  for (const Row& row : rows) {
-    if (const int code = write_row(cursor.get(), row, flags)) return code;
-  }
-  return 0;
-}
-
 // LMDB's table of free pages: a list under each transaction that freed some, with its length first.
 constexpr MDB_dbi kFreePages = 0;
 
@@ -140,6 +63,11 @@ bool is_damage(int code) {
 
 // Some errors mean a full disk. LMDB reports a write that a full disk cut short as EIO (mdb_page_flush).
 CheckpointError CheckpointStore::error(std::string_view what, int code) const {
+  if (code == kDamagedRun) return damaged("a block of its rows is missing or has a wrong checksum");
+  if (code == kDamagedDescription)
+    return {CheckpointFault::kDamaged, "the checkpoint " + path_ + " does not say what it holds"};
+  if (code == kLaterDescription)
+    return {CheckpointFault::kNewer, "a later version of patronusd has written the checkpoint " + path_};
   const bool full =
       code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT || code == EMFILE || code == ENFILE ||
       (code == EIO && (has_less_room(path_, limits::kCheckpointSpareBytes) || is_over_quota(path_)));
@@ -155,7 +83,7 @@ std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags,
   if (const int code = mdb_env_create(&environment)) return error("prepare", code);
   environment_.reset(environment);
   mdb_env_set_mapsize(environment, map_bytes_);
-  mdb_env_set_maxdbs(environment, 2);
+  mdb_env_set_maxdbs(environment, 3);
   // MDB_NOTLS: a reader belongs to its transaction, not to a thread.
   if (const int code = mdb_env_open(environment, path_.c_str(), MDB_NOSUBDIR | MDB_NOTLS | flags, 0600))
     return error("open", code);
@@ -168,13 +96,25 @@ std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags,
   return std::nullopt;
 }
 
+// The transaction is committed, so a full disk must not make the caller repeat it. The next one tries again.
+std::optional<CheckpointError> CheckpointStore::lengthen() {
+  const int code = lengthen_file(environment_.get());
+  if (code == 0) return std::nullopt;
+  CheckpointError failed = error("lengthen", code);
+  return failed.fault == CheckpointFault::kFull ? std::nullopt : std::optional(std::move(failed));
+}
+
+uint64_t CheckpointStore::file_bytes() const { return bytes_of_pages(environment_.get()); }
+
 bool CheckpointStore::is_short() const {
+  // In this order, since another process may be adding pages.
+  const uint64_t needed = file_bytes();
   struct stat file{};
-  return ::stat(path_.c_str(), &file) == 0 &&
-         static_cast<size_t>(file.st_size) < bytes_of_pages(environment_.get());
+  return ::stat(path_.c_str(), &file) == 0 && static_cast<uint64_t>(file.st_size) < needed;
 }
 
 std::optional<CheckpointError> CheckpointStore::open_tables(bool read_only) {
+  if (!read_only && is_declared_full(path_)) return error("open", ENOSPC);
   Transaction transaction;
   if (auto failed = start(read_only, transaction)) return failed;
   for (const auto& [name, handle] : {std::pair(kRowsName, &rows_), std::pair(kAboutName, &about_)}) {
@@ -202,7 +142,12 @@ std::variant<CheckpointStore, CheckpointError> CheckpointStore::open_to_read(con
 }
 
 void CheckpointStore::release_memory() {
-  if (environment_ && !in_transaction() && is_at(path_, environment_.get()) && !is_short()) (void)reopen();
+  if (environment_ && is_at(path_, environment_.get()) && !is_short()) (void)reopen();
+}
+
+void CheckpointStore::open_replacement() {
+  *this = CheckpointStore(path_, map_bytes_);
+  (void)reopen();
 }
 
 std::optional<CheckpointError> CheckpointStore::reopen() {
@@ -215,7 +160,6 @@ std::optional<CheckpointError> CheckpointStore::reopen() {
 
 std::optional<CheckpointError> CheckpointStore::start(bool read_only, Transaction& transaction) {
   if (auto failed = environment_ ? std::nullopt : reopen()) return failed;
-  if (!read_only && is_declared_full(path_)) return error("begin with", ENOSPC);
   MDB_txn* begun = nullptr;
   if (const int code = mdb_txn_begin(environment_.get(), nullptr, read_only ? MDB_RDONLY : 0U, &begun))
     return error("begin with", code);
@@ -223,42 +167,91 @@ std::optional<CheckpointError> CheckpointStore::start(bool read_only, Transactio
   return std::nullopt;
 }
 
-std::variant<std::optional<CheckpointInfo>, CheckpointError> CheckpointStore::about() {
-  Transaction transaction;
-  if (auto failed = start(true, transaction)) return *failed;
-  MDB_val key = value_of(kAboutKey);
-  MDB_val value{};
-  const int code = mdb_get(transaction.get(), about_, &key, &value);
-  MDB_stat rows{};
-  if (const int failed = mdb_stat(transaction.get(), rows_, &rows)) return error("read", failed);
-  const CheckpointError damaged{CheckpointFault::kDamaged,
-                                "the checkpoint " + path_ + " does not say what it holds"};
-  if (code == MDB_NOTFOUND) {
-    if (rows.ms_entries > 0) return damaged;
-    return std::optional<CheckpointInfo>();
-  }
-  if (code != 0) return error("read", code);
-  if (is_foreign(view(value)))
-    return CheckpointError{CheckpointFault::kNewer,
-                           "a later version of patronusd has written the checkpoint " + path_};
-  std::optional<CheckpointInfo> about = decode_about(view(value));
-  if (!about || about->rows != rows.ms_entries) return damaged;
-  return about;
-}
-
-std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row) {
+std::optional<CheckpointError> CheckpointStore::look(const Work& work) {
   Transaction transaction;
   if (auto failed = start(true, transaction)) return failed;
+  RunBlocks blocks(transaction.get());
+  if (blocks.error() == 0) blocks.note(work(transaction.get(), blocks));
+  return blocks.error() == 0 ? std::nullopt : std::optional(error("read", blocks.error()));
+}
+
+int CheckpointStore::describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description) const {
+  MDB_val key = lmdb_value(kAboutKey);
+  MDB_val value{};
+  if (const int code = mdb_get(transaction, about_, &key, &value)) return code == MDB_NOTFOUND ? 0 : code;
+  description = decode_description(lmdb_view(value));
+  if (description) return description->info.end.version > protocol::kNewest ? kLaterDescription : 0;
+  return is_foreign_description(lmdb_view(value)) ? kLaterDescription : kDamagedDescription;
+}
+
+int CheckpointStore::put_description(MDB_txn* transaction, const CheckpointDescription& description) const {
+  const std::string bytes = encode_description(description);
+  MDB_val key = lmdb_value(kAboutKey);
+  MDB_val value = lmdb_value(bytes);
+  return mdb_put(transaction, about_, &key, &value, 0);
+}
+
+std::variant<std::optional<CheckpointInfo>, CheckpointError> CheckpointStore::about() {
+  std::optional<CheckpointDescription> description;
+  const auto check = [&](MDB_txn* transaction, RunBlocks&) {
+    MDB_stat rows{};
+    if (const int code = describe(transaction, description)) return code;
+    if (const int code = mdb_stat(transaction, rows_, &rows)) return code;
+    return rows.ms_entries == (description ? description->info.rows : 0) ? 0 : kDamagedDescription;
+  };
+  if (auto failed = look(check)) return std::move(*failed);
+  return description ? std::optional(description->info) : std::nullopt;
+}
+
+int CheckpointStore::read_table(MDB_txn* transaction, const ReadRow& row,
+                                std::optional<std::string>& reason) const {
   MDB_cursor* opened = nullptr;
-  if (const int code = mdb_cursor_open(transaction.get(), rows_, &opened)) return error("read", code);
-  const Cursor cursor(opened, mdb_cursor_close);
+  if (const int code = mdb_cursor_open(transaction, rows_, &opened)) return code;
+  const LmdbCursor cursor(opened, mdb_cursor_close);
   MDB_val key{};
   MDB_val value{};
   int code = mdb_cursor_get(cursor.get(), &key, &value, MDB_FIRST);
   for (; code == 0; code = mdb_cursor_get(cursor.get(), &key, &value, MDB_NEXT)) {
-    if (const std::optional<std::string> reason = row(view(key), view(value))) return damaged(*reason);
+    reason = row(lmdb_view(key), lmdb_view(value));
+    if (reason) break;
   }
-  return code == MDB_NOTFOUND ? std::nullopt : std::optional(error("read", code));
+  return code == MDB_NOTFOUND ? 0 : code;
+}
+
+std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row) {
+  std::optional<std::string> reason;
+  const auto read_all = [&](MDB_txn* transaction, RunBlocks& blocks) {
+    std::optional<CheckpointDescription> description;
+    if (const int code = describe(transaction, description)) return code;
+    if (!description || !description->set) return read_table(transaction, row, reason);
+    for (RunMerge merge(blocks, description->set->runs); !merge.is_done(); merge.advance(blocks)) {
+      const std::optional<std::string_view> value = merge.value(blocks);
+      if (value && blocks.error() == 0) reason = row(merge.key(), *value);
+      if (reason) break;
+    }
+    return 0;
+  };
+  if (auto failed = look(read_all)) return failed;
+  return reason ? std::optional(damaged(*reason)) : std::nullopt;
+}
+
+void CheckpointStore::touch_all() {
+  const auto touch_row = [](std::string_view key, std::string_view value) -> std::optional<std::string> {
+    touch_pages(key);
+    touch_pages(value);
+    return std::nullopt;
+  };
+  (void)look([&](MDB_txn* transaction, RunBlocks& blocks) {
+    std::optional<CheckpointDescription> description;
+    std::optional<std::string> reason;
+    (void)describe(transaction, description);
+    (void)read_table(transaction, touch_row, reason);
+    if (description && description->set) {
+      for (const SortedRun& run : description->set->runs) blocks.touch(run);
+    }
+    (void)blocks.ids();
+    return 0;
+  });
 }
 
 bool CheckpointStore::has_whole_free_lists() {
@@ -268,7 +261,7 @@ bool CheckpointStore::has_whole_free_lists() {
   if (start(true, transaction)) return false;
   MDB_cursor* opened = nullptr;
   if (mdb_cursor_open(transaction.get(), kFreePages, &opened) != 0) return false;
-  const Cursor cursor(opened, mdb_cursor_close);
+  const LmdbCursor cursor(opened, mdb_cursor_close);
   MDB_val key{};
   MDB_val list{};
   int code = mdb_cursor_get(cursor.get(), &key, &list, MDB_FIRST);
@@ -283,48 +276,6 @@ bool CheckpointStore::has_whole_free_lists() {
     if (!is_whole) return false;
   }
   return code == MDB_NOTFOUND;
-}
-
-std::optional<CheckpointError> CheckpointStore::begin() {
-  // A process that was killed while it read the file would keep all pages that are freed later from being
-  // used.
-  if (environment_) mdb_reader_check(environment_.get(), nullptr);
-  return start(false, transaction_);
-}
-
-std::optional<CheckpointError> CheckpointStore::write(const std::vector<Row>& rows) {
-  const int code = write_rows(transaction_.get(), rows_, rows, 0);
-  if (code == 0) return std::nullopt;
-  abandon();
-  return error("write", code);
-}
-
-// With MDB_APPEND, LMDB fills its pages instead of splitting each in the middle.
-std::optional<CheckpointError> CheckpointStore::fill(const std::vector<Row>& rows) {
-  Transaction transaction;
-  if (auto failed = start(false, transaction)) return failed;
-  if (const int code = write_rows(transaction.get(), rows_, rows, MDB_APPEND)) return error("write", code);
-  if (const int code = mdb_txn_commit(transaction.release())) return error("write", code);
-  return std::nullopt;
-}
-
-std::optional<CheckpointError> CheckpointStore::settle(const CheckpointInfo& about) {
-  if (std::optional<CheckpointError> failed = begin()) return failed;
-  return commit(about.incarnation, about.end);
-}
-
-std::optional<CheckpointError> CheckpointStore::commit(Incarnation incarnation, const CheckpointEnd& end,
-                                                       bool installed) {
-  Transaction transaction = std::move(transaction_);
-  MDB_stat rows{};
-  if (const int code = mdb_stat(transaction.get(), rows_, &rows)) return error("write", code);
-  const std::string bytes = encode_about({incarnation, end, rows.ms_entries, installed});
-  MDB_val key = value_of(kAboutKey);
-  MDB_val value = value_of(bytes);
-  if (const int code = mdb_put(transaction.get(), about_, &key, &value, 0)) return error("write", code);
-  if (const int code = mdb_txn_commit(transaction.release())) return error("write", code);
-  if (const int code = lengthen_file(environment_.get())) return error("write", code);
-  return std::nullopt;
 }
 
 std::optional<CheckpointError> check_readable(const std::string& path, size_t map_bytes) {
@@ -343,13 +294,7 @@ std::optional<CheckpointError> check_readable(const std::string& path, size_t ma
     // the end.
     std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes, true);
     if (auto* checkpoint_store = std::get_if<CheckpointStore>(&opened)) {
-      uint32_t sum = 0;
-      (void)checkpoint_store->about();
-      (void)checkpoint_store->read(
-          [&sum](std::string_view key, std::string_view value) -> std::optional<std::string> {
-            sum = crc32c(key, crc32c(value, sum));
-            return std::nullopt;
-          });
+      checkpoint_store->touch_all();
       if (checkpoint_store->is_short() && !checkpoint_store->has_whole_free_lists()) ::_exit(1);
     }
     ::_exit(0);

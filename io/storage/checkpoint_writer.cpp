@@ -1,10 +1,15 @@
 #include "io/storage/checkpoint_writer.h"
 
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "core/base/assert.h"
 #include "io/storage/file.h"
+#include "io/storage/limits.h"
 #include "io/storage/snapshot_files.h"
 #include "io/storage/transfer_files.h"
 
@@ -21,7 +26,8 @@ CheckpointWriter::CheckpointWriter(std::string path, size_t map_bytes, Checkpoin
 
 void CheckpointWriter::submit(Checkpoint&& piece, Duration delay) {
   worker_.submit([&](Shared& shared) {
-    PATRONUS_ASSERT(!shared.submitted && !shared.done, "one piece at a time");
+    PATRONUS_ASSERT(!shared.submitted && (!shared.done || !shared.done->error.empty()),
+                    "one piece at a time");
     shared.submitted = std::move(piece);
     shared.not_before = std::chrono::steady_clock::now() + delay;
   });
@@ -36,7 +42,7 @@ void CheckpointWriter::run() {
     return shared.submitted || shared.wanted_transfer_copy || shared.wanted_snapshot ||
            !shared.copies.empty();
   };
-  while (!failed_ && worker_.wait(has_work)) {
+  while (!failed_ && (upkeep_at_ ? worker_.wait_until(*upkeep_at_, has_work) : worker_.wait(has_work))) {
     if (std::optional<Checkpoint> piece = worker_.take(&Shared::submitted)) {
       const auto not_before = worker_.locked([](const Shared& shared) { return shared.not_before; });
       if (std::chrono::steady_clock::now() >= not_before || rest_until(not_before)) take(std::move(*piece));
@@ -45,14 +51,14 @@ void CheckpointWriter::run() {
       worker_.publish([&](Shared& shared) { shared.made = std::move(made); });
     } else if (const auto snapshot = worker_.take(&Shared::wanted_snapshot)) {
       save(snapshot->first, snapshot->second);
+    } else if (const auto copies =
+                   worker_.locked([](Shared& shared) { return std::exchange(shared.copies, {}); });
+               !copies.empty()) {
+      for (const auto& copy : copies) copy();
     } else {
-      for (const auto& copy : worker_.locked([](Shared& shared) { return std::exchange(shared.copies, {}); }))
-        copy();
+      keep_up();
     }
   }
-  // LMDB requires that the thread that began a transaction ends it.
-  if (checkpoint_store_) checkpoint_store_->abandon();
-  if (fresh_) fresh_->abandon();
 }
 
 bool CheckpointWriter::rest_until(std::chrono::steady_clock::time_point time) {
@@ -60,9 +66,17 @@ bool CheckpointWriter::rest_until(std::chrono::steady_clock::time_point time) {
 }
 
 void CheckpointWriter::take(Checkpoint&& piece) {
-  const bool ends = piece.end.has_value();
-  pieces_.push_back(std::move(piece));
-  std::optional<CheckpointError> error = full_ ? std::nullopt : write(pieces_.back());
+  const std::optional<CheckpointEnd> end = piece.end;
+  for (const Row& row : piece.rows)
+    owed_bytes_ += limits::kFoldedForEachAppended * (row.key.size() + (row.value ? row.value->size() : 0));
+  if (piece.all) upkeep_at_.reset();
+  if (piece.all || !pieces_.empty()) pieces_.push_back(piece);
+  std::optional<CheckpointError> error;
+  if (!full_) {
+    error = write(std::move(piece));
+  } else if (pieces_.empty()) {
+    checkpoint_store_.add(std::move(piece.rows));
+  }
   if (error && error->fault != CheckpointFault::kFull) {
     failed_ = true;
     finish({error->text});
@@ -72,27 +86,80 @@ void CheckpointWriter::take(Checkpoint&& piece) {
     full_ = true;
     if (fresh_) drop_fresh();
   }
-  if (ends) {
-    if (full_ && !insist(std::move(error))) return;
+  if (end) {
+    if (full_ && !insist(std::move(error), *end)) return;
     full_ = false;
     pieces_.clear();
-    checkpoint_store_->release_memory();
+    checkpoint_store_.release_memory();
+    upkeep_at_ = std::chrono::steady_clock::now();
   }
   finish({});
+  catch_up();
 }
 
-std::optional<CheckpointError> CheckpointWriter::write(const Checkpoint& piece) {
+std::optional<CheckpointError> CheckpointWriter::write(Checkpoint&& piece) {
   if (piece.all) {
     if (std::optional<CheckpointError> error = begin_fresh()) return error;
   }
-  CheckpointStore& checkpoint_store = fresh_ ? *fresh_ : *checkpoint_store_;
-  if (!checkpoint_store.in_transaction()) {
-    if (std::optional<CheckpointError> error = checkpoint_store.begin()) return error;
+  CheckpointStore& checkpoint_store = fresh_ ? *fresh_ : checkpoint_store_;
+  if (auto error = checkpoint_store.is_writing() ? std::nullopt : checkpoint_store.begin()) {
+    checkpoint_store.add(std::move(piece.rows));
+    return error;
   }
-  if (std::optional<CheckpointError> error = checkpoint_store.write(piece.rows)) return error;
+  if (std::optional<CheckpointError> error = checkpoint_store.write(std::move(piece.rows))) return error;
   if (!piece.end) return std::nullopt;
   if (std::optional<CheckpointError> error = checkpoint_store.commit(incarnation_, *piece.end)) return error;
   return fresh_ ? take_over() : std::nullopt;
+}
+
+Folded CheckpointWriter::fold() {
+  owed_bytes_ -= std::min(owed_bytes_, limits::kRunStepBytes);
+  if (worker_.is_stopping()) return Folded::kNothing;
+  const std::variant<Folded, CheckpointError> folded = checkpoint_store_.fold();
+  const auto* error = std::get_if<CheckpointError>(&folded);
+  if (error == nullptr) return std::get<Folded>(folded);
+  upkeep_at_.reset();
+  // The rows are unchanged, but after an error of the disk they aren't trusted: the core writes them anew.
+  if (error->fault != CheckpointFault::kFull)
+    worker_.publish([&](Shared& shared) { shared.damage = error->text; });
+  return Folded::kNothing;
+}
+
+void CheckpointWriter::catch_up() {
+  // After a checkpoint there is always a step, which also tells whether the runs are too many.
+  Folded last = checkpoint_store_.is_writing() ? Folded::kStep : Folded::kTooLittle;
+  while (upkeep_at_ &&
+         (last == Folded::kTooLittle || (last == Folded::kStep && owed_bytes_ >= limits::kRunStepBytes)))
+    last = fold();
+  if (!upkeep_at_ || last == Folded::kNothing) owed_bytes_ = 0;
+}
+
+void CheckpointWriter::keep_up() {
+  const auto began = std::chrono::steady_clock::now();
+  if (fold() != Folded::kNothing) {
+    // The log has the disk for itself for as long as the step took.
+    const auto now = std::chrono::steady_clock::now();
+    upkeep_at_ = now + (now - began);
+  } else if (std::exchange(upkeep_at_, std::nullopt) && !checkpoint_store_.is_writing() &&
+             checkpoint_store_.should_be_rewritten()) {
+    rewrite();
+  }
+}
+
+// If the copy fails, the store stays as it is until the next checkpoint.
+void CheckpointWriter::rewrite() {
+  std::optional<CheckpointError> error = begin_fresh();
+  if (!error) error = checkpoint_store_.copy_to(*fresh_, [this] { return worker_.is_stopping().load(); });
+  if (error) {
+    checkpoint_store_.release_memory();
+    note_damage(*error);
+    worker_.notify();
+  } else {
+    error = take_over();
+    failed_ = error && error->fault != CheckpointFault::kFull;
+    if (failed_) finish({error->text});
+  }
+  if (error) drop_fresh();
 }
 
 // A damaged checkpoint store can't be emptied, since LMDB would follow its damaged pages. So the new rows go
@@ -116,43 +183,42 @@ std::optional<CheckpointError> CheckpointWriter::begin_fresh() {
   return std::nullopt;
 }
 
-// The new file is durable and complete; now it replaces the damaged one. The old lock file, with LMDB's
-// readers and transactions, is deleted.
+// The new file is durable and complete; now it replaces the other one. The old lock file, with LMDB's readers
+// and transactions, is deleted. The directory is opened first, so that nothing has changed if there are too
+// many open files.
 std::optional<CheckpointError> CheckpointWriter::take_over() {
   fresh_.reset();
-  checkpoint_store_.reset();
+  std::variant<File, std::string> directory =
+      File::open(path_.substr(0, path_.rfind('/') + 1), O_RDONLY | O_DIRECTORY);
+  if (auto* failed = std::get_if<std::string>(&directory))
+    return CheckpointError{is_want_of_descriptors() ? CheckpointFault::kFull : CheckpointFault::kFailed,
+                           std::move(*failed)};
   std::optional<std::string> failed = rename_file(fresh_path(), path_);
   if (!failed) failed = remove_file(path_ + "-lock");
   if (!failed) failed = remove_file(fresh_path() + "-lock");
-  if (!failed) failed = sync_directory(path_.substr(0, path_.rfind('/') + 1));
-  // If the only problem was too many open files, the whole checkpoint is repeated.
-  if (failed)
-    return CheckpointError{is_want_of_descriptors() ? CheckpointFault::kFull : CheckpointFault::kFailed,
-                           std::move(*failed)};
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path_, map_bytes_);
-  if (auto* error = std::get_if<CheckpointError>(&opened)) return std::move(*error);
-  checkpoint_store_.emplace(std::move(std::get<CheckpointStore>(opened)));
+  if (!failed && ::fsync(std::get<File>(directory).fd()) != 0)
+    failed = error_text("sync", std::get<File>(directory).path());
+  if (failed) return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
+  checkpoint_store_.open_replacement();
   return std::nullopt;
 }
 
-// Opens the environment again, since LMDB refuses to continue after a failed write.
-std::optional<CheckpointError> CheckpointWriter::write_all() {
-  if (!pieces_.front().all) {
-    checkpoint_store_.reset();
-    std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path_, map_bytes_);
-    if (auto* error = std::get_if<CheckpointError>(&opened)) return std::move(*error);
-    checkpoint_store_.emplace(std::move(std::get<CheckpointStore>(opened)));
+std::optional<CheckpointError> CheckpointWriter::try_again(const CheckpointEnd& end) {
+  if (pieces_.empty()) {
+    // A fold frees pages within the file.
+    while (fold() != Folded::kNothing) continue;
+    return checkpoint_store_.commit(incarnation_, end);
   }
   for (const Checkpoint& piece : pieces_) {
-    std::optional<CheckpointError> error = write(piece);
+    std::optional<CheckpointError> error = write(Checkpoint(piece));
     if (!error) continue;
-    if (fresh_) drop_fresh();
+    drop_fresh();
     return error;
   }
   return std::nullopt;
 }
 
-bool CheckpointWriter::insist(std::optional<CheckpointError> failed) {
+bool CheckpointWriter::insist(std::optional<CheckpointError> failed, const CheckpointEnd& end) {
   // If an earlier piece failed, time has passed already while the other pieces arrived: try at once.
   while (true) {
     if (failed) {
@@ -174,7 +240,7 @@ bool CheckpointWriter::insist(std::optional<CheckpointError> failed) {
       });
       if (!rest_until(std::chrono::steady_clock::now() + retry_)) return false;
     }
-    failed = write_all();
+    failed = try_again(end);
     if (!failed) return true;
   }
 }
@@ -207,8 +273,8 @@ void CheckpointWriter::copy(std::string path, std::function<void(const SnapshotM
 
 SnapshotMade CheckpointWriter::make(const std::string& path) {
   std::variant<Snapshot, CheckpointError> made =
-      write_transfer_copy(*checkpoint_store_, path, [this] { return worker_.is_stopping().load(); });
-  checkpoint_store_->release_memory();
+      write_transfer_copy(checkpoint_store_, path, [this] { return worker_.is_stopping().load(); });
+  checkpoint_store_.release_memory();
   SnapshotMade result;
   if (auto* error = std::get_if<CheckpointError>(&made)) {
     note_damage(*error);
@@ -230,8 +296,8 @@ std::optional<SnapshotAnswer> CheckpointWriter::take_snapshot() { return worker_
 
 void CheckpointWriter::save(const std::string& directory, uint64_t ticket) {
   std::variant<SnapshotInfo, CheckpointError> saved =
-      save_snapshot(*checkpoint_store_, directory, [this] { return worker_.is_stopping().load(); });
-  checkpoint_store_->release_memory();
+      save_snapshot(checkpoint_store_, directory, [this] { return worker_.is_stopping().load(); });
+  checkpoint_store_.release_memory();
   SnapshotAnswer answer;
   answer.ticket = ticket;
   if (auto* error = std::get_if<CheckpointError>(&saved)) {

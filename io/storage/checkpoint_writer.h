@@ -1,5 +1,6 @@
 // Writes checkpoints to the checkpoint store on its own thread, piece by piece. If the disk is full, it
 // retries until the checkpoint is written; the log isn't compacted until then. Any other error is final.
+// Between pieces and checkpoints it folds the store's runs.
 #pragma once
 
 #include <chrono>
@@ -37,10 +38,10 @@ class CheckpointWriter {
 
   // Writes a piece, after this delay. Submit the next one only after take_done() has returned a result.
   void submit(Checkpoint&& piece, Duration delay = {});
-  // The result of the submitted piece; nullopt while it is being written.
+  // The result of the submitted piece; nullopt while it is being written. An error can come at any time.
   [[nodiscard]] std::optional<Done> take_done();
-  // How many pieces are kept in case their checkpoint must be written again; none once it is complete. Call
-  // it only after take_done(), before the next piece.
+  // How many pieces of a checkpoint of all rows are kept in case it must be written again; none once it is
+  // complete. Call it only after take_done(), before the next piece.
   [[nodiscard]] size_t pieces_kept() const { return pieces_.size(); }
   // Writes the content of the checkpoint store to a snapshot file at `path`, for other nodes to fetch. A
   // submitted piece is written first. Only one such copy may be in progress.
@@ -53,7 +54,7 @@ class CheckpointWriter {
   // The same for any thread, and any number at a time. `done` is called on the writer's thread, unless that
   // stops first.
   void copy(std::string path, std::function<void(const SnapshotMade&)> done);
-  // The reason if a copy has shown that the checkpoint store is damaged.
+  // The reason if a copy or a fold has shown that the checkpoint store is damaged.
   [[nodiscard]] std::optional<std::string> take_damage();
   // A line for the operator while the disk is full.
   [[nodiscard]] std::optional<std::string> take_complaint();
@@ -76,14 +77,21 @@ class CheckpointWriter {
   // Waits until this time. False if the writer stops first.
   bool rest_until(std::chrono::steady_clock::time_point time);
   void take(Checkpoint&& piece);
-  [[nodiscard]] std::optional<CheckpointError> write(const Checkpoint& piece);
-  [[nodiscard]] std::optional<CheckpointError> write_all();
+  [[nodiscard]] std::optional<CheckpointError> write(Checkpoint&& piece);
+  [[nodiscard]] std::optional<CheckpointError> try_again(const CheckpointEnd& end);
   [[nodiscard]] std::optional<CheckpointError> begin_fresh();
   [[nodiscard]] std::optional<CheckpointError> take_over();
   void drop_fresh();
   std::string fresh_path() const;
   // Retries until the checkpoint is written. False if the writer stops first or an error is final.
-  bool insist(std::optional<CheckpointError> failed);
+  bool insist(std::optional<CheckpointError> failed, const CheckpointEnd& end);
+  // One step. Nothing is folded after an error, until the next checkpoint ends.
+  Folded fold();
+  // Folds as much as the pieces have made necessary.
+  void catch_up();
+  // Folds a step or rewrites the store, while there is nothing else to do.
+  void keep_up();
+  void rewrite();
   void finish(Done&& done);
   SnapshotMade make(const std::string& path);
   void note_damage(const CheckpointError& error);
@@ -95,12 +103,14 @@ class CheckpointWriter {
   const Duration retry_;
 
   // Used only by the writer's thread.
-  std::optional<CheckpointStore> checkpoint_store_;
-  // Replaces a damaged checkpoint store once its first checkpoint is complete.
+  CheckpointStore checkpoint_store_;
+  // Replaces the checkpoint store once its first checkpoint is complete.
   std::optional<CheckpointStore> fresh_;
-  std::vector<Checkpoint> pieces_;  // of the current checkpoint, in case it must be written again
+  std::vector<Checkpoint> pieces_;  // for `fresh_`, which is deleted if the disk fills up
   bool full_ = false;  // the current checkpoint failed; collect its other pieces and retry at the end
   bool failed_ = false;
+  std::optional<std::chrono::steady_clock::time_point> upkeep_at_;  // nullopt: none is due
+  size_t owed_bytes_ = 0;                                           // to fold before the next piece
 
   Worker<Shared> worker_;  // last, since its thread uses all other members
 };

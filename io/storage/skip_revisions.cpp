@@ -25,7 +25,7 @@ std::optional<CheckpointError> write(CheckpointStore& to, Incarnation incarnatio
     std::vector<Row> rows;
     more = store.take_rows(CopyTo::kCheckpoint, {limits::kCheckpointPieceRows, limits::kCheckpointPieceBytes},
                            rows);
-    if (auto error = to.write(rows)) return error;
+    if (auto error = to.write(std::move(rows))) return error;
   }
   // Until the log is restarted, it ends before the checkpoint, as if that had come from another node.
   return to.commit(incarnation, end, true);

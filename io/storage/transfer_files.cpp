@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/state/store.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
@@ -66,7 +67,12 @@ class Installation {
 
   // Returns a reason to stop: a wrong row or a disk error. The latter is also kept in error().
   std::optional<std::string> row(const CheckpointEnd& end, std::string_view key, std::string_view value) {
-    if (!loader_) loader_.emplace(end.base);
+    if (!loader_) {
+      loader_.emplace(end.base);
+      has_runs_ = end.version >= protocol::kSortedRuns;
+      error_ = checkpoint_store_.begin();
+      if (error_) return error_->text;
+    }
     if (loader_->rows() % kRowsBetweenProgress == 0) progress_(loader_->rows(), 0);
     if (auto reason = loader_->add(key, value)) return reason;
     rows_.push_back({std::string(key), RowValue{std::string(value), {}}});
@@ -79,15 +85,14 @@ class Installation {
     if (auto reason = flush()) return reason;
     std::variant<Store, std::string> built = std::move(*loader_).finish(end.state_hash);
     if (auto* reason = std::get_if<std::string>(&built)) return std::move(*reason);
-    error_ = checkpoint_store_.begin();
-    if (!error_) error_ = checkpoint_store_.commit(incarnation, end, true);
+    error_ = checkpoint_store_.commit(incarnation, end, true);
     return error_ ? std::optional(error_->text) : std::nullopt;
   }
   const std::optional<CheckpointError>& error() const { return error_; }
 
  private:
   std::optional<std::string> flush() {
-    error_ = checkpoint_store_.fill(rows_);
+    error_ = has_runs_ ? checkpoint_store_.write(std::move(rows_)) : checkpoint_store_.fill(rows_);
     rows_.clear();
     bytes_ = 0;
     return error_ ? std::optional(error_->text) : std::nullopt;
@@ -96,6 +101,7 @@ class Installation {
   CheckpointStore checkpoint_store_;
   const LoadProgress& progress_;
   std::optional<StoreLoader> loader_;
+  bool has_runs_ = false;
   std::vector<Row> rows_;
   size_t bytes_ = 0;  // of rows_
   std::optional<CheckpointError> error_;

@@ -27,6 +27,7 @@ from releases import RELEASES, programs_of, source_of
 from waiting import wait_for
 
 YEAR_SECONDS = 365 * 86_400
+HAS_RUNS = b"\x02\0\x04\0runs"  # LMDB's entry for that table: its flag, and its name with the length
 
 
 def made(answer: Answer) -> Any:
@@ -142,6 +143,7 @@ def store_files(home: Path, release: str) -> dict[str, Any]:
         cluster.wait_caught_up()
         for one in cluster.nodes:
             one.kill()
+            assert release in RELEASES[:3] or HAS_RUNS in (one.data / "image.mdb").read_bytes(), "the checkpoint store has no runs"
             shutil.copytree(one.data.parent, home / one.name,
                             ignore=shutil.ignore_patterns("*log", "*litestream*", "*-backup", "next.tmp", "snapshots"))
     ports.release()

@@ -233,11 +233,10 @@ TEST(CheckpointStore, ReportsAFullDiskAndContinuesUnchanged) {
     ASSERT_TRUE(!checkpoint_store.write({{"a", RowValue{"1", {}}}}));
     ASSERT_TRUE(!checkpoint_store.commit(kDirectory, end_at(1)));
     ASSERT_TRUE(!checkpoint_store.begin());
-    const std::optional<CheckpointError> error =
-        checkpoint_store.write({{"b", RowValue{"", Blob(std::string(2 * kSmall, 'x'))}}});
+    ASSERT_TRUE(!checkpoint_store.write({{"b", RowValue{"", Blob(std::string(2 * kSmall, 'x'))}}}));
+    const std::optional<CheckpointError> error = checkpoint_store.commit(kDirectory, end_at(2));
     ASSERT_TRUE(error);
     EXPECT_EQ(error->fault, CheckpointFault::kFull);
-    EXPECT_FALSE(checkpoint_store.in_transaction());
     EXPECT_EQ(rows_of(checkpoint_store), (Rows{{"a", "1"}}));
   }
   CheckpointStore larger = open(directory.checkpoint_store());
@@ -341,7 +340,7 @@ TEST_F(LoadState, TellsALaterFormatFromDamageByTheChecksum) {
     edit("about", [&](MDB_txn* transaction, MDB_dbi table) {
       std::string name = "about";
       std::string bytes;
-      Writer(bytes).u32(4);
+      Writer(bytes).u32(5);
       bytes += "fields of a later version";
       Writer(bytes).u32(crc32c(bytes) + (has_checksum ? 0 : 1));
       MDB_val key{name.size(), name.data()};
