@@ -66,6 +66,7 @@ Proposed Raft::propose(Now now, EntryKind kind, Blob payload, RaftOutput& out, b
   append_own(now, kind, std::move(payload), out, corrects_time);
   space_.use(bytes);
   replicate_all(now, out);
+  maybe_commit(now, out);
   return Proposed::kAccepted;
 }
 
