@@ -2,9 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <optional>
 
 #include "core/base/bytes.h"
+#include "core/base/limits.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/raft/freshness.h"
@@ -57,6 +59,27 @@ class RollbackCheck {
   Index match_;
 };
 
+// The nearest majority sets the pace of read rounds. So that they don't pile up on a thin link to another
+// member, it is left out of them while too many are unanswered.
+class RoundBacklog {
+ public:
+  // False if the member is left out of this round.
+  [[nodiscard]] bool admits(Round round) {
+    is_left_out_ = unanswered_.size() >= limits::kReadQuestionsMax;
+    if (!is_left_out_) unanswered_.push_back(round);
+    return !is_left_out_;
+  }
+  void answered(Round round) {
+    while (!unanswered_.empty() && unanswered_.front() <= round) unanswered_.pop_front();
+  }
+  // Of the last read round.
+  bool is_left_out() const { return is_left_out_; }
+
+ private:
+  std::deque<Round> unanswered_;
+  bool is_left_out_ = false;
+};
+
 // What the member last reported about itself.
 struct PeerReport {
   Index applied;
@@ -74,6 +97,7 @@ struct Peer {
   void relink() {
     progress.restart();
     clock = ClockEcho{};
+    backlog = RoundBacklog{};
     report.draining = false;
     report.room = LogSpace::kUnknown;
   }
@@ -88,6 +112,7 @@ struct Peer {
   PeerReport report;
   ClockEcho clock;    // readings of its monotonic clock, returned to it once they are confirmed
   Round acked_round;  // the last round of heartbeats that it answered
+  RoundBacklog backlog;
   RollbackCheck rollback;
 };
 

@@ -304,7 +304,7 @@ class Raft {
   void send_append(Now now, const NodeId& id, Progress& progress, std::vector<Entry> entries,
                    RaftOutput& out);
   void lead(Now now, RaftOutput& out);
-  void send_heartbeats(Now now, bool to_observers, RaftOutput& out);
+  void send_heartbeats(Now now, bool to_all, RaftOutput& out);
   void send_heartbeat(Now now, const NodeId& id, const Peer& peer, const Blob& report, RaftOutput& out);
   void maybe_commit(Now now, RaftOutput& out);
   void advance_commit(Index to);

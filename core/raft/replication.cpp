@@ -331,13 +331,13 @@ void Raft::lead(Now now, RaftOutput& out) {
   finish_read_rounds(now, out);
 }
 
-// Sends the heartbeats of the round that has just begun. Reads wait only for members.
-void Raft::send_heartbeats(Now now, bool to_observers, RaftOutput& out) {
+// Sends the heartbeats of the round that has just begun. A read round goes only to members that keep up.
+void Raft::send_heartbeats(Now now, bool to_all, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   leader.own_clock.heard(now.mono, leader.reads.round().prev());
   const Blob report = reports_.for_members(*this, now);
   for (auto& [id, peer] : leader.peers) {
-    if (!to_observers && leader.observers.contains(id)) continue;
+    if (!to_all && (leader.observers.contains(id) || !peer.backlog.admits(leader.reads.round()))) continue;
     peer.rollback.begin(leader.reads.round(), peer.progress.match());
     send_heartbeat(now, id, peer, report, out);
   }
@@ -392,6 +392,10 @@ void Raft::on(Now now, const NodeId& from, Incarnation incarnation, const Heartb
   if (m.clock > Instant{}) peer.clock.heard(m.clock, leader->reads.round());
   peer.acked_round = std::max(peer.acked_round, round);
   if (peer.progress.is_lost(round)) peer.progress.restart();
+  peer.backlog.answered(round);
+  // The majority may need it by now.
+  if (peer.backlog.is_left_out() && peer.backlog.admits(leader->reads.round()))
+    send_heartbeat(now, from, peer, reports_.for_members(*this, now), out);
   finish_read_rounds(now, out);
   // A node that has just started or was cut off has no fresh state. It shouldn't have to wait for the next
   // heartbeats.

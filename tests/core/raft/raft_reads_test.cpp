@@ -1,6 +1,8 @@
 // A leader's read rounds: one at a time while members are near, several while they are far.
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <variant>
@@ -130,6 +132,37 @@ TEST_F(ReadRoundsTest, ARoundConfirmsItsOwnReadsAndEarlierOnes) {
   EXPECT_EQ(ready(), Ready{});
   answer(rounds[2]);
   EXPECT_EQ(ready(), (Ready{{3, 4}}));
+}
+
+TEST_F(ReadRoundsTest, AMemberThatLagsIsLeftOutUntilItAnswers) {
+  const auto reaches_third = [](const LoneRaft::Sends& sends) {
+    return std::ranges::any_of(sends, [](const Send& send) {
+      return send.to == "n3" && std::holds_alternative<Heartbeat>(send.message.body);
+    });
+  };
+  const auto begin_round = [&] {
+    return leader_.act(
+        [&](Raft& raft, RaftOutput& out) { raft.request_read(leader_.now(), {NodeId{}, 1}, out); });
+  };
+  std::vector<Round> sent;
+  for (size_t count = 0; count < 2 * limits::kReadQuestionsMax; ++count) {
+    const LoneRaft::Sends sends = begin_round();
+    if (reaches_third(sends)) sent.push_back(round_of(sends));
+    answer(round_of(sends));
+    ASSERT_EQ(ready().size(), 1U);
+  }
+  EXPECT_LE(sent.size(), limits::kReadQuestionsMax);
+
+  // The second member falls silent, so the majority needs the third.
+  const Round last = round_of(begin_round());
+  HeartbeatResponse response;
+  response.durable = leader_->log().last_index();
+  response.round = sent.front();
+  EXPECT_EQ(round_of(leader_.hear(3, response)), last);
+  EXPECT_EQ(ready(), Ready{});
+  response.round = last;
+  EXPECT_FALSE(reaches_third(leader_.hear(3, response)));
+  EXPECT_EQ(ready().size(), 1U);
 }
 
 TEST_F(ReadRoundsTest, TheMutantConfirmsLaterOnesToo) {
