@@ -48,12 +48,12 @@ class LoadingLine {
  public:
   explicit LoadingLine(uv::ServiceNotifier& service) : service_(&service) {}
 
-  void operator()(uint64_t read, uint64_t all) {
+  void operator()(uint64_t rows, uint64_t percent) {
     const auto now = std::chrono::steady_clock::now();
     if (now - told_ < std::chrono::seconds(2)) return;
     told_ = now;
-    const std::string line =
-        "read " + std::to_string(read) + (all > 0 ? " of " + std::to_string(all) : "") + " rows";
+    const std::string line = "read " + std::to_string(rows) + " rows" +
+                             (percent > 0 ? " (" + std::to_string(percent) + " %)" : "");
     log_line(LogLevel::kInfo, "recovery", line);
     service_->status("starting: " + line);
   }

@@ -51,7 +51,8 @@ std::optional<size_t> RunSet::first_to_fold(bool is_short_of_room) const {
   const uint64_t waste = is_short_of_room ? needed / 4 : needed * 2 / 3;
   uint64_t later = bytes();
   if (later > needed + waste + limits::kRunWasteBytesMin) return 0;
-  if (runs.size() <= limits::kRunsUnfoldedMax) return std::nullopt;
+  if (runs.size() <= (is_short_of_room ? limits::kRunsUnfoldedShortMax : limits::kRunsUnfoldedMax))
+    return std::nullopt;
   // Each run that stays is larger than all later ones together, so few stay, and large ones are rarely moved.
   for (size_t first = 0; first < runs.size(); ++first) {
     later -= runs[first].bytes();

@@ -118,9 +118,9 @@ std::vector<uint64_t> RunBlocks::ids() {
 }
 
 void RunBlocks::erase_some(uint64_t run) {
-  for (uint64_t left = blocks_up_to(limits::kRunStepBytes); left > 0; --left) {
+  for (uint64_t erased = 0; erased < blocks_up_to(limits::kRunStepBytes); ++erased) {
     const std::optional<std::string> name = first_from(run);
-    if (!name || run_in(*name) != run) return;
+    if (!name || run_in(*name) != run) return note(erased == 0 ? kDamagedRun : 0);
     erase(*name);
   }
 }

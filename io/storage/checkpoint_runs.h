@@ -54,7 +54,7 @@ class RunBlocks {
   void erase_all();
   // The ids of all runs that have blocks, in ascending order.
   std::vector<uint64_t> ids();
-  // Erases the first blocks of this run, as many as one step writes.
+  // Erases the first blocks of this run, as many as one step writes. It must have one.
   void erase_some(uint64_t run);
   // Reads a byte of each page of the run. It ignores errors, since a reader may skip the blocks that have
   // them.

@@ -1,5 +1,6 @@
 #include "io/storage/checkpoint_store.h"
 
+#include <fcntl.h>
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -51,6 +53,10 @@ bool is_at(const std::string& path, MDB_env* environment) {
          ::stat(path.c_str(), &named) == 0 && opened.st_dev == named.st_dev && opened.st_ino == named.st_ino;
 }
 
+std::string lock_beside(const std::string& path) { return path + "-lock"; }
+std::string folder_with(const std::string& path) { return path.substr(0, path.rfind('/') + 1); }
+std::string fresh_beside(const std::string& path) { return folder_with(path) + "image.new"; }
+
 // LMDB's table of free pages: a list under each transaction that freed some, with its length first.
 constexpr MDB_dbi kFreePages = 0;
 
@@ -78,7 +84,42 @@ CheckpointError CheckpointStore::error(std::string_view what, int code) const {
           std::move(text)};
 }
 
+// LMDB takes from the lock file which transaction is the last. A reader writes that number there if nobody
+// else has the lock open, and it may have opened the file that another one has just replaced.
 std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags, bool may_crash) {
+  for (int tries = 0; tries < limits::kCheckpointOpenTries; ++tries) {
+    if (auto failed = open_files(flags, may_crash)) return failed;
+    if (has_own_lock() && (!is_reader_ || is_at(path_, environment_.get()))) return std::nullopt;
+    environment_.reset();
+    if (is_reader_) {
+      std::this_thread::sleep_for(limits::kCheckpointOpenPause);
+    } else if (auto failed = remove_file(lock_beside(path_))) {
+      return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
+    }
+  }
+  return replaced();
+}
+
+// True if the lock file names the last transaction of the open file.
+bool CheckpointStore::has_own_lock() const {
+  MDB_envinfo before{};
+  MDB_envinfo after{};
+  MDB_txn* begun = nullptr;
+  mdb_env_info(environment_.get(), &before);
+  if (mdb_txn_begin(environment_.get(), nullptr, MDB_RDONLY, &begun) != 0) return false;
+  const size_t named = mdb_txn_id(Transaction(begun).get());
+  mdb_env_info(environment_.get(), &after);
+  // A commit reaches the file first, so a reader may find the lock one behind. No page that it needs is
+  // reused by then.
+  return before.me_last_txnid <= named + (is_reader_ ? 1 : 0) && named <= after.me_last_txnid;
+}
+
+CheckpointError CheckpointStore::replaced() const {
+  return {is_reader_ ? CheckpointFault::kDamaged : CheckpointFault::kFailed,
+          "the checkpoint " + path_ + " does not fit its lock file; it may just have been replaced"};
+}
+
+std::optional<CheckpointError> CheckpointStore::open_files(unsigned flags, bool may_crash) {
   MDB_env* environment = nullptr;
   if (const int code = mdb_env_create(&environment)) return error("prepare", code);
   environment_.reset(environment);
@@ -109,8 +150,10 @@ uint64_t CheckpointStore::file_bytes() const { return bytes_of_pages(environment
 bool CheckpointStore::is_short() const {
   // In this order, since another process may be adding pages.
   const uint64_t needed = file_bytes();
-  struct stat file{};
-  return ::stat(path_.c_str(), &file) == 0 && static_cast<uint64_t>(file.st_size) < needed;
+  mdb_filehandle_t file = -1;
+  struct stat found{};
+  return mdb_env_get_fd(environment_.get(), &file) == 0 && ::fstat(file, &found) == 0 &&
+         static_cast<uint64_t>(found.st_size) < needed;
 }
 
 std::optional<CheckpointError> CheckpointStore::open_tables(bool read_only) {
@@ -136,6 +179,7 @@ std::variant<CheckpointStore, CheckpointError> CheckpointStore::open(const std::
 std::variant<CheckpointStore, CheckpointError> CheckpointStore::open_to_read(const std::string& path,
                                                                              size_t map_bytes) {
   CheckpointStore checkpoint_store(path, map_bytes);
+  checkpoint_store.is_reader_ = true;
   if (auto failed = checkpoint_store.open_environment(MDB_RDONLY, false)) return std::move(*failed);
   if (auto failed = checkpoint_store.open_tables(true)) return std::move(*failed);
   return checkpoint_store;
@@ -145,9 +189,37 @@ void CheckpointStore::release_memory() {
   if (environment_ && is_at(path_, environment_.get()) && !is_short()) (void)reopen();
 }
 
-void CheckpointStore::open_replacement() {
-  *this = CheckpointStore(path_, map_bytes_);
+std::variant<CheckpointStore, CheckpointError> CheckpointStore::open_fresh(const std::string& path,
+                                                                           size_t map_bytes) {
+  remove_fresh(path);
+  return open(fresh_beside(path), map_bytes);
+}
+
+void CheckpointStore::remove_fresh(const std::string& path) {
+  (void)remove_file(fresh_beside(path));
+  (void)remove_file(lock_beside(fresh_beside(path)));
+}
+
+// The old lock file, with LMDB's readers and transactions, is deleted. The directory is opened first, so that
+// nothing has changed if there are too many open files.
+std::optional<CheckpointError> CheckpointStore::replace_by(CheckpointStore fresh) {
+  fresh.environment_.reset();
+  std::variant<File, std::string> directory = File::open(folder_with(path_), O_RDONLY | O_DIRECTORY);
+  if (auto* failed = std::get_if<std::string>(&directory))
+    return CheckpointError{is_want_of_descriptors() ? CheckpointFault::kFull : CheckpointFault::kFailed,
+                           std::move(*failed)};
+  std::optional<std::string> failed = rename_file(fresh.path_, path_);
+  if (failed) return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
+  failed = remove_file(lock_beside(path_));
+  if (!failed) failed = remove_file(lock_beside(fresh.path_));
+  if (!failed && ::fsync(std::get<File>(directory).fd()) != 0)
+    failed = error_text("sync", std::get<File>(directory).path());
+  fresh.path_ = path_;
+  *this = std::move(fresh);
+  // If it can't be opened, the next use tries again.
   (void)reopen();
+  if (failed) return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
+  return std::nullopt;
 }
 
 std::optional<CheckpointError> CheckpointStore::reopen() {
@@ -172,16 +244,30 @@ std::optional<CheckpointError> CheckpointStore::look(const Work& work) {
   if (auto failed = start(true, transaction)) return failed;
   RunBlocks blocks(transaction.get());
   if (blocks.error() == 0) blocks.note(work(transaction.get(), blocks));
+  // A writer with another lock file knows nothing of this reader, and may have reused the pages.
+  if (is_reader_ && !has_own_lock()) return replaced();
   return blocks.error() == 0 ? std::nullopt : std::optional(error("read", blocks.error()));
 }
 
-int CheckpointStore::describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description) const {
+int CheckpointStore::describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description) {
   MDB_val key = lmdb_value(kAboutKey);
   MDB_val value{};
-  if (const int code = mdb_get(transaction, about_, &key, &value)) return code == MDB_NOTFOUND ? 0 : code;
+  const int code = mdb_get(transaction, about_, &key, &value);
+  if (code == MDB_NOTFOUND) return known_ ? kDamagedDescription : 0;
+  if (code != 0) return code;
   description = decode_description(lmdb_view(value));
-  if (description) return description->info.end.version > protocol::kNewest ? kLaterDescription : 0;
-  return is_foreign_description(lmdb_view(value)) ? kLaterDescription : kDamagedDescription;
+  if (!description) return is_foreign_description(lmdb_view(value)) ? kLaterDescription : kDamagedDescription;
+  if (description->info.end.version > protocol::kNewest) return kLaterDescription;
+  known_ = description;
+  return 0;
+}
+
+// An intact record comes first, since a transaction that reported an error may be in the file.
+int CheckpointStore::recall(MDB_txn* transaction, std::optional<CheckpointDescription>& description) {
+  const int code = describe(transaction, description);
+  if (code != kDamagedDescription || !known_) return code;
+  description = known_;
+  return 0;
 }
 
 int CheckpointStore::put_description(MDB_txn* transaction, const CheckpointDescription& description) const {
@@ -218,13 +304,16 @@ int CheckpointStore::read_table(MDB_txn* transaction, const ReadRow& row,
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
-std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row) {
+std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row, const ReadProgress& progress) {
   std::optional<std::string> reason;
   const auto read_all = [&](MDB_txn* transaction, RunBlocks& blocks) {
     std::optional<CheckpointDescription> description;
     if (const int code = describe(transaction, description)) return code;
     if (!description || !description->set) return read_table(transaction, row, reason);
-    for (RunMerge merge(blocks, description->set->runs); !merge.is_done(); merge.advance(blocks)) {
+    const uint64_t all = description->set->bytes();
+    uint64_t passed = 0;
+    for (RunMerge merge(blocks, description->set->runs); !merge.is_done(); passed += merge.advance(blocks)) {
+      if (progress) progress(passed, all);
       const std::optional<std::string_view> value = merge.value(blocks);
       if (value && blocks.error() == 0) reason = row(merge.key(), *value);
       if (reason) break;
@@ -249,7 +338,6 @@ void CheckpointStore::touch_all() {
     if (description && description->set) {
       for (const SortedRun& run : description->set->runs) blocks.touch(run);
     }
-    (void)blocks.ids();
     return 0;
   });
 }
@@ -290,12 +378,13 @@ std::optional<CheckpointError> check_readable(const std::string& path, size_t ma
     (void)::close_range(STDERR_FILENO + 1, ~0U, 0);
     (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (::getppid() != parent) ::_exit(1);
-    // Errors don't matter here, since the parent will find them too. What matters is that the child reaches
-    // the end.
+    // Errors of reading don't matter here, since the parent will find them too. What matters is that the
+    // child reaches the end.
     std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes, true);
     if (auto* checkpoint_store = std::get_if<CheckpointStore>(&opened)) {
       checkpoint_store->touch_all();
       if (checkpoint_store->is_short() && !checkpoint_store->has_whole_free_lists()) ::_exit(1);
+      if (checkpoint_store->has_damaged_leftovers()) ::_exit(1);
     }
     ::_exit(0);
   }

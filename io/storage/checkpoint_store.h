@@ -55,16 +55,25 @@ class CheckpointStore {
                                                                            bool may_crash = false);
 
   // Opens an existing file for reading while another process writes it. A damaged file can crash the caller,
-  // so call this in a separate process.
+  // so call this in a separate process. If the file is replaced meanwhile, a call may fail with kDamaged.
   [[nodiscard]] static std::variant<CheckpointStore, CheckpointError> open_to_read(const std::string& path,
                                                                                    size_t map_bytes);
+
+  // Opens an empty store beside the one at `path`, for replace_by(). A node that starts deletes one that is
+  // left (transfer_files.h).
+  [[nodiscard]] static std::variant<CheckpointStore, CheckpointError> open_fresh(const std::string& path,
+                                                                                 size_t map_bytes);
+  static void remove_fresh(const std::string& path);
+  size_t map_bytes() const { return map_bytes_; }
 
   // Empty if the store is new.
   [[nodiscard]] std::variant<std::optional<CheckpointInfo>, CheckpointError> about();
   // Reads all rows in key order. Stops if `row` returns a reason why the content is wrong; that is returned
   // as kDamaged.
   using ReadRow = std::function<std::optional<std::string>(std::string_view key, std::string_view value)>;
-  [[nodiscard]] std::optional<CheckpointError> read(const ReadRow& row);
+  // If the rows are in runs, `progress` learns before each row how many of their bytes have been passed.
+  using ReadProgress = std::function<void(uint64_t passed, uint64_t all)>;
+  [[nodiscard]] std::optional<CheckpointError> read(const ReadRow& row, const ReadProgress& progress = {});
   // The error to return if the content is wrong for this reason.
   CheckpointError damaged(const std::string& reason) const {
     return {CheckpointFault::kDamaged, "the checkpoint " + path_ + " is damaged: " + reason};
@@ -99,11 +108,14 @@ class CheckpointStore {
   // Writes the last checkpoint to a new store. Fails as soon as `stop` returns true.
   [[nodiscard]] std::optional<CheckpointError> copy_to(CheckpointStore& other,
                                                        const std::function<bool()>& stop);
-  // Another file has taken the place of this one. If it can't be opened, the next use tries again.
-  void open_replacement();
+  // Gives the file of `fresh`, which has a checkpoint, the place of this one. Also after an error, this is
+  // the store that has the name.
+  [[nodiscard]] std::optional<CheckpointError> replace_by(CheckpointStore fresh);
 
-  // Reads a byte of each page that read() and begin() may need.
+  // Reads a byte of each page that read() may need.
   void touch_all();
+  // True if damage would make begin() fail. It erases what begin() would, in a transaction that is given up.
+  [[nodiscard]] bool has_damaged_leftovers();
   // True if the file ends before its last page.
   bool is_short() const;
   // True if the lists of free pages can be read and contain only pages that may be free.
@@ -125,6 +137,9 @@ class CheckpointStore {
   using Work = std::function<int(MDB_txn*, RunBlocks&)>;
 
   std::optional<CheckpointError> open_environment(unsigned flags, bool may_crash);
+  std::optional<CheckpointError> open_files(unsigned flags, bool may_crash);
+  bool has_own_lock() const;
+  CheckpointError replaced() const;
   std::optional<CheckpointError> open_tables(bool read_only);
   std::optional<CheckpointError> reopen();
   CheckpointStore(std::string path, size_t map_bytes) : path_(std::move(path)), map_bytes_(map_bytes) {}
@@ -136,9 +151,12 @@ class CheckpointStore {
   std::optional<CheckpointError> lengthen();
   uint64_t file_bytes() const;
   // These return LMDB's error, or 0. A new store has no description.
-  int describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description) const;
+  int describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description);
+  // The same for writing: if the record is damaged, it takes the one that this process knows.
+  int recall(MDB_txn* transaction, std::optional<CheckpointDescription>& description);
   int put_description(MDB_txn* transaction, const CheckpointDescription& description) const;
   int read_table(MDB_txn* transaction, const ReadRow& row, std::optional<std::string>& reason) const;
+  int find_unpublished(MDB_txn* transaction, RunBlocks& blocks, std::vector<uint64_t>& ids);
   std::optional<CheckpointError> erase_unpublished();
 
   std::string path_;
@@ -146,14 +164,17 @@ class CheckpointStore {
   std::unique_ptr<MDB_env, CloseEnvironment> environment_;  // null after a failed reopen()
   MDB_dbi rows_ = 0;
   MDB_dbi about_ = 0;
+  bool is_reader_ = false;                      // from open_to_read()
+  std::optional<CheckpointDescription> known_;  // the last one that was read or written
+  bool may_have_leftovers_ = false;  // of an earlier draft; the current one has no runs until they are erased
   std::optional<CheckpointDraft> draft_;
   std::optional<Fold> fold_;
   uint64_t next_run_ = 0;  // its id; 0 until the first transaction has looked
 };
 
 // Touches the whole file in a child process, to find damage that crashes the reader. Nullopt if the child
-// reached the end, even if rows are wrong; else an error. The child inherits no open files and is killed if
-// this process ends. Call it before the process starts threads.
+// reached the end, even if rows are wrong, and no damage is in the way of begin(); else an error. The child
+// inherits no open files and is killed if this process ends. Call it before the process starts threads.
 [[nodiscard]] std::optional<CheckpointError> check_readable(const std::string& path, size_t map_bytes);
 
 }  // namespace patronus

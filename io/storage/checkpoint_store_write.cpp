@@ -81,32 +81,52 @@ std::optional<CheckpointError> CheckpointStore::transact(const Work& work) {
 
 std::optional<CheckpointError> CheckpointStore::begin() {
   draft_.emplace();
+  may_have_leftovers_ = true;
   // A process that was killed while it read the file would keep all pages that are freed later from being
   // used.
   if (environment_) mdb_reader_check(environment_.get(), nullptr);
   return erase_unpublished();
 }
 
+int CheckpointStore::find_unpublished(MDB_txn* transaction, RunBlocks& blocks, std::vector<uint64_t>& ids) {
+  ids = blocks.ids();
+  if (ids.empty()) return 0;
+  std::optional<CheckpointDescription> description;
+  if (const int code = recall(transaction, description)) return code;
+  if (!description || !description->set) return 0;
+  for (const SortedRun& run : description->set->runs) std::erase(ids, run.id);
+  return 0;
+}
+
+// If it fails in begin(), the next step of the checkpoint goes on with it.
 std::optional<CheckpointError> CheckpointStore::erase_unpublished() {
-  while (true) {
-    std::vector<uint64_t> ids;
-    const auto find = [&](MDB_txn* transaction, RunBlocks& blocks) {
-      ids = blocks.ids();
-      if (ids.empty()) return 0;
-      std::optional<CheckpointDescription> description;
-      if (const int code = describe(transaction, description)) return code;
-      if (!description || !description->set) return 0;
-      for (const SortedRun& run : description->set->runs) std::erase(ids, run.id);
-      return 0;
-    };
+  std::vector<uint64_t> ids;
+  const auto find = [&](MDB_txn* transaction, RunBlocks& blocks) {
+    return find_unpublished(transaction, blocks, ids);
+  };
+  const auto erase = [&](MDB_txn*, RunBlocks& blocks) {
+    blocks.erase_some(ids.front());
+    return 0;
+  };
+  while (may_have_leftovers_) {
     if (auto failed = look(find)) return failed;
-    if (ids.empty()) return std::nullopt;
-    const auto erase = [&](MDB_txn*, RunBlocks& blocks) {
-      blocks.erase_some(ids.front());
-      return 0;
-    };
-    if (auto failed = transact(erase)) return failed;
+    may_have_leftovers_ = !ids.empty();
+    if (auto failed = may_have_leftovers_ ? transact(erase) : std::nullopt) return failed;
   }
+  return std::nullopt;
+}
+
+// Checksums aren't compared: wrong bytes in a block that is only erased are no reason to give up the store.
+bool CheckpointStore::has_damaged_leftovers() {
+  Transaction transaction;
+  if (std::holds_alternative<CheckpointError>(about()) || start(false, transaction)) return false;
+  RunBlocks blocks(transaction.get());
+  std::vector<uint64_t> ids;
+  do {
+    blocks.note(find_unpublished(transaction.get(), blocks, ids));
+    if (!ids.empty()) blocks.erase_some(ids.front());
+  } while (!ids.empty() && blocks.error() == 0);
+  return blocks.error() != 0 && error("read", blocks.error()).fault == CheckpointFault::kDamaged;
 }
 
 std::optional<CheckpointError> CheckpointStore::write(std::vector<Row> rows) {
@@ -115,11 +135,12 @@ std::optional<CheckpointError> CheckpointStore::write(std::vector<Row> rows) {
 }
 
 std::optional<CheckpointError> CheckpointStore::append_down_to(size_t waiting_bytes) {
+  if (auto failed = erase_unpublished()) return failed;
   while (draft_->waiting_bytes() > waiting_bytes) {
     CheckpointDraft::Progress progress;
     const auto append = [&](MDB_txn* transaction, RunBlocks& blocks) {
       std::optional<CheckpointDescription> last;
-      if (const int code = describe(transaction, last)) return code;
+      if (const int code = recall(transaction, last)) return code;
       progress = draft_->write_step(blocks, last && last->set ? last->set->live : LiveBytes(), next_run_);
       return 0;
     };
@@ -146,11 +167,13 @@ std::optional<CheckpointError> CheckpointStore::settle(const CheckpointInfo& abo
 std::optional<CheckpointError> CheckpointStore::commit(Incarnation incarnation, const CheckpointEnd& end,
                                                        bool installed) {
   const bool may_have_runs = end.version >= protocol::kSortedRuns;
-  if (auto failed = may_have_runs ? append_down_to(limits::kRunStepBytes) : std::nullopt) return failed;
+  if (auto failed = may_have_runs ? append_down_to(limits::kRunStepBytes) : erase_unpublished())
+    return failed;
+  CheckpointDescription next;
   const auto publish = [&](MDB_txn* transaction, RunBlocks& blocks) {
     std::optional<CheckpointDescription> last;
-    if (const int code = describe(transaction, last)) return code;
-    CheckpointDescription next{{incarnation, end, 0, installed}, last ? std::move(last->set) : std::nullopt};
+    if (const int code = recall(transaction, last)) return code;
+    next = {{incarnation, end, 0, installed}, last ? std::move(last->set) : std::nullopt};
     PATRONUS_ASSERT(may_have_runs || !next.set, "the cluster's version never falls");
     MDB_stat table{};
     if (const int code = mdb_stat(transaction, rows_, &table)) return code;
@@ -168,13 +191,14 @@ std::optional<CheckpointError> CheckpointStore::commit(Incarnation incarnation, 
     return blocks.error() != 0 ? blocks.error() : put_description(transaction, next);
   };
   if (auto failed = transact(publish)) return failed;
+  known_ = std::move(next);
   draft_.reset();
   return std::nullopt;
 }
 
 std::variant<Folded, CheckpointError> CheckpointStore::fold() {
   std::optional<CheckpointDescription> description;
-  const auto read_it = [&](MDB_txn* transaction, RunBlocks&) { return describe(transaction, description); };
+  const auto read_it = [&](MDB_txn* transaction, RunBlocks&) { return recall(transaction, description); };
   if (auto failed = look(read_it)) return std::move(*failed);
   if (!description || !description->set) return Folded::kNothing;
   RunSet& set = *description->set;
@@ -193,6 +217,7 @@ std::variant<Folded, CheckpointError> CheckpointStore::fold() {
     return std::move(*failed);
   }
   fold_ = next->is_done() ? std::nullopt : std::move(next);
+  known_ = description;
   if (!fold_) release_memory();
   return set.runs.size() > limits::kRunsMax ? Folded::kTooLittle : Folded::kStep;
 }

@@ -1,14 +1,10 @@
 #include "io/storage/checkpoint_writer.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "core/base/assert.h"
-#include "io/storage/file.h"
 #include "io/storage/limits.h"
 #include "io/storage/snapshot_files.h"
 #include "io/storage/transfer_files.h"
@@ -36,6 +32,8 @@ void CheckpointWriter::submit(Checkpoint&& piece, Duration delay) {
 std::optional<CheckpointWriter::Done> CheckpointWriter::take_done() { return worker_.take(&Shared::done); }
 
 std::optional<std::string> CheckpointWriter::take_complaint() { return worker_.take(&Shared::complaint); }
+
+std::optional<std::string> CheckpointWriter::take_warning() { return worker_.take(&Shared::warning); }
 
 void CheckpointWriter::run() {
   const auto has_work = [](const Shared& shared) {
@@ -141,66 +139,49 @@ void CheckpointWriter::keep_up() {
     const auto now = std::chrono::steady_clock::now();
     upkeep_at_ = now + (now - began);
   } else if (std::exchange(upkeep_at_, std::nullopt) && !checkpoint_store_.is_writing() &&
-             checkpoint_store_.should_be_rewritten()) {
+             began >= rewrite_from_ && checkpoint_store_.should_be_rewritten()) {
     rewrite();
   }
 }
 
-// If the copy fails, the store stays as it is until the next checkpoint.
+// If the copy fails, the store stays as it is. The cause may last, and each attempt can fill the disk.
 void CheckpointWriter::rewrite() {
   std::optional<CheckpointError> error = begin_fresh();
   if (!error) error = checkpoint_store_.copy_to(*fresh_, [this] { return worker_.is_stopping().load(); });
   if (error) {
     checkpoint_store_.release_memory();
     note_damage(*error);
-    worker_.notify();
   } else {
     error = take_over();
     failed_ = error && error->fault != CheckpointFault::kFull;
     if (failed_) finish({error->text});
   }
-  if (error) drop_fresh();
-}
-
-// A damaged checkpoint store can't be emptied, since LMDB would follow its damaged pages. So the new rows go
-// to a separate file, which is deleted if the disk fills up. A node that starts deletes an incomplete one
-// (transfer_files.h).
-std::string CheckpointWriter::fresh_path() const {
-  return path_.substr(0, path_.rfind('/') + 1) + "image.new";
+  if (!error) return;
+  drop_fresh();
+  if (failed_ || worker_.is_stopping()) return;
+  rewrite_from_ = std::chrono::steady_clock::now() + limits::kRewriteRetry;
+  worker_.publish([&](Shared& shared) {
+    shared.warning = error->text + "; the checkpoint store keeps its size, and is rewritten later";
+  });
 }
 
 void CheckpointWriter::drop_fresh() {
   fresh_.reset();
-  (void)remove_file(fresh_path());
-  (void)remove_file(fresh_path() + "-lock");
+  CheckpointStore::remove_fresh(path_);
 }
 
+// A damaged checkpoint store can't be emptied, since LMDB would follow its damaged pages. So the new rows go
+// to a separate file, which is deleted if the disk fills up.
 std::optional<CheckpointError> CheckpointWriter::begin_fresh() {
-  drop_fresh();
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(fresh_path(), map_bytes_);
+  fresh_.reset();
+  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_fresh(path_, map_bytes_);
   if (auto* error = std::get_if<CheckpointError>(&opened)) return std::move(*error);
   fresh_.emplace(std::move(std::get<CheckpointStore>(opened)));
   return std::nullopt;
 }
 
-// The new file is durable and complete; now it replaces the other one. The old lock file, with LMDB's readers
-// and transactions, is deleted. The directory is opened first, so that nothing has changed if there are too
-// many open files.
 std::optional<CheckpointError> CheckpointWriter::take_over() {
-  fresh_.reset();
-  std::variant<File, std::string> directory =
-      File::open(path_.substr(0, path_.rfind('/') + 1), O_RDONLY | O_DIRECTORY);
-  if (auto* failed = std::get_if<std::string>(&directory))
-    return CheckpointError{is_want_of_descriptors() ? CheckpointFault::kFull : CheckpointFault::kFailed,
-                           std::move(*failed)};
-  std::optional<std::string> failed = rename_file(fresh_path(), path_);
-  if (!failed) failed = remove_file(path_ + "-lock");
-  if (!failed) failed = remove_file(fresh_path() + "-lock");
-  if (!failed && ::fsync(std::get<File>(directory).fd()) != 0)
-    failed = error_text("sync", std::get<File>(directory).path());
-  if (failed) return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
-  checkpoint_store_.open_replacement();
-  return std::nullopt;
+  return checkpoint_store_.replace_by(*std::exchange(fresh_, std::nullopt));
 }
 
 std::optional<CheckpointError> CheckpointWriter::try_again(const CheckpointEnd& end) {

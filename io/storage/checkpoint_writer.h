@@ -58,6 +58,8 @@ class CheckpointWriter {
   [[nodiscard]] std::optional<std::string> take_damage();
   // A line for the operator while the disk is full.
   [[nodiscard]] std::optional<std::string> take_complaint();
+  // A line for the operator about a failure that no checkpoint waits for.
+  [[nodiscard]] std::optional<std::string> take_warning();
 
  private:
   struct Shared {
@@ -65,6 +67,7 @@ class CheckpointWriter {
     std::chrono::steady_clock::time_point not_before;  // for the submitted piece
     std::optional<Done> done;
     std::optional<std::string> complaint;
+    std::optional<std::string> warning;
     std::optional<std::string> damage;
     std::optional<std::string> wanted_transfer_copy;  // its path
     std::optional<SnapshotMade> made;
@@ -82,7 +85,6 @@ class CheckpointWriter {
   [[nodiscard]] std::optional<CheckpointError> begin_fresh();
   [[nodiscard]] std::optional<CheckpointError> take_over();
   void drop_fresh();
-  std::string fresh_path() const;
   // Retries until the checkpoint is written. False if the writer stops first or an error is final.
   bool insist(std::optional<CheckpointError> failed, const CheckpointEnd& end);
   // One step. Nothing is folded after an error, until the next checkpoint ends.
@@ -110,6 +112,7 @@ class CheckpointWriter {
   bool full_ = false;  // the current checkpoint failed; collect its other pieces and retry at the end
   bool failed_ = false;
   std::optional<std::chrono::steady_clock::time_point> upkeep_at_;  // nullopt: none is due
+  std::chrono::steady_clock::time_point rewrite_from_;              // no rewrite begins earlier
   size_t owed_bytes_ = 0;                                           // to fold before the next piece
 
   Worker<Shared> worker_;  // last, since its thread uses all other members

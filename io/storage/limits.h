@@ -28,11 +28,17 @@ inline constexpr size_t kCheckpointSpareBytes =
     32 * kMiB;                                // with less free space, a failed write counts as a full disk
 inline constexpr size_t kQuarantinedMax = 4;  // damaged data directories that are kept
 
+// If its file and the lock file don't belong together, they are opened again.
+inline constexpr int kCheckpointOpenTries = 10;
+inline constexpr Duration kCheckpointOpenPause = 10ms;  // of a reader
+
 // Its runs.
+inline constexpr Duration kRewriteRetry = 10min;    // after a rewrite has failed
 inline constexpr size_t kRunStepBytes = kMiB;       // a transaction appends or folds this, and one more row
 inline constexpr size_t kDraftBytesMax = 4 * kMiB;  // rows that wait to be appended in order
 inline constexpr size_t kRunWasteBytesMin = 256 * kKiB;    // fewer bytes of replaced rows aren't worth a fold
 inline constexpr size_t kRunsUnfoldedMax = 64;             // with more runs, a fold is due
+inline constexpr size_t kRunsUnfoldedShortMax = 4;         // the same on a nearly full disk
 inline constexpr size_t kRunsMax = 256;                    // with more, checkpoints wait for it
 inline constexpr size_t kFoldedForEachAppended = 4;        // bytes, at least, while a fold is due
 inline constexpr size_t kLiveMarksMax = 768;               // for the estimate of what a fold would keep

@@ -18,11 +18,14 @@ StateFault fault_of(const CheckpointError& error) {
 std::variant<Store, StateFault> build(CheckpointStore& checkpoint_store, const CheckpointInfo& about,
                                       const LoadProgress& progress) {
   StoreLoader loader(about.end.base);
+  uint64_t percent_of_runs = 0;
+  const auto note = [&](uint64_t passed, uint64_t all) { percent_of_runs = 100 * passed / all; };
   const auto add = [&](std::string_view key, std::string_view value) {
-    if (loader.rows() % kLoadedBetweenProgress == 0) progress(loader.rows(), about.rows);
+    if (loader.rows() % kLoadedBetweenProgress == 0)
+      progress(loader.rows(), about.rows > 0 ? 100 * loader.rows() / about.rows : percent_of_runs);
     return loader.add(key, value);
   };
-  if (const std::optional<CheckpointError> error = checkpoint_store.read(add)) return fault_of(*error);
+  if (const std::optional<CheckpointError> error = checkpoint_store.read(add, note)) return fault_of(*error);
   std::variant<Store, std::string> built = std::move(loader).finish(about.end.state_hash);
   if (const auto* reason = std::get_if<std::string>(&built)) {
     return StateFault{StateFault::Kind::kDamaged, BootVerdict::kFits,

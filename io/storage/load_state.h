@@ -31,8 +31,8 @@ struct StateFault {
   std::string reason;
 };
 
-// Called from time to time with the number of rows read and their total.
-using LoadProgress = std::function<void(uint64_t read, uint64_t all)>;
+// Called from time to time with the number of rows read, and how much of the work that is; 0 if unknown.
+using LoadProgress = std::function<void(uint64_t rows, uint64_t percent)>;
 
 // Opens or creates the checkpoint store of a data directory and builds the state from it; the state is empty
 // if the store is new. Checks the state's hash, and that the log continues from the checkpoint. If the store

@@ -1,5 +1,7 @@
 #include "io/storage/skip_revisions.h"
 
+#include <utility>
+#include <variant>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -17,9 +19,8 @@ bool is_known(const Entry& entry) {
   return entry.kind != EntryKind::kCommand || protocol_of_command(entry.payload.view()) <= protocol::kNewest;
 }
 
-std::optional<CheckpointError> write(CheckpointStore& to, Incarnation incarnation, Store& store) {
+std::optional<CheckpointError> write_copy(CheckpointStore& to, Incarnation incarnation, Store& store) {
   const CheckpointEnd end = store.checkpoint_end();
-  store.begin_copy(CopyTo::kCheckpoint);
   if (auto error = to.begin()) return error;
   for (bool more = true; more;) {
     std::vector<Row> rows;
@@ -29,6 +30,19 @@ std::optional<CheckpointError> write(CheckpointStore& to, Incarnation incarnatio
   }
   // Until the log is restarted, it ends before the checkpoint, as if that had come from another node.
   return to.commit(incarnation, end, true);
+}
+
+// A copy of all rows has no deletions, so it must replace the store.
+std::optional<CheckpointError> write(CheckpointStore& to, const std::string& path, Incarnation incarnation,
+                                     Store& store) {
+  if (!store.begin_copy(CopyTo::kCheckpoint)) return write_copy(to, incarnation, store);
+  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_fresh(path, to.map_bytes());
+  auto* fresh = std::get_if<CheckpointStore>(&opened);
+  std::optional<CheckpointError> error =
+      fresh == nullptr ? std::get<CheckpointError>(opened) : write_copy(*fresh, incarnation, store);
+  if (!error) error = to.replace_by(std::move(*fresh));
+  if (error) CheckpointStore::remove_fresh(path);
+  return error;
 }
 
 // For a failure before the disk has changed. If the note stayed, the node would create its cluster as soon as
@@ -77,7 +91,8 @@ std::optional<std::string> skip_revisions(OpenedData& data) {
         "the disk of " + directory + " has less than " + std::to_string(needed / limits::kMiB) + " MiB left",
         "Free space");
   store.skip_revisions(kRevisionsSkipped);
-  if (const auto error = write(data.state.checkpoint_store, log.incarnation, store))
+  if (const auto error =
+          write(data.state.checkpoint_store, checkpoint_path(directory), log.incarnation, store))
     return may_be_written(data.state.checkpoint_store, store.base())
                ? error->text + "; check the disk and its free space"
                : give_up(directory, error->text, "Check the disk and its free space");

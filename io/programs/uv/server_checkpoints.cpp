@@ -15,6 +15,8 @@ void Server::on_checkpoint_done() {
     driver_->checkpoint_waits();
     needs_flush_ = true;
   }
+  if (const std::optional<std::string> warning = checkpoint_store_->take_warning())
+    log_line(LogLevel::kWarn, "checkpoint", *warning);
   if (std::optional<std::string> damage = checkpoint_store_->take_damage()) {
     driver_->checkpoint_damaged(std::move(*damage));
     needs_flush_ = true;

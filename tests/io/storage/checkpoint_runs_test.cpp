@@ -408,6 +408,19 @@ TEST_F(CheckpointUpkeep, MovesTheTableToRunsWhenTheVersionRises) {
   expect_model();
 }
 
+TEST_F(CheckpointUpkeep, ReportsAFailedRewriteAndDoesNotRepeatItAtOnce) {
+  write(every(10, value), kWithoutRuns);
+  {
+    const FullDisk full(directory.path() + "/image.new");
+    write(every(20, value));
+    test::eventually([&] { return writer->take_warning(); });
+  }
+  for (int i = 0; i < 5; ++i) write(every(20, value));
+  EXPECT_FALSE(writer->take_complaint());
+  expect_model();
+  EXPECT_EQ(format_of(path), 3U);
+}
+
 TEST_F(CheckpointUpkeep, ReportsDamageThatAFoldFinds) {
   // A small block would be in a page of the tree, of which the file has old copies too.
   write({{"0", RowValue{"will rot", value.tail}}});

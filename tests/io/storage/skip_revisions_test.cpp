@@ -6,9 +6,11 @@
 
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "core/raft/configuration.h"
 #include "core/state/command.h"
+#include "core/state/restore/staged_rows.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/data_directory.h"
 #include "io/storage/restore.h"
@@ -96,6 +98,42 @@ TEST_F(SkipRevisionsTest, AnOldLogBesideThePreparedStateIsRestarted) {
   OpenedData data = open_all();
   ASSERT_EQ(skip_revisions(data), std::nullopt);
   expect_prepared(data);
+}
+
+TEST_F(SkipRevisionsTest, KeysThatARestoreInTheLogRemovedLeaveTheCheckpoint) {
+  ASSERT_EQ(write_founding_note(path_, kNext), std::nullopt);
+  {
+    OpenedData data = open_all();
+    Store& store = data.state.store;
+    CheckpointStore& file = data.state.checkpoint_store;
+    std::vector<Entry>& log = data.directory.recovered.entries;
+    const auto add = [&](const WriteOp& op) {
+      const uint64_t i = log.size() + 1;
+      log.push_back({Index{i},
+                     Term{1},
+                     EntryKind::kCommand,
+                     {1, 2},
+                     Blob(encode_command({{log_files::kFresh, i, i}, {}, op}))});
+    };
+    add(RaiseVersionOp{protocol::kPreparedRestores});
+    ASSERT_EQ(apply_all(log, store), std::nullopt);
+    store.begin_copy(CopyTo::kCheckpoint);
+    std::vector<Row> rows;
+    while (store.take_rows(CopyTo::kCheckpoint, {10, 10'000}, rows)) continue;
+    ASSERT_FALSE(file.begin() || file.write(rows) ||
+                 file.commit(data.directory.recovered.incarnation, store.checkpoint_end()));
+    std::string piece;
+    put_staged(piece, {"n", "restored", "", "v"});
+    StagedSum sum;
+    ASSERT_TRUE(sum.add(piece));
+    add(RestoreOp{BeginRestoreOp{"r", Index{1}, 2, kLost, sum.rows}});
+    add(RestoreOp{StageRowsOp{"r", 1, Blob(piece)}});
+    add(RestoreOp{FinishRestoreOp{"r", sum.rows, sum.hash, false}});
+    ASSERT_EQ(skip_revisions(data), std::nullopt);
+  }
+  const OpenedData data = open_all();
+  EXPECT_TRUE(data.state.store.get("n", "restored"));
+  EXPECT_FALSE(data.state.store.get("n", "k1"));
 }
 
 // Otherwise it would create its cluster later, when the operator may have continued from another node.
