@@ -23,11 +23,14 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 	  cmake --build build -j $(JOBS) --target $(2) && echo "build/ is a CMake build of your own, with its own optimisation."; \
 	else $(BUILD) $(1) $(2) && { $(call link,$(1),$(2)); } && echo "$(3)"; fi
 
-# With OPTIMISED=1, the package, the end-to-end tests and the benchmarks take the node of `make build-optimised`.
+# The package and the benchmarks of real nodes take the node of `make build-optimised`, unless OPTIMISED=0. With OPTIMISED=1, the
+# end-to-end tests take it too.
+WITH_FASTEST := package bench $(addprefix bench-,peers scaling zones profile failover tokens probes sites streams neighbours return archive redis memory)
+OPTIMISED ?= $(if $(filter $(WITH_FASTEST),$(MAKECMDGOALS)),1,0)
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
 OTHER_NODE := $(FASTEST)/patronusd
-package test test-rest test-full bench bench-peers bench-scaling bench-zones bench-profile bench-failover bench-tokens bench-probes bench-sites bench-streams bench-neighbours bench-return bench-archive: build-optimised
+$(WITH_FASTEST) test test-rest test-full: build-optimised
 endif
 
 TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
@@ -74,8 +77,8 @@ build-tests: deps
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
 # fetches that code again. patronusctl is the usual one.
 NODE_TRAINING := build-node-training
-build-optimised: build-nodes ## build a patronusd that is optimised by a profile, in 12 minutes more; OPTIMISED=1 uses it
-	@deploy/deps.sh asan swarm bench
+build-optimised: build-nodes ## build the patronusd of the package, which is optimised by a profile, in 12 minutes more
+	@deploy/deps.sh optimised
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@$(BUILD) node-training patronusd
 	@[ $(NODE_TRAINING)/node.profdata -nt $(NODE_TRAINING)/patronusd ] || \
@@ -159,7 +162,7 @@ fixtures: build-dev ## store one of everything in tests/fixtures/next, after a c
 	@tests/e2e/run.py tests/e2e/releases/make_fixtures.py next
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
-package: build-nodes ## build the Debian package
+package: build-nodes ## build the Debian package; OPTIMISED=0 builds sooner, and its node is slower
 	@deploy/deps.sh package
 	@deploy/package/build.sh $(RELEASE) build $(OTHER_NODE)
 

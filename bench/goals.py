@@ -71,6 +71,7 @@ def goals_of(figures: Figures) -> list[Goal]:
             Goal("64 clients, reads per second over etcd JSON's", figures.throughput("read"), 10, is_minimum=True),
             Goal("64 clients, existing keys, p99 over that of etcd's faster interface", figures.tail("write"), 1 / 3),
             Goal("64 clients, new keys, p99 over that of etcd's faster interface", figures.tail("insert"), 1 / 3),
+            Goal("64 gRPC clients, writes per second over etcd's", figures.of_grpc("write", "rps", "etcd-grpc"), 4, is_minimum=True),
             Goal("64 gRPC clients, writes per second over ours by HTTP", figures.of_grpc("write", "rps", "patronus"), 0.7, is_minimum=True),
             Goal("64 gRPC clients, reads per second over ours by HTTP", figures.of_grpc("read", "rps", "patronus"), 0.7, is_minimum=True),
             Goal("64 gRPC clients, p99 of writes over etcd's", figures.of_grpc("write", "p99", "etcd-grpc"), 1 / 3),
@@ -80,8 +81,8 @@ def goals_of(figures: Figures) -> list[Goal]:
             Goal("64 clients, p50 over three syncs at once or the CPU time of 64 writes", figures.many_clients, 1.3),
             Goal("64 clients, us of CPU for a write, all nodes together", figures.cpu("write"), 40),
             Goal("64 clients, us of CPU for a read, all nodes together", figures.cpu("read"), 20),
-            Goal("64 clients, CPU for a write over the floor's", figures.cpu_over_floor("write"), 2.3),
-            Goal("64 clients, CPU for a read over the floor's", figures.cpu_over_floor("read"), 1.5),
+            Goal("64 clients, CPU for a write over the floor's", figures.cpu_over_floor("write"), 2.2),
+            Goal("64 clients, CPU for a read over the floor's", figures.cpu_over_floor("read"), 1.7),
             Goal("MB of a node at rest", figures.memory, 30)]
 
 

@@ -28,7 +28,8 @@ LIMITER = ("redis.call('set', KEYS[1], 0, 'EX', ARGV[2], 'NX') local used = redi
 COMMANDS = {"SET": ["SET", "key:__rand_int__", VALUE], "GET": ["GET", "key:__rand_int__"],
             "HSET": ["HSET", "hash", "field:__rand_int__", VALUE], "LPUSH": ["LPUSH", "list", VALUE],
             "ZADD": ["ZADD", "zset", "__rand_int__", "member:__rand_int__"], "script": ["EVALSHA", "{sha}", "1", "limit", "1", "60"]}
-GOALS = {"SET": 0.6, "GET": 0.86, "HSET": 0.6, "LPUSH": 0.6, "ZADD": 0.6, "script": 0.25}
+GOALS = {"SET": 0.6, "GET": 0.86, "HSET": 0.6, "LPUSH": 0.6, "ZADD": 0.6, "script": 0.25, "SET, pipelines of 16": 0.5,
+         "HSET, pipelines of 16": 0.35, "LPUSH, pipelines of 16": 0.35, "ZADD, pipelines of 16": 0.35}
 PIPELINES = (1, 16)
 ELEMENT = b"v" * 64
 ADDERS: dict[str, Callable[[int], list[bytes]]] = {

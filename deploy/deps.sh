@@ -16,6 +16,7 @@ declare -A groups=(
   [test]="iproute2 jq procps haproxy nginx caddy faketime apache2-utils openssl python3 pyflakes3 python3-yaml python3-redis redis-server redis-tools ruby-sidekiq php-cli php-redis etcd-server etcd-client python3-grpcio patroni python3-etcd python3-psycopg2 postgresql chromium fonts-inter oathtool zbar-tools dnsmasq-base prometheus prometheus-alertmanager python3-aiosmtpd prometheus-redis-exporter docker-compose yamllint systemd systemd-container keepalived lego nftables pebble zsh fish"
   [asan]="clang-19 libclang-rt-19-dev llvm-19"
   [swarm]="python3 lld-19 bolt-19 libbolt-19-dev"
+  [optimised]="clang-19 libclang-rt-19-dev llvm-19 lld-19 python3 pkg-config libbenchmark-dev liburing-dev redis-tools"
   [package]="debhelper"
   [arm64]="g++-aarch64-linux-gnu qemu-user-static"
   [dist]="dpkg-dev"
