@@ -122,10 +122,12 @@ class RedisCommands:
     def measure_memory(self, adder: str) -> None:
         targets = self.start(adder)
         each = 1 if adder == "XADD" else 100
+        commands = self.directory / "commands"
+        with commands.open("wb") as file:
+            file.writelines(command(adder.encode(), b"large", *(word for n in range(first, first + each) for word in ADDERS[adder](n)))
+                            for first in range(0, self.arguments.elements, each))
         for target in (targets["redis"], targets["leader"]):
-            pipe(target.addresses[0], target.password,
-                 (command(adder.encode(), b"large", *(word for n in range(first, first + each) for word in ADDERS[adder](n)))
-                  for first in range(0, self.arguments.elements, each)))
+            pipe(target.addresses[0], target.password, commands)
         say(f"{adder}: {self.arguments.elements:,} elements are written; waiting for a checkpoint")
         time.sleep(self.arguments.rest)
         self.megabytes[adder] = {cluster.name: memory_mb(cluster, "RssAnon") for cluster in self.clusters}
