@@ -15,6 +15,7 @@ constexpr size_t kShortNameBytesMax = 400;
 // The name of the row of a field or member.
 class ElementRow {
  public:
+  // NOLINTNEXTLINE(cppcoreguidelines-pro-type-member-init): only the bytes that are written here are read
   explicit ElementRow(std::string_view name) {
     const uint64_t hash = hash64(name);
     add(hash, kElementHashBytes);

@@ -17,8 +17,8 @@ void put_numbers(BufferWriter& out, const KeyView& one) {
   out.u64(one.create_revision.value);
   out.u64(one.mod_revision.value);
   const struct {
-    uint64_t version;
-    int64_t expires_lease_ms;
+    uint64_t version = 0;
+    int64_t expires_lease_ms = 0;
     LeaseId lease;
   } typed{one.version | uint64_t{static_cast<uint8_t>(one.type)} << kTypeShift, one.expires_lease_ms,
           one.lease};

@@ -68,6 +68,7 @@ using Child = Node::Child;
 
 // The first eight bytes as a number. Keys whose numbers differ are in the order of those.
 inline uint64_t prefix_of(std::string_view key) {
+  // NOLINTNEXTLINE(bugprone-suspicious-stringview-data-usage): it reads 8 bytes
   if (key.size() >= 8) return __builtin_bswap64(load_little_endian<uint64_t>(key.data()));
   uint64_t prefix = 0;
   for (size_t i = 0; i < key.size(); ++i) prefix |= uint64_t{static_cast<uint8_t>(key[i])} << (56 - 8 * i);

@@ -361,7 +361,7 @@ class CheckpointUpkeep : public testing::Test {
       ASSERT_EQ(test::eventually([&] { return writer->take_done(); })->error, "");
     }
   }
-  static std::vector<Row> every(size_t nth, std::optional<RowValue> value) {
+  static std::vector<Row> every(size_t nth, const std::optional<RowValue>& value) {
     std::vector<Row> rows;
     for (size_t key = 1'000; key < 3'000; key += nth) rows.push_back({std::to_string(key), value});
     return rows;
