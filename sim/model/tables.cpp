@@ -146,7 +146,8 @@ Response import_rows(Execution& run) {
                        {"unchanged", static_cast<int64_t>(items.size()) - created - changed},
                        {"changes", anything()},
                        {"removals", anything()},
-                       {"notes", notes}})};
+                       // Like the changes, they are from the state that the node had before the entry.
+                       {"notes", run.is_entry ? anything() : Json(notes)}})};
 }
 
 Response delete_row(Execution& run) {

@@ -21,11 +21,14 @@ std::string id_of_row(const std::string& import_id, size_t row) {
 SiteContent content_of(const ImportedSite& row, bool has_costs, const Site* before) {
   SiteContent content{row.fields, row.details.applied_to(before ? before->fields.details : SiteDetails{})};
   content.key_generation = before == nullptr ? 1 : before->fields.key_generation;
-  if (has_costs || before == nullptr) return content;
+  if (before == nullptr) return content;
   const std::vector<SiteEndpoint>& known = before->fields.endpoints;
   for (SiteEndpoint& endpoint : content.endpoints) {
     const auto same = std::ranges::find(known, endpoint.address, &SiteEndpoint::address);
-    if (same != known.end()) endpoint.cost_per_gb_micros = same->cost_per_gb_micros;
+    if (same == known.end()) continue;
+    // The same file must not move traffic away from a free line when it is imported again.
+    const bool stays_free = !endpoint.has_cost() && same->cost_per_gb_micros == 0;
+    if (!has_costs || stays_free) endpoint.cost_per_gb_micros = same->cost_per_gb_micros;
   }
   return content;
 }

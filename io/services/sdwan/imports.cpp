@@ -162,10 +162,8 @@ Step import_sites(SdwanService& node, Call& call, Now) {
     const Site* before = tables.site_by_name(site.name());
     for (const json::FieldError& error : fit_to_cluster(site.fields, before, node.state.version()))
       file.errors.push_back({"site '" + site.name() + "', address:", error.reason});
-    // The same file must not move traffic away from these when it is imported again.
-    for (SiteEndpoint& line : site.fields.endpoints) {
+    for (const SiteEndpoint& line : site.fields.endpoints) {
       if (line.has_cost() || !is_free(before, line.address)) continue;
-      line.cost_per_gb_micros = 0;
       if (file.notes.size() < limits::kImportItemsShown)
         file.notes.push_back("the line " + line.address + " of '" + site.name() +
                              "' has no cost in the file, and keeps the cost 0");

@@ -137,6 +137,10 @@ TEST_F(SitesApi, AnUnknownCostIsNotZero) {
       api_.ask("POST /api/v1/sites/import", "name,address,interface_type,cost_per_gb\nnorth,h:1,lte,\n");
   EXPECT_EQ(again.text("unchanged"), "1");
   EXPECT_NE(again.body.find("keeps the cost 0"), std::string::npos);
+  // As if the line had become free only after the node had read the file.
+  const SiteFields without_cost{"north", {{"h:1", "lte", SiteEndpoint::kUnknownCost}}};
+  api_.node.write(TableOp{ImportSitesOp{"import-0000000000", {{without_cost}}}});
+  EXPECT_EQ(cost_after(""), "0");
   EXPECT_EQ(cost_after(R"(,"cost_per_gb":null)"), "0?");
   for (const std::string format : {"csv", "json"})
     EXPECT_EQ(
