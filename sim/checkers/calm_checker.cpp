@@ -12,6 +12,13 @@ namespace {
 
 constexpr size_t kWaitsMin = 7;
 
+// A log that outgrows its limit loses entries that the archive lacks. Each such gap needs a base, and so an
+// early checkpoint. The archive resumes one entry back, so an entry can count towards two gaps.
+uint64_t archive_gaps_max(const Profile& profile, uint64_t log_bytes, uint64_t entries) {
+  if (!profile.archive.is_on) return 0;
+  return std::min(entries, 2 * log_bytes / std::max<uint64_t>(profile.log_retention.bytes_max, 1));
+}
+
 }  // namespace
 
 CalmChecker::Counts CalmChecker::count(Instant now) const {
@@ -52,8 +59,9 @@ void CalmChecker::checkpoints_are_due(const Counts& now) const {
   for (size_t i = 0; i < hosts_.size(); ++i) {
     const uint64_t written = now.checkpoints[i] - before_.checkpoints[i];
     const uint64_t bytes = now.log_bytes[i] - before_.log_bytes[i];
-    const uint64_t due =
-        bytes / pace.bytes + static_cast<uint64_t>((now.when - before_.when) / pace.interval) + 2;
+    const uint64_t due = bytes / pace.bytes +
+                         static_cast<uint64_t>((now.when - before_.when) / pace.interval) +
+                         archive_gaps_max(profile_, bytes, now.committed - before_.committed) + 2;
     if (written > due)
       throw Violation("calm", hosts_[i]->name() + " writes " + std::to_string(written) +
                                   " checkpoints, where " + std::to_string(due) + " would be enough");
