@@ -1,4 +1,5 @@
 // A cluster without clients must not write: no part of a node may propose entries on a timer.
+#include "io/services/events/records.h"
 #include "sim/scenarios/procedures/trials.h"
 
 namespace patronus::sim {
@@ -26,11 +27,21 @@ std::unique_ptr<Trials> state_trials(Examination& shared) { return std::make_uni
 
 void StateTrials::an_idle_cluster_rests() {
   pass(5s);
-  const uint64_t before = leader()->node().raft().commit().value;
-  pass(3s);
-  const uint64_t after = leader()->node().raft().commit().value;
-  if (after > before + 1)
-    fail(std::to_string(after - before) + " entries are written within three seconds, though nobody asks");
+  const auto applied = [&] { return leader()->node().store().applied().value; };
+  const auto open_events = [&] { return events::head_of(leader()->node().store()).open; };
+  const uint64_t before = applied();
+  // A problem, such as a wrong clock, is recorded some time after it began or ended. That takes one entry
+  // each time, and the recorder writes at most once in each of these steps.
+  uint64_t recorded = 0;
+  for (Duration passed{}; passed < 3s; passed += 100ms) {
+    const std::vector<uint64_t> open = open_events();
+    pass(100ms);
+    if (open_events() != open) ++recorded;
+  }
+  const uint64_t after = applied();
+  if (after > before + recorded + 1)
+    fail(std::to_string(after - before - recorded) +
+         " entries are written within three seconds, though nobody asks");
 }
 
 }  // namespace patronus::sim
