@@ -189,7 +189,15 @@ void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& 
   if (is_new && found.head.base >= listed_.base) note_new_base(node);
   tip_ = found.tip;
   listed_ = found.head;
+  const std::optional<Index> sent = sent_;
   take_head(std::move(found));
+  // Uploads that seem deleted may only be listed very late. If the log can't repeat them, a base follows. But
+  // the next segment still joins them: to skip entries would make a gap where there may be none.
+  if (sent && !sent_ && *sent < node.applied && !can_continue_after(std::max(head_, tip()), node.log)) {
+    sent_ = sent;
+    run_start_ = *sent;
+    base_from_.reset();
+  }
   check_history(node);
   judge_uploader(by_others, tip() > tip_before, node);
 }
