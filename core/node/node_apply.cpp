@@ -27,11 +27,6 @@ void note_restored(const Store& store, Index at, Effects& out) {
           std::to_string(counts.sessions_ended) + " sessions ended"});
 }
 
-void prefetch_key(const Store& store, const Entry& entry) {
-  if (entry.kind != EntryKind::kCommand) return;
-  if (const auto name = decode_put_name(entry.payload.view())) store.kv().prefetch(name->first, name->second);
-}
-
 }  // namespace
 
 // Entries that can be applied are due at once, after other events that wait.
@@ -61,7 +56,6 @@ void Node::apply_committed(Now now, Effects& out) {
       break;
     }
     if (!store().is_prepared_for(entry)) break;
-    if (entry.index < last) prefetch_key(store(), raft().log().at(entry.index.next()));
     apply(now, entry, out);
   }
   context_.raft.set_applied(store().applied());

@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
@@ -101,9 +100,6 @@ struct Command {
 [[nodiscard]] std::optional<MemberOp> decode_membership(std::string_view bytes);
 // Decodes only RedisOp::serialize_head(), if the command is one.
 [[nodiscard]] std::optional<RedisOp> decode_redis_head(std::string_view bytes);
-// Decodes only the namespace and the key, if the command is a PutOp. They point into the bytes.
-[[nodiscard]] std::optional<std::pair<std::string_view, std::string_view>> decode_put_name(
-    std::string_view bytes);
 // True if the command raises the cluster's version; if it begins or ends the hold of that version.
 [[nodiscard]] bool raises_version(std::string_view bytes);
 [[nodiscard]] bool changes_hold(std::string_view bytes);

@@ -117,15 +117,6 @@ std::optional<RedisOp> decode_redis_head(std::string_view bytes) {
   return in.ok() ? std::optional(std::move(op)) : std::nullopt;
 }
 
-std::optional<std::pair<std::string_view, std::string_view>> decode_put_name(std::string_view bytes) {
-  Reader in(bytes);
-  InputArchive ar(in, in.u8());
-  if (!skip_to<PutOp>(ar)) return std::nullopt;
-  const std::string_view ns = in.bytes(kNamespaceBytesMax);
-  const std::string_view key = in.bytes(kWideKeyBytesMax);
-  return in.ok() ? std::optional(std::pair(ns, key)) : std::nullopt;
-}
-
 bool raises_version(std::string_view bytes) { return decode_only<RaiseVersionOp>(bytes).has_value(); }
 
 bool changes_hold(std::string_view bytes) {

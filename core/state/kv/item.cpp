@@ -117,16 +117,6 @@ Item::Item(const KeyView& content, bool has_moment) {
   for (const std::string_view part : parts) bytes = std::copy_n(part.data(), part.size(), bytes);
 }
 
-void Item::prefetch_with_value() const {
-  constexpr uintptr_t kCacheLineBytes = 64;
-  constexpr uintptr_t kUsualItemBytes = 384;
-  // The addresses may lie beyond the allocation, which a prefetch permits but a pointer's arithmetic doesn't.
-  for (uintptr_t at = 0; at < kUsualItemBytes; at += kCacheLineBytes) {
-    // NOLINTNEXTLINE(performance-no-int-to-ptr)
-    __builtin_prefetch(reinterpret_cast<const void*>(reinterpret_cast<uintptr_t>(head_) + at));
-  }
-}
-
 Item::Large* Item::large() const {
   static_assert(sizeof(Head) % alignof(Large) == 0 && sizeof(Large) != sizeof(Packed));
   return head_->key_at == sizeof(Head) + sizeof(Large) ? reinterpret_cast<Large*>(head_ + 1) : nullptr;

@@ -99,8 +99,6 @@ class Item {
   explicit operator bool() const { return head_ != nullptr; }
   // Lets the processor fetch it while it does other things.
   void prefetch() const { __builtin_prefetch(head_); }
-  // The same with a value of a usual size, since its own size would have to be fetched first.
-  void prefetch_with_value() const;
   // These need an item that isn't empty.
   [[nodiscard]] std::string_view key() const {
     return {reinterpret_cast<const char*>(head_) + head_->key_at, head_->key_size};

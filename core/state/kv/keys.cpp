@@ -106,10 +106,6 @@ Keys::Spaces::iterator Keys::make_space(std::string_view ns) {
   return made;
 }
 
-void Keys::prefetch(std::string_view ns, std::string_view key) const {
-  if (const auto& items = space(ns).items; !items.empty()) items.guess(key).prefetch_with_value();
-}
-
 Keys::Slot Keys::slot_of(std::string_view ns, std::string_view key) {
   const auto space = make_space(ns);
   const auto [at, exists] = space->second.items.search(key);

@@ -112,9 +112,6 @@ class Keys : public CustomComponent {
   std::optional<KeyView> find(std::string_view ns, std::string_view key) const;
   // Null if there is none.
   const Item* find_item(const Space& space, std::string_view key) const { return space.items.find(key); }
-  // The key will be needed soon. Even in a small state its item is rarely in the processor's cache, since it
-  // lies among those of the history.
-  void prefetch(std::string_view ns, std::string_view key) const;
   const Elements& elements() const { return elements_; }
   const Attachments& attachments() const { return attachments_; }
   // The namespaces by Space::due_lease_ms.

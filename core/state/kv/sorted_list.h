@@ -87,8 +87,6 @@ class SortedList {
     const Found found = search(key);
     return found.exists ? &*found.at : nullptr;
   }
-  // Most likely the key's element, if it has one. No element is read for that. The list must not be empty.
-  [[nodiscard]] const T& guess(const Key& key) const { return top_.guess(Order::lead(key)); }
 
   // `before` is the lower_bound() of the element, which is new.
   void insert(Position before, T element) { top_.insert(before.path_, std::move(element)); }

@@ -61,16 +61,6 @@ class SortedNode {
     }
   }
 
-  // The element to which the digests alone lead, so that none is read. The node must not be empty.
-  [[nodiscard]] const T& guess(const Lead& lead) const {
-    const Entry& entry = entries_[std::max<size_t>(digests_.ties(lead).second, 1) - 1];
-    if constexpr (kIsLeaf) {
-      return entry;
-    } else {
-      return entry.guess(lead);
-    }
-  }
-
   // A path to the end of the node appends. Returns true if the element has become the node's first.
   bool insert(SortedPath& path, T&& element) {
     ++count_;

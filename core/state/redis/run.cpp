@@ -241,15 +241,9 @@ void EntryUnits::open_first_space(const Keys& state) {
     open_space_ = std::move(ns);
 }
 
-void EntryUnits::prefetch_key(const Keys& state, const Unit& unit) const {
-  Unpacker commands(unit.commands.view());
-  if (const Words words = commands.next(); words.size() > 1) state.prefetch(open_space_, words[1]);
-}
-
 std::optional<Ran> EntryUnits::run_next(Overlay& keys) {
   if (next_ == op_.units.size() || work_ >= limits::kRedisEntryWork) return std::nullopt;
   if (next_ == 0) open_first_space(keys.state());
-  if (next_ + 1 < op_.units.size()) prefetch_key(keys.state(), op_.units[next_ + 1]);
   context_.open_space = open_space_;
   context_.seed = seed_of(at_, next_);
   if (op_.allowance > 0) context_.work_max = op_.allowance - work_;

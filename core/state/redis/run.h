@@ -38,8 +38,6 @@ class EntryUnits {
  private:
   // No unit changes rights, so those to the first one's database are checked once for all.
   void open_first_space(const Keys& state);
-  // Most commands name their key first, and most units use the first one's database.
-  void prefetch_key(const Keys& state, const Unit& unit) const;
 
   const RedisOp& op_;
   Context context_;

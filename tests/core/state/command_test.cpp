@@ -241,10 +241,6 @@ RC_GTEST_PROP(CommandCodec, DecodesWhatItEncoded, ()) {
   RC_ASSERT(decode_origin(bytes) == c.origin);
   const auto* member = std::get_if<MemberOp>(&c.op);
   RC_ASSERT(decode_membership(bytes) == (member == nullptr ? std::nullopt : std::optional(*member)));
-  const auto* put = std::get_if<PutOp>(&c.op);
-  const auto name = decode_put_name(bytes);
-  const bool is_right = put == nullptr ? !name : name && name->first == put->ns && name->second == put->key;
-  RC_ASSERT(is_right);
 }
 
 RC_GTEST_PROP(CommandCodec, RefusesAllButTheWhole, ()) {

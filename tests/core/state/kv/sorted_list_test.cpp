@@ -102,14 +102,6 @@ TEST(SortedList, TakesElementsThatComeInOrder) {
   compare_with_set<ByNumber, 8>(8'000, [](Random&, uint64_t step) { return 70'000 - step; });
 }
 
-TEST(SortedList, GuessesTheElementsThatTheirDigestsTellApart) {
-  SortedList<uint64_t, ByNumber, 8> list;
-  for (uint64_t number = 0; number < 1'000; ++number) list.insert(1 + number * 7 % 1'000);
-  for (uint64_t number = 1; number <= 1'000; ++number) ASSERT_EQ(list.guess(number), number);
-  EXPECT_EQ(list.guess(0), 1U);
-  EXPECT_EQ(list.guess(UINT64_MAX), 1'000U);
-}
-
 TEST(SortedList, ComparesKeysWithTheSameLead) {
   compare_with_set<ByGroup, 8>(
       10'000, [](Random& random, uint64_t) { return ByGroup::Key(random.below(5), random.below(500)); });
