@@ -134,6 +134,9 @@ void TargetArchiver::choose_start(const ArchivedNode& node) {
   for (const Index start : {unbroken, std::max(head_, tip())}) {
     if (!sent_ && start > foreign_through_ && can_continue_after(start, node.log)) sent_ = start;
   }
+  // An archive that seems empty may only be listed late, and then it may end anywhere in the log.
+  if (!sent_ && !head_ && !tip_ && !foreign_through_ && node.applied)
+    sent_ = std::max(Index{1}, node.log.base_index());
   // With one entry to upload, so that the other nodes see that somebody works on the archive.
   if (const Index start = std::max(node.applied.prev(), node.log.base_index());
       !sent_ && start > foreign_through_)
