@@ -55,6 +55,8 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   # g++ 12 reports false positives inside the standard library's own string and variant code when it inlines.
   target_compile_options(patronus_options INTERFACE
     -Wno-maybe-uninitialized -Wno-restrict -Wno-stringop-overflow -Wno-array-bounds -Wno-stringop-overread)
+  # In a unity build it takes each source for a header, whose types must not use an unnamed namespace.
+  target_compile_options(patronus_options INTERFACE $<$<COMPILE_LANGUAGE:CXX>:-Wno-subobject-linkage>)
   target_link_options(patronus_options INTERFACE -Wno-stringop-overflow -Wno-stringop-overread)
 else()
   # Under clang libstdc++ 12 says of its own std::stable_sort that it uses what is deprecated; and the dashboard is in long
@@ -64,6 +66,9 @@ endif()
 if(PATRONUS_SANITIZE)
   add_compile_options(-fsanitize=${PATRONUS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all -g1)
   add_link_options(-fsanitize=${PATRONUS_SANITIZE})
+  if(PATRONUS_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
+    add_compile_options(-fsanitize-ignorelist=${CMAKE_SOURCE_DIR}/tests/unsanitized.txt -D_GLIBCXX_ASSERTIONS)
+  endif()
 endif()
 if(PATRONUS_MUTANTS)
   add_compile_definitions(PATRONUS_MUTANTS)

@@ -96,7 +96,7 @@ build-tsan: deps
 	@$(BUILD) tsan patronusd io_storage_tests io_protocols_tests
 
 build-arm64: deps
-	@deploy/deps.sh unit package arm64
+	@deploy/deps.sh unit package manual arm64
 	@tests/arm64/libraries.sh build-arm64/libraries
 	@tests/arm64/emulated.sh $(BUILD) arm64 $(NODES) manuals $(foreach folder,base raft wal state formats snapshot node,core_$(folder)_tests)
 	@tests/arm64/package.sh > /dev/null
@@ -116,7 +116,7 @@ E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
 E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
 e2e: $(if $(filter package procedures three_machines clouds earlier_manual enrolment,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
 	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/*/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
-	@deploy/deps.sh build unit test $(filter spreadsheet,$(E2E_NAME))
+	@deploy/deps.sh build unit test $(filter spreadsheet manual,$(E2E_NAME:manual_site=manual))
 	@$(BUILD) dev -DPATRONUS_TESTS=ON $(NODES) faulty-node forge-checkpoint
 	@PATRONUSD=$${PATRONUSD:-$(CURDIR)/$(DEV)/patronusd} tests/e2e/run.py $(E2E_FILE) $(if $(FILTER),-k '$(FILTER)')
 
@@ -134,7 +134,7 @@ manifests: ## write deploy/kubernetes from the Helm chart; needs helm
 # The three levels of tests (tests/README.md). The suite calls make for what its tests need.
 SUITE = tests/suite/run.py --only '$(value ONLY)'
 test: lint-quick ## check new code, and run all unit tests, a short swarm and an end-to-end test of each feature
-	@deploy/deps.sh test
+	@deploy/deps.sh test manual
 	@$(SUITE) test
 
 test-rest: deps ## what .ci/run adds to make test: the other end-to-end tests, and the unit tests with sanitizers
@@ -142,18 +142,19 @@ test-rest: deps ## what .ci/run adds to make test: the other end-to-end tests, a
 	@$(SUITE) ci
 
 test-full: deps ## run all tests, as root; continues where it stopped; options ONLY=REGEX, KEEP=1, FRESH=1
-	@deploy/deps.sh lint test spreadsheet package-test containers
+	@deploy/deps.sh lint test manual spreadsheet package-test containers
 	@$(SUITE) test ci full $(if $(filter 1,$(FRESH)),,--resume) $(if $(filter 1,$(KEEP)),--keep)
 
 # A package of the development build, for the tests of its layout and of the manual's commands.
 test-package: build-dev
-	@deploy/deps.sh package
+	@deploy/deps.sh package manual
 	@deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
 
 surface: build-dev ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt and the manual's reference
 	@deploy/deps.sh unit
 	@$(BUILD) dev -DPATRONUS_TESTS=ON write-reference
 	@$(DEV)/write-reference deploy/docs/reference
+	@tests/tools/write_commands.py $(DEV) deploy/docs/reference
 	@tests/e2e/run.py tests/e2e/releases/test_surface.py --record
 
 fixtures: build-dev ## store one of everything in tests/fixtures/next, after a change of a format
@@ -161,13 +162,18 @@ fixtures: build-dev ## store one of everything in tests/fixtures/next, after a c
 	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings write-archive
 	@tests/e2e/run.py tests/e2e/releases/make_fixtures.py next
 
+manual: ## build the manual as a site with search, in build/manual
+	@deploy/deps.sh manual
+	@deploy/site/build.sh build/manual --strict
+	@echo "Open this page in a browser: $(CURDIR)/build/manual/index.html"
+
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
 package: build-nodes ## build the Debian package; OPTIMISED=0 builds sooner, and its node is slower
-	@deploy/deps.sh package
+	@deploy/deps.sh package manual
 	@deploy/package/build.sh $(RELEASE) build $(OTHER_NODE)
 
 dist: deps ## build a tarball whose programs need only the C and C++ runtime and OpenSSL
-	@deploy/deps.sh dist
+	@deploy/deps.sh dist manual
 	@deploy/package/static_libraries.sh $(RELEASE)/archives
 	@$(BUILD) release -DPATRONUS_ARCHIVES=$(CURDIR)/$(RELEASE)/archives manuals patronusd-static patronusctl-static
 	@deploy/package/dist.sh $(RELEASE)
@@ -313,6 +319,11 @@ testssl: build-nodes ## run testssl.sh against a node and HAProxy
 attack: build-nodes ## hostile clients against three nodes for SECONDS=60
 	@deploy/deps.sh test
 	@tests/e2e/run.py tests/e2e/security/attack.py --seconds $(or $(SECONDS),60)
+
+# Nothing may be lost, and in a run of an hour or more, memory, disk and descriptors must level off. .ci/run does it for a moment.
+soak: build-nodes ## real applications on three nodes, with kills and partitions, for SECONDS=3600
+	@deploy/deps.sh test
+	@tests/e2e/run.py tests/e2e/soak/soak.py --seconds $(or $(SECONDS),3600)
 
 # What a state of a million keys or sessions costs: memory, checkpoints, the loop's longest pause meanwhile, a start, the expiry of
 # all at once, and a restore of all keys into the running state; exit code 3 if a target is missed.

@@ -20,11 +20,14 @@ from typing import Any, Callable, Optional
 
 from interruption import BenchError, run_to_end, say
 from neighbour_clients import API, SharedCluster
-from neighbour_floods import FLOODS, Flood, Greedy
+from neighbour_etcd_floods import ETCD_FLOODS
+from neighbour_floods import FLOODS as COMMON_FLOODS, Flood, Greedy
+from neighbour_redis_floods import REDIS_FLOODS
 from patronus import ROOT, find_binary
 from systems import end_with_parent
 from work_ratios import measure_ratios, print_ratios
 
+FLOODS = COMMON_FLOODS | REDIS_FLOODS | ETCD_FLOODS
 PARTS = [*FLOODS, "small", "ratios"]
 # Connections and commands that each has under way. In the first row the quiet client is one of 64 of its own application.
 SMALL = {"one of 64 equal clients": (63, 1), "beside 200 connections": (200, 1), "beside 200 pipelines of 16": (200, 16)}

@@ -54,6 +54,7 @@ class EtcdCases:
         self.cluster = cluster
         self.token = cluster.application("app")
         cluster.admin("PUT", "/namespaces/app", {"history_bytes": 128 << 20})
+        cluster.admin("PATCH", "/cluster/config", {"etcd_max_txn_ops": "10000"})
         self.http, self.grpc, self.redis = cluster.http(self.token), cluster.grpc(self.token), cluster.redis(self.token)
         self.numbers = itertools.count(1)
         for _ in range(5000):
@@ -72,19 +73,20 @@ class EtcdCases:
         return {}
 
     def range(self) -> Message:
-        return ALL_KEYS | {"4 revision": self.past}
+        return ALL_KEYS | {"4 revision": self.past, "5 sort_order": 2, "6 sort_target": 4}  # descending by value
 
     def put(self) -> Message:
         return {"1 key": b"large", "2 value": VALUE, "4 prev_kv": True}
 
     def txn(self) -> Message:
-        return {"2 success": [{"1 request_range": {"1 key": b"k1", "4 revision": self.past}}] * 128}
+        reads = [{"1 request_range": {"1 key": b"k1", "4 revision": self.past}}] * 128
+        return {"2 success": reads + [{"2 request_put": {"1 key": b"p%d" % number}} for number in range(10_000 - len(reads))]}
 
     def watch(self) -> Message:
         return {"1 create_request": ALL_KEYS | {"3 start_revision": self.past, "6 prev_kv": True}}
 
     def deletion(self) -> Message:
-        self.redis.fill("MSET", (f"d{number} v" for number in range(10_000)))
+        self.redis.fill("MSET", (f"d{number} v" for number in range(100_000)))
         return {"1 key": b"d", "2 range_end": b"e", "3 prev_kv": True}
 
     def compaction(self) -> Message:

@@ -13,11 +13,15 @@ SIZE = 100_000
 SCRIPT = b"for i = 1, 5000 do redis.call('GET', 'k' .. i) end"
 # The collections h, s, y, z, l and x have SIZE elements, which is about what one command may change; sets of half as many are
 # called s2 and z2. With a $, a case gets a copy to change. v is the largest string, and k0 and so on are SIZE small ones.
+# In the stream g, the group `all` has 40,000 pending entries, and `many` has 5,000 consumers.
+# bits is a bitmap of 32 MiB that has only ones, and p a dense HyperLogLog.
 # An & follows commands that prepare a case, or are part of its transaction.
 CASES = """
 append $v2 @half; decr n; decrby n 2; get v; getdel $v; getex $v EX 1000; getrange v 0 -1; getset $v @value; incr n; incrby n 2
 incrbyfloat f 1.5; lcs a b; mget @keys; mset @pairs; msetnx @new; psetex t 1000000 @value; set t @value; setex t 1000 @value
 setnx t @value; setrange $v 1 @half; strlen v; substr v 0 -1
+bitcount bits; bitfield $bits @increments; bitfield_ro bits @fields; bitop XOR t bits bits; bitpos bits 0; getbit bits 5; setbit $v 0 1
+pfadd t @members; pfcount @counts; pfdebug GETREG $p; pfmerge t @counts; pfselftest
 copy z t; dbsize; mset @new & del @new; mset @new & unlink @new; exists @keys; touch @keys; expire $v 1000; expireat $v 2000000000
 expiretime v; pexpire $v 1000000; pexpireat $v 2000000000000; pexpiretime v; persist $v; pttl v; ttl v; type z; keys *; randomkey
 select 1 & del t & select 0 & move $z 1; rename $z u; del u & renamenx $z u; scan 0 COUNT 10000 MATCH *k*9; sort s2 ALPHA STORE t
@@ -39,8 +43,11 @@ zrange z 0 -1 WITHSCORES; zrangebylex z - +; zrangebyscore z -inf inf WITHSCORES
 zrem $z @members; zremrangebylex $y - (m5; zremrangebyrank $z 0 49000; zremrangebyscore $z 0 49000; zrevrange z 0 -1 WITHSCORES
 zrevrangebylex z + -; zrevrangebyscore z inf -inf WITHSCORES; zrevrank z m5; zscan z 0 COUNT 10000; zscore z m5
 zunion 2 z2 z2; zunionstore t 2 z2 z2
-xadd t * @scored; xdel $x @ids; xinfo|groups x; xinfo|help; xinfo|stream x; xlen x; xrange x - +; xread STREAMS x 0
+xadd t * @scored; xdel $x @ids; xinfo|groups g; xinfo|help; xinfo|stream x; xlen x; xrange x - +; xread STREAMS x 0
 xrevrange x + -; xsetid x 999999-0; xtrim $x MAXLEN 51000
+xack $g all @acked; xautoclaim $g all other 0 0 COUNT 5000; xclaim $g all other 0 @claimed; xgroup|create $g new 0; xgroup|help
+xgroup|createconsumer $g all new; xgroup|delconsumer $g all c; xgroup|destroy $g all; xgroup|setid $g all 0; xinfo|consumers g many
+xpending g all - + 40000; xreadgroup GROUP many c STREAMS $g >
 eval @script 0; eval_ro @script 0; script|load @script & evalsha @sha 0; script|load @script & evalsha_ro @sha 0
 script|load @comment; script|exists @members; script|help; !script|kill; script|flush
 publish m1 @value; spublish m1 @value; subscribe @channels; ssubscribe @channels; psubscribe @patterns
@@ -74,7 +81,8 @@ class RedisCases:
             "@absent": numbered("none{}", 1000), "@channels": numbered("m{}", 10_000), "@patterns": numbered("*p{}", 900),
             "@watched": numbered("k{}", 4096), "@value": [LARGEST_VALUE.decode()], "@half": ["w" * (len(LARGEST_VALUE) // 2)],
             "@script": [SCRIPT.decode()], "@sha": [hashlib.sha1(SCRIPT).hexdigest()], "@comment": ["--" + "c" * 1_000_000],
-            "@token": [self.token]}
+            "@increments": numbered("INCRBY u8 #1{}999 1", 10_000), "@fields": numbered("GET i64 #{}", 50_000), "@counts": ["p"] * 1500,
+            "@token": [self.token], "@acked": numbered("{}-1", 40_000), "@claimed": numbered("{}-1", 20_000)}
         client = self.client = cluster.redis(self.token)
         for head, pattern in (("HSET h", "m{} 1"), ("SADD s", "m{}"), ("ZADD z", "{0}.5 m{0}"), ("RPUSH l", "m{}"), ("MSET", "k{} v")):
             client.fill(head, map(pattern.format, range(SIZE)))
@@ -82,7 +90,13 @@ class RedisCases:
         client.fill("SADD s2", numbered("m{}", SIZE // 2))
         client.do("ZRANGESTORE", "z2", "z", 1, SIZE // 2)
         client.send(b"".join(command("XADD", "x", f"{number}-1", "f", "v") for number in range(SIZE)))
+        client.send(b"".join(command("XADD", "g", f"{number}-1", "f", "v") for number in range(40_000)))
+        for text in ("xgroup create g all 0", "xgroup create g many 0", *["xreadgroup GROUP all c STREAMS g >"] * 4):
+            client.send(self.encoded(text))
+        client.send(b"".join(command("XGROUP", "CREATECONSUMER", "g", "many", f"c{number}") for number in range(5000)))
         for text in ("set v @value", "set v2 @half", "hset large f @value", "rpush long @value", f"mset a {'ab' * 900} b {'ba' * 900}"):
+            client.send(self.encoded(text))
+        for text in (f"setbit bits {2**28 - 1} 0", "bitop NOT bits bits", "pfadd p @members"):
             client.send(self.encoded(text))
         self.listeners = [cluster.redis(self.token) for _ in range(500)]
         for text in ("subscribe @channels", "ssubscribe @channels", "psubscribe @patterns"):

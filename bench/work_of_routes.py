@@ -29,10 +29,14 @@ GET namespaces?limit=1000; PUT namespaces/{namespace} grants; GET namespaces/{na
 GET applications?limit=1000; POST applications application; GET applications/{name}; PUT applications/{name} login_rules
 GET activity; GET applications/{name}/activity; GET applications/{name}/clients?limit=1000; GET applications/{name}/slow
 GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
-GET sites?limit=1000; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site
-DELETE sites/{id} new; POST sites/import site_file
+GET sites?limit=1000&sort=name; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site
+DELETE sites/{id} new; POST sites/import site_file; POST sites/change all_sites
+POST site-invitations invited_sites; GET site-invitations; DELETE site-invitations/{id} refused; GET site-agents?limit=1000
+GET sites/{id}/agent; DELETE sites/{id}/agent refused; POST site-agent/join refused; POST site-agent/plan refused
+POST site-agent/report refused
 GET policies?limit=1000; GET policies/export; GET policies/{id}; GET policies/{id}/switches; POST policies policy
 PUT policies/{id} policy; DELETE policies/{id} new; POST policies/import policy_file
+GET pairs?limit=1000&paths=1; GET policies/{id}/pairs?limit=1000&paths=1
 GET paths?limit=1000; GET paths/{id}; GET paths/{id}/metrics; GET alarms?limit=1000; GET metrics/summary; GET metrics/timeseries
 GET audit?limit=1000; GET ws/events; GET ws/metrics; POST ws/ticket
 GET users?limit=1000; GET users/{id}; GET users/{id}/sessions; POST users user; PUT users/{id} user; DELETE users/{id} new
@@ -119,6 +123,11 @@ class RouteCases:
         self.admin("PUT", "/namespaces/app", {"history_bytes": 64 << 20})
         self.redis.fill("MSET", (f"k{number:05} {'v' * (2000 if number < 1000 else 1)}" for number in range(100_000)), 500)
 
+    def invited_sites(self) -> Any:
+        for invitation in self.admin("GET", "/site-invitations")["items"]:
+            self.admin("DELETE", f"/site-invitations/{invitation['id']}")
+        return {"all": True}
+
     def value(self) -> bytes:
         return LARGEST_VALUE
 
@@ -129,7 +138,7 @@ class RouteCases:
         return {"watches": [{"namespace": "app", "prefix": f"k{number}", "from_revision": 1} for number in range(256)]}
 
     def batch(self) -> Any:
-        self.redis.fill("MSET", (f"d{number} v" for number in range(10_000)))
+        self.redis.fill("MSET", (f"d{number} v" for number in range(100_000)))
         return {"then": [{"op": "delete_prefix", "key": "d"}] + [{"op": "put", "key": f"p{i}", "value": "v" * 8000} for i in range(127)]}
 
     def members(self) -> bytes:
@@ -170,6 +179,9 @@ class RouteCases:
         cost = next(self.numbers)
         return b"name,address,interface_type,cost_per_gb\n" + b"".join(
             b"s%d,127.1.%d.%d:9,fiber,%d\n" % (i // 2, i // 250, i % 250 + 1, cost) for i in range(2 * SITES))
+
+    def all_sites(self) -> Any:
+        return {"sites": [f"s{i}" for i in range(SITES)], "maintenance": {"until": "2200-01-01", "reason": self.name()}}
 
     def policy(self) -> Any:
         return {"name": self.name(), "source_site": self.sites.pop(), "destination_site": self.sites.pop()}

@@ -22,11 +22,9 @@ install(PROGRAMS haproxy/check.sh DESTINATION ${SHARED}/haproxy)
 install(FILES prometheus/alerts.yml prometheus/recording.yml DESTINATION ${SHARED}/prometheus)
 install(DIRECTORY grafana DESTINATION ${SHARED})
 
-# The operator's pages keep their places, since they link to one another.
+# The manual's pages keep their places, since they link to one another. The package and the tarball add the site (site/README.md).
 install(FILES README.md TYPE DOC)
 install(DIRECTORY docs TYPE DOC)
-install(FILES kubernetes/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/kubernetes)
-install(FILES helm/patronus/README.md DESTINATION ${CMAKE_INSTALL_DOCDIR}/helm/patronus)
 install(FILES package/patronusd.conf package/backup.conf package/export.conf DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 install(DIRECTORY nginx caddy traefik DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 

@@ -8,16 +8,17 @@ llhttp=libllhttp-dev
 if grep -qs '^VERSION_CODENAME=bookworm$' /etc/os-release; then llhttp=node-llhttp; fi
 
 declare -A groups=(
-  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libexpat1-dev libzstd-dev libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev libjs-chart.js esbuild zopfli"
-  [image]="tini ca-certificates"
+  [build]="g++ cmake ninja-build ccache mold curl libuv1-dev $llhttp picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libexpat1-dev libminizip-dev zlib1g-dev libabsl-dev tzdata libzstd-dev libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev libjs-chart.js node-d3-geo esbuild zopfli"
+  [image]="tini ca-certificates tzdata"
   [run]="curl haproxy"
   [dev]="clang-19"
   [unit]="clang-19 libgtest-dev librapidcheck-dev"
-  [test]="iproute2 jq procps haproxy nginx caddy faketime apache2-utils openssl python3 pyflakes3 python3-yaml python3-redis redis-server redis-tools ruby-sidekiq php-cli php-redis etcd-server etcd-client python3-grpcio patroni python3-etcd python3-psycopg2 postgresql chromium fonts-inter oathtool zbar-tools dnsmasq-base prometheus prometheus-alertmanager python3-aiosmtpd prometheus-redis-exporter docker-compose yamllint systemd systemd-container keepalived lego nftables pebble zsh fish"
+  [test]="iproute2 jq procps haproxy nginx caddy faketime apache2-utils openssl python3 pyflakes3 python3-yaml python3-redis redis-server redis-tools ruby-sidekiq php-cli php-redis php-symfony-messenger php-symfony-redis-messenger etcd-server etcd-client python3-grpcio patroni python3-etcd python3-psycopg2 postgresql chromium fonts-inter oathtool zbar-tools dnsmasq-base prometheus prometheus-alertmanager python3-aiosmtpd prometheus-redis-exporter docker-compose yamllint systemd systemd-container keepalived lego nftables pebble zsh fish"
   [asan]="clang-19 libclang-rt-19-dev llvm-19"
   [swarm]="python3 lld-19 bolt-19 libbolt-19-dev"
   [optimised]="clang-19 libclang-rt-19-dev llvm-19 lld-19 python3 pkg-config libbenchmark-dev liburing-dev redis-tools"
   [package]="debhelper"
+  [manual]="mkdocs python3-cmarkgfm"
   [arm64]="g++-aarch64-linux-gnu qemu-user-static"
   [dist]="dpkg-dev"
   [package-test]="debootstrap lintian systemd-container"

@@ -25,6 +25,10 @@ std::string sealed(std::string bytes, std::string_view key, auth::HmacSha256& hm
   probe::Head of = *head;
   if (head->kind == probe::Kind::kProbe) return probe::make_probe(of, key, hmac);
   if (head->kind == probe::Kind::kAnswer) return probe::make_answer(of, key, hmac);
+  if (head->kind == probe::Kind::kPeerProbe)
+    return probe::make_peer_probe(of, peer_key(key, of.site, hmac), hmac);
+  if (head->kind == probe::Kind::kPeerAnswer)
+    return probe::make_peer_answer(of, peer_key(key, of.site, hmac), hmac);
   if (head->kind == probe::Kind::kPathProbe) {
     const std::optional<probe::PathProbe> path = probe::read_path_probe(bytes);
     return path ? probe::make_path_probe(of, *path, key, hmac) : bytes;

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
 #include "core/raft/configuration.h"
+#include "core/state/redis/hyperloglog.h"
 #include "core/state/store.h"
 #include "io/node/version_one/redis_writes.h"
 #include "io/protocols/resp/request_reader.h"
@@ -67,6 +69,22 @@ void try_command(const OwnedRequest& request, Store& store) {
     require(apply_to(store, EditOp{"redis", writes->at(0).edits}).outcome == Outcome::kOk);
 }
 
+// Clients can store any bytes in a HyperLogLog.
+void try_hyperloglog(std::string_view runs) {
+  std::optional<redis::HyperLogLog> stored =
+      redis::HyperLogLog::of(redis::HyperLogLog().bytes().substr(0, 16).append(runs));
+  redis::HyperLogLog::Registers expected{};
+  const bool is_valid = stored->merge_into(expected);
+  const redis::HyperLogLog::Observation seen = redis::HyperLogLog::observe(runs);
+  const bool is_corrupt = stored->raise(seen) == redis::HyperLogLog::Change::kCorrupt;
+  (void)stored->runs_as_text();
+  if (!is_valid) return;
+  expected[seen.index] = std::max(expected[seen.index], seen.value);
+  redis::HyperLogLog::Registers found{};
+  require(!is_corrupt && stored->make_dense() && stored->merge_into(found) && found == expected);
+  (void)redis::HyperLogLog::estimate(found);
+}
+
 void try_commands(const std::vector<OwnedRequest>& requests) {
   Store store;
   const Configuration alone{{{1, 2}}, {{"a", Incarnation{1}, "a:1", "a:2", MemberState::kVoter}}};
@@ -91,5 +109,6 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (size_t i = 0; i < whole.size(); ++i)
     require(whole[i].words == cut[i].words && whole[i].is_too_large == cut[i].is_too_large);
   try_commands(whole);
+  try_hyperloglog(bytes);
   return 0;
 }

@@ -6,6 +6,7 @@
 
 #include "core/state/tables/tables.h"
 #include "io/services/sdwan/table_files.h"
+#include "tests/io/services/sdwan/workbook_bytes.h"
 
 namespace {
 
@@ -35,5 +36,15 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   import_and_export(bytes);
   import_and_export("name,address,interface_type,cost_per_gb,tags,latitude,longitude\n" + bytes);
   import_and_export("address,interface_type,name,tags,cost_per_gb\nh:1,lte," + bytes);
+  import_and_export("name,ip,port,line type,networks,gateway,interface\na," + bytes);
+  // Random bytes would not pass the checksums of an archive, so they also become each part of a workbook.
+  using patronus::test::WorkbookXml;
+  const std::string header = patronus::test::xml_row({"name", "address", "type", "cost"});
+  const std::string row = "<row><c s='0'><v>1.5</v></c><c t='s'><v>0</v></c><c t='s'><v>0</v></c></row>";
+  import_and_export(WorkbookXml{{{"name='a'", header + bytes}}}.bytes());
+  import_and_export(WorkbookXml{{{"name='a'", header + row}},
+                                "<si><t>" + bytes + "</t></si>",
+                                "<numFmt numFmtId='0' formatCode='" + bytes + "'/><cellXfs><xf/></cellXfs>"}
+                        .bytes());
   return 0;
 }

@@ -14,8 +14,9 @@ function(patronus_library NAME)
 endfunction()
 
 # ---- base
-patronus_library(io_base base/* base/values/* WITHOUT "heap|process_state|version"
+patronus_library(io_base base/* base/values/* WITHOUT "heap|process_state|time_zones|version"
   PRIVATE lib::utf8proc PUBLIC patronus_base Threads::Threads)
+patronus_library(time_zones base/time_zones PRIVATE lib::absl_time lib::absl_time_zone lib::absl_int128 PUBLIC patronus_io_base)
 patronus_library(json base/json/* PUBLIC lib::picojson patronus_core)
 
 # What every program has: its version, and a reset of what a process inherits from its parent.
@@ -36,6 +37,7 @@ patronus_library(redis protocols/resp/* PUBLIC patronus_base)
 patronus_library(grpc protocols/grpc/* PRIVATE lib::protozero PUBLIC lib::nghttp2 patronus_io_base)
 patronus_library(websocket protocols/websocket/* PRIVATE OpenSSL::Crypto PUBLIC patronus_http lib::wslay)
 patronus_library(sheets protocols/sheets/* PUBLIC patronus_io_base patronus_json)
+patronus_library(xlsx protocols/sheets/xlsx/* PRIVATE lib::expat lib::minizip lib::zlib PUBLIC patronus_sheets)
 patronus_library(tls protocols/tls/* PRIVATE patronus_json PUBLIC OpenSSL::SSL OpenSSL::Crypto patronus_core patronus_io_base)
 
 # The first is shared with the simulator. The second has what only production uses: system randomness, and threads that hash passwords.
@@ -59,7 +61,7 @@ patronus_library(objects storage/archive/* WITHOUT "target|${ARCHIVE_FILES}"
   PRIVATE lib::expat OpenSSL::Crypto PUBLIC patronus_archive patronus_curl patronus_storage)
 
 # ---- contract
-patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base)
+patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_json patronus_io_base patronus_sheets patronus_time_zones)
 
 # ---- node
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
@@ -75,11 +77,11 @@ set(WEB ${CMAKE_CURRENT_SOURCE_DIR}/services/web)
 file(GLOB PAGES CONFIGURE_DEPENDS ${WEB}/pages/*)
 add_custom_command(OUTPUT embedded_pages.inc
   COMMAND ${CMAKE_COMMAND} -DPAGES=${WEB}/pages -DOUT=${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc
-    -DCHARTJS=${chartjs_MODULE} -DESBUILD=${esbuild_PROGRAM} -P ${WEB}/embed.cmake
-  DEPENDS ${PAGES} ${chartjs_MODULE} ${WEB}/embed.cmake VERBATIM)
+    -DCHARTJS=${chartjs_MODULE} -DNODE_PATH=${d3geo_NODE_PATH} -DESBUILD=${esbuild_PROGRAM} -P ${WEB}/embed.cmake
+  DEPENDS ${PAGES} ${chartjs_MODULE} ${d3geo_NODE_PATH}/d3-geo/package.json ${WEB}/embed.cmake VERBATIM)
 
 patronus_library(services services/* services/*/* services/etcd/rpc/* WITHOUT "redis/[a-z_]+"
-  PRIVATE lib::prometheus-cpp lib::qrencode PUBLIC patronus_archive patronus_io_node patronus_offsite patronus_redis patronus_sdwan patronus_sheets)
+  PRIVATE lib::prometheus-cpp lib::qrencode PUBLIC patronus_archive patronus_io_node patronus_offsite patronus_redis patronus_sdwan patronus_xlsx)
 target_sources(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
 target_include_directories(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 patronus_library(redis_server services/redis/* PUBLIC patronus_io_node patronus_redis)
@@ -130,7 +132,7 @@ patronus_header_set(service_headers ${STANDARD_HEADERS} io/node/operations/view.
 patronus_header_set(ctl_headers ${STANDARD_HEADERS} <CLI/CLI.hpp> io/programs/patronusctl/client/commands.h io/programs/patronusctl/client/verbs.h LIBRARIES lib::picojson lib::cli11)
 patronus_precompile(standard_headers patronus_scripts patronus_io_base patronus_http patronus_redis patronus_grpc patronus_websocket patronus_json patronus_sheets
   patronus_auth patronus_secrets patronus_sdwan patronus_loop patronus_tls patronus_contract patronus_node_settings patronus_offsite patronus_dev)
-patronus_precompile(standard_headers patronus_archive patronus_objects patronus_curl patronus_targets)
+patronus_precompile(standard_headers patronus_archive patronus_objects patronus_curl patronus_targets patronus_xlsx)
 patronus_precompile(node_headers patronus_history patronus_peer patronus_snapshot patronus_storage)
 patronus_precompile(service_headers patronus_io_node patronus_services patronus_redis_server patronus_backup patronus_driver patronus_uv patronusd_main)
 patronus_precompile(ctl_headers patronus_ctl patronusctl_main)

@@ -42,6 +42,11 @@ patronus_library(nghttp2 HEADER nghttp2/nghttp2.h LIBRARY nghttp2 ARCHIVES libng
 patronus_library(protozero HEADER protozero/pbf_reader.hpp PACKAGE libprotozero-dev)
 patronus_library(curl HEADER curl/curl.h LIBRARY curl ARCHIVES libcurl.a PACKAGE libcurl4-openssl-dev)
 patronus_library(expat HEADER expat.h LIBRARY expat ARCHIVES libexpat.a PACKAGE libexpat1-dev)
+patronus_library(minizip HEADER minizip/unzip.h LIBRARY minizip ARCHIVES libminizip.a PACKAGE libminizip-dev)
+patronus_library(zlib HEADER zlib.h LIBRARY z ARCHIVES libz.a PACKAGE zlib1g-dev)
+foreach(PART time time_zone int128)
+  patronus_library(absl_${PART} HEADER absl/time/time.h LIBRARY absl_${PART} ARCHIVES libabsl_${PART}.a PACKAGE libabsl-dev)
+endforeach()
 patronus_library(zstd HEADER zstd.h LIBRARY zstd ARCHIVES libzstd.a PACKAGE libzstd-dev)
 patronus_library(jemalloc HEADER jemalloc/jemalloc.h LIBRARY jemalloc ARCHIVES libjemalloc_pic.a PACKAGE libjemalloc-dev)
 patronus_library(prometheus-cpp HEADER prometheus/text_serializer.h LIBRARY prometheus-cpp-core
@@ -71,10 +76,14 @@ else()
   add_library(lib::llhttp ALIAS llhttp)
 endif()
 
-# web/embed.cmake minifies the dashboard's files and its chart library.
+# web/embed.cmake minifies the dashboard's files and its libraries for charts and the map.
 find_file(chartjs_MODULE chart.mjs PATH_SUFFIXES share/javascript/chart.js)
 if(NOT chartjs_MODULE)
   list(APPEND MISSING_LIBRARIES "Chart.js 3, as share/javascript/chart.js/chart.mjs (Debian: libjs-chart.js)")
+endif()
+find_path(d3geo_NODE_PATH d3-geo/package.json PATH_SUFFIXES share/nodejs lib/node_modules)
+if(NOT d3geo_NODE_PATH)
+  list(APPEND MISSING_LIBRARIES "d3-geo, as share/nodejs/d3-geo (Debian: node-d3-geo)")
 endif()
 find_program(esbuild_PROGRAM esbuild)
 if(NOT esbuild_PROGRAM)

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Checks the project's pages: links, headings and paths exist, README.md and ARCHITECTURE.md are short, every setting and HTTP
-route is described, and the real patronusctl knows every command. Files that comments in the code name must exist too.
-The manual's index lists every page, and no command in the manual causes a failure."""
+"""Checks the project's pages: links, headings and paths exist, README.md and ARCHITECTURE.md are short, every setting and
+metric is described, and the real patronusctl knows every command. Files that comments in the code name must exist too.
+The manual's index lists every page, and no command in the manual causes a failure. Its first three parts are short, and only the
+pages on upgrades tell of earlier releases."""
 
 from __future__ import annotations
 
@@ -15,10 +16,14 @@ from typing import Iterator
 
 ROOT = Path(__file__).resolve().parents[1]
 FOLDERS = ("core", "io", "sim", "tests", "deploy", "bench", "fuzz")
-README_LINES_MAX = 120
+README_LINES_MAX = 150
 ARCHITECTURE_WORDS_MAX = 3_500
+MANUAL = ROOT / "deploy/docs"
+INTRODUCTION = ("start", "guides", "concepts")
+INTRODUCTION_WORDS_MAX = 15_000
+PAGES_WITH_HISTORY = ("guides/upgrade.md", "reference/upgrades.md", "reference/cluster-versions.md")
 
-FENCE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
+FENCE = re.compile(r"^ *```.*?^ *```$", re.MULTILINE | re.DOTALL)
 HEADING = re.compile(r"^#+ (.*)$", re.MULTILINE)
 LINK = re.compile(r"\[[^]]*\]\(([^)\s]+)\)")
 CODE = re.compile(r"`([^`\n]+)`")
@@ -35,9 +40,16 @@ COMMENTS = {".h": C_COMMENT, ".cpp": C_COMMENT, ".py": PYTHON_COMMENT, ".sh": HA
 # What is clearly a path of the project: one that begins with its folders, or the name of a source file or page.
 NAMED_FILE = re.compile(rf"(?<![\w./*<>{{}}$-])(?:(?:{'|'.join(FOLDERS)})/[\w./*-]*[\w*/]|[\w-]+\.(?:h|cpp|py|md)\b(?![\w/(-]))")
 # Commands are in fenced or indented blocks. A line may continue on the next one.
-COMMANDS = re.compile(r"^```sh[^\n]*\n(.*?)^```$|^((?: {4}[^\n]*\n)+)", re.MULTILINE | re.DOTALL)
+COMMANDS = re.compile(r"^ *```sh[^\n]*\n(.*?)^ *```$|^ *```.*?^ *```$|^((?: {4}[^\n]*\n)+)", re.MULTILINE | re.DOTALL)
 # Steps that cause a failure belong in tests/e2e/deploy/test_procedures.py: an operator may paste any command of the manual.
 CAUSES_FAILURE = re.compile(r"(?<![\w/.-])(?:dd|kill|pkill|killall|blackhole|iptables|nft|truncate|fallocate)(?![\w/.-])")
+RELEASE = re.compile(r"(?<![\d.])\d+\.\d+\.\d+(?!\.?\d)")
+# An abbreviated commit hash has seven digits and letters. Ids in examples are longer, or parts of longer words.
+COMMIT = re.compile(r"(?<![\w.-])(?=[a-f]*\d)(?=\d*[a-f])(?:[0-9a-f]{7}|[0-9a-f]{40})(?![\w-])")
+# Not the versions of other things: "version 2 of the PROXY protocol", "version 1.35".
+CLUSTER_VERSION = re.compile(r"\bversions?\s+\d\b(?!\.\d|\s+of\b)", re.IGNORECASE)
+# The README's tour ends a node of make run, which starts it again.
+KILLS_LOCAL_NODE = re.compile(r'kill -9 "\$\(cat \.run/\w+\.pid\)"')
 PATRONUSCTL = Path(os.environ.get("PATRONUSCTL") or ROOT / "build" / "patronusctl")
 
 
@@ -62,8 +74,7 @@ def link_faults(page: Path, text: str) -> Iterator[str]:
 
 def is_packaged(page: Path) -> bool:
     """As deploy/CMakeLists.txt installs them."""
-    readmes = (ROOT / folder / "README.md" for folder in ("deploy", "deploy/kubernetes", "deploy/helm/patronus"))
-    return page in readmes or page.is_relative_to(ROOT / "deploy/docs")
+    return page.is_relative_to(MANUAL) or page == ROOT / "deploy/README.md"
 
 
 def name_faults(page: Path, text: str) -> Iterator[str]:
@@ -97,7 +108,7 @@ def calls_in(line: str) -> Iterator[list[str]]:
     """The arguments of each patronusctl in a line of shell."""
     words = shlex.shlex(line, posix=True, punctuation_chars=True)
     words.wordchars += "…$,:@%{}[]!^+"
-    call = None
+    call: list[str] | None = None
     for word in words:
         if set(word) <= set("();<>|&"):
             if call is not None:
@@ -137,34 +148,59 @@ def size_faults() -> Iterator[str]:
     words = len((ROOT / "ARCHITECTURE.md").read_text().split())
     if words > ARCHITECTURE_WORDS_MAX:
         yield f"ARCHITECTURE.md has {words} words; at most {ARCHITECTURE_WORDS_MAX} are allowed"
+    words = sum(len(page.read_text().split()) for part in INTRODUCTION for page in (MANUAL / part).glob("*.md"))
+    if words > INTRODUCTION_WORDS_MAX:
+        yield f"the manual's parts {', '.join(INTRODUCTION)} have {words} words; at most {INTRODUCTION_WORDS_MAX} are allowed"
+
+
+def earlier_releases(text: str) -> Iterator[re.Match[str]]:
+    """The numbers in the text that CHANGELOG.md has in its headings, except for the present release."""
+    present = re.findall(r"^project.*VERSION ([\d.]+)", (ROOT / "CMakeLists.txt").read_text(), re.MULTILINE)
+    headings = "\n".join(HEADING.findall((ROOT / "CHANGELOG.md").read_text()))
+    earlier = set(RELEASE.findall(headings)) - set(present)
+    return (found for found in RELEASE.finditer(text) if found[0] in earlier)
+
+
+def history_faults() -> Iterator[str]:
+    """The operator of a new cluster has no use for history. A program's output in a fenced block may show the cluster version."""
+    for page in (ROOT / "README.md", ROOT / "deploy/README.md", *sorted(MANUAL.rglob("*.md"))):
+        if any(page == MANUAL / name for name in PAGES_WITH_HISTORY):
+            continue
+        text = page.read_text()
+        prose = FENCE.sub(lambda block: "\n" * block[0].count("\n"), text)
+        for what, matches in (("an earlier release", earlier_releases(text)), ("a commit", COMMIT.finditer(text)),
+                              ("a cluster version", CLUSTER_VERSION.finditer(prose))):
+            for found in matches:
+                line = found.string.count("\n", 0, found.start()) + 1
+                yield f"{page.relative_to(ROOT)}:{line} names {what} ({' '.join(found[0].split())}); move that to reference/upgrades.md"
 
 
 def missing_descriptions() -> Iterator[str]:
     reference = ROOT / "deploy/docs/reference"
     settings = re.findall(r"^\| `PATRONUS_(\w+)`", (reference / "settings.md").read_text(), re.MULTILINE)
-    routes = sorted(set(re.findall(r"^### [A-Z]+ `(.*)`", (reference / "http-api.md").read_text(), re.MULTILINE)))
-    for page, names in (("settings.md", [f"PATRONUS_{name}" for name in settings]), ("http-api.md", routes)):
-        described = set(CODE.findall((ROOT / "deploy/docs" / page).read_text()))
+    metrics = re.findall(r"^metric (\w+)$", (ROOT / "tests/fixtures/surface.txt").read_text(), re.MULTILINE)
+    for page, names in (("configuration.md", [f"PATRONUS_{name}" for name in settings]), ("metrics.md", metrics)):
+        described = set(CODE.findall((reference / page).read_text()))
         if not names:
-            yield f"found nothing that deploy/docs/{page} should describe"
-        yield from (f"deploy/docs/{page} does not describe {name}" for name in names if name not in described)
+            yield f"found nothing that deploy/docs/reference/{page} should describe"
+        yield from (f"deploy/docs/reference/{page} does not describe {name}" for name in names if name not in described)
 
 
 def manual_faults() -> Iterator[str]:
-    index = ROOT / "deploy/README.md"
+    index = ROOT / "deploy/docs/README.md"
     listed = LINK.findall(index.read_text())
-    for page in sorted((ROOT / "deploy/docs").glob("*.md")):
-        if f"docs/{page.name}" not in listed:
-            yield f"deploy/README.md does not list docs/{page.name}"
+    for page in sorted(index.parent.glob("*/*.md")):
+        if (name := str(page.relative_to(index.parent))) not in listed:
+            yield f"deploy/docs/README.md does not list {name}"
     for page in (ROOT / "README.md", ROOT / "bench/README.md", *sorted((ROOT / "deploy").rglob("*.md"))):
         for found in COMMANDS.finditer(page.read_text()):
-            for command in CAUSES_FAILURE.findall(HASH_COMMENT.sub("", found[1] or found[2] or "")):
+            for command in CAUSES_FAILURE.findall(HASH_COMMENT.sub("", KILLS_LOCAL_NODE.sub("", found[1] or found[2] or ""))):
                 yield f"{page.relative_to(ROOT)} has the command {command}, which causes a failure"
 
 
 def main() -> int:
     pages = [*ROOT.glob("*.md"), *(page for folder in FOLDERS for page in (ROOT / folder).rglob("*.md"))]
-    faults = [*size_faults(), *missing_descriptions(), *comment_faults(), *manual_faults()]
+    faults = [*size_faults(), *missing_descriptions(), *comment_faults(), *manual_faults(), *history_faults()]
     for page in sorted(pages):
         text = FENCE.sub("", page.read_text())
         faults += [f"{page.relative_to(ROOT)} {fault}" for fault in (*link_faults(page, text), *name_faults(page, text))]

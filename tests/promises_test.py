@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""deploy/promises.md names a test for each guarantee and limit, and these tests exist."""
+"""deploy/docs/reference/promises.md names a test for each guarantee and limit, and these tests exist."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ def fault_of(file: str, name: str) -> str:
 
 
 def main() -> int:
-    page = (ROOT / "deploy" / "promises.md").read_text()
+    page = (ROOT / "deploy/docs/reference/promises.md").read_text()
     rows = [(promise, list(tests_in(cell))) for promise, cell in ROW.findall(page) if cell != "test"]
     named = [test for _, tests in rows for test in tests]
     faults = [f"no test is named for: {promise}" for promise, tests in rows if not tests]

@@ -148,6 +148,8 @@ class OutputArchive : public VersionedArchive {
   void last_struct(const T& v) {
     if (v != T{}) (*this)(v);
   }
+  // Whether further fields follow at the end of a row. They do only if one of them `is_set`.
+  bool continues(bool is_set) const { return is_set; }
   // One byte: 0 for nullopt, then the values in order.
   template <typename T>
   void compact(const std::optional<T>& v, T) {
@@ -239,6 +241,7 @@ class InputArchive : public VersionedArchive {
     (*this)(v);
     check(v != T{});
   }
+  bool continues(bool) const { return in_.remaining() > 0; }
   template <typename T>
   void compact(std::optional<T>& v, T last) {
     constexpr uint8_t kShift = std::is_same_v<T, bool> ? 1 : 0;

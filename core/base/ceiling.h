@@ -29,6 +29,11 @@ enum class Ceiling : uint8_t {
   kAdmittedWork,      // limits::kAdmittedWorkMax
   kFirstAllowance,    // the work that Redis commands may do at their first attempt
   kTurnWork,          // limits::kTurnWork
+  kUnitBytes,         // above which a Redis command or transaction is staged, and the size of its pieces
+  kLongStepWork,      // limits::kLongStepWork
+  kLongStringBytes,   // above which a value of Redis is stored in parts
+  kElementRowBytes,   // above which an element takes several rows
+  kDeletedAtOnce,     // keys above which a deletion is a long write
   kSegmentBytes,      // limits::kWalSegmentBytes, of real files
 };
 inline constexpr size_t kCeilings = static_cast<size_t>(Ceiling::kSegmentBytes) + 1;

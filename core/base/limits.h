@@ -114,6 +114,7 @@ inline constexpr uint64_t kLookedKeyWork = 4;         // to pass a key, or a cha
 inline constexpr uint64_t kChangedKeyWork = 80;
 inline constexpr uint64_t kChangedElementWork = 40;
 inline constexpr uint64_t kChangedRowWork = 120;   // of accounts, tables and histories
+inline constexpr uint64_t kPairWork = 40;          // to find a pair of sites, or one of its paths
 inline constexpr uint64_t kCopiedRowWork = 16;     // for a checkpoint or the database
 inline constexpr uint64_t kParsedByteWork = 2;     // of a spreadsheet, or of the rows that it becomes
 inline constexpr size_t kRestoreStepRows = 1'024;  // that a restore compares or frees at a time
@@ -283,10 +284,34 @@ inline constexpr size_t kComplianceHoursKept = size_t{30} * 24;  // of each poli
 inline constexpr size_t kPoliciesMax = 1'024;
 inline constexpr size_t kPathsMax = 4'096;             // of all policies
 inline constexpr size_t kTableRowBytesMax = 4 * kKiB;  // including overhead
+// From protocol::kSiteRouting on; table_limits() has those of a cluster.
+inline constexpr size_t kWideEndpointsMax = 40'000;
+inline constexpr size_t kWidePoliciesMax = 16'384;
+inline constexpr size_t kWidePathsMax = 65'536;
+inline constexpr size_t kPairsMax = 32'768;  // each is a policy with one of its source sites
+// With more pairs, each keeps fewer switches, and its lapses by the day once they are a day old.
+inline constexpr size_t kPairsWithLongHistoryMax = 1'024;
+inline constexpr size_t kPathSwitchesKeptOfMany = 20;
+inline constexpr size_t kNetworksMax = 16;  // of a site or policy
+inline constexpr uint16_t kPolicyPriorityMax = 1'000;
+inline constexpr size_t kGatewayBytesMax = 45;
+inline constexpr size_t kInterfaceNameBytesMax = 15;  // as in Linux
+inline constexpr size_t kTimeZoneBytesMax = 64;
+inline constexpr uint16_t kRecurrenceMinutesMax = 24 * 60;
 inline constexpr uint64_t kCostMicrosMax = 1'000'000'000'000;
 inline constexpr uint32_t kThresholdUsMax = 60'000'000;
 inline constexpr size_t kVerdictsPerEntryMax = 1'024;  // endpoints, and as many paths
-inline constexpr size_t kAuditKept = 20'000;           // if necessary, a third for each kind of record
+inline constexpr size_t kSiteInvitationsMax = 4'096;
+inline constexpr size_t kInvitedSitesMax = 4 * kSitesMax;  // of all invitations together
+inline constexpr size_t kAgentSecretHashBytesMax = 64;
+inline constexpr size_t kAgentHostBytesMax = 64;
+inline constexpr size_t kAgentVersionBytesMax = 32;
+inline constexpr size_t kAgentMessageBytesMax = 200;
+inline constexpr size_t kAgentReportsPerEntryMax = 1'024;  // of agents, and as many of routes
+// In lease time, which stands still while the cluster has no leader.
+inline constexpr int64_t kAgentHeartbeatMs = 25'000;  // between two that are written to the log, at least
+inline constexpr int64_t kAgentSilenceMs = 75'000;
+inline constexpr size_t kAuditKept = 20'000;  // if necessary, a third for each kind of record
 inline constexpr size_t kAuditObjectBytesMax = 384;
 inline constexpr size_t kAuditDetailBytesMax = 512;
 
@@ -334,13 +359,31 @@ inline constexpr size_t kRedisWaitersSeen = 256;  // a blocking pop looks at so 
 inline constexpr int64_t kRedisHolderMs = 5'000;
 inline constexpr size_t kScriptsMax = 1'024;  // that one application has loaded; then the oldest goes
 inline constexpr size_t kScriptsBytesMax = 8 * kMiB;
-inline constexpr Duration kScriptTimeMax = 2s;
+inline constexpr uint64_t kScriptSeconds = 5;  // that a script may run, unless its application has a limit
+inline constexpr uint64_t kScriptSecondsMax = 30;
 inline constexpr Duration kReaderScriptPatience =
     50ms;                                          // of writes, for the scripts of a token that only reads
 inline constexpr size_t kScriptProcessesMax = 16;  // each belongs to one application
 inline constexpr ptrdiff_t kScriptJobsMax = 4;     // so many of them work at a time
 inline constexpr size_t kScriptsAtOnceMax = 128;   // that a process gets together
 inline constexpr size_t kScriptValueBytesMax = 4 * kKiB;  // of a key that it gets with them
+
+// Large requests of Redis clients, and writes that take several entries (core/state/long_writes).
+inline constexpr size_t kRedisValueBytesMax = 32 * kMiB;  // a string, an element or a message
+inline constexpr size_t kRedisRequestBytesMax = kRedisValueBytesMax + 64 * kKiB;  // packed
+inline constexpr size_t kRedisReplyBytesMax = 64 * kMiB;                          // of a long write
+inline constexpr size_t kRequestPieceBytes = kMiB;
+inline constexpr size_t kStagedRequestBytesMax = 2 * kRedisRequestBytesMax + kMiB;  // with a script's reply
+inline constexpr size_t kStagedRequestsBytesMax = 256 * kMiB;                       // of all applications
+inline constexpr int64_t kStagedRequestIdleMs = 10'000;  // of lease time; then it is abandoned
+inline constexpr uint64_t kLongStepWork = 200'000;       // of one entry, but at least one command
+inline constexpr uint64_t kLongWorkMax = 32 * kRedisWorkMax;
+inline constexpr size_t kLongWritesMax = 4;          // at a time
+inline constexpr int64_t kLongWritesJoinMs = 5'000;  // of lease time; then a pause must come before the next
+inline constexpr Duration kLongStepSpacing = 25ms;   // of steps that a leader proposes before one is applied
+inline constexpr uint64_t kLongStepsAheadMax = 8;
+inline constexpr Duration kLongWriteCheck = 250ms;   // whether those that wait can still be served
+inline constexpr Duration kLongWritePatience = 60s;  // of its client, and of those that it holds back
 
 // Leases and locks. These times determine what an entry does, so another value would need a new protocol
 // version.
@@ -392,6 +435,8 @@ static_assert(2 * (kTableIdBytesMax + kEndpointAddressBytesMax) + 4 <= kRowKeyBy
 static_assert(kTableRowBytesMax >
               512 + kTableNameBytesMax +
                   kSiteEndpointsMax * (kEndpointAddressBytesMax + kInterfaceTypeBytesMax + 256));
+static_assert(kSitesMax * (kTableIdBytesMax + 4) + kKiB <= kEntryBytesMax, "one invitation names all sites");
+static_assert(2 * kAgentReportsPerEntryMax * (kAgentMessageBytesMax + 256) <= kEntryBytesMax);
 static_assert(kVerdictsPerEntryMax * (5 * (kTableIdBytesMax + kEndpointAddressBytesMax) + 64) <
               kEntryBytesMax);
 static_assert(kWalBatchBytesMax >= kAppendBytesMax + 2 * kEntryBytesMax,

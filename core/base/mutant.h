@@ -182,11 +182,19 @@ enum class Mutant {
   kFailKeyRequests,   // every request for keys is answered with 500
   kEndlessTurn,       // a turn of the event loop has no budget
   kAdmitEverything,   // writes get into the log as they come, whatever work is there already
-  kRestoreMissesWrites,      // restored keys continue from what the present ones were when they were staged
-  kCheckpointKeepsReplaced,  // the checkpoint after a restore has only what was written since
-  kSecretForBalancers,       // a load balancer's invitation admits a node, which gets the cluster secret
-  kNotifyAtMostOnce,         // a notification counts as delivered once its sending has begun
-  kOtherIdForRepeat,         // a notification that a new leader repeats has another id
+  kRestoreMissesWrites,        // restored keys continue from what the present ones were when they were staged
+  kCheckpointKeepsReplaced,    // the checkpoint after a restore has only what was written since
+  kSecretForBalancers,         // a load balancer's invitation admits a node, which gets the cluster secret
+  kNotifyAtMostOnce,           // a notification counts as delivered once its sending has begun
+  kOtherIdForRepeat,           // a notification that a new leader repeats has another id
+  kDeliverTwice,               // a group gives an entry of a stream to a second consumer
+  kForgetPendingEntry,         // an entry that a consumer has not acknowledged is not pending
+  kForgetInvalidation,         // a client that caches is told of changes only if its node leads
+  kTrackWhileCutOff,           // a client that caches stays connected to a node that is cut off
+  kReadDuringLongWrite,        // reads see a long write that is half done
+  kWriteDuringLongWrite,       // other writes come between the steps of a long one
+  kCheckpointDuringLongWrite,  // a checkpoint begins while a long write is half done
+  kWatchDuringLongWrite,       // a watch passes the revision of a long write that is half done
 };
 
 #ifdef PATRONUS_MUTANTS

@@ -52,5 +52,13 @@ inline constexpr Version kApplications = 3;    // applications own namespaces, t
 inline constexpr Version kBalancers = 3;       // enrolled load balancers; invitations with a kind and a count
 inline constexpr Version kEvents = 3;          // a history of findings, and notifications of them
 inline constexpr Version kSortedRuns = 3;      // the checkpoint store appends rows instead of replacing them
+inline constexpr Version kLongStrings = 3;     // a long value of Redis is stored in parts
+inline constexpr Version kBitmaps = 3;         // and the commands of HyperLogLog
+inline constexpr Version kConsumerGroups = 3;  // of streams
+inline constexpr Version kLargeElements = 3;   // an element of a collection may take several rows
+inline constexpr Version kLongWrites = 3;      // a write may be staged in pieces, and take several entries
+inline constexpr Version kScriptTimes = 3;     // an application has a time limit for its scripts
+inline constexpr Version kLargeBatches = 3;    // a batch may have more steps, and delete any number of keys
+inline constexpr Version kSiteRouting = 3;     // networks, agents, policies from a tag; larger tables
 
 }  // namespace patronus::protocol

@@ -41,7 +41,8 @@ void Checkpointer::step(Instant now, Store& store, Effects& out) {
   if (pieces_.waits()) return;
   Checkpoint piece;
   if (!pieces_.under_way()) {
-    if (!is_due(now)) return;
+    waits_for_writes_ = !store.long_writes().empty() && !MUTANT(kCheckpointDuringLongWrite);
+    if (waits_for_writes_ || !is_due(now)) return;
     rebuilds_ = std::exchange(needs_rebuild_, false);
     piece.all = pieces_.begin(store, rebuilds_);
     bytes_ = 0;
@@ -55,7 +56,7 @@ void Checkpointer::step(Instant now, Store& store, Effects& out) {
 }
 
 Instant Checkpointer::deadline() const {
-  if (pieces_.waits() || pieces_.under_way()) return Instant::never();
+  if (pieces_.waits() || pieces_.under_way() || waits_for_writes_) return Instant::never();
   if (needs_rebuild_) return Instant{};
   if (!first_at_) return Instant::never();
   return *first_at_ + pace_.interval;

@@ -57,6 +57,7 @@ class Checkpointer {
   bool needs_rebuild_ = false;  // the next checkpoint rebuilds it
   bool is_short_of_room_ = false;
   bool is_draining_ = false;
+  bool waits_for_writes_ = false;  // long ones, which have no rows
   CopyPieces pieces_;
 };
 

@@ -40,6 +40,14 @@ struct WritesRefused {
     ar(sequences, limits::kWritesInFlightMax, 8);
   }
 };
+// These writes wait at the leader for scripts, so their node should go on waiting too.
+struct WritesDelayed {
+  static constexpr uint8_t kTag = 26;
+  static constexpr protocol::Version kSince = protocol::kScriptTimes;
+  std::vector<uint64_t> sequences;
+
+  void serialize(auto& ar) { ar(sequences, limits::kWritesInFlightMax, 8); }
+};
 // An operator at the sender wants another leader: the target, or the most suitable node if it is empty. It is
 // meant only for the leader of the message's term. The only response is a refusal: the sender sees the next
 // leader's first entry in the log.
@@ -247,7 +255,7 @@ using MessageBody =
                  Heartbeat, HeartbeatResponse, TimeoutNow, ForwardWrites, WritesRefused, ReadIndexRequest,
                  ReadIndexResponse, TransferRequest, TransferRefused, NotMember, OfferSnapshot, FetchPart,
                  SnapshotPart, DiskRolledBack, LoginFailed, MembersRequest, MembersResponse, NodeReport,
-                 StateReport, LogReport>;
+                 StateReport, LogReport, WritesDelayed>;
 
 struct Message {
   ClusterId cluster_id;

@@ -79,7 +79,7 @@ std::string_view message_kind_name(size_t kind) {
       "WritesRefused",  "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "TransferRefused",
       "NotMember",      "OfferSnapshot",    "FetchPart",         "SnapshotPart",    "DiskRolledBack",
       "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport",      "StateReport",
-      "LogReport"};
+      "LogReport",      "WritesDelayed"};
   static_assert(std::size(kNames) == std::variant_size_v<MessageBody>);
   return kind < kMessageKinds ? kNames[kind] : "";
 }

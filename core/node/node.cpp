@@ -315,6 +315,7 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
   if (const auto* writes = std::get_if<ForwardWrites>(&body))
     requests_.on_forwarded(now, event, *writes, out);
   if (const auto* refused = std::get_if<WritesRefused>(&body)) requests_.on_refused(*refused, out);
+  if (const auto* delayed = std::get_if<WritesDelayed>(&body)) requests_.on_delayed(now, *delayed);
   if (const auto* request = std::get_if<ReadIndexRequest>(&body))
     requests_.on_read_request(now, event.from, *request, out);
   if (const auto* response = std::get_if<ReadIndexResponse>(&body))

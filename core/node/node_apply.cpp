@@ -56,7 +56,11 @@ void Node::apply_committed(Now now, Effects& out) {
       break;
     }
     if (!store().is_prepared_for(entry)) break;
+    const bool has_long_writes = !store().long_writes().empty();
+    const uint64_t releases = store().releases();
     apply(now, entry, out);
+    // Reads and checkpoints get their chance before the next one begins.
+    if (has_long_writes && store().releases() != releases) break;
   }
   context_.raft.set_applied(store().applied());
 }

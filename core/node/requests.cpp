@@ -55,6 +55,10 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
     return refuse_write(event.request, Outcome::kTooOld, false, out);
   const Charge charge = charge_of(command, bytes.size(), store_);
   writes_->add({event.request, Blob(std::move(bytes)), event.deadline, now.mono, false, Term{}, charge});
+  if (store_.holds_back(command.op)) {
+    writes_->find(sequence)->stage = PendingWrite::Stage::kHeldBack;
+    return;
+  }
   // After a change of leader, this write is sent together with the others that wait.
   const bool leader_knows_the_rest =
       !node_.known_leader.empty() && node_.known_leader == raft_.leader() && node_.known_term == raft_.term();
@@ -149,20 +153,38 @@ void Requests::on_refused(const WritesRefused& refused, Effects& out) {
   }
 }
 
+void Requests::on_delayed(Now now, const WritesDelayed& delayed) {
+  for (const uint64_t sequence : delayed.sequences) writes_->renew(sequence, now.mono);
+}
+
+void Requests::report_delays(Now now, Effects& out) {
+  for (auto& [origin, sequences] : scripts_.take_delayed(now)) {
+    if (sequences.size() > limits::kWritesInFlightMax) sequences.resize(limits::kWritesInFlightMax);
+    const WritesDelayed delayed{std::move(sequences)};
+    if (origin == origin_) on_delayed(now, delayed);
+    for (const auto& [id, forwarder] : forwarders_) {
+      if (forwarder.origin == origin && store_.version() >= WritesDelayed::kSince)
+        node_.send(id, delayed, out);
+    }
+  }
+}
+
 void Requests::on_read_request(Now now, const NodeId& from, const ReadIndexRequest& request, Effects& out) {
   if (raft_.is_leader()) raft_.request_read(now, {from, request.ticket}, out);
 }
 
 void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
+  scripts_.on_applied(applied);
   if (boot_.is_replica) follow_origin(out);
+  if (applied.finished) finish_long_write(std::move(*applied.finished), out);
   const bool is_own = applied.origin && (applied.origin->incarnation == origin_ || MUTANT(kAnswerForOthers));
   if (!is_own) return;
   // A disk that was rolled back has forgotten which sequence numbers it has used. So an entry with the number
   // of a pending write may be an older write, whose result must not go to this client (scenario 49).
-  const PendingWrite* waiting = writes_->find(applied.origin->sequence);
+  PendingWrite* waiting = writes_->find(applied.origin->sequence);
   const bool is_it = waiting != nullptr && (waiting->command == entry.payload || MUTANT(kAnswerForOthers) ||
                                             hash64(waiting->command.view()) == applied.request_hash);
-  if (!is_it) return;
+  if (!is_it || keeps_waiting(*waiting, applied)) return;
   if (applied.result.outcome == Outcome::kKeyCapReached)
     applied.result.number = static_cast<uint64_t>(store_.response_wait_ms());
   out.emplace_back(Reply{waiting->request, std::move(applied.result), PersistId{}});
@@ -173,7 +195,9 @@ void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
 void Requests::follow_origin(Effects& out) {
   if (std::exchange(origin_, node_.origin()) == node_.origin()) return;
   while (const std::optional<PendingWrite> write = writes_->take_expired(Instant::never()))
-    refuse_write(write->request, Outcome::kNoLeader, false, out);
+    refuse_write(write->request,
+                 write->stage == PendingWrite::Stage::kLong ? Outcome::kMaybeApplied : Outcome::kNoLeader,
+                 write->stage == PendingWrite::Stage::kLong, out);
 }
 
 void Requests::end_transfer(Now now, Effects& out) {
@@ -210,6 +234,7 @@ void Requests::follow_leader(Now now, Effects& out) {
 // Why this node, which leads, didn't append the write to its log. nullopt if it did, if it is transferring
 // leadership, or if another node leads.
 std::optional<Outcome> Requests::send_write(Now now, PendingWrite& write, Effects& out) {
+  if (write.stage != PendingWrite::Stage::kOrdinary) return std::nullopt;
   write.sent_at = now.mono;
   write.is_repeated = write.sent;
   if (raft_.is_leader()) {
@@ -290,18 +315,23 @@ void Requests::keep_fresh(Now now) {
 }
 
 void Requests::serve_reads(Now now, Effects& out) {
-  while (std::optional<ClientRead> read = reads_.take_ready(store_.applied())) {
-    if (read->request == kRefresh) {
-      bounded_.refresh_ends(true);
-      continue;
-    }
-    ReadResult result = answer(read->query);
-    result.lease_ms = raft_.lease_ms(now);
-    if (read->consistency == Consistency::kStale) {
-      if (const std::optional<Instant> as_of = fresh_as_of()) result.staleness = now.mono - *as_of;
-    }
-    out.emplace_back(Reply{read->request, std::move(result), PersistId{}});
+  if (releases_ != store_.releases()) follow_releases(now, out);
+  while (std::optional<ClientRead> read = reads_.take_ready(store_.applied()))
+    serve_read(now, std::move(*read), out);
+}
+
+void Requests::serve_read(Now now, ClientRead&& read, Effects& out) {
+  if (read.request == kRefresh) return bounded_.refresh_ends(true);
+  if (is_held(read)) {
+    if (held_reads_.size() < limits::kReadsInFlightMax) return held_reads_.push_back(std::move(read));
+    return refuse_read(read.request, ReadFailure::kBusy, store_.applied(), out);
   }
+  ReadResult result = answer(read.query);
+  result.lease_ms = raft_.lease_ms(now);
+  if (read.consistency == Consistency::kStale) {
+    if (const std::optional<Instant> as_of = fresh_as_of()) result.staleness = now.mono - *as_of;
+  }
+  out.emplace_back(Reply{read.request, std::move(result), PersistId{}});
 }
 
 ReadResult Requests::answer(const Query& query) const {
@@ -316,6 +346,8 @@ ReadResult Requests::answer(const Query& query) const {
 }
 
 void Requests::retry_and_expire(Now now, Effects& out) {
+  for (ClientWrite& piece : scripts_.take_pieces(now)) on_write(now, piece, out);
+  report_delays(now, out);
   retry_lost(now, out);
   expire(now, out);
 }
@@ -345,8 +377,11 @@ void Requests::retry_lost(Now now, Effects& out) {
 }
 
 void Requests::expire(Now now, Effects& out) {
+  expire_held(now, out);
   while (const std::optional<PendingWrite> write = writes_->take_expired(now.mono)) {
-    refuse_write(write->request, write->sent ? Outcome::kMaybeApplied : Outcome::kNoLeader, write->sent, out);
+    const bool is_busy = write->stage == PendingWrite::Stage::kHeldBack && !node_.has_no_leader(now);
+    const Outcome unsent = is_busy ? Outcome::kBusy : Outcome::kNoLeader;
+    refuse_write(write->request, write->sent ? Outcome::kMaybeApplied : unsent, write->sent, out);
   }
   // A removed node still receives the log for a while and sees its writes in it, but no leader answers its
   // reads.

@@ -33,6 +33,7 @@ class Requests : public Duty {
   void on_read(Now now, ClientRead& event, Effects& out);
   void on_forwarded(Now now, const PeerMessage& event, const ForwardWrites& writes, Effects& out);
   void on_refused(const WritesRefused& refused, Effects& out);
+  void on_delayed(Now now, const WritesDelayed& delayed);
   void on_read_request(Now now, const NodeId& from, const ReadIndexRequest& request, Effects& out);
   void on_read_response(Now now, const ReadIndexResponse& response) {
     reads_.answered(now.mono, response.ticket, response.index);
@@ -62,12 +63,12 @@ class Requests : public Duty {
   // that could still serve them.
   void retry_and_expire(Now now, Effects& out);
   Instant deadline() const {
-    return std::min(
-        {writes_->deadline(), reads_.deadline(), next_retry_, next_refresh(), next_further_request()});
+    return std::min({writes_->deadline(), reads_.deadline(), next_retry_, next_refresh(),
+                     next_further_request(), held_reads_.empty() ? Instant::never() : next_held_check_});
   }
 
   uint64_t next_sequence() const { return writes_->next_sequence(); }
-  size_t unanswered() const { return writes_->size() + reads_.size(); }
+  size_t unanswered() const { return writes_->size() + reads_.size() + held_reads_.size(); }
   size_t index_requests() const { return reads_.under_way(); }
 
  private:
@@ -91,8 +92,18 @@ class Requests : public Duty {
     return next != Instant::never() && has_way_to_ask() ? next : Instant::never();
   }
   void ask_for_index(Now now, Effects& out);
+  // Tells nodes which of their writes wait for scripts.
+  void report_delays(Now now, Effects& out);
   void retry_lost(Now now, Effects& out);
   void expire(Now now, Effects& out);
+  void serve_read(Now now, ClientRead&& read, Effects& out);
+  // requests_held.cpp: what waits for long writes.
+  [[nodiscard]] bool is_held(const ClientRead& read) const;
+  // False if the result is the write's.
+  [[nodiscard]] static bool keeps_waiting(PendingWrite& write, const Applied& applied);
+  void finish_long_write(FinishedWrite&& finished, Effects& out);
+  void follow_releases(Now now, Effects& out);
+  void expire_held(Now now, Effects& out);
   ReadResult answer(const Query& query) const;
   void refuse_read(RequestId request, ReadFailure failure, Index revision, Effects& out);
   void refuse_write(RequestId request, Outcome outcome, bool maybe_applied, Effects& out);
@@ -103,6 +114,9 @@ class Requests : public Duty {
   Incarnation origin_;  // of the pending writes
   PendingReads reads_;
   BoundedReads bounded_;
+  std::vector<ClientRead> held_reads_;  // they are ready, but their namespace is held
+  Instant next_held_check_;
+  uint64_t releases_ = 0;         // Store::releases() when those and the writes were last looked at
   std::vector<Blob> to_forward_;  // to the known leader, in one message
   size_t to_forward_bytes_ = 0;
   Instant next_retry_ = Instant::never();

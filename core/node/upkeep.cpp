@@ -86,6 +86,33 @@ std::optional<DropStagedOp> StagingKeeper::take_drop(const Staging& staging, int
   return DropStagedOp{last->begun.id, true};
 }
 
+std::vector<LongStepOp> StepKeeper::take_steps(const std::vector<LongWrite>& writes, Instant now) {
+  next_ = Instant::never();
+  std::erase_if(writes_, [&](const auto& one) {
+    return std::ranges::find(writes, one.first, &LongWrite::revision) == writes.end();
+  });
+  std::vector<LongStepOp> steps;
+  for (const LongWrite& write : writes) {
+    Progress& own = writes_[write.revision];
+    if (std::exchange(own.applied, write.steps) != write.steps) own.at = now;
+    // Proposals that were not applied in time are given up.
+    if (own.proposed < own.applied || now - own.at >= limits::kExpiryRetry) own.proposed = own.applied;
+    const auto next = [&] {
+      const uint64_t ahead = own.proposed - own.applied;
+      return ahead == 0 ? now
+                        : own.at + (ahead < limits::kLongStepsAheadMax ? limits::kLongStepSpacing
+                                                                       : limits::kExpiryRetry);
+    };
+    if (now >= next()) {
+      steps.push_back({write.revision});
+      ++own.proposed;
+      own.at = now;
+    }
+    next_ = std::min(next_, next());
+  }
+  return steps;
+}
+
 void Upkeep::session_used(Now now, std::string_view id) {
   if (const std::optional<SessionView> session = store_.accounts().session_view(id))
     sessions_.touch(*session, raft_.lease_ms(now));
@@ -94,8 +121,16 @@ void Upkeep::session_used(Now now, std::string_view id) {
 void Upkeep::step(Now now, Effects& out) {
   keep_sessions(now, out);
   keep_staging(now, out);
+  keep_long_writes(now, out);
   keep_time(now, out);
   keep_version(now, out);
+}
+
+// A busy leader has always something to apply, so this doesn't wait for that. A step too many does nothing.
+void Upkeep::keep_long_writes(Now now, Effects& out) {
+  if (store_.long_writes().empty() || !raft_.is_leader() || raft_.is_transferring()) return steps_.rest();
+  for (const LongStepOp& step : steps_.take_steps(store_.long_writes(), now.mono))
+    requests_.submit(now, step, limits::kExpiryRetry, out);
 }
 
 void Upkeep::keep_version(Now now, Effects& out) {
@@ -116,7 +151,8 @@ void Upkeep::keep_sessions(Now now, Effects& out) {
 }
 
 void Upkeep::keep_staging(Now now, Effects& out) {
-  if (!node_.knows_as_leader()) return staging_.rest();
+  // The last entry of a restore waits for long writes.
+  if (!node_.knows_as_leader() || !store_.long_writes().empty()) return staging_.rest();
   std::optional<DropStagedOp> drop = staging_.take_drop(store_.staging(), raft_.lease_ms(now), now.mono);
   if (drop) requests_.submit(now, RestoreOp{std::move(*drop)}, limits::kExpiryRetry, out);
 }

@@ -1,14 +1,17 @@
 // Writes that a node proposes by itself: it reports which sessions were used. As leader it also ends expired
-// sessions, drops staged rows of restores, corrects the cluster's wall time, and raises its version.
+// sessions, drops staged rows of restores, continues long writes, corrects the cluster's wall time, and
+// raises its version.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <vector>
 
 #include "core/node/context.h"
 #include "core/node/requests.h"
@@ -61,23 +64,49 @@ class StagingKeeper {
   std::optional<Left> proposed_for_;
 };
 
+// When a leader proposes the steps of long writes. One at a time is under way for each, so other writes wait
+// for no more. Only where a commit takes long do several travel together.
+class StepKeeper {
+ public:
+  // The entries to propose now. Call it at every step.
+  std::vector<LongStepOp> take_steps(const std::vector<LongWrite>& writes, Instant now);
+  // For a node that doesn't lead: it proposes nothing.
+  void rest() { next_ = Instant::never(); }
+
+  Instant deadline() const { return next_; }
+
+ private:
+  struct Progress {
+    uint64_t applied = 0;   // steps
+    uint64_t proposed = 0;  // at least as many
+    Instant at;             // when either has changed
+  };
+
+  std::map<Index, Progress> writes_;
+  Instant next_ = Instant::never();
+};
+
 class Upkeep : public Duty {
  public:
   Upkeep(NodeContext& node, Requests& requests) : Duty(node), requests_(requests) {}
 
   void session_used(Now now, std::string_view id);
   void step(Now now, Effects& out);
-  Instant deadline() const { return std::min(sessions_.deadline(), staging_.deadline()); }
+  Instant deadline() const {
+    return std::min({sessions_.deadline(), staging_.deadline(), steps_.deadline()});
+  }
 
  private:
   void keep_sessions(Now now, Effects& out);
   void keep_staging(Now now, Effects& out);
+  void keep_long_writes(Now now, Effects& out);
   void keep_time(Now now, Effects& out);
   void keep_version(Now now, Effects& out);
 
   Requests& requests_;
   SessionKeeper sessions_;
   StagingKeeper staging_;
+  StepKeeper steps_;
   Instant next_time_check_;
   Instant next_raise_;
 };

@@ -150,9 +150,10 @@ class Raft {
   bool has_successor() const;
 
   // `corrects_time`: if the cluster's wall time is more than kWallCorrectionMinMs ahead of a majority's
-  // clocks, this entry sets it back to their time. No other entry does that.
+  // clocks, this entry sets it back to their time. No other entry does that. `frees_log`: no checkpoint can
+  // begin without this small entry, so it may use the margin of a full disk.
   [[nodiscard]] Proposed propose(Now now, EntryKind kind, Blob payload, RaftOutput& out,
-                                 bool corrects_time = false);
+                                 bool corrects_time = false, bool frees_log = false);
   // Bootstraps a cluster: writes its first entry (bootstrap.cpp). With other members, this node must be
   // empty. Alone, it may have belonged to another cluster whose majority is permanently lost: it treats its
   // whole log as committed and continues it. Then call this right after start().

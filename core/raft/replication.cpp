@@ -50,7 +50,8 @@ int64_t Raft::lease_ms(Now now) const {
                            : cluster_stamp(now).lease_ms;
 }
 
-Proposed Raft::propose(Now now, EntryKind kind, Blob payload, RaftOutput& out, bool corrects_time) {
+Proposed Raft::propose(Now now, EntryKind kind, Blob payload, RaftOutput& out, bool corrects_time,
+                       bool frees_log) {
   if (!is_leader()) return Proposed::kNotLeader;
   const size_t bytes = Entry::kHeaderBytes + payload.size();
   // A removed leader is about to leave, and apply() refuses writes of removed nodes. So it proposes nothing,
@@ -58,7 +59,8 @@ Proposed Raft::propose(Now now, EntryKind kind, Blob payload, RaftOutput& out, b
   if (std::get<Leader>(role_).transfer || !is_member(self_, incarnation_)) return Proposed::kTransferring;
   // If the disk is full here or on too many voters, refuse the write before it is in any log.
   const bool has_room = (room() > LogSpace::kNone && a_majority_has_room()) || MUTANT(kFillTheDisk);
-  if (log_.full() || !has_room || BUGGIFY(kLogFull)) return Proposed::kFull;
+  const bool fits = frees_log ? space_.fits(bytes) : has_room && !log_.full();
+  if (!fits || BUGGIFY(kLogFull)) return Proposed::kFull;
   if (std::get<Leader>(role_).uncommitted_bytes + bytes >
           CEILING(kUncommittedBytes, limits::kProposalsUncommittedBytesMax) ||
       BUGGIFY(kProposalsFull))

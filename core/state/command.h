@@ -86,6 +86,7 @@ struct Command {
 // True if the operation, or the command in these bytes, sets the cluster's wall time back.
 [[nodiscard]] bool corrects_time(const WriteOp& op);
 [[nodiscard]] bool corrects_time(std::string_view bytes);
+[[nodiscard]] bool continues_long_write(std::string_view bytes);
 [[nodiscard]] bool finishes_restore(std::string_view bytes);
 // The protocol version that a node must speak to decode the command. Later versions may have any bytes after
 // it.

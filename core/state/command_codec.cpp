@@ -46,6 +46,8 @@ size_t expected_bytes(const WriteOp& op) {
     for (const redis::Unit& unit : commands->units) bytes += unit.bytes();
     return bytes;
   }
+  if (const auto* piece = std::get_if<StagePieceOp>(&op))
+    return piece->application.size() + piece->bytes.size() + kOthers;
   const auto* batch = std::get_if<BatchOp>(&op);
   if (batch == nullptr) return 0;
   size_t bytes = batch->ns.size() + kOthers;
@@ -90,6 +92,8 @@ bool corrects_time(std::string_view bytes) {
   const std::optional<AccountOp> op = decode_only<AccountOp>(bytes);
   return op && corrects_time(WriteOp(*op));
 }
+
+bool continues_long_write(std::string_view bytes) { return decode_only<LongStepOp>(bytes).has_value(); }
 
 bool finishes_restore(std::string_view bytes) {
   const std::optional<RestoreOp> op = decode_only<RestoreOp>(bytes);

@@ -133,6 +133,32 @@ inline constexpr std::tuple kOperations = [] {
       Operation<ImportPoliciesOp>{
           kOperator, [](const auto&, auto& result) { return audit_import("policies.import", result); },
           kImportedRowOverhead},
+      Operation<ChangeSitesOp>{kOperator,
+                               [](const auto&, auto& result) {
+                                 return result.number == 0
+                                            ? Audited()
+                                            : audited("sites.change", "",
+                                                      std::to_string(result.number) + " changed");
+                               }},
+
+      Operation<InviteSitesOp>{kAdmin,
+                               [](const auto& op, auto&) {
+                                 return audited("site.invite", op.id,
+                                                "sites: " + std::to_string(op.sites.size()));
+                               },
+                               limits::kTableRowBytesMax},
+      Operation<WithdrawInvitationOp>{kAdmin,
+                                      [](const auto& op, auto&) { return audited("site.uninvite", op.id); }},
+      Operation<ClaimSiteOp>{kAdmin,
+                             [](const auto& op, auto& result) {
+                               if (!result.created) return Audited();
+                               const std::string host =
+                                   op.status.host.empty() ? "" : ", on " + op.status.host;
+                               return audited("site.join", op.site, "invitation " + op.invitation + host);
+                             }},
+      Operation<RevokeAgentOp>{kOperator,
+                               [](const auto& op, auto&) { return audited("site.revoke", op.site); }},
+      Operation<AgentReportsOp>{kAdmin},
 
       // Too frequent to audit.
       Operation<GrantLeaseOp>{kOperator},
@@ -150,6 +176,8 @@ inline constexpr std::tuple kOperations = [] {
                                                                "keys: " + std::to_string(result.number));
                          }},
       Operation<RedisHolderOp>{kAdmin},
+      Operation<StagePieceOp>{kOperator},
+      Operation<LongStepOp>{kAdmin},
 
       Operation<RaiseVersionOp>{kAdmin},
 

@@ -12,12 +12,14 @@
 #include "core/state/applications/application_ops.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/lease_ops.h"
+#include "core/state/long_writes/long_ops.h"
 #include "core/state/members/member_ops.h"
 #include "core/state/members/replica_ops.h"
 #include "core/state/members/upgrade_ops.h"
 #include "core/state/redis/redis_ops.h"
 #include "core/state/restore/restore_ops.h"
 #include "core/state/result.h"
+#include "core/state/tables/site_agent_ops.h"
 #include "core/state/tables/table_ops.h"
 #include "core/state/version_one/edit_ops.h"
 
@@ -25,9 +27,9 @@ namespace patronus {
 
 // In the log, an operation begins with its tag. For a variant such as AccountOp, the tag within that variant
 // follows.
-using WriteOp =
-    std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp, EditOp,
-                 RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp, ApplicationOp>;
+using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
+                             EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp,
+                             ApplicationOp, StagePieceOp, LongStepOp, SiteAgentOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>
@@ -42,6 +44,8 @@ template <>
 inline constexpr uint8_t kTagOf<ReplicaOp> = 12;
 template <>
 inline constexpr uint8_t kTagOf<ApplicationOp> = 16;
+template <>
+inline constexpr uint8_t kTagOf<SiteAgentOp> = 19;
 static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
 // The role that a user needs for it. Only administrators may write the system's own keys.

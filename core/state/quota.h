@@ -25,7 +25,8 @@ namespace patronus {
 
 // Up to where a write may fill a quota.
 // kUnlimited is for the cluster's settings: they are small, and the quota can't be raised without them.
-enum class Share : uint8_t { kEdits, kOrdinary, kLeased, kSystem, kUnlimited };
+// kDeliveries is like kLeased in the quota of a namespace, and like kOrdinary in that of the cluster.
+enum class Share : uint8_t { kEdits, kOrdinary, kLeased, kSystem, kUnlimited, kDeliveries };
 
 // Beyond the quota there is a reserve for what keeps applications alive: leases, locks, and the system's
 // other keys. Keys with a lease may take half of it, so they can't push the leases themselves out.
@@ -45,6 +46,7 @@ struct Room {
   }
   [[nodiscard]] size_t left_for(Share share) const {
     if (share == Share::kEdits) return edits;
+    if (share == Share::kDeliveries) return ordinary;
     if (share == Share::kUnlimited) return SIZE_MAX;
     return share == Share::kOrdinary ? ordinary : share == Share::kLeased ? leased : system;
   }

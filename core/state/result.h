@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -95,6 +96,7 @@ enum class Outcome : uint8_t {
   kLockHeld = 30,    // by somebody else
   kLockLost = 31,    // nobody holds the lock with this fencing token, so the batch did nothing
   kOutOfScope = 32,  // the caller doesn't cover the lease's scope
+  kHeldBack = 33,    // by a long write, so nothing was done; its node submits it again
   // New outcomes of entries take the next number, up to 39. Those from here on are never in the log: the node
   // that waits for the result sets them.
   kNoLeader = 40,      // nothing was sent: not applied
@@ -116,6 +118,8 @@ struct KeyRecord {
   friend bool operator==(const KeyRecord&, const KeyRecord&) = default;
 };
 
+class Item;
+
 struct StepResult {
   StepKind kind = StepKind::kGet;
   std::string key;
@@ -126,6 +130,8 @@ struct StepResult {
   std::vector<KeyRecord> keys = {};
   uint64_t count = 0;
   bool branched = false;  // kBranch: its comparisons held; the results of its steps follow
+  // Instead of `keys`, if a long deletion returns any. It isn't encoded either.
+  std::shared_ptr<const std::vector<Item>> deleted_items = nullptr;
 
   void serialize(auto& ar) {
     ar(kind, StepKind::kDeletePrefix);

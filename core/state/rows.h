@@ -37,16 +37,21 @@ enum class RowKind : uint8_t {
   // The dashboard's tables.
   kSite = 17,
   kPolicy = 18,
-  kEndpointState = 19,  // by its site and address
-  kPathState = 20,      // by the four parts of its path
-  kAudit = 21,          // by the index of the entry
-  kCompacted = 22,      // the revision up to which the change log is compacted
-  kChange = 23,         // of a key, by revision and number; only in version 1
-  kLongKey = 24,        // by its namespace and a hash
-  kHistory = 25,        // several changes of a namespace, by a number
-  kReplica = 26,        // by its id
-  kSelection = 27,      // of a path, by the policy's id
-  kElement = 28,        // by the id of its collection, and its name
+  kEndpointState = 19,   // by its site and address
+  kPathState = 20,       // by the four parts of its path
+  kAudit = 21,           // by the index of the entry
+  kCompacted = 22,       // the revision up to which the change log is compacted
+  kChange = 23,          // of a key, by revision and number; only in version 1
+  kLongKey = 24,         // by its namespace and a hash
+  kHistory = 25,         // several changes of a namespace, by a number
+  kReplica = 26,         // by its id
+  kSelection = 27,       // of a path, by the policy's id, and the source's if it is from a tag
+  kElement = 28,         // by the id of its collection, and its name
+  kStagedRequest = 29,   // by its id
+  kRequestPiece = 30,    // by that id, and its number
+  kSiteAgent = 31,       // by the site's id
+  kSiteInvitation = 32,  // by its id
+  kPairRoutes = 33,      // by the ids of the policy and the source site
 };
 
 // The kinds of rows that every node copies to the dashboard's database (core/node/database_copy.h). It also

@@ -18,6 +18,7 @@
 #include "core/state/kv/keys.h"
 #include "core/state/kv/leases.h"
 #include "core/state/kv/listing.h"
+#include "core/state/long_writes/staged_requests.h"
 #include "core/state/members/leader_history.h"
 #include "core/state/members/members.h"
 #include "core/state/members/replicas.h"
@@ -79,6 +80,7 @@ class StateView {
   const Replicas& replicas() const { return of<Replicas>(); }
   // The rows staged for a restore. They have no effect before the restore is finished.
   const Staging& staging() const { return of<Staging>(); }
+  const StagedRequests& staged_requests() const { return of<StagedRequests>(); }
   // The dashboard's tables.
   const Tables& tables() const { return of<Tables>(); }
   // What the latest entries changed.
@@ -93,7 +95,7 @@ class StateView {
 
   // Everything that concerns all components loops over them.
   using Components = std::tuple<KeyedWrites, Accounts, Deduplication, LeaderHistory, Keys, Members, Staging,
-                                Tables, ChangeLog, Replicas>;
+                                Tables, ChangeLog, Replicas, StagedRequests>;
 
   template <typename Component>
   Component& of() {

@@ -40,6 +40,7 @@ WriteResult apply_operation(std::tuple<Components...>& components, const Op& op,
 Applied Store::apply(const Entry& entry) {
   PATRONUS_ASSERT(entry.index == applied().next(), "entries are applied in order, each once");
   advance(base_, entry);
+  of<Tables>().follow(version());
   meter().add(limits::kRequestWork + work_of_bytes(entry.payload.size()));
   each_component(*this, [&](auto& component) {
     if constexpr (requires { component.expire(entry.stamp); }) component.expire(entry.stamp);
@@ -69,12 +70,18 @@ Applied Store::apply(const Entry& entry) {
       if (!command) break;
       applied.origin = command->origin;
       if (const auto* redis = std::get_if<RedisOp>(&command->op)) applied.request_hash = redis->request_hash;
+      // Deduplication doesn't learn of it, so its node can send the same command again.
+      if (holds_back(command->op)) {
+        applied.result = refused(Outcome::kHeldBack);
+        break;
+      }
       const auto* of_tables = std::get_if<TableOp>(&command->op);
       const std::string changes = of_tables != nullptr && version() >= protocol::kAuditedValues
                                       ? describe_changes(tables(), *of_tables)
                                       : std::string();
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
+      of<Tables>().follow(version());
       if (std::holds_alternative<ReplicaOp>(command->op)) keep_windows();
       // A stored response belongs to an earlier entry: this one did nothing.
       if (applied.result.revision == entry.index) {
@@ -133,6 +140,8 @@ Outcome Store::authorize(const Command& command, const Stamp& stamp, Terms& term
 
 WriteResult Store::execute(const Command& command, const Stamp& stamp, Applied& applied) {
   Terms own = terms(stamp, &applied.news);
+  BegunJob begun;
+  if (may_begin_long_write()) own.begun = &begun;
   // The origin has seen the first one in the log and has answered; nobody waits for a second one.
   const bool is_first = of<Deduplication>().note(command.origin, version()) == Deduplication::Verdict::kFirst;
   Outcome outcome = !is_first           ? Outcome::kRefused
@@ -143,12 +152,15 @@ WriteResult Store::execute(const Command& command, const Stamp& stamp, Applied& 
     const bool may_be_keyed = !std::holds_alternative<RestoreOp>(command.op) &&
                               !std::holds_alternative<EditOp>(command.op) &&
                               !std::holds_alternative<RedisOp>(command.op);
-    if (may_be_keyed) return execute_keyed(command, stamp, own, applied);
-    outcome = Outcome::kRefused;
+    if (!may_be_keyed) outcome = Outcome::kRefused;
   }
-  WriteResult result =
-      outcome == Outcome::kOk ? execute_once(command, stamp, own, applied) : refused(outcome);
-  result.revision = own.at;
+  const bool is_keyed = outcome == Outcome::kOk && command.idempotency;
+  WriteResult result = is_keyed                  ? execute_keyed(command, stamp, own, applied)
+                       : outcome == Outcome::kOk ? execute_once(command, stamp, own, applied)
+                                                 : refused(outcome);
+  if (!is_keyed) result.revision = own.at;
+  applied.is_long = begun.job != nullptr;
+  if (applied.is_long) begin_long_write(command, std::move(begun));
   return result;
 }
 
@@ -177,7 +189,9 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
       if (!op.create) return row.room <= keys.room().leased;
     }
     if constexpr (requires { op.rows.front().name(); }) {
-      return serialized(op).size() + op.rows.size() * row.room <= keys.room().ordinary;
+      std::string encoded;
+      OutputArchive{Writer(encoded), terms.version}(op);
+      return encoded.size() + op.rows.size() * row.room <= keys.room().ordinary;
     }
     return row.room == 0 || row.room <= keys.room().ordinary;
   });
@@ -192,10 +206,16 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
   if (account != nullptr && std::holds_alternative<ExpireSessionsOp>(*account) &&
       terms.version >= protocol::kNamespaces)
     tidy_up(keys);
+  const Work work_of_tables = tables().work();
   WriteResult result = std::visit(
       [&](const auto& op) {
         if constexpr (std::is_same_v<decltype(op), const RestoreOp&>) {
           return execute_restore(op, command.authority, stamp);
+        } else if constexpr (std::is_same_v<decltype(op), const RedisOp&>) {
+          return execute_redis(op, keys);
+        } else if constexpr (std::is_same_v<decltype(op), const LongStepOp&>) {
+          execute_step(command, stamp, applied);
+          return WriteResult{};
         } else if constexpr (requires { run(op, keys); }) {
           return run(op, keys);
         } else {
@@ -206,13 +226,15 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
         }
       },
       command.op);
-  const bool concerns_tables = std::holds_alternative<TableOp>(command.op) ||
-                               std::holds_alternative<RestoreOp>(command.op) ||
-                               std::holds_alternative<RaiseVersionOp>(command.op);
+  const bool concerns_tables =
+      std::holds_alternative<TableOp>(command.op) || std::holds_alternative<SiteAgentOp>(command.op) ||
+      std::holds_alternative<RestoreOp>(command.op) || std::holds_alternative<RaiseVersionOp>(command.op);
   if (concerns_tables && version() >= protocol::kPathSelection) {
+    const uint64_t touched = rows_touched();
     of<Tables>().select_paths(terms.at, stamp);
-    meter().add(tables().paths().size() * limits::kRedisFindWork);
+    meter().add((rows_touched() - touched) * limits::kChangedRowWork);
   }
+  meter().add(tables().work() - work_of_tables);
   const std::string* ns = namespace_of(command.op);
   if (keys.has_changed_keys() && ns != nullptr && terms.caller && terms.caller->token == nullptr)
     applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, tables().audit_log());

@@ -14,6 +14,7 @@
 #include "core/raft/entry.h"
 #include "core/state/checkpoint.h"
 #include "core/state/command.h"
+#include "core/state/long_writes/long_writes.h"
 #include "core/state/news.h"
 #include "core/state/restore/next_keys.h"
 #include "core/state/restore/retired_keys.h"
@@ -34,6 +35,8 @@ struct Applied {
   bool is_malformed = false;  // in the cluster's version; it did nothing, on every node alike
   std::vector<News> news = {};
   uint64_t request_hash = 0;  // RedisOp::request_hash
+  bool is_long = false;       // the command has begun a long write, so its result is still to come
+  std::optional<FinishedWrite> finished = std::nullopt;  // a long write whose last step this is
 };
 
 class Store : public StateView {
@@ -55,11 +58,22 @@ class Store : public StateView {
 
   // What is done between entries: to prepare the keys of a restore, to free those that it has replaced, and
   // to order keys for eviction. apply() has the same results without it, but an entry may then take long.
-  bool has_chores() const { return kv().is_unordered() || is_restore_behind() || retired_.can_free(); }
+  bool has_chores() const {
+    return kv().is_unordered() || is_restore_behind() || retired_.can_free() ||
+           change_log().kept().has_garbage();
+  }
   void do_chore();
   bool is_prepared_for(const Entry& entry) const;
   // True while the last entry of the staged restore would have to wait for chores.
   bool is_restore_behind() const;
+
+  // While there are any, the rows are those of no revision, and must not be copied (store_long_writes.cpp).
+  const std::vector<LongWrite>& long_writes() const { return long_writes_; }
+  // True if its entry would get Outcome::kHeldBack. That lasts at least until releases() changes.
+  bool holds_back(const WriteOp& op) const;
+  uint64_t releases() const { return long_writes_ended_ + staged_requests().dropped(); }
+  // Does all their steps at once, for a state that no log continues.
+  std::vector<FinishedWrite> finish_long_writes();
 
   // All rows, in ascending order of their keys (store_rows.cpp).
   void for_each_row(const RowVisitor& visit) const;
@@ -98,6 +112,12 @@ class Store : public StateView {
   Outcome authorize(const Command& command, const Stamp& stamp, Terms& terms) const;
   // Rises with each row that is changed.
   uint64_t rows_touched() const;
+  // store_long_writes.cpp
+  bool may_begin_long_write() const;
+  WriteResult execute_redis(const RedisOp& op, Transaction& keys);
+  void begin_long_write(const Command& command, BegunJob&& begun);
+  void execute_step(const Command& command, const Stamp& stamp, Applied& applied);
+  void step_long_write(Index revision, const Stamp& stamp, Applied& applied);
   // store_restore.cpp
   bool prepares_restore() const;
   NextKeys& next_keys();
@@ -129,6 +149,9 @@ class Store : public StateView {
 
   Prepared next_;
   RetiredKeys retired_;
+  std::vector<LongWrite> long_writes_;
+  int64_t busy_since_ms_ = 0;  // the lease time since which there has always been one
+  uint64_t long_writes_ended_ = 0;
   bool has_other_keys_ = false;  // than the last checkpoint, which no list of changes describes
 };
 

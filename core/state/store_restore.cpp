@@ -26,10 +26,11 @@ struct Staged {
 };
 
 // nullopt: the rows don't fit together.
-std::optional<Staged> staged_content(const Staging& staging, WorkMeter& meter) {
+std::optional<Staged> staged_content(const Staging& staging, protocol::Version version, WorkMeter& meter) {
   std::optional<StagedCollections> collections = staged_collections(staging, meter);
   if (!collections) return std::nullopt;
   Staged staged{{}, std::move(*collections)};
+  staged.tables.follow(version);
   for (const auto& [id, collection] : staged.collections) staged.keys_cost += collection.cost();
   for (const auto& [number, piece] : staging.pieces()) {
     meter.add(work_of_bytes(piece.size()));
@@ -64,6 +65,7 @@ bool Store::is_prepared_for(const Entry& entry) const {
 void Store::do_chore() {
   meter().add(limits::kRequestWork);
   if (kv().is_unordered()) return of<Keys>().order_some(meter());
+  if (change_log().kept().has_garbage()) return of<ChangeLog>().kept().free_some(meter());
   is_restore_behind() ? next_keys().step(staging(), kv()) : retired_.free_some(meter());
 }
 
@@ -122,7 +124,7 @@ void Store::take_next_keys(const SavedSettings& settings, const Stamp& stamp, Re
 }
 
 Outcome Store::rewrite_keys(const Stamp& stamp, RestoreCounts& counts) {
-  const std::optional<Staged> staged = staged_content(staging(), meter());
+  const std::optional<Staged> staged = staged_content(staging(), version(), meter());
   if (!staged) return Outcome::kMismatch;
   if (!fits_quota(staged->keys_cost + kv().system_bytes(), staged->tables)) return Outcome::kQuotaExceeded;
   Transaction changes(of<Keys>(), of<ChangeLog>(), terms(stamp));

@@ -150,6 +150,7 @@ std::optional<std::string> StoreLoader::fault(std::optional<uint64_t> expected_h
 std::variant<Store, std::string> StoreLoader::finish(std::optional<uint64_t> expected_hash) && {
   if (std::optional<std::string> wrong = fault(expected_hash)) return std::move(*wrong);
   store_.of<Keys>().finish_loading();
+  store_.of<Tables>().follow(store_.version());
   if (std::optional<std::string> wrong = store_.of<ChangeLog>().finish_loading(store_.kv(), store_.version()))
     return std::move(*wrong);
   // What was just read is in no need of being written again.

@@ -4,7 +4,8 @@
 #   docker compose exec dashboard1 patronusctl init-admin --email me@example.org
 #   docker cp patronus-dashboard-1:/etc/patronus/tls/ca.crt .       for clients: curl --cacert ca.crt https://localhost/health
 #   docker compose --profile monitoring up -d                with Prometheus and Grafana
-#   docker compose --profile postgres up -d                  with PostgreSQL under Patroni; it needs secrets, see README.md
+#   docker compose --profile postgres up -d                  with PostgreSQL under Patroni; it needs secrets, see
+#                                                            deploy/docs/reference/compose.md
 #   docker compose -f compose.yml -f fourth-node.yml up -d   with a fourth node
 #   docker compose -f compose.yml -f replicas.yml up -d --scale replica=4      with four replicas
 #

@@ -1,4 +1,4 @@
-# Serves etcd's gRPC clients through HAProxy (../docs/ports.md):
+# Serves etcd's gRPC clients through HAProxy (../docs/reference/ports.md):
 # docker compose -f compose.yml -f etcd.yml up -d
 #
 #   PATRONUS_ETCD_PORT    2379    the port of this machine for them

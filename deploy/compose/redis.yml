@@ -1,4 +1,4 @@
-# Serves Redis clients through HAProxy, with TLS (../docs/ports.md):
+# Serves Redis clients through HAProxy, with TLS (../docs/reference/ports.md):
 # docker compose -f compose.yml -f redis.yml up -d
 #
 #   PATRONUS_REDIS_PORT    6379              the port of this machine for them

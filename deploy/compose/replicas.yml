@@ -1,4 +1,5 @@
-# Replicas, which serve clients and never vote (../docs/replicas.md). Any number from 0 to 64, while the others go on serving:
+# Replicas, which serve clients and never vote (../docs/reference/replicas.md). Any number from 0 to 64, while the others go
+# on serving:
 # docker compose -f compose.yml -f replicas.yml up -d --scale replica=4
 # HAProxy finds them by the name of their service.
 services:

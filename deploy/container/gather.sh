@@ -13,6 +13,8 @@ libpq=$(/sbin/ldconfig -p | sed -n 's/^\slibpq\.so\.5 .* => //p')
 ldd "${programs[@]}" "$libpq" | grep -o '/[^ ]*\.so[^ :]*' | sort -u | xargs cp --dereference --parents -t "$image"
 # For targets of backups, which have certificates of public authorities.
 install -D -m 644 -t "$image/etc/ssl/certs" /etc/ssl/certs/ca-certificates.crt
+# For recurring maintenance. Nodes know only the zones in the folders of regions.
+cp -R --dereference --parents -t "$image" /usr/share/zoneinfo/[A-Z]*/
 
 echo "patronus:x:$user:$user::/data:/sbin/nologin" >"$image/etc/passwd"
 echo "patronus:x:$user:" >"$image/etc/group"

@@ -1,4 +1,5 @@
-# What an operator changes; README.md has the commands. The manifests beside this file stay as they are.
+# What an operator changes. The manifests beside this file stay as they are.
+# deploy/docs/reference/kubernetes.md has the commands.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: patronus # certificates name it too
@@ -8,7 +9,7 @@ images:
     newName: registry.example.org/patronus/dashboard # where you have pushed what `make image` built
     newTag: 0.3.0
 
-replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, remove the nodes from the cluster: see README.md
+replicas: # 3 at first, then 5 or 7, on as many machines. Before it goes down, remove the nodes from the cluster: see "Scale" there
   - name: dashboard
     count: 3
 

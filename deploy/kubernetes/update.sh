@@ -225,7 +225,8 @@ read_objects || fail 1 "can't read the StatefulSet, its disruption budget and it
 and that 'helm install' or 'kubectl apply -k .' has run. kubectl says:
 $(tail -n 2 "$errors")"
 [ "$(of_statefulset .spec.updateStrategy.type)" = OnDelete ] || fail 1 "Kubernetes replaces these pods itself (RollingUpdate), \
-and ignores the disruption budget. Apply the manifests beside this script first: see \"Move from RollingUpdate\" in README.md"
+and ignores the disruption budget. Apply the manifests beside this script first: \
+see \"Move from RollingUpdate\" in deploy/docs/reference/upgrades.md"
 
 take_step
 while [ "$SECONDS" -lt "$deadline" ]; do
@@ -233,4 +234,4 @@ while [ "$SECONDS" -lt "$deadline" ]; do
   if read_objects; then take_step; else kubectl_failed; fi
 done
 fail 3 "gave up after $timeout s without progress: ${reason:-the last pod is still being replaced}
-Remove the cause and run it again, or undo the update: see \"Upgrade\" in README.md"
+Remove the cause and run it again, or undo the update: see \"Upgrade\" in deploy/docs/reference/kubernetes.md"

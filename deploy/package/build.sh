@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # build.sh BUILD DIRECTORY [PATRONUSD] makes DIRECTORY/patronus_VERSION_ARCHITECTURE.deb of what `cmake --install BUILD` installs,
-# perhaps with another node. debhelper does the work, in DIRECTORY/package.
+# with the manual's site, and perhaps with another node. debhelper does the work, in DIRECTORY/package.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
@@ -16,6 +16,7 @@ mv "$tree/usr/lib/sysusers.d/patronus.conf" "$tree/debian/patronus.sysusers"
 
 SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null || date +%s)
 export SOURCE_DATE_EPOCH
+deploy/site/build.sh "$tree/usr/share/doc/patronus/html"
 
 version=$("$tree/usr/bin/patronusd" --version | cut -d ' ' -f 2)
 maintainer=$(sed -n 's/^Maintainer: //p' "$tree/debian/control")

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# dist.sh BUILD makes build/patronus-VERSION-ARCH.tar.gz: what `cmake --install` installs, with the programs in BUILD/static.
+# dist.sh BUILD makes build/patronus-VERSION-ARCH.tar.gz: what `cmake --install` installs, with the programs in BUILD/static
+# and the manual's site.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 umask 022
@@ -14,12 +15,13 @@ tree=$work/$name
 DESTDIR=$work/staged cmake --install "$1" --prefix /usr/local >/dev/null
 mv "$work/staged/usr/local" "$tree"
 install --strip -t "$tree/bin" "$programs/patronusd" "$programs/patronusctl"
+deploy/site/build.sh "$tree/share/doc/patronus/html"
 
-# The licences of the libraries that the programs contain.
+# The licences of the libraries that the programs and the site contain.
 install -m 644 LICENSE "$tree"
 for package in libargon2-dev libcli11-dev libcurl4-openssl-dev libjemalloc-dev libllhttp-dev liblmdb-dev libsqlite3-dev libuv1-dev \
-  liblua5.1-0-dev lua-bitop-dev lua-cjson-dev libjs-chart.js libnghttp2-dev libprotozero-dev libutf8proc-dev libwslay-dev \
-  libexpat1-dev libzstd-dev libqrencode-dev node-llhttp picojson-dev prometheus-cpp-dev; do
+  liblua5.1-0-dev lua-bitop-dev lua-cjson-dev libjs-chart.js libjs-lunr libnghttp2-dev libprotozero-dev libutf8proc-dev libwslay-dev \
+  libexpat1-dev libminizip-dev zlib1g-dev libabsl-dev libzstd-dev libqrencode-dev node-d3-array node-d3-geo node-llhttp picojson-dev prometheus-cpp-dev; do
   licence=/usr/share/doc/$package/copyright
   # A system has one of the two packages of llhttp.
   if [[ $package == *llhttp* && ! -e $licence ]]; then continue; fi

@@ -40,7 +40,7 @@ describe_verbs() {
 }
 
 {
-  page patronusd 8 'node of a highly available dashboard' '[OPTIONS]' --help
+  page patronusd 8 'node of a Patronus cluster' '[OPTIONS]' --help
   printf '.SH FILES\n.TP\n%s\nsettings of the service\n.TP\n%s\ncertificates, keys and the cluster secret\n.TP\n%s\ndata\n' \
     /etc/patronus/patronusd.conf /etc/patronus/tls /var/lib/patronus
   printf '.SH "SEE ALSO"\n.BR patronusctl (1)\n'

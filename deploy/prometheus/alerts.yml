@@ -174,6 +174,17 @@ groups:
           description: >-
             The dashboard shows why at {{ if $labels.policy }}#/policies/{{ $labels.policy_id }}{{ else }}#/sites/{{ $labels.site_id }}{{ end }}.
             `patronusctl alarm list` lists all alarms.
+      - alert: SiteDoesNotFollow
+        expr: max by (code, site, site_id) (cause:patronus_alarm:lasting{code=~"agent_silent|route_differs"})
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ if $labels.site }}Site {{ $labels.site }} has{{ else }}Many sites have{{ end }}
+            {{ if eq $labels.code "agent_silent" }}a silent agent{{ else }}routes that differ from the selected paths{{ end }}
+          description: >-
+            Traffic may stay on a bad line. `patronusctl alarm list` names the cause, and the agent's log on the site's machine has the details.
 
   - name: patronus-nodes
     rules:

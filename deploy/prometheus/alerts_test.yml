@@ -415,6 +415,22 @@ tests:
               summary: Policy voice has no working path
               description: "The dashboard shows why at #/policies/4. `patronusctl alarm list` lists all alarms."
 
+  - name: a silent agent
+    interval: 1m
+    input_series:
+      - {series: 'patronus_has_leader{job="patronus",instance="a"}', values: 1x9}
+      - {series: 'patronus_alarm{job="patronus",instance="a",code="agent_silent",severity="warning",site="Bern",site_id="1"}', values: 0x9}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: SiteDoesNotFollow}
+      - eval_time: 4m
+        alertname: SiteDoesNotFollow
+        exp_alerts:
+          - exp_labels: {code: agent_silent, severity: warning, site: Bern, site_id: "1"}
+            exp_annotations:
+              summary: Site Bern has a silent agent
+              description: >-
+                Traffic may stay on a bad line. `patronusctl alarm list` names the cause, and the agent's log on the site's machine has the details.
+
   - name: a site that is down 30 s in every 90 fires once, and one that is down 30 s once doesn't
     interval: 15s
     input_series:

@@ -58,7 +58,7 @@ inline constexpr size_t kClientLimitMax = 100'000;
 inline constexpr size_t kNewcomersShare = 16;
 inline constexpr size_t kNewcomersMax = 512;
 inline constexpr uint64_t kSocketWork = 200;                   // to write to one, besides the bytes
-inline constexpr size_t kRedisInputBytesMax = 128 * kMiB;      // unfinished commands of all clients
+inline constexpr size_t kRedisInputBytesMax = 256 * kMiB;      // unfinished commands of all clients
 inline constexpr size_t kRedisUnwrittenBytesMax = 128 * kMiB;  // replies that clients haven't read yet
 inline constexpr Duration kShortageShown = 10s;  // after a client was disconnected to admit another one
 inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
@@ -69,6 +69,7 @@ inline constexpr size_t kHttpHeaderBytesMax = 16 * kKiB;
 inline constexpr size_t kHttpHeadersMax = 100;
 inline constexpr size_t kHttpBodyBytesMax = 2 * kMiB + 64 * kKiB;  // the largest value fits in base64
 inline constexpr size_t kHttpFileBytesMax = 8 * kMiB;              // of an import
+inline constexpr size_t kHttpLongBodyBytesMax = kRedisRequestBytesMax + 64 * kKiB;  // has the largest value
 inline constexpr size_t kJsonBytesReadPerWork = 2;
 inline constexpr size_t kJsonBytesWrittenPerWork = 4;
 inline constexpr size_t kHttpPipelineMax = 16;
@@ -117,6 +118,8 @@ inline constexpr Duration kSocketCheckInterval = 5s;     // between pings and ch
 inline constexpr Duration kSocketSilenceMax = 20s;       // then a client that answers no ping is gone
 inline constexpr Duration kSocketClosePatience = 2s;     // for the client's answer when a WebSocket is closed
 inline constexpr Duration kSampleInterval = 1s;          // of /ws/metrics
+inline constexpr size_t kSampledPathsMax = 4'096;        // in each of these intervals
+inline constexpr size_t kEventRowsPerInterval = 8'192;   // with more sites and paths, searches are rarer
 inline constexpr Duration kEventInterval = 250ms;        // between searches for new events
 inline constexpr size_t kEventsKept = 4'096;             // for clients that read slowly or resume
 
@@ -157,7 +160,7 @@ inline constexpr Duration kSlowWrite = 1s;            // a write that took this 
 inline constexpr Duration kLogFlushPatience = 1s;     // to write the remaining lines when the process ends
 
 // The operator's command line.
-inline constexpr size_t kCtlAnswerBytesMax = 16 * kMiB;
+inline constexpr size_t kCtlAnswerBytesMax = 96 * kMiB;
 inline constexpr size_t kStateFileBytesMax = 1'024 * kMiB;  // of state import
 inline constexpr size_t kCtlPagesMax = 10'000;
 inline constexpr Duration kCtlTimeoutMax = 10min;

@@ -16,8 +16,12 @@ inline constexpr size_t kBatchBytesMax =
     kWideValueBytesMax + 256 * kKiB;  // keys and values of one batch together
 inline constexpr size_t kListItemsMax = 1'000;
 inline constexpr size_t kListItemsDefault = 100;
-inline constexpr size_t kElementPageBytes = 256 * kKiB;      // then a page of a collection ends
-inline constexpr size_t kHttpRedisReplyBytesMax = 8 * kMiB;  // to one Redis command that reads
+inline constexpr size_t kElementPageBytes = 256 * kKiB;  // then a page of a collection ends
+// Of an element that is larger than a row, a page has so many fields, and so many bytes of each text.
+inline constexpr size_t kTruncatedFields = 32;
+inline constexpr size_t kTruncatedTextBytes = 4 * kKiB;
+// To one Redis command that reads, besides the strings that are larger than kWideValueBytesMax.
+inline constexpr size_t kHttpRedisReplyBytesMax = 8 * kMiB;
 inline constexpr size_t kOperatorBodyBytesMax = 4 * kKiB;
 inline constexpr size_t kAccountBodyBytesMax = 16 * kKiB;
 inline constexpr size_t kImportJsonMembersMax = 32 * kSitesMax;
@@ -98,7 +102,8 @@ static_assert(kSocketTicketRemembered >= 5 * kSocketTicketLife);
 static_assert(kReturnPathBytesMax + kKiB / 2 <= kHttpTargetBytesMax, "an encoded path fits into a request");
 static_assert(kEntryBytesMax >= kBatchBytesMax + 3 * kBatchOpsMax * 64 + 4 * kKiB, "any batch fits an entry");
 static_assert(kHttpBodyBytesMax >= kBatchBytesMax);
-static_assert(kCtlAnswerBytesMax > kListBytesMax + kHttpRedisReplyBytesMax + kWideKeyBytesMax);
+static_assert(kCtlAnswerBytesMax > kListBytesMax + kHttpRedisReplyBytesMax +
+                                       kRedisWorkMax * kRedisBytesPerWork + kWideKeyBytesMax);
 static_assert(kPendingWriteBytesMax >= 4 * kRestoreWindow * kWideStagedPieceBytesMax,
               "others may write meanwhile");
 static_assert(kRestoreIdle > 2 * kRestoreWriteTimeout, "who is alive is not given up");

@@ -17,6 +17,7 @@
 #include "io/base/exit_codes.h"
 #include "io/base/process_state.h"
 #include "io/base/random_word.h"
+#include "io/base/time_zones.h"
 #include "io/base/version.h"
 #include "io/contract/findings/file_system.h"
 #include "io/contract/settings/config.h"
@@ -38,7 +39,7 @@ namespace {
 
 void on_broken_assertion(const char* expression, const char* reason, const char* file, int line) {
   log_plain("patronusd: " + std::string(file) + ":" + std::to_string(line) + ": broken assertion: " + reason +
-            " (" + expression + "); the node stops rather than go on wrong");
+            " (" + expression + "); the node stops to protect its data");
   flush_log();
   std::abort();
 }
@@ -107,6 +108,7 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   set_up_log(loaded.config.node_id, loaded.config.live.values.log_level);
   for (const std::string& warning : loaded.warnings) log_line(LogLevel::kWarn, "configuration", warning);
   warn_of_file_system(loaded.config.data_dir);
+  list_time_zones();
   uv::ServiceNotifier service;
   service.status("starting");
   const std::optional<std::string> unrestored =
@@ -175,7 +177,7 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
 
 int run(int argc, char** argv) {
   CLI::App app(
-      "patronusd: one node of a highly available dashboard.\n"
+      "patronusd: runs one node of a Patronus cluster.\n"
       "Settings come from flags, then the environment (also PATRONUS_X_FILE), then --config, then defaults.",
       "patronusd");
   app.set_version_flag("--version", std::string("patronusd ") + kProgramVersion);
@@ -183,8 +185,8 @@ int run(int argc, char** argv) {
   CLI::Option* config = app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
   bool is_dev = false;
   CLI::Option* dev_flag = app.add_flag("--dev", is_dev,
-                                       "one node for this machine alone, with an administrator and a token; "
-                                       "needs no setting and is not "
+                                       "run a single node for development, reachable only from this machine, "
+                                       "with an administrator and a token. It needs no setting and is not "
                                        "for production. Its data is temporary unless --data-dir is given")
                               ->excludes(config);
   bool no_password = false;

@@ -8,6 +8,7 @@ namespace patronus::api {
 std::span<const Operation> access_point_operations();
 std::span<const Operation> activity_operations();
 std::span<const Operation> admin_operations();
+std::span<const Operation> agent_admin_operations();
 std::span<const Operation> alarm_operations();
 std::span<const Operation> application_check_operations();
 std::span<const Operation> application_login_operations();
@@ -46,6 +47,7 @@ std::span<const Operation> member_operations();
 std::span<const Operation> namespace_operations();
 std::span<const Operation> notification_operations();
 std::span<const Operation> page_operations();
+std::span<const Operation> pair_operations();
 std::span<const Operation> password_operations();
 std::span<const Operation> path_operations();
 std::span<const Operation> policy_operations();
@@ -59,6 +61,7 @@ std::span<const Operation> restore_operations();
 std::span<const Operation> secret_operations();
 std::span<const Operation> session_operations();
 std::span<const Operation> shared_certificate_operations();
+std::span<const Operation> site_agent_operations();
 std::span<const Operation> site_operations();
 std::span<const Operation> snapshot_operations();
 std::span<const Operation> socket_operations();
@@ -107,6 +110,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"applications", activity_operations},
                                    {"sites", site_operations},
                                    {"policies", policy_operations},
+                                   {"policies", pair_operations},
                                    {"paths", path_operations},
                                    {"paths", history_operations},
                                    {"audit", audit_operations},
@@ -119,6 +123,8 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"applications", access_point_operations},
                                    {"sites", import_operations},
                                    {"sites", alarm_operations},
+                                   {"sites", agent_admin_operations},
+                                   {"sites", site_agent_operations},
                                    {"state", holder_operations},
                                    {"state", redis_command_operations},
                                    {"users", invitation_operations},

@@ -6,6 +6,7 @@
 #include "core/base/assert.h"
 #include "io/services/cluster/cluster.h"
 #include "io/services/endpoints.h"
+#include "io/services/sdwan/site_agent.h"
 
 namespace patronus::api {
 
@@ -50,7 +51,8 @@ Step Services::handle(const Operation& operation, Call& call, Now now) {
   return operation.handler.run(view_for(operation.handler), call, now);
 }
 
-void Services::feed(Streams& streams, Now now) {
+void Services::feed(Streams& streams, LongPolls& polls, Now now) {
+  serve_site_agents(network, polls, now);
   dashboard.events.update(view.state, now, streams);
   if (dashboard.measurements.deadline() > now.mono) return;
   const Now cluster_time{now.mono, WallTime{view.cluster_stamp(now).wall_ms}};
@@ -59,8 +61,8 @@ void Services::feed(Streams& streams, Now now) {
 }
 
 Instant Services::deadline() const {
-  return std::min(
-      {backups.restore.deadline(), dashboard.events.deadline(), dashboard.measurements.deadline()});
+  return std::min({backups.restore.deadline(), dashboard.events.deadline(), dashboard.measurements.deadline(),
+                   network.agent_reports.deadline()});
 }
 
 }  // namespace patronus::api

@@ -36,7 +36,7 @@ class Services final : public Subjects {
   Target target_of(const http::Request& request) const override;
   Step handle(const Operation& operation, Call& call, Now now) override;
   Job& job() override { return backups.restore; }
-  void feed(Streams& streams, Now now) override;
+  void feed(Streams& streams, LongPolls& polls, Now now) override;
   Instant deadline() const override;
 
   SettingsInUse settings;

@@ -22,7 +22,7 @@ std::string no_trust(const std::string& path, const std::string& reason, const s
 }
 
 std::string how_to_migrate(const std::string& path) {
-  return "the first release of Patronus (d320393) wrote " + path +
+  return "the first release of Patronus (0.0.1) wrote " + path +
          ", and this one takes its data from a snapshot. Nothing was changed. 1. Start the cluster with that "
          "release, stop its clients, and run `patronusctl snapshot save FILE`. 2. Stop all nodes, and move "
          "their "

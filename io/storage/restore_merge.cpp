@@ -11,6 +11,32 @@
 namespace patronus {
 namespace {
 
+std::set<std::string> sites_without_a_later_key(const StateContent& snapshot, const Tables& later) {
+  std::set<std::string> ids;
+  for (const auto& [key, value] : snapshot.rows) {
+    const std::optional<Site> then = decode_site_row(key, value);
+    const Site* now = then ? later.site(then->id) : nullptr;
+    if (now != nullptr && now->fields.key_generation <= then->fields.key_generation) ids.insert(now->id);
+  }
+  return ids;
+}
+
+// For a row of the snapshot, which may be older than the sites and policies of the database.
+bool is_outdated_table_row(std::string_view key, const Tables& later,
+                           const std::set<std::string>& same_keys) {
+  switch (static_cast<RowKind>(key.front())) {
+    case RowKind::kSelection:
+      return !later.pair_by_key(key.substr(1));
+    case RowKind::kSiteAgent:  // one that is revoked or replaced leaves its site with a new probe key
+      return !same_keys.contains(std::string(key.substr(1)));
+    case RowKind::kSiteInvitation:  // it may have been used or withdrawn
+    case RowKind::kPairRoutes:      // agents report them again
+      return true;
+    default:
+      return false;
+  }
+}
+
 Base base_of(const DatabaseContent& database, const std::optional<StateContent>& snapshot,
              const NodeId& founder, Incarnation incarnation) {
   if (!snapshot) {
@@ -98,20 +124,24 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
       return "the database holds a row of the state that does not belong there";
     merged.rows.push_back(std::move(row));
   }
+  std::sort(merged.rows.begin(), merged.rows.end());
   std::set<std::string> configured;
-  std::set<std::string> policies;
+  Tables tables;
   for (const auto& [key, value] : merged.rows) {
     if (is_settings_row(key)) configured.insert(key);
-    if (static_cast<RowKind>(key.front()) == RowKind::kPolicy) policies.insert(key.substr(1));
+    const auto kind = static_cast<RowKind>(key.front());
+    if (kind != RowKind::kSite && kind != RowKind::kPolicy) continue;
+    if (auto fault = tables.load_row(key, value, {merged.end.base.index})) return std::move(*fault);
   }
   if (snapshot) {
     for (const auto& [key, application] : owned_namespaces(merged.rows)) configured.insert(key);
     add_private_settings(snapshot->rows);
+    const std::set<std::string> same_keys = sites_without_a_later_key(*snapshot, tables);
     for (auto& row : snapshot->rows) {
       const auto kind = static_cast<RowKind>(row.first.front());
-      // Between snapshot and database, the cluster may have been upgraded, or a policy deleted.
-      const bool is_outdated = (kind == RowKind::kChange && has_histories) ||
-                               (kind == RowKind::kSelection && !policies.contains(row.first.substr(1)));
+      // Between snapshot and database, the cluster may have been upgraded.
+      const bool is_outdated =
+          (kind == RowKind::kChange && has_histories) || is_outdated_table_row(row.first, tables, same_keys);
       // The keys of a namespace that was removed since then return, and must be as private as they were.
       const bool is_needed = is_settings_row(row.first) && !configured.contains(row.first);
       if (is_needed || (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated))

@@ -83,6 +83,7 @@ std::optional<std::string> skip_revisions(OpenedData& data) {
   const std::string& directory = data.directory.path;
   if (const auto failed = apply_all(log.entries, store))
     return give_up(directory, *failed, "Start that version here");
+  (void)store.finish_long_writes();
   // All rows may change, and the new segment exists beside the old ones for a moment.
   const size_t needed = 2 * store.bytes() + 2 * segment_bytes();
   if (has_less_room(checkpoint_path(directory), needed))

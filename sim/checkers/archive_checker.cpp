@@ -1,4 +1,5 @@
 #include "sim/checkers/archive_checker.h"
+#include "sim/checkers/finished.h"
 
 #include <algorithm>
 #include <utility>
@@ -49,7 +50,9 @@ void ArchiveChecker::after_step(const Host& host) {
   if (std::exchange(seen_[host.id()], store.applied()) == store.applied() || !configuration) return;
   const ClusterId& id = configuration->cluster_id;
   Cluster& cluster = clusters_.try_emplace(id.hex(), Cluster{id}).first->second;
-  cluster.states.try_emplace(store.applied(), State{store.hash(), store.base().stamp.wall_ms});
+  if (cluster.states.contains(store.applied())) return;
+  const uint64_t hash = store.long_writes().empty() ? store.hash() : Finished(store).state.hash();
+  cluster.states.emplace(store.applied(), State{hash, store.base().stamp.wall_ms});
 }
 
 void ArchiveChecker::heal() {

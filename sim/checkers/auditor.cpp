@@ -5,7 +5,9 @@
 #include "core/base/archive.h"
 #include "core/state/applications/application_ops.h"
 #include "core/state/kv/key_rows.h"
+#include "core/state/kv/limits.h"
 #include "core/state/restore/staged_rows.h"
+#include "sim/checkers/finished.h"
 #include "sim/workload/generator.h"
 #include "sim/workload/http_text.h"
 #include "sim/workload/wire.h"
@@ -33,6 +35,7 @@ std::string write_label(const ClientWrite& write) {
   if (op == nullptr) return write.x_request_id;
   redis::Unpacker commands(op->units.at(0).commands.view());
   const redis::Words first = commands.next();
+  if (first.empty()) return {};  // its pieces are gone
   return redis_label(write.authority->user, redis_database(op->application, op->units[0].database),
                      {first.begin(), first.end()});
 }
@@ -83,7 +86,12 @@ model::Rules rules_of(const Profile& profile) {
   return {.staleness_ms = profile.by_slowest_clock(3 * profile.election_timeout) / 1ms + 100,
           .quota_bytes = static_cast<int64_t>(limit(Ceiling::kStateBytes, size_t{384} << 20U)),
           .users_per_page = limit(Ceiling::kUsersPage, 100),
-          .history_bytes = static_cast<int64_t>(limit(Ceiling::kChangeLogBytes, model::kSharedHistoryBytes))};
+          .history_bytes = static_cast<int64_t>(limit(Ceiling::kChangeLogBytes, model::kSharedHistoryBytes)),
+          .plain_string_bytes = limit(Ceiling::kLongStringBytes, size_t{1'536} << 10U),
+          .plain_bitmap_bytes = limit(Ceiling::kLongStringBytes, 4'096),
+          .deleted_at_once = static_cast<int64_t>(
+              std::min(limit(Ceiling::kDeletedAtOnce, 256),
+                       limit(Ceiling::kLongStepWork, limits::kLongStepWork) / limits::kDeletedKeyWork + 1))};
 }
 
 }  // namespace
@@ -92,8 +100,10 @@ Auditor::Auditor(const Profile& profile) : model_(rules_of(profile)), is_on_(pro
 
 void Auditor::before_write(const Node& node, const ClientWrite& write) {
   if (!is_on_) return;
+  ClientWrite whole = write;
+  whole.op = unstaged(std::move(whole.op), node.store());
   numbered_.insert_or_assign({node.context().origin(), node.next_sequence()},
-                             Numbered{write_label(write), write.op});
+                             Numbered{write_label(whole), whole.op});
 }
 
 void Auditor::describe_command(const Command& command, const WriteResult& result, model::LogEntry& to) const {
@@ -124,6 +134,7 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
     to.planned = planned_settings(deserialized<NamespaceSettings>(batch->then.at(0).value.view()).value());
   if (const auto* application = std::get_if<ApplicationOp>(&command.op))
     describe_application_op(*application, to);
+  if (std::holds_alternative<EditOp>(command.op)) to.planned = model::Json(model::kLoggedAsEdits);
   if (std::holds_alternative<CompactOp>(command.op))
     to.chosen_number = result.outcome == patronus::Outcome::kNotFound ? 1 : 0;
   const auto* account = std::get_if<AccountOp>(&command.op);
@@ -152,11 +163,48 @@ void Auditor::describe_namespaces(const Store& state, model::LogEntry& to) {
   }
 }
 
-void Auditor::after_commit(const Entry& entry, const Applied& applied, const Store& state, Instant now) {
+void Auditor::describe_leases(const Entry& entry, const Applied& applied, const Store& state,
+                              model::LogEntry& to) const {
+  const std::optional<Command> command = applied.origin ? decode_command(entry.payload.view()) : std::nullopt;
+  const auto* revoked = command ? std::get_if<EndLeaseOp>(std::get_if<LeaseOp>(&command->op)) : nullptr;
+  for (const auto& [number, lease] : model_.state().leases) {
+    if (lease.expires_ms > entry.stamp.lease_ms) continue;
+    const LeaseId id{static_cast<uint64_t>(number)};
+    const std::optional<KeyView> stored = state.get(kLeaseNamespace, to_hex(id.value));
+    const bool is_revoked =
+        revoked != nullptr && revoked->id == id && applied.result.outcome == patronus::Outcome::kOk;
+    if (is_revoked || (stored && stored->create_revision < entry.index)) to.overdue_leases.insert(number);
+  }
+}
+
+// Histories share their budget, so what they keep depends on when the steps are made.
+void Auditor::describe_long_writes(const Store& stepwise, model::LogEntry& to) {
+  for (auto& [space, usage] : to.usage) {
+    usage.history_bytes = static_cast<int64_t>(stepwise.change_log().bytes(space));
+    usage.oldest = static_cast<int64_t>(stepwise.change_log().of(space).oldest().value);
+  }
+  for (const auto& [space, hold] : stepwise.kv().holds()) {
+    to.halfway.insert(space);
+    const auto usage = to.usage.find(space);
+    if (usage == to.usage.end()) continue;
+    // Keys that have expired since its first entry are still there.
+    if (hold.revision == stepwise.applied()) {
+      held_key_bytes_[space] = usage->second.bytes - usage->second.held_bytes;
+    } else {
+      to.held.insert(space);
+      usage->second.held_bytes = static_cast<int64_t>(stepwise.kv().space(space).lease_bytes);
+      usage->second.bytes = held_key_bytes_.at(space) + usage->second.held_bytes;
+    }
+  }
+}
+
+void Auditor::after_commit(const Entry& entry, const Applied& applied, const Store& state,
+                           const Store& stepwise, Instant now) {
   if (!is_on_) return;
+  // The keys that a long write deletes count in the cluster's quota until its steps have removed them.
   model::LogEntry result{.lease_ms = entry.stamp.lease_ms,
                          .wall_ms = entry.stamp.wall_ms,
-                         .used_bytes = static_cast<int64_t>(state.bytes())};
+                         .used_bytes = static_cast<int64_t>(std::max(state.bytes(), stepwise.bytes()))};
   // A write that its node has given up is void if it arrives after later ones of that node. If another write
   // were, its response would fit no revision.
   if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused)
@@ -174,6 +222,11 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
         has_staged(state.staging(), [](const StagedRow& row) { return row.ns == kSettingsNamespace; });
   }
   describe_namespaces(state, result);
+  describe_leases(entry, applied, state, result);
+  result.follows_long_write =
+      std::exchange(has_long_write_, !stepwise.kv().holds().empty() || stepwise.kv().attachments().size() !=
+                                                                           state.kv().attachments().size());
+  describe_long_writes(stepwise, result);
   model_.commit(result, (now - Instant{}) / 1ms);
 }
 

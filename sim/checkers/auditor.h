@@ -20,8 +20,10 @@ class Auditor {
   model::Model& model() { return model_; }
   // The node is about to number this write. The number identifies its request in the log.
   void before_write(const Node& node, const ClientWrite& write);
-  // `state` has just applied the entry, with this result.
-  void after_commit(const Entry& entry, const Applied& applied, const Store& state, Instant now);
+  // `state` has just applied the entry, with this result, and has finished its long writes. `stepwise`
+  // hasn't.
+  void after_commit(const Entry& entry, const Applied& applied, const Store& state, const Store& stepwise,
+                    Instant now);
   // From now on clients outside the model may change what it has.
   void stop() { is_on_ = false; }
 
@@ -33,10 +35,15 @@ class Auditor {
   void describe_command(const Command& command, const WriteResult& result, model::LogEntry& to) const;
 
   void describe_namespaces(const Store& state, model::LogEntry& to);
+  void describe_long_writes(const Store& stepwise, model::LogEntry& to);
+  void describe_leases(const Entry& entry, const Applied& applied, const Store& state,
+                       model::LogEntry& to) const;
 
   model::Model model_;
-  std::map<std::string, int64_t> evicted_;  // from each namespace so far
+  std::map<std::string, int64_t> evicted_;         // from each namespace so far
+  std::map<std::string, int64_t> held_key_bytes_;  // as long writes will leave them
   std::map<std::pair<Incarnation, uint64_t>, Numbered> numbered_;
+  bool has_long_write_ = false;  // after the last entry
   bool is_on_;
 };
 

@@ -1,4 +1,5 @@
 #include "sim/checkers/checkers.h"
+#include "sim/checkers/finished.h"
 
 #include <algorithm>
 
@@ -301,14 +302,19 @@ void Checkers::note_applied(const Entry& entry) {
     if (record && record->cause == LeaderCause::kTransfer) ++transfers_;
     if (record && record->cause < LeaderCause::kTransfer) ++elections_;
   }
-  const Applied applied = reference_.apply(entry);
+  const Entry whole = with_staged_bytes(entry, reference_);
+  Applied applied = reference_.apply(entry);
   twin_.follow(entry, reference_, applied);
+  if (applied.result.outcome == patronus::Outcome::kHeldBack) applied.origin.reset();
   const auto [known, is_new] = hashes_.emplace(entry.index, reference_.hash());
   if (!is_new && known->second != reference_.hash())
     throw Violation("state hash", "a node's state is not the reference's at " + at(entry.index));
   const std::optional<Restoration>& restored = reference_.staging().last();
   if (restored && restored->revision == entry.index) restores_.check(reference_, events_.now());
-  if (on_commit_) on_commit_(entry, applied, reference_);
+  std::optional<Finished> finished;
+  if (!reference_.long_writes().empty()) finished.emplace(reference_);
+  if (applied.is_long) applied.result = finished->writes.back().result;
+  if (on_commit_) on_commit_(whole, applied, finished ? finished->state : reference_);
   if (!applied.origin) return;
   const std::optional<Command> command = decode_command(entry.payload.view());
   const auto effect = [&](const Blob& value, const Record& record) {

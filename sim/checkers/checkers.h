@@ -39,6 +39,7 @@ class Checkers {
   // The members according to the committed log.
   const Members& members() const { return reference_.members(); }
   const Tables& tables() const { return reference_.tables(); }
+  const Store& state() const { return reference_; }
   const Keys& keys() const { return reference_.kv(); }
   // All configurations by which a node may count a quorum: the committed one, and the latest in each node's
   // log.

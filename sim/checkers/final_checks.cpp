@@ -40,6 +40,7 @@ void World::demand_progress() {
   restorer_.finish();
   generator_.finish();
   for (auto& worker : workers_) worker->finish();
+  if (cacher_) cacher_->finish();
   joiner_.finish();
   courier_.finish();
   for (auto& locker : lockers_) locker->stay();

@@ -63,7 +63,8 @@ void Twin::follow(const Entry& entry, const Store& lasting, const Applied& appli
                                   std::to_string(entry.index.value) + ": " + other);
     }
   }
-  if (!store_ || --entries_left_ == 0) build(lasting);
+  if (entries_left_ > 0) --entries_left_;
+  if (entries_left_ == 0 && lasting.long_writes().empty()) build(lasting);
 }
 
 }  // namespace patronus::sim

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/state/kv/long_string.h"
 #include "core/state/redis/holdings.h"
 #include "sim/workload/wire.h"
 #include "sim/world/violation.h"
@@ -34,6 +35,7 @@ void WorkerChecker::after_commit(const Entry& entry, const Applied& applied, con
   }
   account_for_elements(keys);
   follow_counter(keys);
+  consumers_.after_commit(keys);
 }
 
 // Each write adds one to what its client has read.
@@ -41,13 +43,17 @@ void WorkerChecker::follow_counter(const Keys& keys) {
   const std::optional<KeyView> counter = keys.find(kWorkerSpace, kWorkerCounter);
   if (!counter) return;
   counter_ = static_cast<int64_t>(counter->version);
-  if (counter->value != std::to_string(counter_))
-    throw Violation("counter", "it is " + std::string(counter->value) + " after " + std::to_string(counter_) +
+  const std::string value = counter->type == ValueType::kLongString
+                                ? read_long_string(keys, kWorkerSpace, *counter).value()
+                                : std::string(counter->value);
+  if (value != std::to_string(counter_))
+    throw Violation("counter", "it is " + value + " after " + std::to_string(counter_) +
                                    " writes, so one of them is based on an outdated value");
 }
 
 void WorkerChecker::follow_unit(const redis::Unit& unit, const redis::UnitResult& result, const Keys& keys) {
-  if (unit.database != 2 || unit.ran || result.lacks_holder) return;
+  if (unit.database != 2 || unit.ran || result.lacks_holder || consumers_.follow_unit(unit, result, keys))
+    return;
   redis::Unpacker commands(unit.commands.view());
   const redis::Words words = commands.next();
   std::string_view bytes = result.reply;
@@ -148,6 +154,7 @@ void WorkerChecker::report(std::map<std::string, uint64_t>& counts) const {
   counts["element awaited"] = woken_;
   counts["element returned"] = returned_;
   counts["counter raised"] = counted_.size();
+  consumers_.report(counts);
 }
 
 }  // namespace patronus::sim

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/state/store.h"
+#include "sim/checkers/consumer_checker.h"
 
 namespace patronus::sim {
 
@@ -37,6 +38,7 @@ class WorkerChecker {
 
   // Elements that are in no list, and of which no node has said that it delivered them.
   bool holds_elements() const { return !held_.empty(); }
+  ConsumerChecker& consumers() { return consumers_; }
   void report(std::map<std::string, uint64_t>& counts) const;
 
  private:
@@ -49,6 +51,7 @@ class WorkerChecker {
   // Each element that was pushed is in the list, held, or delivered.
   void account_for_elements(const Keys& keys);
 
+  ConsumerChecker consumers_;
   std::vector<Ticket> waiting_;  // in the order of arrival
   std::map<Ticket, std::string> held_;
   std::set<std::string> listed_;

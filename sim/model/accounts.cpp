@@ -1,4 +1,4 @@
-// Users, sessions, tokens for programs and the audit log (deploy/docs/accounts.md).
+// Users, sessions, tokens for programs and the audit log (deploy/docs/reference/accounts.md).
 #include "sim/model/accounts.h"
 
 #include <algorithm>
@@ -233,7 +233,7 @@ Json check_databases(const State& state, const Request& request) {
 
 Response create_token(Execution& run) {
   const Json& wanted = run.request.body;
-  if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.latest_wall_ms)
+  if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.node_wall_ms)
     refuse(422, "invalid_fields");
   run.plan(check_databases);
   run.put_row(run.state.tokens, run.chosen_id,
@@ -348,7 +348,7 @@ Response open_session(Execution& run, const std::string& user) {
 
 Json audit_item(const AuditRecord& record) {
   const bool has_values = record.action == "site.update" || record.action == "policy.update" ||
-                          record.action.ends_with(".import");
+                          record.action.ends_with(".import") || record.action == "sites.change";
   return object({{"revision", record.revision},
                  {"user_id", record.user},
                  {"action", record.action},

@@ -1,4 +1,4 @@
-// The operations on applications (deploy/docs/applications.md).
+// The operations on applications (deploy/docs/reference/applications.md).
 #include <algorithm>
 #include <set>
 #include <string>
@@ -25,7 +25,8 @@ Json application_fields(const Json& settings, const Json& plan) {
   Json fields = object({{"redis", plan.get("redis")},
                         {"etcd_namespace", plan.get("etcd_namespace")},
                         {"eviction", has(settings, "eviction") ? text_of(settings, "eviction") : "none"}});
-  for (const char* name : {"quota_bytes", "history_bytes", "connections_max", "work_percent"})
+  for (const char* name :
+       {"quota_bytes", "history_bytes", "connections_max", "work_percent", "script_seconds"})
     fields = with(fields, {{name, settings.get(name)}});
   return fields;
 }

@@ -1,4 +1,4 @@
-// Quotas, eviction and the budgets of histories (deploy/docs/namespaces.md).
+// Quotas, eviction and the budgets of histories (deploy/docs/reference/namespaces.md).
 #include <algorithm>
 #include <tuple>
 
@@ -113,7 +113,9 @@ bool Model::make_room(const LogEntry& entry, Execution& run, const State& before
                              });
                            }) > 0;
     const int64_t room = quota - held;
-    const int64_t reserve = has_lease && !entry.lacked_quota ? quota / 128 : 0;
+    const bool delivers =
+        run.request.action == "redis XREADGROUP" || run.request.action == "redis XAUTOCLAIM";
+    const int64_t reserve = (has_lease || delivers) && !entry.lacked_quota ? quota / 128 : 0;
     int64_t left = count_evicted(entry, budget);
     for (; bytes() > std::max(had, room + reserve); --left) {
       if (!evict_one(run, budget)) return false;
@@ -159,6 +161,11 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
                (usage.held_bytes >= held * kItemBytes && usage.held_bytes <= held * kHeldBytesMax),
            "a wrong size of its locks and leases: ", usage.held_bytes);
     const Usage& was = state().usage.at(space);
+    // Its history is checked once it has all changes.
+    if (entry.halfway.contains(space)) {
+      next.usage.at(space) = {usage.bytes, usage.held_bytes, was.history_bytes, was.oldest, was.stored};
+      continue;
+    }
     const auto lacks_budget = [&, &name = space](const State& one) {
       const Json budget = one.setting(name, "history_bytes");
       return !budget.is<picojson::null>()

@@ -1,4 +1,4 @@
-// etcd's API (deploy/docs/etcd.md). Keys and values are plain here, and base64 only on the wire.
+// etcd's API (deploy/docs/reference/etcd.md). Keys and values are plain here, and base64 only on the wire.
 #include <algorithm>
 #include <compare>
 
@@ -75,6 +75,20 @@ Json etcd_range(const Execution& run, const Json& request) {
   return message({{"kvs", items}, {"more", has_more}, {"count", count}});
 }
 
+// Outside a transaction, a read of one key has the bytes of a long string.
+Json whole_etcd_range(const Execution& run, const Json& request) {
+  Json response = etcd_range(run, request);
+  const std::string name = text_of(request, "key");
+  const Keys keys = etcd_keys_to_read(run, request);
+  if (!text_of(request, "range_end").empty() || flag_of(request, "keys_only") || !has(response, "kvs") ||
+      !keys.at(name).is_long())
+    return response;
+  if (!run.is_present(etcd_space(run), name, keys.at(name)))
+    refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
+  const Json item = with(etcd_item(name, keys.at(name)), {{"value", keys.at(name).bytes()}});
+  return with(response, {{"kvs", to_json(List{item})}});
+}
+
 Json etcd_put(Execution& run, const Json& request) {
   const std::string name = text_of(request, "key");
   Key key{.value = text_of(request, "value"), .lease = number_of(request, "lease")};
@@ -84,8 +98,8 @@ Json etcd_put(Execution& run, const Json& request) {
   if (old == nullptr && (flag_of(request, "ignore_value") || flag_of(request, "ignore_lease")))
     refuse_like_etcd(400, 3, "key not found");
   if (flag_of(request, "ignore_value")) {
-    std::tie(key.value, key.type, key.elements, key.added, key.last_id) =
-        std::tie(old->value, old->type, old->elements, old->added, old->last_id);
+    std::tie(key.value, key.type, key.elements, key.added, key.last_id, key.groups) =
+        std::tie(old->value, old->type, old->elements, old->added, old->last_id, old->groups);
   }
   if (flag_of(request, "ignore_lease"))
     std::tie(key.lease, key.expires_ms) = std::tie(old->lease, old->expires_ms);
@@ -240,7 +254,7 @@ Json whole_etcd_txn(Execution& run, const Json& request) {
 }
 
 constexpr Operation kEtcdOperations[] = {
-    {"POST /v3/kv/range", respond_like_etcd<etcd_range>},
+    {"POST /v3/kv/range", respond_like_etcd<whole_etcd_range>},
     {"POST /v3/kv/put", respond_like_etcd<etcd_put>},
     {"POST /v3/kv/deleterange", respond_like_etcd<etcd_delete>},
     {"POST /v3/kv/txn", respond_like_etcd<whole_etcd_txn>},

@@ -1,4 +1,4 @@
-// Second factors, and logins that are confirmed in a browser (deploy/docs/second-factors.md).
+// Second factors, and logins that are confirmed in a browser (deploy/docs/reference/second-factors.md).
 //
 // A user's row has `totp`, which is the challenge that added the app, its last `step`, the ids of `passkeys`,
 // the revision of the recovery `codes`, and all that is `used`. A request says in `_totp`, `_step`,
@@ -30,7 +30,7 @@ bool use_once(Execution& run, const std::string& user, const std::string& what) 
 }
 
 bool is_code_too_old(const Execution& run) {
-  return run.latest_wall_ms / kStepMs > run.number_arg("_step") + 1;
+  return run.node_wall_ms / kStepMs > run.number_arg("_step") + 1;
 }
 
 // A login may fail if its user is changed while it is under way.

@@ -1,4 +1,4 @@
-// Keys over HTTP (deploy/docs/http-api.md).
+// Keys over HTTP (deploy/docs/reference/http-api.md).
 #include <compare>
 
 #include "sim/model/state.h"
@@ -51,6 +51,11 @@ Response delete_key(Execution& run) {
   return {204};
 }
 
+// The byte 0xff is the generator's only way to write a value that isn't UTF-8.
+Json with_http_value(const Json& item, const std::string& bytes) {
+  return with(item, {{bytes.find('\xff') == std::string::npos ? "value" : "value_base64", bytes}});
+}
+
 Keys keys_to_read(const Execution& run) {
   if (run.number_arg("revision") > run.revision) refuse(400, "future_revision");
   std::optional<Keys> keys = run.keys_at(run.arg("namespace"), run.number_arg("revision"));
@@ -62,15 +67,21 @@ Response get_key(Execution& run) {
   const Keys keys = keys_to_read(run);
   if (!keys.contains(run.arg("key"))) refuse(404, "key_not_found");
   const Key* key = &keys.at(run.arg("key"));
+  const bool has_long_value = key->is_long() && run.is_present(run.arg("namespace"), run.arg("key"), *key);
+  if (key->is_long() && !has_long_value && !run.has_arg("meta")) refuse(410, "compacted");
   if (run.number_arg("If-None-Match") == key->modified) return {304, {}, key->modified};
   const bool is_collection = key->kind() != "string";
+  const std::string type = key->is_long() ? kUntyped : key->type;
   if (!run.has_arg("meta") && !is_collection)
-    return {200, object({{"content_type", key->type}, {"value", key->value}}), key->modified};
-  // A key that exists has at least a second left.
+    return {200, object({{"content_type", type}, {"value", key->bytes()}}), key->modified};
+  // A key has at least a second left, also one of an earlier revision that has expired since.
   Json ttl = key->expires_ms == 0 ? Json() : run.time_left(key->expires_ms, 1000, 999);
-  if (key->expires_ms != 0 && number_of(ttl, "(least)") == 0) ttl = with(ttl, {{"(least)", 1}});
+  for (const char* bound : {"(least)", "(most)"}) {
+    if (key->expires_ms != 0 && number_of(ttl, bound) == 0) ttl = with(ttl, {{bound, 1}});
+  }
   const Json lease = key->lease == 0 ? Json() : Json(lease_text(key->lease));
   Json item = with(http_item(run.arg("key"), *key), {{"ttl_seconds", ttl}, {"lease", lease}});
+  if (has_long_value) item = with_http_value(item, key->bytes());
   if (is_collection) item = with(item, {{"elements", anything()}, {"cursor", Json()}});
   return {200, item, key->modified};
 }
@@ -150,12 +161,11 @@ constexpr Operation kKeyOperations[] = {
 
 }  // namespace
 
-// The byte 0xff is the generator's only way to write a value that isn't UTF-8.
 Json http_item(const std::string& name, const Key& key, bool with_value) {
   Json item = with(key_revisions(name, key), {{"content_type", key.type}});
   if (key.kind() != "string") return with(item, {{"type", key.kind()}, {"size", key.elements.size()}});
-  if (!with_value) return item;
-  return with(item, {{key.value.find('\xff') == std::string::npos ? "value" : "value_base64", key.value}});
+  if (key.is_long()) return with(item, {{"type", "string"}, {"size", key.bytes().size()}});
+  return with_value ? with_http_value(item, key.value) : item;
 }
 
 std::span<const Operation> key_operations() { return kKeyOperations; }

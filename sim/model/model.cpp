@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "sim/model/redis.h"
+#include "sim/model/versions.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim::model {
@@ -47,24 +48,6 @@ Rights valid_rights(const State& state, const Call& call, int64_t wall_ms) {
   if (!state.tokens.contains(credential.id)) return {};
   const int64_t expires_ms = number_of(state.tokens.at(credential.id).fields, "expires_ms");
   return expires_ms != 0 && expires_ms <= wall_ms ? Rights() : rights_of(state, credential);
-}
-
-// A write that protocol version 1 doesn't know.
-bool needs_upgrade(const Request& request) {
-  const std::string& action = request.action;
-  if (request.is_redis()) return !is_redis_of_version_one(request);
-  const bool is_new_route =
-      action.find("/namespaces") != std::string::npos || action.find("/groups") != std::string::npos ||
-      action.find("/invitation") != std::string::npos || action.find("/cluster/config") != std::string::npos;
-  return (is_new_route && !action.starts_with("GET")) || text_of(request.body, "role") == "member" ||
-         has(request.body, "redis_namespace") || has(request.body, "etcd_namespace") ||
-         has(request.body, "tags") || has(request.body, "latitude");
-}
-
-bool names_wide_key(const Request& request) {
-  const std::string text = describe(request);
-  return std::ranges::any_of(
-      wide_keys(), [&](const auto& key) { return text.find(shown(Json(key))) != std::string::npos; });
 }
 
 // Leases belong to no namespace, so an entry about one doesn't tell which protocol it came by.
@@ -131,6 +114,33 @@ bool may_add_bytes(const Request& request) {
   return !deletes && may_be_logged(request);
 }
 
+// A lease ends with the first entry after its time, unless it needs a long write or waits for one.
+void check_overdue_leases(const LogEntry& entry, const Execution& run) {
+  for (const int64_t id : entry.overdue_leases) {
+    int64_t count = std::ranges::count(run.state.locks, id, [](const auto& one) { return one.second.lease; });
+    for (const auto& [space, keys] : run.state.spaces)
+      count += std::ranges::count(keys, id, [](const auto& one) { return one.second.lease; });
+    if (!run.state.is_third || (!entry.follows_long_write && count <= run.rules.deleted_at_once))
+      throw Violation("model", "the lease " + lease_text(id) + " lives beyond its time at revision " +
+                                   std::to_string(run.revision));
+  }
+}
+
+// The revision that a request reads; 0: the present one. A transaction reads at most one other.
+int64_t past_revision_of(const Request& request) {
+  int64_t past = number_of(request.body, "revision") + whole_number(arg_of(request, "revision")).value_or(0);
+  for (const Json& step : list_of(request.body, "success"))
+    past += has(step, "request_range") ? number_of(step.get("request_range"), "revision") : 0;
+  return past;
+}
+
+// Such figures don't wait for a large request, so they may count a part of it.
+bool reports_usage(const Request& request) {
+  return std::set<std::string_view>{"GET /api/v1/namespaces", "GET /api/v1/namespaces/{namespace}",
+                                    "GET /api/v1/applications", "GET /api/v1/applications/{name}"}
+      .contains(request.action);
+}
+
 [[noreturn]] void mismatch(const Call& call, const std::string& what) {
   throw Violation("model", describe(call.request) + " with " + describe(call.credential) +
                                ", sent at revision " + std::to_string(call.began) + ", " + what);
@@ -180,7 +190,9 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   State next = state();
   Execution run{next, call.request, call.credential, history_, rules_, revision() + 1, entry.lease_ms};
   run.wall_ms = entry.wall_ms;
-  run.expire();
+  run.held = entry.held;
+  check_overdue_leases(entry, run);
+  run.expire(entry.overdue_leases);
   if (!is_known) evict_excess(entry, run);
   if (is_known) execute(call, entry, run, now_ms);
   if (entry.founder) run.put_row(next.users, founder_ = entry.chosen_id, *entry.founder);
@@ -196,18 +208,21 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   next.is_third = entry.is_third;
   next.is_upgraded = entry.is_upgraded;
   take_usage(entry, next);
+  halfway_ = entry.halfway;
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
   if (entry.used_bytes < bytes_of(next))
     throw Violation("model", "at revision " + std::to_string(run.revision) +
                                  ", the quota counts fewer bytes than the keys have");
   auto shared = next == state() ? moments_.back().state : std::make_shared<const State>(std::move(next));
-  moments_.push_back({std::move(shared), entry.lease_ms, entry.wall_ms, now_ms, entry.used_bytes, is_known});
+  moments_.push_back({std::move(shared), entry.lease_ms, entry.wall_ms, now_ms, entry.used_bytes, is_known,
+                      !entry.halfway.empty()});
 }
 
 void Model::execute(Call& call, const LogEntry& entry, Execution& run, int64_t now_ms) {
   const std::string is_in_log = "is in the log at revision " + std::to_string(run.revision);
   if (call.revision != 0) mismatch(call, is_in_log + ", and at " + std::to_string(call.revision) + " too");
   if (call.has_ended) mismatch(call, is_in_log + ", although its client was told that it has no effect");
+  if (call.request.is_etcd() && !writes(call.request)) mismatch(call, is_in_log + ", although it only reads");
   if (!admissions(call, now_ms).contains(0))
     mismatch(call, is_in_log + ", although the caller may not do that");
   call.revision = run.revision;
@@ -295,19 +310,23 @@ int64_t Model::oldest_in_bound(const Call& call) const {
   return oldest;
 }
 
-std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
-  std::set<int> statuses{
-      refusal_of(valid_rights(state(), call, wall_ms(now_ms) + kWallErrorMs), call.request)};
-  // The cluster's time falls behind when a leader whose own clock is wrong continues from the last entry.
+// The cluster's time falls behind when a leader whose own clock is wrong continues from the last entry.
+int64_t Model::earliest_wall_ms(const Call& call) const {
   const Moment& latest = at(call.began);
-  const int64_t earliest_ms =
-      std::min(wall_ms(call.began_ms), latest.wall_ms + call.began_ms - latest.committed_ms) - kWallErrorMs;
+  return std::min(wall_ms(call.began_ms), latest.wall_ms + call.began_ms - latest.committed_ms) -
+         kWallErrorMs;
+}
+
+int64_t Model::latest_wall_ms(int64_t now_ms) const { return wall_ms(now_ms) + kWallErrorMs; }
+
+std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
+  std::set<int> statuses{refusal_of(valid_rights(state(), call, latest_wall_ms(now_ms)), call.request)};
+  const int64_t earliest_ms = earliest_wall_ms(call);
   // A node that would refuse a caller by namespace first catches up with the leader, except for Redis.
   const bool catches_up =
       !call.request.is_redis() && !spaces_of(call.request).empty() &&
       refusal_of({Rank::kOperator}, call.request) == 0 &&
-      refusal_of(valid_rights(*at(call.began).state, call, wall_ms(now_ms) + kWallErrorMs), call.request) ==
-          0;
+      refusal_of(valid_rights(*at(call.began).state, call, latest_wall_ms(now_ms)), call.request) == 0;
   const State* last = nullptr;
   for (int64_t revision = oldest_known(call); revision <= this->revision(); ++revision) {
     const State* state = at(revision).state.get();
@@ -320,11 +339,16 @@ std::set<int> Model::admissions(const Call& call, int64_t now_ms) const {
 
 bool Model::fits_since(int64_t first, const Response& expected, const Response& response) const {
   if (!expected.later) return fits(expected, response);
-  return std::any_of(moments_.begin() + first, moments_.end(),
-                     [&](const Moment& moment) { return fits(expected.later(*moment.state), response); });
+  return std::any_of(moments_.begin() + first, moments_.end(), [&](const Moment& moment) {
+    Response then = expected.later(*moment.state);
+    // The model learns the size of a history when a long write has ended.
+    if (moment.is_halfway && has(then.body, "usage")) then.body = with(then.body, {{"usage", anything()}});
+    return fits(then, response);
+  });
 }
 
-std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64_t now_ms) const {
+std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64_t now_ms,
+                                       int64_t node_wall_ms) const {
   const Moment& moment = at(revision);
   State copy = *moment.state;
   Execution run{copy, call.request, call.credential, history_, rules_, revision, moment.lease_ms};
@@ -333,7 +357,7 @@ std::optional<Response> Model::read_at(int64_t revision, const Call& call, int64
       permits(rights_of(*at(call.credential.since).state, call.credential), "GET /api/v1/groups", "");
   run.state_at = [this](int64_t earlier) -> const State& { return *at(earlier).state; };
   run.latest = this->revision();
-  run.latest_wall_ms = wall_ms(now_ms) + kWallErrorMs;
+  run.node_wall_ms = node_wall_ms;
   run.lag_ms = (now_ms - moment.committed_ms) * 11 / 10 + kCommitDelayMaxMs;
   const Response response = run_request(run);
   if (copy != *moment.state) return std::nullopt;
@@ -368,18 +392,23 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   // see.
   if (admissions(call, now_ms).contains(response.status)) return;
   // A node refuses a later Redis command without asking the leader, so its time may be that of an old entry.
-  const State& known = *at(oldest_known(call)).state;
-  if (call.request.is_redis() && response.status == 409 && !known.is_upgraded &&
-      needs_upgrade(call.request) && refusal_of(valid_rights(known, call, 0), call.request) == 0)
-    return;
+  if (call.request.is_redis() && response.status == 409) {
+    for (int64_t seen = oldest_known(call); seen <= revision(); ++seen) {
+      const State& state = *at(seen).state;
+      if (lacks_version_of_commands(state, call.request) &&
+          refusal_of(valid_rights(state, call, 0), call.request) == 0)
+        return;
+    }
+  }
   check_admission(call, 0, now_ms);
+  const State& known = *at(oldest_known(call)).state;
   const bool is_too_new =
       (!known.is_upgraded && (needs_upgrade(call.request) || names_wide_key(call.request))) ||
       (!known.is_third && call.request.action.find("/applications") != std::string::npos &&
-       writes(call.request));
+       writes(call.request)) ||
+      (!known.is_third && needs_site_routing(call.request));
   if (is_too_new && text_of(response.body, "code") == "upgrade_pending") return;
-  const int64_t past =
-      number_of(call.request.body, "revision") + whole_number(arg_of(call.request, "revision")).value_or(0);
+  const int64_t past = past_revision_of(call.request);
   const bool is_compacted =
       response.status == 410 || text_of(response.body, "message").ends_with("compacted");
   if (is_compacted && past != 0 && may_lack_values(call.request, past)) return;
@@ -397,11 +426,17 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
                         (consistency.empty() && operation_of(call.request).is_stale);
   const int64_t wanted = whole_number(arg_of(call.request, "min_revision")).value_or(0);
   const int64_t first = is_stale ? std::max({oldest_known(call), wanted, oldest_in_bound(call)}) : call.began;
-  for (int64_t candidate = revision(); candidate >= first; --candidate) {
-    const std::optional<Response> expected = read_at(candidate, call, now_ms);
-    if (expected && fits(*expected, response)) return;
+  // What expires while the request is under way may count as valid or as expired.
+  for (const int64_t node_wall_ms : {latest_wall_ms(now_ms), earliest_wall_ms(call)}) {
+    for (int64_t candidate = revision(); candidate >= first; --candidate) {
+      const std::optional<Response> expected = read_at(candidate, call, now_ms, node_wall_ms);
+      if (expected && fits(*expected, response)) return;
+      if (expected && expected->status == response.status && at(candidate).is_halfway &&
+          reports_usage(call.request))
+        return;
+    }
   }
-  const std::optional<Response> latest = read_at(revision(), call, now_ms);
+  const std::optional<Response> latest = read_at(revision(), call, now_ms, latest_wall_ms(now_ms));
   mismatch(call, got + ", which fits no revision from " + std::to_string(first) + " to " +
                      std::to_string(revision()) + "; at the last one " +
                      (latest ? "the model has " + describe(*latest) : "it needs an entry"));

@@ -42,6 +42,10 @@ struct LogEntry {
   std::map<std::string, int64_t> evicted = {};
   int64_t script_ms = 0;  // see Execution, also for the next
   Json planned = {};
+  std::set<std::string> halfway = {};     // namespaces of large requests that are not complete afterwards
+  std::set<std::string> held = {};        // see Execution
+  std::set<int64_t> overdue_leases = {};  // their time is over, but they lived when the entry's request began
+  bool follows_long_write = false;        // one was under way before it
 };
 
 // One attempt of a request.
@@ -90,6 +94,8 @@ class Model {
   int64_t revision() const { return std::ssize(moments_) - 1; }
   const State& state() const { return *moments_.back().state; }
   const History& history() const { return history_; }
+  // The namespaces in which a large request is under way.
+  const std::set<std::string>& halfway() const { return halfway_; }
   const std::string& founder() const { return founder_; }
   int64_t wall_ms(int64_t now_ms) const { return now_ms + wall_offset_ms_; }
   bool permits_now(const Request& request, const Credential& credential) const;
@@ -103,6 +109,7 @@ class Model {
     int64_t committed_ms = 0;
     int64_t used_bytes = 0;
     bool is_known = false;  // its entry is a request of the model
+    bool is_halfway = false;
   };
   // What a repeated request with an Idempotency-Key gets.
   struct Stored {
@@ -121,11 +128,15 @@ class Model {
   int64_t oldest_known(const Call& call) const;
   // The oldest revision that the call's max_staleness allows.
   int64_t oldest_in_bound(const Call& call) const;
+  // The bounds of the wall time by which a node may judge the call.
+  int64_t earliest_wall_ms(const Call& call) const;
+  int64_t latest_wall_ms(int64_t now_ms) const;
   // The statuses with which a node may refuse the caller; 0: it may admit the caller.
   std::set<int> admissions(const Call& call, int64_t now_ms) const;
   bool fits_since(int64_t first, const Response& expected, const Response& response) const;
   // nullopt if the call would change the state of this revision.
-  std::optional<Response> read_at(int64_t revision, const Call& call, int64_t now_ms) const;
+  std::optional<Response> read_at(int64_t revision, const Call& call, int64_t now_ms,
+                                  int64_t node_wall_ms) const;
   bool was_restored_between(int64_t after, int64_t last) const;
   bool may_lack_quota(const Call& call, int64_t first) const;
   // budgets.cpp: what the nodes evict by themselves from namespaces that are beyond their quota.
@@ -145,6 +156,7 @@ class Model {
   std::set<std::string> origins_;
   std::map<std::string, Stored> stored_;  // by principal and Idempotency-Key
   std::string founder_;
+  std::set<std::string> halfway_;
   int64_t wall_offset_ms_ = 0;
 };
 

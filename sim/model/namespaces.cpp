@@ -1,4 +1,4 @@
-// The settings of namespaces, their clearing, and groups (deploy/docs/namespaces.md).
+// The settings of namespaces, their clearing, and groups (deploy/docs/reference/namespaces.md).
 #include <utility>
 
 #include "sim/model/ownership.h"

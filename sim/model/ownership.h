@@ -1,4 +1,4 @@
-// What follows from the applications for namespaces and tokens (deploy/docs/applications.md). An
+// What follows from the applications for namespaces and tokens (deploy/docs/reference/applications.md). An
 // application's fields are its settings, with an `etcd_namespace` that may be empty.
 #pragma once
 

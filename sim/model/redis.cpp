@@ -9,10 +9,18 @@
 namespace patronus::sim::model {
 namespace {
 
+Key with_bytes(Key key, const std::string& bytes, size_t plain_max) {
+  const bool is_long = bytes.size() > plain_max;
+  if (is_long || key.is_long()) key.type = is_long ? kLongStringType : kUntyped;
+  key.value = is_long ? "" : bytes;
+  key.elements.assign(is_long ? 1 : 0, {.value = bytes});
+  return key;
+}
+
 Json redis_set(const Redis& r) {
   const Json old = r.has("GET") ? r.reply() : Json();
   const bool is_unmet = r.has(r.key() == nullptr ? "XX" : "NX");
-  Key key{.value = r.words[2], .expires_ms = r.wanted_end_ms()};
+  Key key = with_bytes({.expires_ms = r.wanted_end_ms()}, r.words[2], r.plain_max());
   if (r.has("KEEPTTL") && r.key() != nullptr)
     std::tie(key.expires_ms, key.lease) = std::tie(r.key()->expires_ms, r.key()->lease);
   if (!is_unmet) r.run.put(r.space, r.words[1], key);
@@ -20,12 +28,13 @@ Json redis_set(const Redis& r) {
 }
 
 Json redis_mset(const Redis& r) {
-  for (size_t i = 1; i < r.words.size(); i += 2) r.run.put(r.space, r.words[i], {r.words[i + 1]});
+  for (size_t i = 1; i < r.words.size(); i += 2)
+    r.run.put(r.space, r.words[i], with_bytes({}, r.words[i + 1], r.plain_max()));
   return Json("+OK");
 }
 
 Json redis_append(const Redis& r) {
-  r.change(r.value() + r.words[2]);
+  r.edit(r.value() + r.words[2], r.plain_max());
   return to_json(r.value().size());
 }
 
@@ -36,7 +45,7 @@ Json redis_incrby(const Redis& r) {
   using Limits = std::numeric_limits<int64_t>;
   if (step > 0 ? *old > Limits::max() - step : *old < Limits::min() - step)
     return beginning_with("-ERR increment or decrement would overflow");
-  r.change(std::to_string(*old + step));
+  r.change(std::to_string(*old + step), r.plain_max());
   return to_json(*old + step);
 }
 
@@ -84,7 +93,7 @@ Json redis_mget(const Redis& r) {
   List values;
   for (size_t i = 1; i < r.words.size(); ++i) {
     const bool is_string = r.key(i) != nullptr && r.key(i)->kind() == "string";
-    values.push_back(is_string ? Json("$" + r.key(i)->value) : Json());
+    values.push_back(is_string ? Json("$" + r.key(i)->bytes()) : Json());
   }
   return to_json(values);
 }
@@ -170,7 +179,7 @@ bool is_possible_transaction(const std::vector<Words>& commands) {
 
 std::string Redis::value() const {
   if (key() != nullptr && key()->kind() != "string") throw WrongType{};
-  return key() == nullptr ? "" : key()->value;
+  return key() == nullptr ? "" : key()->bytes();
 }
 
 int64_t Redis::wanted_end_ms() const {
@@ -180,10 +189,8 @@ int64_t Redis::wanted_end_ms() const {
                                : now_ms() + whole_number(option[1]).value() * (*option == "EX" ? 1000 : 1);
 }
 
-void Redis::change(const std::string& value) const {
-  Key changed = key() == nullptr ? Key() : *key();
-  changed.value = value;
-  run.put(space, words[1], changed);
+void Redis::change(const std::string& value, size_t plain_max) const {
+  run.put(space, words[1], with_bytes(key() == nullptr ? Key() : *key(), value, plain_max));
 }
 
 void Redis::end_at(int64_t end_ms) const {

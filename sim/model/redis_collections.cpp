@@ -166,6 +166,7 @@ int64_t bytes_for(int64_t number, int bits_in_byte) {
 
 int64_t element_bytes(const Key& key) {
   const auto counted = [](int64_t number) { return std::max<int64_t>(bytes_for(number, 7), 1); };
+  if (key.is_long()) return long_string_bytes(key.bytes());
   int64_t bytes = 0;
   for (const Element& one : key.elements) {
     const int64_t name = std::ssize(one.name);
@@ -178,11 +179,20 @@ int64_t element_bytes(const Key& key) {
               : kind == "list" ? 1 + bytes_for(one.number, 8)
                                : 4 + bytes_for(one.number, 8) + counted(name) + counted(value));
   }
+  for (const auto& [name, group] : key.groups) {
+    bytes += 106 + std::ssize(name);
+    for (const auto& [consumer, seen_ms] : group.consumers) bytes += 50 + std::ssize(consumer);
+    for (const auto& [id, pending] : group.pending)
+      bytes += 107 + 2 * (bytes_for(id, 8) + std::ssize(pending.consumer));
+  }
   return bytes;
 }
 
 const RedisCommands& later_redis_commands() {
   static const RedisCommands kCommands = {
+      {"SETBIT", redis_setbit},
+      {"BITCOUNT", redis_bitcount},
+      {"SETRANGE", redis_setrange},
       {"HSET", redis_hset},
       {"HDEL", [](const Redis& r) { return remove_element(r, "hash"); }},
       {"HGETALL",
@@ -210,6 +220,11 @@ const RedisCommands& later_redis_commands() {
       {"ZRANGE", [](const Redis& r) { return list_elements(r, "zset", with_its_score); }},
       {"XADD", redis_xadd},
       {"XRANGE", [](const Redis& r) { return list_elements(r, "stream", as_stream_entry); }},
+      {"XGROUP", redis_xgroup},
+      {"XREADGROUP", redis_xreadgroup},
+      {"XACK", redis_xack},
+      {"XAUTOCLAIM", redis_xautoclaim},
+      {"XPENDING", redis_xpending},
       {"RENAME", redis_rename},
       {"FLUSHDB", redis_flushdb},
       {"EVAL", redis_eval},

@@ -1,4 +1,4 @@
-// What the restore of a snapshot does in a running cluster (deploy/docs/backups.md).
+// What the restore of a snapshot does in a running cluster (deploy/docs/reference/backups.md).
 #include <string>
 #include <tuple>
 
@@ -26,7 +26,8 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
       if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
       const Key* now = run.find(space, name);
       const auto content = [](const Key& one) {
-        return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id);
+        return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id,
+                        one.groups);
       };
       const bool is_equal =
           now != nullptr && content(*now) == content(key) && (!run.state.is_third || key.expires_ms == 0);

@@ -1,6 +1,7 @@
 // The rights that a caller has in a state, and those that a request needs.
 #include <algorithm>
 
+#include "sim/model/redis.h"
 #include "sim/model/state.h"
 
 namespace patronus::sim::model {
@@ -20,6 +21,15 @@ std::string_view admitted_like(std::string_view action) {
   if (!action.starts_with("GET /api/v1/applications/")) return action;
   return action.ends_with("/clients") || action.ends_with("/slow") ? "GET /api/v1/namespaces"
                                                                    : "GET /api/v1/applications";
+}
+
+// In any of its branches.
+bool etcd_txn_writes(const Json& txn) {
+  const auto writes = [](const Json& step) {
+    return has(step, "request_txn") ? etcd_txn_writes(step.get("request_txn")) : !has(step, "request_range");
+  };
+  return std::ranges::any_of(list_of(txn, "success"), writes) ||
+         std::ranges::any_of(list_of(txn, "failure"), writes);
 }
 
 }  // namespace
@@ -71,7 +81,9 @@ int refusal_of(const Rights& rights, const Request& request) {
   bool may = !spaces.empty() || permits(rights, admitted_like(request.action), "");
   for (const std::string& space : spaces) {
     may = may && permits(rights, request.action, space);
-    for (const Words& words : request.commands) may = may && permits(rights, "redis " + words[0], space);
+    if (request.action == "POST /v3/kv/txn" && etcd_txn_writes(request.body))
+      may = may && permits(rights, "POST /v3/kv/put", space);
+    for (const Words& words : request.commands) may = may && permits(rights, redis_action(words), space);
   }
   if (request.args.contains("lock")) may = may && sees(request.args.at("lock"));
   for (const Json& compare : list_of(request.body, "compare")) {

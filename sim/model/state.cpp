@@ -12,6 +12,7 @@ namespace {
 
 void erase_keys(Execution& run, const auto& is_selected) {
   for (const auto& [space, keys] : run.state.spaces) {
+    if (run.held.contains(space)) continue;
     for (auto at = keys.begin(); at != keys.end();) {
       const auto& [name, key] = *at++;
       if (is_selected(key)) run.erase(space, std::string(name));
@@ -99,11 +100,14 @@ void Execution::end_lease(int64_t id) {
   erase_keys(*this, [&](const Key& key) { return key.lease == id; });
 }
 
-void Execution::expire() {
+void Execution::expire(const std::set<int64_t>& overdue_leases) {
   for (const auto& [id, lease] : std::map(state.leases)) {
-    if (lease.expires_ms <= lease_ms) end_lease(id);
+    if (lease.expires_ms <= lease_ms && !overdue_leases.contains(id)) end_lease(id);
   }
-  erase_keys(*this, [&](const Key& key) { return key.expires_ms != 0 && key.expires_ms <= lease_ms; });
+  erase_keys(*this, [&](const Key& key) {
+    return (key.expires_ms != 0 && key.expires_ms <= lease_ms) ||
+           (key.lease != 0 && !state.leases.contains(key.lease));
+  });
 }
 
 void Execution::audit(std::string action, std::string object, Json detail) {

@@ -27,12 +27,32 @@ inline constexpr const char* kUntyped = "application/octet-stream";
 
 // With the kind, it is the type of a collection.
 inline constexpr const char* kCollectionType = "application/x-redis-";
+// A long string has its bytes in its only element, so that what lacks the elements of collections lacks them
+// too.
+inline constexpr const char* kLongStringType = "application/x-redis-string";
+// Execution::planned of Redis commands whose node knew only protocol version 1. They make no long strings.
+inline constexpr const char* kLoggedAsEdits = "edits";
 
 struct Element {
   int64_t number = 0;  // the arrival of a field, the position in a list, a score, or the id in a stream
   std::string name = {};
   std::string value = {};
   friend bool operator==(const Element&, const Element&) = default;
+};
+struct PendingEntry {
+  std::string consumer;
+  int64_t delivered_ms = 0;
+  int64_t deliveries = 0;
+  friend bool operator==(const PendingEntry&, const PendingEntry&) = default;
+};
+// Its number, count and times only decide whether a restore finds the stream unchanged.
+struct ConsumerGroup {
+  int64_t number = 0;
+  int64_t last_delivered = 0;
+  int64_t entries_read = 0;
+  std::map<std::string, int64_t> consumers = {};  // and when each was last served
+  std::map<int64_t, PendingEntry> pending = {};   // by id
+  friend bool operator==(const ConsumerGroup&, const ConsumerGroup&) = default;
 };
 struct Key {
   std::string value = {};
@@ -45,7 +65,10 @@ struct Key {
   std::vector<Element> elements = {};  // of a collection, in order
   int64_t added = 0;                   // fields or entries, since it was created
   int64_t last_id = 0;                 // of a stream
+  std::map<std::string, ConsumerGroup> groups = {};
 
+  bool is_long() const { return type == kLongStringType; }
+  const std::string& bytes() const { return is_long() ? elements[0].value : value; }
   // As TYPE says it.
   std::string kind() const {
     return type.starts_with(kCollectionType) ? type.substr(type.rfind('-') + 1) : "string";
@@ -150,6 +173,10 @@ struct Rules {
   int64_t quota_bytes = 0;
   size_t users_per_page = 0;
   int64_t history_bytes = kSharedHistoryBytes;  // that namespaces share
+  // Beyond these sizes, a write of bytes or of bits makes a long string.
+  size_t plain_string_bytes = SIZE_MAX;
+  size_t plain_bitmap_bytes = SIZE_MAX;
+  int64_t deleted_at_once = 256;  // a lease with more keys and locks may end late
 };
 
 // Thrown by an operation. Nothing that it has done takes effect.
@@ -167,12 +194,12 @@ struct Execution {
   int64_t revision = 0;
   int64_t lease_ms = 0;
   Rank rank = Rank::kNobody;
-  int64_t wall_ms = 0;         // of an entry
-  int64_t began = 0;           // the latest revision when the request was sent
-  bool is_entry = false;       // the request is in the log, at `revision`
-  bool sees_grants = false;    // of a read: its caller began as an administrator
-  int64_t lag_ms = 0;          // of a read: how much later than `lease_ms` it may happen
-  int64_t latest_wall_ms = 0;  // at which a node may have refused the request by itself
+  int64_t wall_ms = 0;       // of an entry
+  int64_t began = 0;         // the latest revision when the request was sent
+  bool is_entry = false;     // the request is in the log, at `revision`
+  bool sees_grants = false;  // of a read: its caller began as an administrator
+  int64_t lag_ms = 0;        // of a read: how much later than `lease_ms` it may happen
+  int64_t node_wall_ms = 0;  // of a request without an entry: when its node checked it
   // What a node chooses for a new object: its id, a lock's fencing token, a token's time. For the cluster's
   // settings the number is 1 if the node has checked the request against an earlier version, and for a
   // compaction if an earlier one has named the revision.
@@ -181,8 +208,9 @@ struct Execution {
   History done = {};
   int64_t script_ms = 0;  // the lease time at which the leader ran the request's scripts
   std::function<const State&(int64_t revision)> state_at = nullptr;
-  int64_t latest = 0;  // of a read: the revision when its response arrived
-  Json planned = {};   // the fields of plan() that the entry tells
+  int64_t latest = 0;               // of a read: the revision when its response arrived
+  Json planned = {};                // the fields of plan() that the entry tells
+  std::set<std::string> held = {};  // namespaces in which nothing ends, since a large request is under way
 
   bool has_arg(const std::string& name) const { return request.args.contains(name); }
   // Empty or 0 if it is missing. Quotes around a number don't count.
@@ -195,6 +223,10 @@ struct Execution {
   Json plan(Json (*prepare)(const State&, const Request&)) const;
 
   const Key* find(const std::string& space, const std::string& name) const;
+  // False for a key of an earlier revision that has changed since.
+  bool is_present(const std::string& space, const std::string& name, const Key& key) const {
+    return find(space, name) != nullptr && find(space, name)->modified == key.modified;
+  }
   // The keys as they were at an earlier revision, or else as they are; nullopt if that is compacted.
   std::optional<Keys> keys_at(const std::string& space, int64_t wanted) const;
   // Takes the content, expiry and lease from `key`, and sets its revisions.
@@ -206,8 +238,8 @@ struct Execution {
   void start_lease(int64_t id, int64_t ttl_ms);
   // Refuses a caller who may not renew the lease, or end it.
   void check_scope(int64_t id, bool ends) const;
-  // Removes the keys and leases whose time is over.
-  void expire();
+  // Removes the keys and leases whose time is over, except these leases.
+  void expire(const std::set<int64_t>& overdue_leases = {});
   void audit(std::string action, std::string object, Json detail = Json(""));
 
   // The time that is left until `expires_ms`, in units of `unit_ms`, after `rounding_ms` were added.

@@ -1,4 +1,4 @@
-// Sites, policies and their paths (deploy/docs/sites.md). What probes find is not modelled.
+// Sites, policies and their paths (deploy/docs/reference/sites.md). What probes find is not modelled.
 #include <algorithm>
 #include <array>
 #include <set>
@@ -18,6 +18,8 @@ Json table_item(const std::string& id, const Row& row) {
                                       {"create_revision", row.created},
                                       {"mod_revision", row.modified},
                                       {"version", row.version}});
+  if (has(item, "source_tag"))
+    return with(item, {{"selected_path", Json()}, {"compliance", anything()}, {"pairs", anything()}});
   if (!has(item, "endpoints")) return with(item, {{"selected_path", anything()}, {"compliance", anything()}});
   List endpoints;
   for (const Json& endpoint : list_of(item, "endpoints"))
@@ -35,7 +37,24 @@ const Row& existing_row(Execution& run) {
 
 Json merged(Json fields, const Json& given) {
   for (const auto& [name, value] : given.get<picojson::object>()) fields = with(fields, {{name, value}});
+  // A policy has one kind of source, and shows a priority only if it has one.
+  auto& members = fields.get<picojson::object>();
+  if (has(given, "source_tag")) members["source_site"] = Json("");
+  if (has(given, "source_site")) members.erase("source_tag");
+  if (has(given, "priority") && given.get("priority").to_str() == "0") members.erase("priority");
   return fields;
+}
+
+bool has_tag(const Json& site, const Json& tag) { return std::ranges::count(list_of(site, "tags"), tag) > 0; }
+
+std::vector<std::string> sources_of(const State& state, const Json& policy) {
+  if (!has(policy, "source_tag")) return {text_of(policy, "source_site")};
+  std::vector<std::string> ids;
+  for (const auto& [id, site] : state.sites) {
+    if (has_tag(site.fields, policy.get("source_tag")) && id != text_of(policy, "destination_site"))
+      ids.push_back(id);
+  }
+  return ids;
 }
 
 Json new_site() {
@@ -81,10 +100,12 @@ Response write_policy(Execution& run) {
   const std::string source = text_of(run.request.body, "source_site");
   const std::string destination = text_of(run.request.body, "destination_site");
   if (source == destination) refuse(422, "invalid_fields");
-  if (run.has_arg("id")) existing_row(run);
-  if (!run.state.sites.contains(source) || !run.state.sites.contains(destination))
-    refuse(422, "no_such_site");
-  return write_row(run, run.has_arg("id") ? run.arg("id") : run.chosen_id, new_policy());
+  Json defaults = new_policy();
+  if (run.has_arg("id") && has(existing_row(run).fields, "priority"))
+    defaults = with(defaults, {{"priority", existing_row(run).fields.get("priority")}});
+  const bool has_source = has(run.request.body, "source_tag") || run.state.sites.contains(source);
+  if (!has_source || !run.state.sites.contains(destination)) refuse(422, "no_such_site");
+  return write_row(run, run.has_arg("id") ? run.arg("id") : run.chosen_id, defaults);
 }
 
 // The id of the row with this name; empty if there is none.
@@ -97,6 +118,7 @@ std::string id_by_name(const Rows& rows, const Json& name) {
 // A policy of a file names its sites.
 Json with_site_ids(const Execution& run, Json policy) {
   for (const char* end : {"source_site", "destination_site"}) {
+    if (!has(policy, end)) continue;
     const std::string id = id_by_name(run.state.sites, policy.get(end));
     if (id.empty()) refuse(422, run.is_entry ? "no_such_site" : "invalid_file");
     policy = with(policy, {{end, id}});
@@ -150,6 +172,28 @@ Response import_rows(Execution& run) {
                        {"notes", run.is_entry ? anything() : Json(notes)}})};
 }
 
+Response change_sites(Execution& run) {
+  if (!run.state.is_third) refuse(409, "upgrade_pending");
+  std::set<std::string> ids;
+  for (const Json& id : list_of(run.request.body, "sites")) ids.insert(id.to_str());
+  int64_t changed = 0;
+  for (const std::string& id : ids) {
+    if (!run.state.sites.contains(id))
+      run.is_entry ? refuse(404, "not_found") : refuse(422, "invalid_fields");
+    const Json before = run.state.sites.at(id).fields;
+    List tags = list_of(before, "tags");
+    for (const Json& tag : list_of(run.request.body, "remove_tags")) std::erase(tags, tag);
+    for (const Json& tag : list_of(run.request.body, "add_tags")) {
+      if (!has_tag(before, tag)) tags.push_back(tag);
+    }
+    if (tags == list_of(before, "tags")) continue;
+    run.put_row(run.state.sites, id, with(before, {{"tags", tags}}));
+    ++changed;
+  }
+  if (changed > 0) run.audit("sites.change", "", Json(std::to_string(changed) + " changed"));
+  return {200, object({{"changed", changed}, {"unchanged", static_cast<int64_t>(ids.size()) - changed}})};
+}
+
 Response delete_row(Execution& run) {
   existing_row(run);
   for (const auto& [id, policy] : run.state.policies) {
@@ -181,16 +225,17 @@ Response list_rows(Execution& run) {
   return {200, with(run.page(items), {{"revision", run.revision}})};
 }
 
-// Each endpoint of a policy's first site with each of the second.
+// Each endpoint of a policy's sources with each of its destination.
 Response list_paths(Execution& run) {
   std::set<std::array<std::string, 4>> paths;
   for (const auto& [id, policy] : run.state.policies) {
-    const std::string source = text_of(policy.fields, "source_site");
     const std::string destination = text_of(policy.fields, "destination_site");
-    if (run.has_arg("source_site") && run.arg("source_site") != source) continue;
-    for (const Json& from : list_of(run.state.sites.at(source).fields, "endpoints")) {
-      for (const Json& to : list_of(run.state.sites.at(destination).fields, "endpoints"))
-        paths.insert({source, text_of(from, "address"), destination, text_of(to, "address")});
+    for (const std::string& source : sources_of(run.state, policy.fields)) {
+      if (run.has_arg("source_site") && run.arg("source_site") != source) continue;
+      for (const Json& from : list_of(run.state.sites.at(source).fields, "endpoints")) {
+        for (const Json& to : list_of(run.state.sites.at(destination).fields, "endpoints"))
+          paths.insert({source, text_of(from, "address"), destination, text_of(to, "address")});
+      }
     }
   }
   std::vector<std::pair<std::string, Json>> items;
@@ -199,7 +244,8 @@ Response list_paths(Execution& run) {
                         {"source_endpoint", path[1]},
                         {"destination_site", path[2]},
                         {"destination_endpoint", path[3]}});
-    for (const char* name : {"id", "status", "latency_ms", "jitter_ms", "packet_loss_pct", "score", "since"})
+    for (const char* name :
+         {"id", "status", "latency_ms", "jitter_ms", "packet_loss_pct", "score", "since", "reason"})
       item = with(item, {{name, anything()}});
     items.emplace_back("", item);
   }
@@ -214,6 +260,7 @@ constexpr Operation kTableOperations[] = {
     {.action = "GET /api/v1/sites", .run = list_rows, .is_stale = true},
     {"GET /api/v1/sites/{id}/probe-key", get_probe_key},
     {"POST /api/v1/sites/import", import_rows},
+    {"POST /api/v1/sites/change", change_sites},
     {"POST /api/v1/policies/import", import_rows},
     {"POST /api/v1/policies", write_policy},
     {"PUT /api/v1/policies/{id}", write_policy},

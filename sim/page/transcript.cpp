@@ -56,7 +56,8 @@ constexpr std::array<Words, kMessageKinds> kWords{
      {"", "", 21},
      {"report of health", "reports of health"},
      {"report of hashes", "reports of hashes"},
-     {"report of the log", "reports of the log"}}};
+     {"report of the log", "reports of the log"},
+     {"word that writes wait", "words that writes wait"}}};
 static_assert(!kWords.back().one.empty() || kWords.back().answers != kMessageKinds,
               "a new kind of message needs its words here");
 

@@ -142,7 +142,14 @@ Json draw_policy(const Draw& d) {
   if (d.chance(400)) policy = with(policy, {{"prefer", d.pick({"score", "latency", "loss", "cost"})}});
   if (d.chance(500))
     policy = with(policy, {{d.pick({"max_latency_ms", "max_jitter_ms", "max_packet_loss_pct"}), 12.5}});
+  if (d.state().is_third && d.chance(300)) policy = with(policy, {{"priority", d.number(3)}});
   return policy;
+}
+
+Json sometimes_from_tag(const Draw& d, Json policy) {
+  if (!d.state().is_third || !d.chance(400)) return policy;
+  policy.get<picojson::object>().erase("source_site");
+  return with(policy, {{"source_tag", d.pick({"hub", "shop"})}});
 }
 
 Request draw_table_request(Draw& d) {
@@ -150,7 +157,7 @@ Request draw_table_request(Draw& d) {
   const std::string path = is_site ? " /api/v1/sites" : " /api/v1/policies";
   const model::Rows& rows = is_site ? d.state().sites : d.state().policies;
   const std::string method = d.pick({"POST", "POST", "POST", "PUT", "PUT", "DELETE", "GET", "LIST"});
-  Json body = method[0] != 'P' ? Json() : is_site ? draw_site(d) : draw_policy(d);
+  Json body = method[0] != 'P' ? Json() : is_site ? draw_site(d) : sometimes_from_tag(d, draw_policy(d));
   if (method[0] == 'P' && is_site && d.chance(200)) body = with(body, {{"key_generation", 1 + d.number(3)}});
   if (method == "POST") return d.idempotent({method + path, {}, body});
   if (method == "LIST" && is_site && d.chance(300)) return {"GET" + path, {{"name", "site 1"}}};
@@ -169,11 +176,21 @@ Request draw_import(Draw& d) {
                 : with(draw_policy(d), {{"name", "policy " + std::to_string(number)},
                                         {"source_site", "site " + std::to_string(source)},
                                         {"destination_site", "site " + std::to_string((source + 1) % 4)}}));
+    if (!is_site) items.back() = sometimes_from_tag(d, items.back());
   }
   const std::string table = is_site ? "sites" : "policies";
   Request request{"POST /api/v1/" + table + "/import", {}, object({{table, items}})};
   if (d.chance(200)) request.args["dry_run"] = "1";
   return request;
+}
+
+Request draw_sites_change(Draw& d) {
+  if (!d.state().is_third) return draw_table_request(d);
+  const model::List sites{Json(d.id_in(d.state().sites)), Json(d.id_in(d.state().sites))};
+  return {"POST /api/v1/sites/change",
+          {},
+          object({{"sites", sites},
+                  {d.pick({"add_tags", "remove_tags"}), model::List{Json(d.pick({"hub", "shop"}))}}})};
 }
 
 Request draw_paths(Draw& d) {
@@ -187,7 +204,7 @@ Request draw_probe_key(Draw& d) {
 }
 
 constexpr Choice kTableChoices[] = {
-    {10, draw_table_request}, {2, draw_import}, {1, draw_paths}, {1, draw_probe_key}};
+    {10, draw_table_request}, {2, draw_import}, {2, draw_sites_change}, {1, draw_paths}, {1, draw_probe_key}};
 
 }  // namespace
 

@@ -35,7 +35,9 @@ Json draw_application_settings(const Draw& d, const std::string& name, bool is_n
     body = with(body, {{"quota_bytes", 200 + d.number(d.profile.fills_quota ? 20'000 : 1'200)}});
   if (d.profile.small_quotas)
     body = with(body, {{"eviction", d.pick({"none", "expiring", "expiring", "oldest", "oldest"})}});
-  if (d.chance(200)) body = with(body, {{"connections_max", 100}, {"work_percent", d.chance(700) ? 1 : 50}});
+  if (d.chance(200))
+    body = with(body,
+                {{"connections_max", 100}, {"work_percent", d.chance(700) ? 1 : 50}, {"script_seconds", 1}});
   return body;
 }
 

@@ -1,4 +1,6 @@
 // Requests like those of etcd's clients.
+#include <algorithm>
+
 #include "sim/workload/draw.h"
 
 namespace patronus::sim {
@@ -54,6 +56,7 @@ Json draw_etcd_comparison(const Draw& d) {
 
 // etcd refuses a transaction that may write a key twice, so each write takes its key out of `unwritten`.
 Json draw_etcd_txn(const Draw& d, std::vector<std::string>& unwritten, int depth) {
+  const auto is_of_b = [](const std::string& key) { return key.starts_with('b'); };
   model::List compares;
   for (int64_t left = d.number(3); left > 0; --left) compares.push_back(draw_etcd_comparison(d));
   Json txn = object({{"compare", compares}});
@@ -65,6 +68,10 @@ Json draw_etcd_txn(const Draw& d, std::vector<std::string>& unwritten, int depth
         steps.push_back(object({{"request_txn", draw_etcd_txn(d, unwritten, 1)}}));
       } else if (kind == 0 || unwritten.empty()) {
         steps.push_back(object({{"request_range", draw_etcd_read(d)}}));
+      } else if (kind == 1 && std::ranges::count_if(unwritten, is_of_b) == 2 && d.chance(600)) {
+        std::erase_if(unwritten, is_of_b);
+        const Json range = object({{"key", "b"}, {"range_end", "c"}, {"prev_kv", d.chance(500)}});
+        steps.push_back(object({{"request_delete_range", range}}));
       } else {
         const auto chosen = unwritten.begin() + d.number(static_cast<uint32_t>(unwritten.size()));
         const std::string key = std::move(*chosen);
@@ -82,6 +89,24 @@ Json draw_etcd_txn(const Draw& d, std::vector<std::string>& unwritten, int depth
 Request draw_etcd_whole_txn(Draw& d) {
   std::vector<std::string> unwritten{"a", "ab", "b", "b/c"};
   return {"POST /v3/kv/txn", {}, draw_etcd_txn(d, unwritten, 0)};
+}
+
+Request draw_etcd_reads(Draw& d) {
+  std::vector<std::string> none;
+  const Json txn = draw_etcd_txn(d, none, 0);
+  model::List steps = model::list_of(txn, "success");
+  if (d.chance(400))
+    steps.push_back(object({{"request_range", with(draw_etcd_read(d), {{"revision", d.old_revision()}})}}));
+  return {"POST /v3/kv/txn", {}, with(txn, {{"success", steps}})};
+}
+
+// So that the end of a lease, and a deletion, have more keys than a low ceiling permits an entry.
+Request draw_etcd_leased_keys(Draw& d) {
+  const std::string lease = std::to_string(d.lease());
+  model::List steps;
+  for (const char* key : {"a", "ab", "b", "b/c"})
+    steps.push_back(object({{"request_put", object({{"key", key}, {"value", "held"}, {"lease", lease}})}}));
+  return {"POST /v3/kv/txn", {}, object({{"success", steps}})};
 }
 
 // If an id were granted again during a restore, a saved key's lease would have ended and be there too.
@@ -118,6 +143,8 @@ constexpr Choice kEtcdChoices[] = {
        return Request{"POST /v3/kv/deleterange", {}, with(draw_etcd_range(d), {{"prev_kv", d.chance(500)}})};
      }},
     {4, draw_etcd_whole_txn},
+    {2, draw_etcd_reads},
+    {2, draw_etcd_leased_keys},
     {1,
      [](Draw& d) { return Request{"POST /v3/kv/compaction", {}, object({{"revision", d.old_revision()}})}; }},
     {2, draw_election},

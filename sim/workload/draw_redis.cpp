@@ -62,6 +62,43 @@ constexpr const char* kLaterRedisShapes[] = {
     "EVAL rotate 1 :l value",
 };
 
+constexpr const char* kGroupShapes[] = {
+    "XADD :t MAXLEN 2|9|9 id name value",
+    "XADD :t MAXLEN 2|9|9 id name value",
+    "XGROUP CREATE :t g|g|h 0|0|$ MKSTREAM ENTRIESREAD 0",
+    "XGROUP CREATE :t g 0 MKSTREAM ENTRIESREAD 0",
+    "XREADGROUP GROUP g|g|g|h c|d COUNT 1|2 NOACK||| STREAMS :t >",
+    "XREADGROUP GROUP g c|d COUNT 1|9 STREAMS :t >",
+    "XREADGROUP GROUP g c|d COUNT 1|9 STREAMS :t >|0",
+    "XACK :t g pending",
+    "XAUTOCLAIM :t g c|d 0 0 COUNT 1|9",
+    "XPENDING :t g|g|h - + 9999",
+    "XGROUP DESTROY :t g|h|h",
+    "XGROUP DELCONSUMER :t g c|d",
+};
+
+// Mostly the id of an entry that is pending somewhere.
+std::string draw_pending_id(const Draw& d) {
+  model::Words ids{"1-1"};
+  for (const auto& [space, keys] : d.state().spaces) {
+    for (const auto& [name, key] : keys) {
+      if (!key.groups.contains("g")) continue;
+      for (const auto& [id, pending] : key.groups.at("g").pending) ids.push_back(std::to_string(id) + "-1");
+    }
+  }
+  return d.pick_of(ids);
+}
+
+// Only for protocol version 3. The offsets are in three parts of a long string. None is the highest bit of a
+// byte, and none clears a bit of 0xff, so the model knows which values are UTF-8.
+constexpr const char* kBitmapShapes[] = {
+    "SETBIT :m|key 3|15999|16001|40007 1",
+    "SETBIT :m 15999|40007 0",
+    "SETRANGE :m|key 1|2001 value",
+    "GET|BITCOUNT|STRLEN :m",
+    "GETRANGE :m 1998 2003",
+};
+
 std::string draw_redis_word(const Draw& d, const std::string& word) {
   if (word == "key") return d.key();
   if (word.starts_with(':')) return d.chance(200) ? d.key() : word.substr(1);
@@ -71,6 +108,7 @@ std::string draw_redis_word(const Draw& d, const std::string& word) {
   if (word == "milliseconds") return std::to_string(d.seconds() * 700);
   if (word == "pattern") return d.pick({"*", "a*", "?", "[a-b]*", "[^a]*", "*b*", "b?c", "x"});
   if (word == "id") return std::to_string(d.serial) + "-1";
+  if (word == "pending") return draw_pending_id(d);
   if (word == "count") return model::kCountScript;
   if (word == "swap") return model::kSwapScript;
   return word == "rotate" ? model::kRotateScript : word;
@@ -79,7 +117,11 @@ std::string draw_redis_word(const Draw& d, const std::string& word) {
 model::Words draw_redis_command(const Draw& d) {
   model::Words command;
   const bool is_later = d.chance(d.state().is_upgraded ? 550 : 100);
-  std::istringstream shape(is_later ? d.pick_of(kLaterRedisShapes) : d.pick_of(kRedisShapes));
+  const bool is_bitmap = d.state().is_third && d.chance(120);
+  std::istringstream shape(is_bitmap                                 ? d.pick_of(kBitmapShapes)
+                           : d.chance(d.state().is_third ? 250 : 10) ? d.pick_of(kGroupShapes)
+                           : is_later                                ? d.pick_of(kLaterRedisShapes)
+                                                                     : d.pick_of(kRedisShapes));
   for (std::string part; shape >> part;) {
     model::Words choices{""};
     for (const char c : part) c == '|' ? void(choices.emplace_back()) : choices.back().push_back(c);
@@ -95,7 +137,7 @@ bool may_be_queued(const model::Words& command) { return command[0] != "SCAN" &&
 model::Request draw_redis_request(Draw& d) {
   model::Request request{"", {{"_namespace", d.pick({"redis", "redis-1"})}}, {}, {draw_redis_command(d)}};
   if (d.chance(10)) return {"redis FLUSHDB", request.args, {}, {{"FLUSHDB"}}};
-  request.action = "redis " + request.commands[0][0];
+  request.action = model::redis_action(request.commands[0]);
   // In protocol version 1, a full quota lets a transaction be done in part, by a rule that the model lacks.
   const bool may_be_partial =
       (d.profile.fills_quota || d.profile.small_quotas) && (d.profile.versions || !d.state().is_upgraded);

@@ -5,6 +5,7 @@
 
 #include "sim/checkers/worker_checker.h"
 #include "sim/model/ownership.h"
+#include "sim/model/redis.h"
 
 namespace patronus::sim {
 
@@ -34,6 +35,12 @@ std::string kind_of_visit(const model::State& state, const model::Call& call) {
   return std::string("an application by ") + (call.request.is_redis()  ? "Redis"
                                               : call.request.is_etcd() ? "etcd"
                                                                        : "HTTP");
+}
+
+model::Request draw_read_of_all(const Draw& draw, const std::string& space) {
+  if (space.starts_with("redis") && draw.chance(500))
+    return {model::redis_action({"KEYS", "*"}), {{"_namespace", space}}, {}, {{"KEYS", "*"}}};
+  return {"GET /api/v1/state/{namespace}", {{"namespace", space}}};
 }
 
 }  // namespace
@@ -77,6 +84,8 @@ Generator::Generator(const Profile& profile, Events& events, Tape& tape, Network
     families_.insert(families_.end(), families_.size(), factor_choices());
     pause_max_ = std::min<Duration>(pause_max_, 25ms);
   }
+  // A read must arrive while a large request takes its steps.
+  if (profile.has_low(Ceiling::kLongStepWork)) pause_max_ = std::min<Duration>(pause_max_, 25ms);
   // An application too needs many requests until its quota is full.
   if (tape.track("generator").chance(profile.small_quotas ? 400 : 150)) {
     families_.insert(families_.end(), 2 * families_.size(), application_choices());
@@ -161,7 +170,12 @@ void Generator::act(Client& client) {
 }
 
 model::Request Generator::draw_request(Draw& draw) const {
-  if (profile_.workers && token_for(kWorkerSpace) == nullptr && draw.chance(700)) return draw_token(draw);
+  if ((profile_.workers || profile_.caches) && token_for(kWorkerSpace) == nullptr && draw.chance(700))
+    return draw_token(draw);
+  // Other reads seldom meet the few keys and milliseconds in which a large request is half done.
+  for (const char* space : model::kSpaces) {
+    if (model_.halfway().contains(space) && draw.chance(500)) return draw_read_of_all(draw, space);
+  }
   const model::Request request = draw_from(draw, draw.pick_of(families_));
   const auto may = [&](const model::Credential& one) { return model_.permits_now(request, one); };
   // Only tokens can use Redis.

@@ -1,6 +1,7 @@
 #include "sim/workload/workers.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "sim/workload/wire.h"
@@ -51,6 +52,9 @@ void Worker::act() {
   token_ = *token;
   const auto ignore = [](const auto&) {};
   if (index_ == kWorkers && tape_.chance(150)) return ask(greedy_commands(), ignore);
+  if (tape_.chance(250))
+    return index_ == 1 || tape_.chance(200) ? ask({{"XADD", kWorkerStream, "*", "job", new_text()}}, ignore)
+                                            : consume();
   const uint32_t lot = tape_.choose(20);
   // The first one never waits, so that the others get something.
   if (lot < 6) return index_ == 1 ? ask({{"RPUSH", kWorkerQueue, new_text()}}, ignore) : pop();
@@ -110,13 +114,41 @@ void Worker::take(const std::string& bytes) {
   exchange_.stop();
 }
 
+// Some leave just when an element may be popped for them.
+void Worker::leave_early() {
+  if (!tape_.chance(150)) return;
+  events_.after(tape_.pause(1ms, 30ms), [this] {
+    if (!exchange_.idle()) exchange_.stop();
+  });
+}
+
+void Worker::consume() {
+  leave_early();
+  const std::string consumer = "w" + std::to_string(index_);
+  // For ever, as a poll, or with a place in the queue for some time.
+  constexpr std::array kTimeouts{"0", "0", "20", "150"};
+  const model::Words read{"XREADGROUP", "GROUP",
+                          kWorkerGroup, consumer,
+                          "COUNT",      tape_.chance(700) ? "1" : "3",
+                          "BLOCK",      kTimeouts.at(tape_.choose(kTimeouts.size())),
+                          "STREAMS",    kWorkerStream,
+                          ">"};
+  ask({read}, [this, consumer](const std::optional<model::Json>& reply) {
+    const auto ignore = [](const auto&) {};
+    if (!reply) return;
+    if (reply->to_str().starts_with("-NOGROUP"))
+      return ask({{"XGROUP", "CREATE", kWorkerStream, kWorkerGroup, "0", "MKSTREAM"}}, ignore);
+    Commands acks;
+    for (const std::string& id : delivered_ids(*reply)) {
+      checker_.consumers().received(consumer, id);
+      if (tape_.chance(800)) acks.push_back({"XACK", kWorkerStream, kWorkerGroup, id});
+    }
+    if (!acks.empty()) ask(acks, ignore);
+  });
+}
+
 void Worker::pop() {
-  // Some leave just when an element may be popped for them.
-  if (tape_.chance(150)) {
-    events_.after(tape_.pause(1ms, 30ms), [this] {
-      if (!exchange_.idle()) exchange_.stop();
-    });
-  }
+  leave_early();
   ask({{"BLPOP", kWorkerQueue, tape_.chance(500) ? "0.1" : "0"}}, [this](const auto& reply) {
     if (!reply) return checker_.missed_pop();
     if (reply->template is<model::List>()) checker_.popped(reply->get(1).to_str().substr(1));

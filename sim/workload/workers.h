@@ -1,6 +1,7 @@
-// Clients that compete by Redis: they push to one list and wait for its elements, raise one counter by a
-// command, a script or a watched transaction, and publish to one channel or listen to it. They borrow a token
-// of the generator. sim/checkers/worker_checker.h checks them.
+// Clients that compete by Redis: they push to one list and wait for its elements, do the same with a stream
+// and its consumer group, raise one counter by a command, a script or a watched transaction, and publish to
+// one channel or listen to it. They borrow a token of the generator. sim/checkers/worker_checker.h checks
+// them.
 #pragma once
 
 #include <cstdint>
@@ -45,6 +46,8 @@ class Worker {
   void connect(Then then);
   void take(const std::string& bytes);
   void pop();
+  void consume();
+  void leave_early();
   void count_by(model::Words command);
   void count_watched();
   void listen(const Commands& commands, const std::string& before);

@@ -44,6 +44,7 @@ void draw_ceilings(Track& tape, Ceilings& ceilings) {
   set(Ceiling::kAdmittedWork, 2'000 + tape.choose(10'000));
   set(Ceiling::kFirstAllowance, 1 + tape.choose(300));
   set(Ceiling::kTurnWork, 500 + tape.choose(4'000));
+  set(Ceiling::kLongStringBytes, 2 + tape.choose(20));
   set(Ceiling::kUsersPage, 1 + tape.choose(5));
   // As many as a simulated node reads of a snapshot at a time, at most (Host::reading_).
   set(Ceiling::kStagedPieceRows, 3);
@@ -136,6 +137,9 @@ void draw_features(Track& tape, Profile& p) {
     p.value_bytes = std::min<size_t>(p.value_bytes, 500);
     p.examined = false;
   }
+  // A cluster of the earlier version can't restore an element that has several rows.
+  if (p.has_low(Ceiling::kStateBytes) && !p.versions)
+    p.ceilings[static_cast<size_t>(Ceiling::kElementRowBytes)] = (p.fills_quota ? 1'500 : 2) + tape.choose(8);
   if (tape.chance(700)) p.comparison_interval = tape.between(200ms, 2s);
   // Nodes write their measurements. A trial demands that nothing is written in a cluster without a courier.
   p.probes = p.tables && p.courier && tape.chance(850);
@@ -189,6 +193,22 @@ ArchiveProfile draw_archive(Track& tape) {
   if (tape.chance(400)) archive.failure_permille = tape.choose(100);
   if (tape.chance(400)) archive.outage_permille = tape.choose(100);
   return archive;
+}
+
+// Most requests of Redis clients are staged, and many take several steps. The model knows only how a single
+// entry meets a quota.
+void draw_large_requests(Track& tape, Profile& p) {
+  if (p.files || !tape.chance(400)) return;
+  p.ceilings[static_cast<size_t>(Ceiling::kUnitBytes)] = 12 + tape.choose(50);
+  if (p.fills_quota) return;
+  p.ceilings[static_cast<size_t>(Ceiling::kLongStepWork)] = 20 + tape.choose(200);
+  p.small_quotas = false;
+}
+
+// Deletions and the ends of leases with a few keys are long writes.
+void draw_long_deletions(Track& tape, Profile& p) {
+  if (!p.files && tape.chance(400))
+    p.ceilings[static_cast<size_t>(Ceiling::kDeletedAtOnce)] = 1 + tape.choose(2);
 }
 
 // Nodes are far from each other and clients ask often, so that several read rounds are under way at once.
@@ -293,6 +313,9 @@ Profile draw_profile(Tape& tape) {
     // A restore would take their elements and their counter back.
     profile.workers = !profile.restores && track.chance(350);
     draw_distance(tape.track("distance"), profile);
+    draw_large_requests(tape.track("large-requests"), profile);
+    profile.caches = !profile.clones && (profile.workers || tape.track("cacher-profile").chance(200));
+    draw_long_deletions(tape.track("long-deletions"), profile);
   }
   // Where committed entries are lost, a revision has more than one state.
   if (!profile.loses) profile.archive = draw_archive(tape.track("archive-profile"));
@@ -340,8 +363,11 @@ std::string Profile::describe() const {
   name(operators, "operators");
   name(tables, "tables");
   name(fills_quota, "full-quota");
+  name(has_low(Ceiling::kUnitBytes), "large-requests");
+  name(has_low(Ceiling::kDeletedAtOnce), "long-deletions");
   name(small_quotas, "small-quotas");
   name(workers, "workers");
+  name(caches, "cacher");
   name(probes, "probes");
   name(few_responses, short_responses ? "short-responses" : "few-responses");
   name(has_wishes(*this), "priorities");

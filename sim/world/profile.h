@@ -122,6 +122,7 @@ struct Profile {
   bool fills_quota = false;   // their values are so large that the state is often full
   bool small_quotas = false;  // they give namespaces quotas that a few keys fill
   bool workers = false;       // clients compete by Redis (sim/workload/workers.h)
+  bool caches = false;        // a Redis client caches keys (sim/workload/cacher.h)
   bool tables = false;        // they create, change and delete sites and policies too
   bool probes = false;        // nodes measure the lines of sites
   Duration probe_interval = std::chrono::milliseconds(100);

@@ -42,7 +42,7 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
                 {[this] { return wanted_hosts(); }, [this] { wait_until_ready(wanted_hosts()); }}),
       checkers_(hosts_, events_, profile_.responses,
                 [this](const Entry& entry, const Applied& applied, const Store& state) {
-                  auditor_.after_commit(entry, applied, state, events_.now());
+                  auditor_.after_commit(entry, applied, state, checkers_.state(), events_.now());
                   history_of_events_.after_commit(state);
                   if (!workers_.empty()) work_.after_commit(entry, applied, state.kv());
                 }),
@@ -111,6 +111,10 @@ World::World(Tape& tape, const Profile& profile, bool keep_trace)
   for (uint32_t i = 0; profile_.workers && i < kWorkers; ++i)
     workers_.push_back(
         std::make_unique<Worker>(i, profile_, events_, tape, network_, trace_, generator_, work_));
+  if (profile_.caches) {
+    cacher_.emplace(profile_, events_, tape, network_, trace_, generator_, hosts_,
+                    Cacher::Truth{checkers_.keys(), [this] { return checkers_.committed(); }});
+  }
   history_.reserve(4096);
 }
 
@@ -170,6 +174,7 @@ void World::start_clients() {
   generator_.start();
   for (auto& watcher : watchers_) watcher->start();
   for (auto& worker : workers_) worker->start();
+  if (cacher_) cacher_->start();
   joiner_.start();
   courier_.start();
 }
@@ -328,6 +333,7 @@ void World::report_counts(Outcome& outcome) const {
   }
   for (const auto& worker : workers_) outcome.faults["message heard"] += worker->messages();
   work_.report(outcome.faults);
+  if (cacher_) cacher_->report(outcome.faults);
   if (locks_.handovers() > 0) outcome.faults["lock passed on at the end"] = locks_.handovers();
   if (checkers_.restores() > 0) outcome.faults["restored"] = checkers_.restores();
   for (const auto& host : hosts_) {

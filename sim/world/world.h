@@ -24,6 +24,7 @@
 #include "sim/checkers/states.h"
 #include "sim/faults/rare_turns.h"
 #include "sim/scenarios/procedures/examiner.h"
+#include "sim/workload/cacher.h"
 #include "sim/workload/client.h"
 #include "sim/workload/courier.h"
 #include "sim/workload/generator.h"
@@ -238,6 +239,7 @@ class World final : private Network::Hosts {
     if (host == kScenarioHost) return scenario_client_;
     if (host == kOperatorHost) return operator_.exchange();
     if (host == kRestorerHost) return restorer_.exchange();
+    if (host == kCacherHost) return cacher_->exchange();
     if (host >= kWorkerHost) return workers_[host - kWorkerHost]->exchange();
     if (host >= kGeneratorHost) return generator_.exchange(host - kGeneratorHost);
     if (host >= kWatcherHost) return watchers_[host - kWatcherHost]->exchange();
@@ -295,6 +297,7 @@ class World final : private Network::Hosts {
   CalmChecker calm_;
   LossChecker losses_;
   std::optional<ArchiveChecker> archive_;
+  std::optional<Cacher> cacher_;
   StateCounts states_;
   std::map<std::string, uint64_t> faults_;
   std::map<NodeId, Instant> doomed_;  // removals that were requested, and when last

@@ -5,7 +5,7 @@ set -euo pipefail
 
 packages=(libc6-dev libstdc++-12-dev libuv1-dev picojson-dev libcli11-dev prometheus-cpp-dev libssl-dev libargon2-dev liblmdb-dev
   libsqlite3-dev libcurl4-openssl-dev libwslay-dev libnghttp2-dev libprotozero-dev libjemalloc-dev libutf8proc-dev libexpat1-dev libzstd-dev
-  libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev zlib1g-dev libgtest-dev librapidcheck-dev)
+  libqrencode-dev liblua5.1-0-dev lua-cjson-dev lua-bitop-dev libpq-dev zlib1g-dev libminizip-dev libabsl-dev libgtest-dev librapidcheck-dev)
 root=$(realpath -m "$1")
 if [ "$(cat "$root/unpacked" 2>/dev/null)" = "$root ${packages[*]}" ]; then exit 0; fi
 

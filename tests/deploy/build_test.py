@@ -23,7 +23,7 @@ class Build(unittest.TestCase):
         done = subprocess.run(["cmake", "-S", ROOT, "-B", self.directory / "build", *nothing], capture_output=True, text=True, check=False)
         self.assertNotEqual(done.returncode, 0)
         self.assertEqual(done.stderr.count("CMake Error"), 1, done.stderr)
-        for package in ("libssl-dev", "libuv1-dev", "liblmdb-dev", "picojson-dev", "libllhttp-dev", "libjs-chart.js"):
+        for package in ("libssl-dev", "libuv1-dev", "liblmdb-dev", "picojson-dev", "libllhttp-dev", "libjs-chart.js", "node-d3-geo"):
             self.assertIn(package, done.stderr)
 
     def test_without_apt_it_names_the_packages_and_goes_on(self):

@@ -30,7 +30,8 @@ logged() { journalctl -u patronusd --no-pager | grep -q "$1"; }
 
 check_what_is_installed() {
   local complaints
-  complaints=$(systemd-analyze verify patronusd.service patronus-backup.service patronus-export.service patronus-agent.service 2>&1) || true
+  complaints=$(systemd-analyze verify patronusd.service patronus-backup.service patronus-export.service patronus-agent.service \
+    patronus-site.service 2>&1) || true
   [ -z "$complaints" ] || fail "systemd-analyze verify: $complaints"
   [ "$(systemctl is-enabled patronusd)" = disabled ] || fail "patronusd is enabled by the installation"
   [ "$(value ActiveState)" = inactive ] || fail "patronusd is started by the installation"

@@ -4,9 +4,9 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 
-# The agent runs haproxy -c and lego, and keepalived changes the machine's addresses, so these two need more.
+# The agent runs haproxy -c and lego, and keepalived changes the machine's addresses and a site's agent its routes, so they need more.
 declare -A exposure_max=([patronusd]=2.0 [patronus-backup]=2.0 [patronus-export]=2.0 [patronus-renew]=2.0 [patronus-balancer]=2.0
-  [patronus-agent]=2.5 [patronus-keepalived]=3.5)
+  [patronus-agent]=2.5 [patronus-keepalived]=3.5 [patronus-site]=2.5)
 programs=${1:-build}
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

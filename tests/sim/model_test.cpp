@@ -137,6 +137,25 @@ TEST_F(ModelTest, AnApplicationIsAddedOnlyIfItsNamespaceWasUnusedAtSomeMomentOfT
   EXPECT_TRUE(model_.state().applications.contains("shop"));
 }
 
+TEST_F(ModelTest, ANewTokenIsRefusedAsExpiredOnlyIfItMayBeAndOtherwiseOnlyIfItMayBeValid) {
+  write({"POST /api/v1/applications", {}, object({{"name", "shop"}, {"redis", true}})}, root_, "token");
+  const auto create = [&](int64_t expires_ms) {
+    return send({"POST /api/v1/tokens",
+                 {{"_expires_ms", std::to_string(expires_ms)}},
+                 object({{"name", "bot"},
+                         {"role", "operator"},
+                         {"redis_namespace", "shop-1"},
+                         {"expires_at", "some time"}})},
+                root_);
+  };
+  const Response expired{422, object({{"code", "invalid_fields"}})};
+  const Response overlaps{409, object({{"code", "name_overlaps"}})};
+  check(create(now_ms_ + 200), expired);
+  check(create(now_ms_ + 200), overlaps);
+  EXPECT_THROW(check(create(now_ms_ + 2'000), expired), Violation);
+  EXPECT_THROW(check(create(now_ms_ - 2'000), overlaps), Violation);
+}
+
 TEST_F(ModelTest, AnEntryHasOnlyWhatItsRequestAsksFor) {
   send({"POST /api/v1/applications", {}, object({{"name", "shop"}})}, root_);
   EXPECT_THROW(commit("token", object({{"redis", true}})), Violation);

@@ -74,6 +74,7 @@ suite_test(computes core/hooks ${PYTHON} ${ROOT}/tests/core/stripped_test.py --d
 suite_test(computes promises ${PYTHON} ${ROOT}/tests/promises_test.py)
 suite_test(computes docs ${PYTHON} ${ROOT}/tests/docs_test.py)
 suite_test(computes docs/reference ${DEV}/write-reference ${ROOT}/deploy/docs/reference --check)
+suite_test(computes docs/commands ${PYTHON} ${ROOT}/tests/tools/write_commands.py ${DEV} ${ROOT}/deploy/docs/reference --check)
 suite_test(computes work_cases ${PYTHON} ${ROOT}/tests/work_cases_test.py)
 suite_test(computes lint ${PYTHON} ${ROOT}/tests/lint/lint_test.py)
 suite_test(computes suite ${PYTHON} ${ROOT}/tests/suite/suite_test.py)
@@ -99,12 +100,12 @@ set(FEATURES
   company_login applications
   pages
   live_settings canary replicas
-  sdwan site_files
+  sdwan site_agent site_files
   haproxy monitoring service compose
   redis redis_programs etcd etcdctl
   archive
   patronusctl doctor example)
-foreach(NAME ${FEATURES} fixtures surface)
+foreach(NAME ${FEATURES} fixtures surface manual_site)
   e2e_test(e2e/${NAME} test_${NAME}.py)
 endforeach()
 e2e_test(e2e/litestream test_litestream.py -k from_files -k for_compose)
@@ -193,7 +194,7 @@ e2e_test(e2e/full_upgrade full_upgrade.py MAKE build-releases ${FOR_PRODUCTION})
 e2e_test(e2e/full_pages_upgrade full_pages_upgrade.py MAKE build-releases)
 
 only_in_full(conda-forge)
-foreach(NAME archive autoscaler django etcd_kubernetes etcd_programs etcd_traefik helm helm_chart minio providers redis_programs traefik)
+foreach(NAME archive autoscaler django etcd_kubernetes etcd_programs etcd_seaweedfs etcd_traefik helm helm_chart minio providers redis_consumers redis_programs traefik)
   e2e_test(e2e/full_${NAME} full_${NAME}.py)
 endforeach()
 e2e_test(e2e/full_kubernetes full_kubernetes.py MAKE build-releases)
@@ -210,8 +211,10 @@ suite_test(computes asan/full_projector ${ROOT}/build-asan/core_node_tests --gte
 suite_test(computes asan/full_rows ${ROOT}/build-asan/core_state_tests --gtest_filter=Rows.* MAKE build-asan)
 suite_test(computes lint/all_files make -C ${ROOT} lint)
 e2e_test(e2e/full_failover_drills test_failover_drills.py ${FOR_PRODUCTION} DRILL_REQUESTS=10000)
+e2e_test(e2e/full_site_routing test_site_routing.py ${FOR_PRODUCTION} WAIT_FOR_HOLD_TIME=1)
 e2e_test(e2e/full_redis_differential test_redis_differential.py ${FOR_PRODUCTION} REDIS_COMMANDS=50000 REDIS_SEED=2)
 e2e_test(e2e/full_etcd_differential test_etcd_differential.py ${FOR_PRODUCTION} ETCD_REQUESTS=20000 ETCD_SEED=2)
+e2e_test(e2e/full_soak test_soak.py ${FOR_PRODUCTION} SOAK_SECONDS=300)
 
 only_in_full(fuzzing)
 file(GLOB FILES RELATIVE ${ROOT}/fuzz ${ROOT}/fuzz/*_fuzz.cpp)
@@ -229,6 +232,9 @@ set_tests_properties(e2e/full_etcd_kubernetes PROPERTIES RUN_SERIAL ON)
 # with the nodes within the second that it allows them, and takes the nodes for dead.
 set_tests_properties(e2e/failover_drills e2e/full_failover_drills e2e/haproxy_under_load e2e/haproxy_names_under_load
   PROPERTIES RUN_SERIAL ON)
+# Each service of a machine is a session, and the kernel gives each session as much processor time as all other tests together.
+set(WITH_MACHINES e2e/procedures e2e/three_machines e2e/clouds e2e/earlier_manual e2e/enrolment)
+set_tests_properties(${WITH_MACHINES} PROPERTIES RESOURCE_LOCK machines PROCESSORS 2 COST 2000)
 # etcdctl check perf sends at a fixed rate, from many connections.
 set_tests_properties(e2e/etcd_clients PROPERTIES PROCESSORS 3)
 # Development nodes take the first free ports, and the local cluster has fixed ones among them.
@@ -236,5 +242,5 @@ set_tests_properties(e2e/dev e2e/site_files e2e/spreadsheet e2e/local release/de
   install/debian_package e2e/pages_commands PROPERTIES RESOURCE_LOCK default_ports)
 # Those that take longest begin first, or the others would have ended long before them.
 set_tests_properties(sim/swarm unit/model_test sim/minimise sim/asan e2e/pages e2e/litestream e2e/local e2e/company_login e2e/alerts
-  e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/procedures e2e/three_machines e2e/postgres_failover e2e/patroni_beside_etcd
+  e2e/azure e2e/litestream_from_s3 e2e/litestream_told e2e/postgres_failover e2e/patroni_beside_etcd
   e2e/full_kubernetes e2e/full_helm e2e/full_autoscaler e2e/full_failover_drills PROPERTIES COST 1000)

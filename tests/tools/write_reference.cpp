@@ -1,10 +1,12 @@
-// write-reference DIRECTORY writes the reference pages of the manual from the contract. With --check after
-// it, the exit code is 1 if those in the directory differ.
+// write-reference DIRECTORY writes the manual's reference of routes, settings, metrics and cluster versions.
+// With --check after it, the exit code is 1 if the pages in the directory differ.
 #include <algorithm>
 #include <fstream>
 #include <iostream>
 #include <iterator>
 #include <map>
+#include <set>
+#include <sstream>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,12 +15,13 @@
 #include "io/base/text.h"
 #include "io/contract/settings/cluster_config.h"
 #include "io/contract/settings/config.h"
+#include "io/node/metrics/metrics.h"
 #include "io/node/operations/access.h"
 #include "io/services/endpoints.h"
 
 namespace patronus::api::write_reference {
 
-constexpr std::string_view kNotice = "\n\n<!-- make surface writes this page from io/contract. -->\n\n";
+constexpr std::string_view kNotice = "\n\n<!-- make surface writes this page from the source code. -->\n\n";
 
 std::string code(std::string_view text) { return text.empty() ? "" : "`" + std::string(text) + "`"; }
 
@@ -36,25 +39,49 @@ std::string heading(const std::vector<std::string_view>& cells) {
   return "\n" + row(cells) + row(std::vector<std::string_view>(cells.size(), "---"));
 }
 
-std::string needs(protocol::Version since) {
-  return since == 0 ? "" : " It needs cluster version " + std::to_string(since) + ".";
-}
+// Collects what needs a certain cluster version, so that the other pages need not mention versions.
+class VersionsPage {
+ public:
+  void add(protocol::Version since, std::string_view kind, const std::string& name) {
+    if (since != 0) rows_[since].insert(row({kind, name}));
+  }
+
+  std::string write() const {
+    std::string page =
+        "# What needs which cluster version" + std::string(kNotice) +
+        "This page matters only for a cluster whose upgrade is not finished. Such a cluster refuses the "
+        "routes, fields and settings below until it has\nreached their cluster version. "
+        "[Upgrades](upgrades.md) explains cluster versions, and names the other features that need one.\n";
+    for (const auto& [version, lines] : rows_) {
+      page += "\n## Cluster version " + std::to_string(version) + "\n" + heading({"kind", "name"});
+      for (const std::string& line : lines) page += line;
+    }
+    return page;
+  }
+
+ private:
+  std::map<protocol::Version, std::set<std::string>> rows_;
+};
 
 class ApiPage {
  public:
+  explicit ApiPage(VersionsPage& versions) : versions_(&versions) {}
+
   std::string write() {
     std::map<std::string_view, std::string> by_tag;
     for (const Endpoint& endpoint : endpoints()) {
       for (const Operation* operation : endpoint.operations) by_tag[endpoint.tag] += section(*operation);
     }
-    std::string page = "# Reference of the HTTP API" + std::string(kNotice) +
-                       "[HTTP API](../http-api.md) explains how to use it. A node serves this at "
-                       "`/api/v1/openapi.json` too, with all\nheaders and errors.\n";
+    std::string page = "# All HTTP routes" + std::string(kNotice) +
+                       "This page lists every route of the HTTP API, with its parameters and fields. "
+                       "[HTTP API](http-api.md) explains how to use the routes.\nEach node serves the same "
+                       "description at `/api/v1/openapi.json`, which also has all headers and errors.\n";
     for (const auto& [tag, sections] : by_tag) page += "\n## Routes: " + std::string(tag) + "\n" + sections;
     page += "\n## Objects\n";
     // An object may name further ones.
     for (size_t done = 0; done < named_.size();) {
       const Object& one = *named_[done++];
+      subject_ = "the object " + code(one.name);
       page += "\n### " + std::string(one.name) + "\n" + heading({"field", "type", "meaning"}) + rows(one, "");
     }
     return page;
@@ -89,8 +116,8 @@ class ApiPage {
     std::string text = table.base == nullptr ? "" : rows(*table.base, prefix);
     for (const Field& field : table.fields) {
       const std::string name = prefix + std::string(field.name);
-      text += row(
-          {code(name), type_of(field.schema), std::string(field.description) + needs(field.schema.since)});
+      text += row({code(name), type_of(field.schema), field.description});
+      versions_->add(field.schema.since, "field", code(name) + " of " + subject_);
       if (is_in_place(field.schema))
         text += rows(*field.schema.object, name + (field.schema.is_list ? "[]." : "."));
     }
@@ -101,17 +128,18 @@ class ApiPage {
     if (schema.type == Type::kNone) return "";
     const std::string fields = is_in_place(schema) ? rows(*schema.object, "") : "";
     if (!fields.empty()) return heading({what, "type", "meaning"}) + fields;
-    return "\nThe " + what + " is " + (schema.type == Type::kObject ? type_of(schema) : code(media_type)) +
-           ".\n";
+    return "\nThe body of the " + what + " is " +
+           (schema.type == Type::kObject ? type_of(schema) : code(media_type)) + ".\n";
   }
 
   std::string section(const Operation& operation) {
     static constexpr std::string_view kMethods[] = {"GET ", "HEAD ", "PUT ", "POST ", "DELETE ", "PATCH "};
-    std::string text = "\n### " + std::string(kMethods[static_cast<size_t>(operation.method)]) +
-                       code(operation.path) + "\n\n" + std::string(operation.summary) + ".";
+    subject_ = std::string(kMethods[static_cast<size_t>(operation.method)]) + code(operation.path);
+    versions_->add(operation.since, "route", subject_);
+    std::string text = "\n### " + subject_ + "\n\n" + std::string(operation.summary) + ".";
     if (operation.need >= Need::kMember)
       text += " It needs the role " + std::string(role_text(role_of(operation.need))) + ".";
-    text += needs(operation.since) + "\n";
+    text += "\n";
     if (!operation.description.empty()) text += std::string(operation.description) + "\n";
     if (operation.query.size() > 0) text += heading({"parameter", "type", "meaning"});
     for (const Parameter& one : operation.query)
@@ -119,24 +147,87 @@ class ApiPage {
           row({code(one.name), type_of(one.schema) + (one.is_required ? "; required" : ""), one.description});
     text += body("request", operation.body.schema, operation.body.media_type);
     for (const Result& result : operation.results)
-      text += body("answer " + std::to_string(result.status), operation.schema_of(result), result.media_type);
+      text +=
+          body("response " + std::to_string(result.status), operation.schema_of(result), result.media_type);
     return text;
   }
 
+  VersionsPage* versions_;
+  std::string subject_;  // the route or object whose fields are being written
   std::vector<const Object*> named_;
 };
 
-std::string settings_page() {
+std::string settings_page(VersionsPage& versions) {
   std::string page =
-      "# Reference of settings" + std::string(kNotice) +
-      "[Settings](../settings.md) explains where they come from, and how to choose them.\n\n## Of a node\n" +
+      "# All settings" + std::string(kNotice) +
+      "This page lists every setting. [Settings](configuration.md) explains how to set them, and how to "
+      "choose their values.\n\n## Settings of a node\n\nEach node reads these settings from its options, its "
+      "environment or its configuration file.\n" +
       heading({"variable", "default", "limits", "meaning"});
   for (const Setting& one : settings())
     page += row({code(one.variable()), one.default_text, one.member.limits, one.help});
-  page += "\n## Of the cluster\n" + heading({"name", "default", "meaning"});
-  for (const contract::SharedSetting& one : contract::shared_settings())
-    page += row({code(one.name), one.default_text, one.description + needs(one.since)});
+  page +=
+      "\n## Settings of the cluster\n\n`patronusctl config set` changes these settings for all nodes, while "
+      "they run.\n" +
+      heading({"name", "default", "meaning"});
+  for (const contract::SharedSetting& one : contract::shared_settings()) {
+    page += row({code(one.name), one.default_text, one.description});
+    versions.add(one.since, "setting", code(one.name));
+  }
   return page;
+}
+
+// A node leaves out the metrics that don't apply to it, so this one has one of everything.
+// tests/docs_test.py notices a metric that is missing here.
+std::string sample_metrics() {
+  Status status;
+  status.zone_tolerance = 0;
+  status.components.emplace_back();
+  status.nodes.emplace_back().id = "peer";
+  Metrics metrics;
+  metrics.requests[{"route", "method", 0}] = {};
+  metrics.redis_commands[{"command", false}] = 0;
+  metrics.balancer_certificates["balancer"] = {};
+  metrics.probes.emplace();
+  ProcessFigures process;
+  process.certificates_end.emplace_back("certificate", 0);
+  process.revocations_end = 0;
+  process.database = ProcessFigures::Database{};
+  process.disk = ProcessFigures::Disk{};
+  NamespaceFigures space;
+  space.quota_bytes = 0;
+  space.evicts = true;
+  return render_metrics(status, metrics, process, "version", {}, {space});
+}
+
+// The names of the labels in a line such as name{a="1",b="2"} 0.
+std::string labels_of(const std::string& series) {
+  std::string labels;
+  for (size_t end = series.find('='); end != std::string::npos; end = series.find('=', end + 1)) {
+    const size_t begin = series.find_last_of("{,", end) + 1;
+    labels += (labels.empty() ? "" : ", ") + code(series.substr(begin, end - begin));
+  }
+  return labels;
+}
+
+std::string metrics_page() {
+  std::string rows;
+  std::istringstream lines(sample_metrics());
+  // A metric begins with three lines: # HELP NAME TEXT, # TYPE NAME TYPE, and its first series.
+  constexpr std::string_view kHelp = "# HELP ";
+  for (std::string help, type, series; std::getline(lines, help);) {
+    if (!help.starts_with(kHelp) || !std::getline(lines, type) || !std::getline(lines, series)) continue;
+    const size_t end = help.find(' ', kHelp.size());
+    const std::string name = help.substr(kHelp.size(), end - kHelp.size());
+    rows += row({code(name), type.substr(end + 1), labels_of(series), help.substr(end + 1)});
+  }
+  std::string page =
+      "# Metrics of a node" + std::string(kNotice) +
+      "This page lists the metrics that a node serves at `/metrics` about itself and its cluster. A node "
+      "leaves out the metrics that don't apply to it.\n[Monitoring](monitoring.md) explains which metrics to "
+      "watch, and describes the further metrics of applications, sites and load balancers.\n" +
+      heading({"metric", "type", "labels", "meaning"});
+  return page + rows;
 }
 
 bool keep(const std::string& path, const std::string& page, bool only_checks) {
@@ -157,6 +248,15 @@ int main(int argc, char** argv) {
     return 2;
   }
   const std::string directory = argv[1];
-  const bool has_api = pages::keep(directory + "/http-api.md", pages::ApiPage().write(), only_checks);
-  return pages::keep(directory + "/settings.md", pages::settings_page(), only_checks) && has_api ? 0 : 1;
+  pages::VersionsPage versions;
+  // The last page has what the first two have collected.
+  const std::pair<std::string, std::string> written[] = {
+      {"/http-routes.md", pages::ApiPage(versions).write()},
+      {"/settings.md", pages::settings_page(versions)},
+      {"/metrics.md", pages::metrics_page()},
+      {"/cluster-versions.md", versions.write()}};
+  bool all_are_current = true;
+  for (const auto& [name, page] : written)
+    all_are_current &= pages::keep(directory + name, page, only_checks);
+  return all_are_current ? 0 : 1;
 }

@@ -57,6 +57,7 @@ Work work_of_commands(const RedisOp& op, protocol::Version version) {
 Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
   const Work entry = limits::kRequestWork + bytes / kLoggedBytesPerWork;
   if (const auto* commands = std::get_if<RedisOp>(&op)) return entry + work_of_commands(*commands, version);
+  if (std::holds_alternative<StagePieceOp>(op)) return entry;
   if (std::holds_alternative<TableOp>(op))
     return entry + limits::kChangedRowWork + bytes * limits::kParsedByteWork;
   const std::string* ns = namespace_of(op);

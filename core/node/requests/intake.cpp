@@ -49,7 +49,8 @@ bool Intake::has_its_part(Instant now, uint64_t application) const {
 
 Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& out) {
   if (charge.work == 0)
-    return raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()));
+    return raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()),
+                         continues_long_write(command.view()));
   follow_term();
   if (raft_.is_transferring()) return Proposed::kTransferring;
   const uint64_t before = std::exchange(last_application_, charge.application);

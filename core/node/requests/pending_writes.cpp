@@ -1,9 +1,12 @@
 #include "core/node/requests/pending_writes.h"
 
+#include <algorithm>
+
 #include "core/base/assert.h"
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/scripts/limits.h"
 #include "core/state/idempotency/deduplication.h"
 
 namespace patronus {
@@ -23,6 +26,8 @@ bool PendingWrites::has_room(protocol::Version version) const {
 void PendingWrites::add(PendingWrite write) {
   PATRONUS_ASSERT(has_room(protocol::kNewest), "the caller asks for room first");
   bytes_ += write.command.size();
+  write.since = write.sent_at;
+  write.patience = write.deadline - write.since;
   deadlines_.emplace(write.deadline, next_);
   pending_.emplace_hint(pending_.end(), next_, std::move(write));
   ++next_;
@@ -31,6 +36,14 @@ void PendingWrites::add(PendingWrite write) {
 PendingWrite* PendingWrites::find(uint64_t sequence) {
   const auto at = pending_.find(sequence);
   return at == pending_.end() ? nullptr : &at->second;
+}
+
+void PendingWrites::renew(uint64_t sequence, Instant now) {
+  PendingWrite* write = find(sequence);
+  if (write == nullptr) return;
+  write->sent_at = now;
+  const Instant renewed = std::min(now, write->since + limits::kWriteDelayMax) + write->patience;
+  set_deadline(sequence, *write, std::max(write->deadline, renewed));
 }
 
 std::optional<PendingWrite> PendingWrites::resolve(uint64_t sequence) {
@@ -46,6 +59,28 @@ std::optional<PendingWrite> PendingWrites::resolve(uint64_t sequence) {
 std::optional<PendingWrite> PendingWrites::take_expired(Instant now) {
   if (deadlines_.empty() || deadlines_.begin()->first > now) return std::nullopt;
   return resolve(deadlines_.begin()->second);
+}
+
+void PendingWrites::set_deadline(uint64_t sequence, PendingWrite& write, Instant deadline) {
+  deadlines_.erase({write.deadline, sequence});
+  deadlines_.emplace(write.deadline = deadline, sequence);
+}
+
+void PendingWrites::be_patient(Instant now) {
+  for (auto at = deadlines_.begin(); at != deadlines_.end() && at->first <= now;) {
+    const uint64_t sequence = (at++)->second;
+    PendingWrite& write = pending_.at(sequence);
+    if (write.stage != PendingWrite::Stage::kOrdinary && now - write.since < limits::kLongWritePatience)
+      set_deadline(sequence, write, now + limits::kLongWriteCheck);
+  }
+}
+
+void PendingWrites::release(Instant now, const std::function<bool(PendingWrite&)>& may_go) {
+  for (auto& [sequence, write] : pending_) {
+    if (write.stage != PendingWrite::Stage::kHeldBack || !may_go(write)) continue;
+    write.stage = PendingWrite::Stage::kOrdinary;
+    set_deadline(sequence, write, now + write.patience);
+  }
 }
 
 void PendingWrites::for_each(const std::function<void(PendingWrite&)>& visit) {

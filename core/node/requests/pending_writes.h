@@ -17,6 +17,12 @@
 namespace patronus {
 
 struct PendingWrite {
+  enum class Stage : uint8_t {
+    kOrdinary,
+    kHeldBack,  // by a long write; it is sent again afterwards
+    kLong,      // it is a long write that has begun
+  };
+
   RequestId request;
   Blob command;
   Instant deadline;
@@ -25,6 +31,9 @@ struct PendingWrite {
   Term proposed_in;   // the term in which this node appended it to its own log
   Charge charge = {};
   bool is_repeated = false;  // it was sent more than once
+  Stage stage = Stage::kOrdinary;
+  Instant since = {};
+  Duration patience = {};  // from then to its first deadline
 };
 
 class PendingWrites {
@@ -41,10 +50,17 @@ class PendingWrites {
   // Adds a write whose command was encoded with next_sequence(). Check has_room() first.
   void add(PendingWrite write);
   PendingWrite* find(uint64_t sequence);
+  // The leader has the write and is working towards it, so its patience begins again. That ends after
+  // limits::kWriteDelayMax.
+  void renew(uint64_t sequence, Instant now);
   // Removes a write, whatever its outcome. nullopt if it is no longer pending.
   std::optional<PendingWrite> resolve(uint64_t sequence);
   // Removes and returns a write whose deadline has passed; nullopt if there is none.
   std::optional<PendingWrite> take_expired(Instant now);
+  // Gives more time to those whose deadline has passed while a long write has kept them waiting.
+  void be_patient(Instant now);
+  // Lets the writes that are held back go on if `may_go` agrees, each with its whole time again.
+  void release(Instant now, const std::function<bool(PendingWrite&)>& may_go);
   // In the order of the sequence numbers.
   void for_each(const std::function<void(PendingWrite&)>& visit);
 
@@ -52,6 +68,8 @@ class PendingWrites {
   size_t size() const { return pending_.size(); }
 
  private:
+  void set_deadline(uint64_t sequence, PendingWrite& write, Instant deadline);
+
   uint64_t next_;
   size_t bytes_ = 0;  // of all commands
   std::map<uint64_t, PendingWrite> pending_;

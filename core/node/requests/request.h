@@ -20,8 +20,10 @@ struct GetQuery {
   std::string key;
 };
 struct HistoryQuery {};
-// Only waits until `min_revision` is applied.
-struct ReachedQuery {};
+// Only waits until `min_revision` is applied, and until no long write holds the namespace.
+struct ReachedQuery {
+  std::string ns = {};
+};
 using Query = std::variant<GetQuery, HistoryQuery, ReachedQuery>;
 
 enum class ReadFailure : uint8_t { kNoLeader, kTimeout, kBusy, kRevisionNotReached, kTooStale };

@@ -4,24 +4,42 @@
 #include <variant>
 
 #include "core/base/hash.h"
-#include "core/base/number_text.h"
+#include "core/node/scripts/key_copies.h"
+#include "core/node/scripts/limits.h"
 #include "core/state/redis/run.h"
 
 namespace patronus::scripts {
 namespace {
 
-// Leaves room for the command's origin and caller.
-constexpr size_t kUnitsBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
-constexpr std::string_view kScriptTooLarge =
-    "ERR a script's calls and its reply have at most 1.5 MiB together; nothing was done";
-
 RedisOp& op_of(Command& command) { return std::get<RedisOp>(command.op); }
 
+WriteName name_of_command(const Blob& command) {
+  const Origin origin = decode_origin(command.view()).value_or(Origin{});
+  return {origin.incarnation, origin.sequence};
+}
+
 }  // namespace
+
+Lane::Lane(NodeContext& node, LaneCommons& commons, std::string application, bool is_aside)
+    : node_(node),
+      commons_(commons),
+      application_(std::move(application)),
+      is_aside_(is_aside),
+      keys_(std::make_unique<redis::Overlay>(&node.store.kv())) {}
 
 void Lane::add(const Blob& command, Charge charge) {
   Request request{decode_command(command.view()).value(), {}, command.size(), charge};
   RedisOp& op = op_of(request.command);
+  if (op.staged != 0) {
+    // The pieces may be dropped while the request waits here. Without a unit, its node stages it again.
+    const bool has_room = staged_bytes_ < limits::kStagedRequestsBytesMax / 2;
+    std::optional<redis::Unit> unit = has_room ? node_.store.staged_requests().unit_of(op) : std::nullopt;
+    request.staged_bytes = unit ? unit->commands.size() : 0;
+    node_.store.meter().add(work_of_bytes(request.staged_bytes));
+    op.units.clear();
+    if (unit) op.units.push_back(std::move(*unit));
+    op.dropped = std::exchange(op.staged, 0);
+  }
   request.units.swap(op.units);
   op.has_scripts = false;
   op.request_hash = hash64(command.view());
@@ -35,17 +53,27 @@ void Lane::add(const Blob& command, Charge charge) {
 void Lane::queue(Request&& request) {
   if (!origins_.emplace(request.command.origin.incarnation, request.command.origin.sequence).second) return;
   bytes_ += request.bytes;
+  staged_bytes_ += request.staged_bytes;
   requests_.push_back(std::move(request));
 }
 
 void Lane::forget(const Request& request) {
   origins_.erase({request.command.origin.incarnation, request.command.origin.sequence});
   bytes_ -= request.bytes;
+  staged_bytes_ -= request.staged_bytes;
 }
 
 void Lane::hold(const Blob& command, Charge charge) {
+  origins_.insert(name_of_command(command));
   held_.emplace_back(command, charge);
   bytes_ += command.size();
+}
+
+bool Lane::has(const Blob& command) const { return origins_.contains(name_of_command(command)); }
+
+void Lane::list_delayed(Delayed& delayed) const {
+  if (is_behind_ || waits_for_intake_) return;
+  for (const auto& [origin, sequence] : origins_) delayed[origin].push_back(sequence);
 }
 
 bool Lane::delays_writers() const {
@@ -77,7 +105,7 @@ std::optional<redis::Context> Lane::context_of(const Command& command) const {
 void Lane::catch_up() {
   if (applied_ != node_.store.applied()) {
     applied_ = seen_ = node_.store.applied();
-    keys_.roll_back({});
+    keys_->roll_back({});
     is_behind_ = false;
   }
   const Log& log = node_.raft.log();
@@ -89,9 +117,11 @@ void Lane::catch_up() {
         head && head->application == application_ ? decode_command(entry.payload.view()) : std::nullopt;
     std::optional<redis::Context> context = command ? context_of(*command) : std::nullopt;
     if (!context) continue;
+    is_behind_ = op_of(*command).staged != 0;
+    if (is_behind_) return;
     context->now = {std::max<int64_t>(entry.stamp.lease_ms, 1), entry.stamp.wall_ms};
     redis::EntryUnits units(op_of(*command), *context, entry.index);
-    while (units.run_next(keys_)) {
+    while (units.run_next(*keys_)) {
     }
     all_work += units.work();
     is_behind_ = all_work > limits::kRedisEntryWork;
@@ -100,13 +130,19 @@ void Lane::catch_up() {
 
 void Lane::propose_held(Now now, Effects& out) {
   for (const auto& [command, charge] : std::exchange(held_, {})) {
+    origins_.erase(name_of_command(command));
     bytes_ -= command.size();
     (void)node_.intake.propose(now, command, charge, out);
   }
 }
 
 bool Lane::prepare(Now now, Effects& out) {
+  if (slow_ && !staging_ && now.mono - slow_->noted >= limits::kSlowScriptKept) slow_.reset();
   if (is_running() || (is_behind_ && applied_ == node_.store.applied())) return false;
+  if (staging_ && !end_staging(now, out)) {
+    if (!holds_writes()) propose_held(now, out);
+    return false;
+  }
   // Writes and jobs alternate. If the log refuses a write, its node sends it again or gives up.
   if (!waits_for_intake_) {
     propose_held(now, out);
@@ -119,30 +155,47 @@ bool Lane::prepare(Now now, Effects& out) {
       !requests_.empty() && node_.intake.has_waiting(requests_.front().charge.application, awaited_);
   if (requests_.empty()) propose_held(now, out);
   if (requests_.empty() || waits_for_intake_) return false;
+  is_behind_ = false;
+  if (!node_.store.kv().held_database_of(application_).empty()) return false;
   catch_up();
   return !is_behind_;
 }
 
-void Lane::add_known_keys(const redis::Unit& unit, Job& job, std::set<std::string_view>& named) {
-  redis::Unpacker commands(unit.commands.view());
-  for (redis::Words words = commands.next(); !words.empty(); words = commands.next()) {
-    const int64_t count = words.size() > 3 ? exact_number(words[2]).value_or(0) : 0;
-    if (count <= 0 || count > std::ssize(words) - 3) continue;
-    for (const std::string_view key : words.subspan(3, static_cast<size_t>(count))) {
-      if (named.size() == limits::kRedisUnitsMax || key_fault(key) || !named.insert(key).second) continue;
-      const redis::Value value = keys_.find(job.open_space, key);
-      const KeyView one = value ? value.item.view() : KeyView{};
-      if (one.lease || one.value.size() + value.elements.rows.bytes() > limits::kScriptValueBytesMax)
-        continue;
-      job.keys.push_back({std::string(key), one.expires_lease_ms, value ? redis::dump_value(value) : ""});
-    }
-  }
+// A script is outdated if a key that it has read expires before its entry. With many keys, that would happen
+// at each attempt. So the next attempt sees the keys as they will be a little after its end, and its entry
+// waits for that moment. The application's other writes are held until then.
+Duration Lane::time_ahead(Now now) const {
+  const Request& request = requests_.front();
+  const redis::Unit& unit = request.units.front();
+  if (!slow_ || slow_->took < limits::kSlowScriptTime || work_max() == limits::kRedisWorkMax) return {};
+  const Duration ahead = std::min(slow_->took + slow_->took / 2, limits::kScriptAheadMax);
+  const int64_t next_end_ms =
+      node_.store.kv().space(redis_database(application_, unit.database)).due_lease_ms;
+  const bool is_needed = next_end_ms != 0 && next_end_ms <= node_.raft.lease_ms(now) + in_ms(ahead);
+  return is_needed && hash64(unit.commands.view()) == slow_->hash ? ahead : Duration{};
+}
+
+void Lane::note_slow(Now now) {
+  const Request& request = requests_.front();
+  const Origin& origin = request.command.origin;
+  const Blob& commands = request.units[request.finished].commands;
+  node_.store.meter().add(work_of_bytes(commands.size()));
+  slow_ = {{origin.incarnation, origin.sequence}, hash64(commands.view()), now.mono - began_, now.mono};
+}
+
+void Lane::on_result(const Origin& origin, const WriteResult& result) {
+  if (slow_ && slow_->write == WriteName(origin.incarnation, origin.sequence) && !result.units.empty())
+    slow_.reset();
 }
 
 Job Lane::begin_job(Now now) {
+  const Duration ahead = time_ahead(now);
+  const size_t units_max = ahead > Duration{} ? 1 : limits::kScriptsAtOnceMax;
+  due_ = ahead > Duration{} ? now.mono + ahead : Instant::never();
   now_ = node_.raft.cluster_stamp(now);
-  now_.lease_ms = std::max<int64_t>(now_.lease_ms, 1);
-  keys_.set_horizon(now_.lease_ms);
+  now_.lease_ms = std::max<int64_t>(now_.lease_ms, 1) + in_ms(ahead);
+  now_.wall_ms += in_ms(ahead);
+  keys_->set_horizon(now_.lease_ms);
   const Command& first = requests_.front().command;
   const uint8_t database = requests_.front().units.front().database;
   Job job{first.authority ? first.authority->user : "", application_, now_};
@@ -151,132 +204,66 @@ Job Lane::begin_job(Now now) {
   if (std::string ns = redis_database(application_, database);
       !namespace_fault(ns) && (!who || node_.store.registry().permits(*who, Action::kWrite, ns)))
     job.open_space = std::move(ns);
+  open_space_ = job.open_space;
   std::set<std::string_view> named;
   size_t bytes = 0;
   for (Request& request : requests_) {
-    const size_t count = std::min(request.units.size(), limits::kScriptsAtOnceMax);
-    bytes += request.bytes;
-    const bool fits =
-        job.units.size() + count <= limits::kScriptsAtOnceMax && bytes <= limits::kEntryBytesMax;
+    const size_t count = std::min(request.units.size(), units_max);
+    bytes += request.bytes + request.staged_bytes;
+    const bool fits = job.units.size() + count <= units_max && bytes <= limits::kEntryBytesMax;
     if (count == 0 || request.command.authority != first.authority || (!fits && !job.units.empty())) break;
+    // It may need a time of its own.
+    if (slow_ && !job.units.empty() && hash64(request.units.front().commands.view()) == slow_->hash) break;
     request.in_job = count;
     for (const redis::Unit& unit : std::span(request.units).first(count)) {
       job.units.push_back(
           {op_of(request.command).protocol, unit.database, unit.is_transaction, unit.commands});
-      if (unit.database == database && !job.open_space.empty()) add_known_keys(unit, job, named);
+      if (unit.database == database && !job.open_space.empty())
+        copy_declared_keys(*keys_, job.units.back(), named, job);
     }
   }
   begin_unit(now);
   return job;
 }
 
-uint32_t Lane::time_taken(Now now) const {
-  const Duration took = std::min(now.mono - began_, limits::kScriptTimeMax);
-  // A shorter time is mostly that of passing messages to the process and back.
-  if (in_ms(took) == 0 || node_.store.version() < protocol::kActivity) return 0;
-  return static_cast<uint32_t>(took.count() / 1'000);
-}
-
-void Lane::begin_unit(Now now) {
-  began_ = now.mono;
-  seed_ = redis::seed_of(node_.raft.log().last_index(), requests_.front().finished);
-  mark_ = keys_.mark();
-  calls_.clear();
-  looks_ = 0;
-  call_.reset();
-}
-
-std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
-  const Request& request = requests_.front();
-  std::optional<redis::Context> context = context_of(request.command);
-  if (!context) {
-    why = "NOAUTH Authentication required.";
-    return std::nullopt;
+void Lane::take_pieces(Now now, std::vector<ClientWrite>& pieces) {
+  if (!staging_) return;
+  while (std::optional<StagePieceOp> piece =
+             staging_->result.take_piece(node_.store.staged_requests(), now.mono)) {
+    pieces.push_back({RequestId{}, std::move(*piece), std::nullopt, staging_->result.deadline(),
+                      staging_->request.command.authority});
   }
-  context->database = request.units[request.finished].database;
-  if (!call_) call_.emplace(keys_, *context, reply_);
-  call_->context.who = context->who;  // the last one was valid until the next entry
-  redis::Unpacker calls(question.calls);
-  try {
-    for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
-      const size_t at = calls_.size();
-      redis::pack_with_place(calls_, words, cursors_, redis_database(application_, call_->context.database),
-                             node_.store.kv(), node_.store.change_log(), looks_);
-      reply_.clear();
-      call_->execute(redis::Unpacker(std::string_view(calls_).substr(at)).next());
-      if (call_->scanned) cursors_.remember(*std::exchange(call_->scanned, std::nullopt));
-    }
-  } catch (const redis::TooMuchWork&) {
-    why = redis::too_much_work();
-    return std::nullopt;
+}
+
+bool Lane::end_staging(Now now, Effects& out) {
+  Request& request = staging_->request;
+  const bool is_complete = staging_->result.is_complete(node_.store.staged_requests());
+  if (!is_complete && slow_) slow_->took = now.mono - began_;
+  if (now.mono >= due_) due_ = Instant::never();
+  if (is_complete) {
+    if (std::max<int64_t>(node_.raft.lease_ms(now), 1) < now_.lease_ms) return false;
+    staging_->result.name_in(op_of(request.command));
+    request.work = limits::kLongStepWork;
+  } else if (now.mono < staging_->result.deadline() && context_of(request.command)) {
+    return false;
   }
-  if (calls_.size() <= limits::kRedisCommandBytesMax) return Answer{std::move(reply_)};
-  why = kScriptTooLarge;
-  return std::nullopt;
+  propose(now, request, out);
+  staging_.reset();
+  waits_for_intake_ = false;
+  return true;
 }
 
-redis::Unit Lane::unit_with(std::string calls, uint64_t replies_hash, std::string reply) const {
-  redis::Unit unit = requests_.front().units[requests_.front().finished];
-  unit.commands = Blob(std::move(calls));
-  unit.waiter.reset();
-  unit.ran = {now_, seed_, replies_hash, Blob(std::move(reply))};
-  return unit;
-}
-
-redis::Unit Lane::failed_unit(std::string_view error) const {
-  std::string reply;
-  redis::ReplyWriter(reply, 2).error(error);
-  return unit_with({}, 0, std::move(reply));
-}
-
-bool Lane::finish(Now now, Done&& done, Effects& out) {
-  Request& request = requests_.front();
-  keys_.roll_back(mark_);
-  bool is_predicted = true;
-  if (const std::optional<redis::Context> context = context_of(request.command);
-      context && !request.is_closed) {
-    redis::Unit unit = done.is_void
-                           ? unit_with({}, 0, std::move(done.reply))
-                           : unit_with(calls_ + done.calls, done.replies_hash, std::move(done.reply));
-    if (std::max(unit.commands.size(), unit.ran->reply.size()) > limits::kRedisCommandBytesMax ||
-        unit.bytes() > kUnitsBytesMax)
-      unit = failed_unit(kScriptTooLarge);
-    unit.ran->took_us = time_taken(now);
-    request.entry_bytes += unit.bytes();
-    if (request.entry_bytes <= kUnitsBytesMax) {
-      const redis::Ran ran = redis::run_unit(keys_, *context, unit);
-      is_predicted = !ran.is_outdated;
-      request.work += ran.work;
-      if (is_predicted)
-        op_of(request.command).units.push_back(ran.is_too_much ? failed_unit(redis::too_much_work()) : unit);
-    }
-    request.is_closed =
-        !is_predicted || request.entry_bytes > kUnitsBytesMax || request.work >= limits::kRedisEntryWork;
-  }
-  if (++request.finished == request.in_job) propose_first(now, out);
-  if (is_running()) begin_unit(now);
-  return is_predicted;
-}
-
-void Lane::abandon(Now now, std::string_view error, Effects& out) {
-  Request& request = requests_.front();
-  keys_.roll_back(mark_);
-  redis::Unit unit = failed_unit(error);
-  unit.ran->took_us = time_taken(now);
-  if (!error.empty() && !request.is_closed && request.entry_bytes + unit.bytes() <= kUnitsBytesMax)
-    op_of(request.command).units.push_back(unit);
-  if (!error.empty() || request.finished > 0) propose_first(now, out);
-  for (Request& other : requests_) other.in_job = 0;
-}
-
-void Lane::propose_first(Now now, Effects& out) {
-  const Request& request = requests_.front();
+void Lane::propose(Now now, const Request& request, Effects& out) {
   const Charge charge{request.charge.application,
                       std::min(request.charge.work + request.work, limits::kRedisWorkMax)};
   const Proposed proposed = node_.intake.propose(now, Blob(encode_command(request.command)), charge, out);
   if (proposed != Proposed::kAccepted) applied_.reset();
   if (request.in_job > 0) seen_ = node_.raft.log().last_index();
   forget(request);
+}
+
+void Lane::propose_first(Now now, Effects& out) {
+  propose(now, requests_.front(), out);
   requests_.pop_front();
 }
 

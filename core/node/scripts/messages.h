@@ -2,8 +2,9 @@
 // each of its units in turn, the process asks any number of questions, each of which the leader answers, and
 // then says that the unit is done.
 //
-// The process runs the calls that need only the job's keys by itself, and tells of them with its next
-// message. That is only a prediction: the leader runs every call again, and compares the replies.
+// Jobs and answers bring copies of keys. The process runs the calls that need only those by itself, and tells
+// of them with its next message. That is only a prediction: the leader runs every call again, and compares
+// the replies.
 #pragma once
 
 #include <cstdint>
@@ -20,16 +21,19 @@ namespace patronus::scripts {
 
 // Of an encoded message, in either direction.
 inline constexpr size_t kMessageBytesMax = 80 * limits::kMiB;
+static_assert(kMessageBytesMax > limits::kStagedRequestBytesMax + limits::kMiB);
 
 struct KnownKey {
   std::string key;
   int64_t expires_lease_ms = 0;
   std::string dump = {};  // redis::dump_value(); empty: there is no such key
+  bool is_head = false;   // the dump has the type, but not the content
 
   void serialize(auto& ar) {
     ar(key, limits::kWideKeyBytesMax);
     ar(expires_lease_ms);
     ar(dump, kMessageBytesMax);
+    ar(is_head);
   }
 };
 
@@ -44,7 +48,7 @@ struct JobUnit {
     ar(protocol);
     ar(database);
     ar(is_transaction);
-    ar(commands, limits::kRedisCommandBytesMax);
+    ar(commands, limits::kRedisRequestBytesMax);
   }
 };
 
@@ -76,15 +80,33 @@ struct Job {
 struct Answer {
   static constexpr uint8_t kTag = 1;
   std::string reply;
+  std::vector<KnownKey> keys = {};  // as they are after that call, in ascending order
 
-  void serialize(auto& ar) { ar(reply, kMessageBytesMax); }
+  void serialize(auto& ar) {
+    ar(reply, kMessageBytesMax);
+    ar(keys, limits::kRedisUnitsMax, 16);
+  }
+};
+
+// Which keys of the job's open space an answer should bring.
+enum class Wanted : uint8_t {
+  kNothing = 1,
+  kKey,     // Question::key, if it is small
+  kHeads,   // of that key and of those that follow it
+  kValues,  // the same with their contents, where those are small
 };
 
 struct Question {
   static constexpr uint8_t kTag = 2;
   std::string calls;  // packed: those since the unit's last question
+  Wanted wanted = Wanted::kNothing;
+  std::string key = {};
 
-  void serialize(auto& ar) { ar(calls, kMessageBytesMax); }
+  void serialize(auto& ar) {
+    ar(calls, kMessageBytesMax);
+    ar(wanted, Wanted::kValues);
+    ar(key, limits::kWideKeyBytesMax);
+  }
 };
 
 struct Done {

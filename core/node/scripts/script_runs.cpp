@@ -6,11 +6,15 @@
 #include <utility>
 #include <variant>
 
+#include "core/node/scripts/limits.h"
+
 namespace patronus {
 namespace {
 
 constexpr Duration kJobTime = std::chrono::milliseconds(250);
 constexpr Work kExchangeWork = 400;  // for a message from a process, and its answer
+constexpr size_t kSweptChanges = 4'096;
+constexpr Duration kSweepInterval = std::chrono::milliseconds(1);
 constexpr std::string_view kProcessEnded = "ERR the process that ran the script has ended; nothing was done";
 
 std::string readers_of(const std::string& application) { return "the readers of " + application; }
@@ -32,10 +36,12 @@ std::optional<Outcome> ScriptRuns::take(const Blob& command, Charge charge, Effe
   if (!head) return std::nullopt;
   follow_term(out);
   const auto found = lanes_.find(head->application);
+  // Its node repeats a write that it hears nothing of.
+  if (found != lanes_.end() && found->second.has(command)) return Outcome::kOk;
   if (!head->has_scripts && (found == lanes_.end() || !found->second.holds_writes())) return std::nullopt;
   if (raft_.is_transferring()) return Outcome::kNoLeader;
   scripts::Lane& lane =
-      lanes_.try_emplace(head->application, node_, cursors_, head->application).first->second;
+      lanes_.try_emplace(head->application, node_, commons_, head->application).first->second;
   if (lane.bytes() + command.size() > limits::kPendingWriteBytesMax) return Outcome::kBusy;
   head->has_scripts ? lane.add(command, charge) : lane.hold(command, charge);
   if (head->has_scripts && lanes_.size() > 1) {
@@ -65,10 +71,10 @@ void ScriptRuns::begin_job(Now now, const std::string& application, scripts::Lan
   if (process->number != 0 && process->application != application) end_process(now, *process, {}, out);
   if (process->number == 0) process->number = ++last_number_;
   process->application = last_begun_ = application;
-  process->deadline = now.mono + limits::kScriptTimeMax;
   process->job_ends = now.mono + kJobTime;
   process->patience_ends = now.mono + limits::kReaderScriptPatience;
   scripts::Job job = lane.begin_job(now);
+  process->deadline = now.mono + lane.time_limit();
   job.forgets = std::exchange(process->forgets, false);
   out.emplace_back(TellScripts{process->number, serialized(scripts::ToProcess{std::move(job)})});
 }
@@ -88,7 +94,7 @@ void ScriptRuns::set_readers_aside(Now now, Process& process, Effects& out) {
   const std::string application = process.application;
   end_process(now, process, {}, out);
   scripts::Lane& aside =
-      lanes_.try_emplace(readers_of(application), node_, cursors_, application).first->second;
+      lanes_.try_emplace(readers_of(application), node_, commons_, application, true).first->second;
   lanes_.at(application).pass_readers_to(aside);
 }
 
@@ -101,9 +107,12 @@ void ScriptRuns::on_said(Now now, const ScriptSaid& said, Effects& out) {
   if (!message || !process->is_busy()) return end_process(now, *process, kProcessEnded, out);
   scripts::Lane& lane = lanes_.at(process->application);
   if (auto* done = std::get_if<scripts::Done>(&message->body)) {
-    if (!lane.finish(now, std::move(*done), out)) process->forgets = true;
-    process->deadline = lane.is_running() ? now.mono + limits::kScriptTimeMax : Instant::never();
-    if (lane.is_running() && now.mono >= process->job_ends) end_process(now, *process, {}, out);
+    const scripts::Lane::Next next = lane.finish(now, std::move(*done), out);
+    if (next == scripts::Lane::Next::kSetAside) return set_readers_aside(now, *process, out);
+    if (next == scripts::Lane::Next::kForget) process->forgets = true;
+    process->deadline = lane.is_running() ? now.mono + lane.time_limit() : Instant::never();
+    if (next == scripts::Lane::Next::kStop || (lane.is_running() && now.mono >= process->job_ends))
+      end_process(now, *process, {}, out);
     return;
   }
   std::string why;
@@ -120,13 +129,31 @@ void ScriptRuns::on_ended(Now now, const ScriptsEnded& ended, Effects& out) {
   end_process(now, *process, kProcessEnded, out);
 }
 
+void ScriptRuns::on_applied(const Applied& applied) {
+  for (auto& [name, lane] : lanes_) {
+    if (applied.origin) lane.on_result(*applied.origin, applied.result);
+    if (applied.finished) lane.on_result(applied.finished->origin, applied.finished->result);
+  }
+}
+
+void ScriptRuns::sweep(Now now) {
+  if (commons_.litter.empty() || now.mono < next_sweep_) return;
+  next_sweep_ = now.mono + kSweepInterval;
+  redis::Overlay& keys = *commons_.litter.front();
+  const size_t count = std::min(keys.changes(), kSweptChanges);
+  store_.meter().add(count * limits::kRedisFindWork);
+  keys.roll_back({keys.changes() - count, keys.news().size() - std::min(keys.news().size(), kSweptChanges)});
+  if (keys.changes() == 0 && keys.news().empty()) commons_.litter.pop_front();
+}
+
 void ScriptRuns::step(Now now, Effects& out) {
   follow_term(out);
+  sweep(now);
   if (lanes_.empty()) return;
   for (Process& process : processes_) {
     if (now.mono >= end_of_patience(process)) set_readers_aside(now, process, out);
     if (now.mono < process.deadline) continue;
-    const std::string limit = std::to_string(in_ms(limits::kScriptTimeMax)) + " ms";
+    const std::string limit = std::to_string(in_ms(lanes_.at(process.application).time_limit())) + " ms";
     out.emplace_back(
         Notice{NoticeKind::kScripts, "a script of " + process.application + " is ended after " + limit});
     end_process(now, process, "ERR the script was ended after " + limit + "; nothing was done", out);
@@ -139,9 +166,30 @@ void ScriptRuns::step(Now now, Effects& out) {
   std::erase_if(lanes_, [](const auto& one) { return one.second.is_idle(); });
 }
 
+std::vector<ClientWrite> ScriptRuns::take_pieces(Now now) {
+  std::vector<ClientWrite> pieces;
+  for (auto& [name, lane] : lanes_) lane.take_pieces(now, pieces);
+  return pieces;
+}
+
+scripts::Delayed ScriptRuns::take_delayed(Now now) {
+  scripts::Delayed delayed;
+  if (lanes_.empty()) {
+    next_report_ = Instant::never();
+  } else if (next_report_ == Instant::never()) {
+    next_report_ = now.mono + limits::kDelayReportInterval;
+  } else if (now.mono >= next_report_) {
+    next_report_ = now.mono + limits::kDelayReportInterval;
+    for (const auto& [name, lane] : lanes_) lane.list_delayed(delayed);
+  }
+  return delayed;
+}
+
 Instant ScriptRuns::deadline() const {
-  Instant next = Instant::never();
+  Instant next = commons_.litter.empty() ? Instant::never() : next_sweep_;
   if (lanes_.empty()) return next;
+  next = std::min(next, next_report_);
+  for (const auto& [name, lane] : lanes_) next = std::min(next, lane.deadline());
   for (const Process& process : processes_)
     next = std::min({next, process.deadline, end_of_patience(process)});
   return next;

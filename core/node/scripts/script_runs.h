@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/node/context.h"
 #include "core/node/scripts/lane.h"
@@ -25,6 +26,12 @@ class ScriptRuns : public Duty {
   [[nodiscard]] std::optional<Outcome> take(const Blob& command, Charge charge, Effects& out);
   void on_said(Now now, const ScriptSaid& said, Effects& out);
   void on_ended(Now now, const ScriptsEnded& ended, Effects& out);
+  void on_applied(const Applied& applied);
+
+  // The pieces of large results that this node should submit now.
+  [[nodiscard]] std::vector<ClientWrite> take_pieces(Now now);
+  // The writes that wait for scripts, once in limits::kDelayReportInterval.
+  [[nodiscard]] scripts::Delayed take_delayed(Now now);
 
   void step(Now now, Effects& out);
   // Node calls each duty by its own type.
@@ -52,16 +59,20 @@ class ScriptRuns : public Duty {
   [[nodiscard]] Instant end_of_patience(const Process& process) const;
   void set_readers_aside(Now now, Process& process, Effects& out);
   void begin_job(Now now, const std::string& application, scripts::Lane& lane, Effects& out);
+  // Frees a part of the litter.
+  void sweep(Now now);
   // `error` is for the unit that it runs, if any.
   void end_process(Now now, Process& process, std::string_view error, Effects& out);
 
+  scripts::LaneCommons commons_;
+  Instant next_sweep_;
   // By application. One whose readers have slow scripts has a second lane for those, which holds no writes.
   std::map<std::string, scripts::Lane, std::less<>> lanes_;
   std::string last_begun_;  // applications take turns if there are more than processes
   std::array<Process, limits::kScriptProcessesMax> processes_;
   uint64_t last_number_ = 0;
   Term term_;
-  redis::ScanCursors cursors_;
+  Instant next_report_ = Instant::never();  // of delayed writes
 };
 
 }  // namespace patronus

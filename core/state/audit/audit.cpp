@@ -134,6 +134,7 @@ Audited audit_application(const PutApplicationOp& op, const WriteResult&) {
     parts.push_back("eviction " + std::string(eviction_text(one.eviction)));
   if (one.connections_max) parts.push_back("connections " + std::to_string(*one.connections_max));
   if (one.work_percent) parts.push_back("work " + std::to_string(*one.work_percent) + " %");
+  if (one.script_seconds) parts.push_back("scripts " + std::to_string(*one.script_seconds) + " s");
   for (const LoginHost& host : one.hosts) {
     parts.push_back("host " + host.host);
     for (const std::string& upstream : host.upstreams) parts.push_back("to " + upstream);

@@ -44,6 +44,14 @@ class ChangeList {
     changes_ = changes == nullptr ? &kNone : changes;
   }
 
+  // The same list, which lacks the changes after a revision.
+  [[nodiscard]] ChangeList up_to(Index revision) const {
+    ChangeList part = *this;
+    part.last_ = revision;
+    return part;
+  }
+  // The latest revision whose changes it has.
+  [[nodiscard]] Index last(Index applied) const { return last_ ? last_ : applied; }
   // It has all changes after this revision.
   [[nodiscard]] Index compacted() const { return compacted_; }
   // The oldest revision that can be read.
@@ -58,6 +66,7 @@ class ChangeList {
  private:
   Index compacted_;
   Index oldest_;
+  Index last_;
   const std::deque<KeyChange>* changes_;
 };
 

@@ -11,6 +11,11 @@ ChangeList ChangeLog::of(std::string_view ns) const {
                      : ChangeList(compacted_.revision(), shared_.of(ns));
 }
 
+ChangeList ChangeLog::to_watch(std::string_view ns, Index seen) const {
+  const ChangeList history = of(ns);
+  return history.compacted() <= seen ? history : kept_.after(ns, seen).value_or(history);
+}
+
 bool ChangeLog::for_each_changed(Index after, const std::function<void(std::string_view ns)>& visit) const {
   if (after < std::max(recent_after_, compacted_.revision())) return false;
   for (auto at = recent_.rbegin(); at != recent_.rend() && at->first > after; ++at) visit(at->second);
@@ -18,6 +23,8 @@ bool ChangeLog::for_each_changed(Index after, const std::function<void(std::stri
 }
 
 void ChangeLog::note_recent(std::string_view ns, Index revision) {
+  // The changes of a long write have an earlier revision. Readers learn of them when its hold ends.
+  if (!recent_.empty()) revision = std::max(revision, recent_.back().first);
   if (recent_.empty() || recent_.back().second != ns) recent_.emplace_back(revision, ns);
   recent_.back().first = revision;
   if (recent_.size() <= limits::kRecentNamespacesMax) return;
@@ -28,6 +35,7 @@ void ChangeLog::note_recent(std::string_view ns, Index revision) {
 void ChangeLog::add(std::string_view ns, KeyChange change, const Registry& registry,
                     std::optional<uint64_t> before_hash) {
   note_recent(ns, change.revision);
+  kept_.add(ns, change);
   if (is_divided_) {
     histories_.add(ns, std::move(change), before_hash, registry.settings(ns).history_bytes, compacted_);
   } else {
@@ -37,17 +45,23 @@ void ChangeLog::add(std::string_view ns, KeyChange change, const Registry& regis
 
 void ChangeLog::end(std::string_view ns, Index revision, const Registry& registry) {
   note_recent(ns, revision);
+  feed_.add_all_keys(ns);
+  kept_.drop(ns);
   histories_.end(ns, revision, registry.settings(ns).history_bytes, compacted_);
 }
 
 bool ChangeLog::compact(std::string_view ns, Index oldest, Index at, const Registry& registry) {
   note_recent(ns, at);
-  return histories_.compact(ns, oldest, registry.settings(ns).history_bytes, compacted_);
+  if (!histories_.compact(ns, oldest, registry.settings(ns).history_bytes, compacted_)) return false;
+  kept_.drop(ns);
+  return true;
 }
 
 void ChangeLog::forget(Index revision, const Registry& registry) {
+  feed_.add_all_namespaces();
   shared_.compact(revision, compacted_);
   histories_.remove_all();
+  kept_.drop(std::nullopt);
   registry.for_each_settings([&](const std::string& ns, const NamespaceSettings& settings) {
     set_budget(ns, settings.history_bytes);
   });

@@ -17,6 +17,8 @@
 #include "core/state/history/change.h"
 #include "core/state/history/compacted.h"
 #include "core/state/history/histories.h"
+#include "core/state/history/kept_changes.h"
+#include "core/state/history/key_feed.h"
 #include "core/state/kv/keys.h"
 #include "core/state/version_one/shared_log.h"
 
@@ -27,6 +29,11 @@ class ChangeLog : public StateComponent {
   static auto tables(auto& log) { return std::tie(log.compacted_, log.shared_, log.histories_); }
 
   ChangeList of(std::string_view ns) const;
+  // For a watch that has all changes up to `seen`. If the history lacks the next ones, they may be kept.
+  ChangeList to_watch(std::string_view ns, Index seen) const;
+  KeptChanges& kept() { return kept_; }
+  const KeptChanges& kept() const { return kept_; }
+  void expire(const Stamp& stamp) { kept_.expire(stamp.lease_ms); }
   // Visits at least the namespaces whose changes or compactions are later than this revision. Returns false
   // if it can't tell which those are.
   [[nodiscard]] bool for_each_changed(Index after,
@@ -35,6 +42,8 @@ class ChangeLog : public StateComponent {
   size_t bytes() const { return shared_.bytes() + histories_.bytes(); }
   size_t bytes(std::string_view ns) const { return histories_.bytes(ns); }
   uint64_t hash() const { return compacted_.hash() + shared_.hash() + histories_.hash(); }
+  // Not part of the state, so readers may change it.
+  KeyFeed& feed() const { return feed_; }
 
   // The changes of an entry come in order. `before_hash` is that of the replaced value, if it is at hand.
   void add(std::string_view ns, KeyChange change, const Registry& registry,
@@ -63,9 +72,11 @@ class ChangeLog : public StateComponent {
   SharedLog shared_;
   Histories histories_;
   bool is_divided_ = false;
+  KeptChanges kept_;
   // Not part of the state: the namespaces that have changed after a revision, each with its last change.
   std::deque<std::pair<Index, std::string>> recent_;
   Index recent_after_;
+  mutable KeyFeed feed_;
 };
 
 }  // namespace patronus

@@ -56,6 +56,7 @@ void Histories::add(std::string_view ns, KeyChange change, std::optional<uint64_
   if (budget == 0U) return end(ns, change.revision, budget, floor);
   const auto history = make(ns, budget, floor.revision());
   History& own = history->second;
+  if (change.revision < own.compacted) return trim(history, floor);  // of a long write
   if (std::exchange(own.latest, change.revision) != change.revision) own.latest_bytes = 0;
   // One entry that deletes many large values would push itself out before any watch has seen it. Only an
   // earlier change needs the value, as its new content.
@@ -186,7 +187,7 @@ void Histories::end(std::string_view ns, Index revision, Budget budget, Compacte
   const auto history = make(ns, budget, floor.revision());
   while (!history->second.chunks.empty()) drop_chunk(history);
   share(history, false);
-  set_head(history, revision, Index{});
+  set_head(history, std::max(revision, history->second.compacted), Index{});
   share(history, true);
   trim(history, floor);
 }

@@ -6,11 +6,6 @@
 #include "core/base/mutant.h"
 
 namespace patronus {
-namespace {
-
-bool is_later(const Item* a, const Item* b) { return a->key() > b->key(); }
-
-}  // namespace
 
 ListRange::ListRange(const ListQuery& query)
     : first(std::max(query.prefix, query.after_key.empty() ? "" : query.after_key + '\0')),
@@ -25,38 +20,70 @@ std::optional<KeysAt> KeysAt::of(const Keys& keys, const ChangeLog& log, std::st
   past.revision_ = revision;
   for (auto change = changes.after(revision); change != changes.end(); ++change) {
     keys.meter().add(limits::kLookedKeyWork);
-    if (!change->before || !range.contains(change->before.key())) continue;
+    if (!range.contains(change->key())) continue;
+    past.gained_ += (change->after ? 1 : 0) - (change->before ? 1 : 0);
+    if (!change->before) continue;
     const KeyView old = change->before.view();
     if (old.version == 0) return std::nullopt;
     // Only the first change of a key after the revision has replaced something that old.
     if (old.mod_revision <= revision && !MUTANT(kReadPresentForPast))
       past.replaced_.push_back(&change->before);
   }
-  std::ranges::make_heap(past.replaced_, is_later);
   return past;
 }
 
-void KeysAt::scan(const std::function<bool(const KeyView& one, bool exists)>& visit) const {
+KeysAt::Position KeysAt::end() const {
+  if (range_.is_one_key()) return space_.items.lower_bound(std::string(range_.first) + '\0');
+  return range_.end == kNoEnd ? space_.items.end()
+                              : space_.items.lower_bound(std::max(range_.first, range_.end));
+}
+
+void KeysAt::merge(Order order, const auto& visit) const {
+  const bool descends = order == Order::kDescending;
+  const auto is_later = [descends](const Item* a, const Item* b) {
+    return descends ? a->key() < b->key() : a->key() > b->key();
+  };
   std::vector<const Item*> replaced = replaced_;
-  auto at = space_.items.lower_bound(range_.first);
+  std::ranges::make_heap(replaced, is_later);
+  Position at = descends ? end() : space_.items.lower_bound(range_.first);
+  const auto take_present = [&]() -> const Item* {
+    if (at == (descends ? space_.items.begin() : space_.items.end())) return nullptr;
+    const Item& item = descends ? *--at : *at;
+    if (!descends) ++at;
+    return (descends ? item.key() >= range_.first : range_.is_before_end(item.key())) ? &item : nullptr;
+  };
+  const Item* present = take_present();
   for (bool goes_on = true; goes_on;) {
     keys_.meter().add(limits::kLookedKeyWork);
-    const bool has_present = at != space_.items.end() && range_.is_before_end(at->key());
-    if (!replaced.empty() && (!has_present || replaced.front()->key() <= at->key())) {
-      const KeyView old = replaced.front()->view();
-      if (has_present && at->key() == old.key) ++at;
+    if (!replaced.empty() && (present == nullptr || !is_later(replaced.front(), present))) {
+      const Item& old = *replaced.front();
+      if (present != nullptr && present->key() == old.key()) present = take_present();
       std::ranges::pop_heap(replaced, is_later);
       replaced.pop_back();
-      goes_on = visit(old, true);
-    } else if (has_present) {
-      const KeyView one = at->view();
-      ++at;
-      goes_on = visit(one, revision_ ? one.mod_revision <= revision_ && !space_.is_cleared(one)
-                                     : keys_.is_visible(space_, one));
+      goes_on = visit(old, old.view(), true);
+    } else if (present != nullptr) {
+      const KeyView one = present->view();
+      goes_on = visit(*present, one,
+                      revision_ ? one.mod_revision <= revision_ && !space_.is_cleared(one)
+                                : keys_.is_visible(space_, one));
+      present = take_present();
     } else {
       return;
     }
   }
+}
+
+void KeysAt::scan(const std::function<bool(const KeyView& one, bool exists)>& visit) const {
+  merge(Order::kAscending, [&](const Item&, const KeyView& one, bool exists) { return visit(one, exists); });
+}
+
+void KeysAt::scan(Order order, const ItemVisitor& visit) const { merge(order, visit); }
+
+std::optional<size_t> KeysAt::count_stored() const {
+  if (space_.clearing) return std::nullopt;
+  const auto& items = space_.items;
+  const size_t present = items.count_before(end()) - items.count_before(items.lower_bound(range_.first));
+  return static_cast<size_t>(static_cast<int64_t>(present) - gained_);
 }
 
 bool KeysAt::for_each(size_t looked_max, const Keys::KeyVisitor& visit) const {

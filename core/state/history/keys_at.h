@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -34,13 +35,27 @@ class KeysAt {
   [[nodiscard]] ListPage list(const ListQuery& query) const;
   // Visits the keys in order, also those that didn't exist, until `visit` returns false.
   void scan(const std::function<bool(const KeyView& one, bool exists)>& visit) const;
+  // The same in either order, with the item, which the visitor may keep.
+  enum class Order : uint8_t { kAscending, kDescending };
+  using ItemVisitor = std::function<bool(const Item& item, const KeyView& one, bool exists)>;
+  void scan(Order order, const ItemVisitor& visit) const;
+  // How many keys the range has, without a pass over them. It includes those that had expired and were not
+  // removed yet. nullopt while the namespace is being cleared.
+  [[nodiscard]] std::optional<size_t> count_stored() const;
 
  private:
+  using Position = SortedList<Item, Space::ByKey>::Position;
+
+  // After the last present key of the range.
+  [[nodiscard]] Position end() const;
+  void merge(Order order, const auto& visit) const;
+
   const Keys& keys_;
   const Space& space_;
   KeyRange range_;
   Index revision_;
-  std::vector<const Item*> replaced_;  // a heap, with the first key on top
+  std::vector<const Item*> replaced_;
+  int64_t gained_ = 0;  // keys that were created since, less those that were deleted
 };
 
 // The bounds of the keys that a list may return.

@@ -5,6 +5,7 @@
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/state/kv/long_string.h"
 
 namespace patronus {
 namespace {
@@ -69,7 +70,7 @@ Collection::Named Collection::named(const Tree::Entry& row) {
   if (row.key.size() <= kElementHashBytes + kShortNameBytesMax)
     return {row.key.substr(kElementHashBytes), row.value};
   Reader in(row.value);
-  const std::string_view name = in.bytes(limits::kWideValueBytesMax);
+  const std::string_view name = in.bytes(limits::kRedisValueBytesMax);
   return {name, in.raw(in.remaining())};
 }
 
@@ -105,23 +106,37 @@ bool Collection::erase(std::string_view name) {
   return (name.size() <= kShortNameBytesMax || find(name)) && rows.erase(ElementRow(name).name());
 }
 
-bool Collection::add_row(ValueType type, const Tree::Entry& row) {
+bool Collection::add_row(ValueType type, const Tree::Entry& row, protocol::Version version) {
   if (type == ValueType::kHash || type == ValueType::kSet || type == ValueType::kSortedSet) {
     if (row.key.size() < kElementHashBytes) return false;
     const Named one = named(row);
     if (ElementRow(one.name).name() != row.key) return false;
+    if (version < protocol::kLargeElements && one.name.size() > limits::kWideValueBytesMax) return false;
     if (type == ValueType::kSortedSet) {
       if (one.payload.size() != kScoreBytes) return false;
       by_score.put(score_key(one.payload, one.name), {});
     }
   }
+  if (type == ValueType::kLongString &&
+      (row.key.size() != kStringPartNameBytes || row.value.empty() || row.value.size() > kStringPartBytes))
+    return false;
   rows.put(row.key, row.value);
   return true;
 }
 
 std::string_view type_name(ValueType type) {
-  constexpr std::array<std::string_view, 6> kNames{"string", "hash", "set", "list", "zset", "stream"};
+  constexpr std::array<std::string_view, 7> kNames{"string", "hash",   "set",   "list",
+                                                   "zset",   "stream", "string"};
   return kNames.at(static_cast<size_t>(type));
+}
+
+bool version_has_type(protocol::Version version, ValueType type) {
+  return type == ValueType::kBytes ||
+         version >= (type == ValueType::kLongString ? protocol::kLongStrings : protocol::kCollections);
+}
+
+bool may_have_no_elements(ValueType type) {
+  return type == ValueType::kStream || type == ValueType::kLongString;
 }
 
 }  // namespace patronus

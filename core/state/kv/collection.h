@@ -7,10 +7,11 @@
 //   sorted set   of the member                      the score
 //   list         a position (redis/values.h)        the element
 //   stream       the entry's id                     its fields and values
+//   long string  a part's number (long_string.h)    its bytes
 //
 // The row name of a field or member begins with four bytes of its hash, so that a scan can continue from a
 // number on any node. One that is too long for LMDB is cut and ends with more of the hash; the row's value
-// then begins with all of it.
+// then begins with all of it. A large element takes several rows (element_parts.h).
 #pragma once
 
 #include <compare>
@@ -20,6 +21,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/state/kv/item.h"
 #include "core/state/kv/tree.h"
 
@@ -30,6 +33,9 @@ inline constexpr size_t kElementOverheadBytes = 32;
 inline constexpr size_t kElementHashBytes = 4;
 inline constexpr size_t kScoreBytes = 8;
 inline constexpr size_t kElementNameBytesMax = 420;  // of a row
+// From protocol::kLargeElements on. The largest value fits together with the name of its field.
+inline constexpr size_t kNamedElementBytesMax = limits::kRedisValueBytesMax + 4 * limits::kKiB;
+inline constexpr size_t kLargeElementBytesMax = kNamedElementBytesMax + 64;  // as it is stored
 
 struct StreamId {
   uint64_t ms = 0;
@@ -43,7 +49,7 @@ struct CollectionHead {
   uint64_t id = 0;
   uint64_t size = 0;
   uint64_t bytes = 0;  // in the quota
-  uint64_t added = 0;  // fields of a hash, or entries of a stream, since it was created
+  uint64_t added = 0;  // fields of a hash, or entries of a stream, since it was created; a string's length
   StreamId last = {};
   StreamId last_deleted = {};
 
@@ -79,10 +85,14 @@ struct Collection {
   [[nodiscard]] bool put(std::string_view name, std::string_view payload);
   bool erase(std::string_view name);
   // Adds a row that was read. False if a collection of this type can't have it.
-  [[nodiscard]] bool add_row(ValueType type, const Tree::Entry& row);
+  [[nodiscard]] bool add_row(ValueType type, const Tree::Entry& row, protocol::Version version);
 };
 
 // As Redis calls it.
 [[nodiscard]] std::string_view type_name(ValueType type);
+// Whether a cluster of this version can store such a value.
+[[nodiscard]] bool version_has_type(protocol::Version version, ValueType type);
+// A collection of another type ends with its last element.
+[[nodiscard]] bool may_have_no_elements(ValueType type);
 
 }  // namespace patronus

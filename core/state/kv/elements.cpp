@@ -11,12 +11,35 @@ namespace patronus {
 namespace {
 
 constexpr size_t kElementPrefixBytes = 9;  // the kind and the id
+// Then a removal of garbage ends. It is as much as a command can add, so that no client can pile it up.
+constexpr size_t kLargeReapedBytes = 2 * limits::kRedisValueBytesMax;
 
 // What a change of an element adds to the hash of the collection with this id.
 uint64_t hash_difference(uint64_t id, std::string_view name, const Tree::Value& old,
                          const Tree::Value& made) {
   const uint64_t seed = hash64(name, id);
   return (made ? hash64(*made, seed) : 0) - (old ? hash64(*old, seed) : 0);
+}
+
+bool has_one_row(const Tree::Value& value) { return value && value->size() <= element_row_bytes(); }
+
+// The name of the collection's first row after this one; empty if there is none. Rows are in the order of
+// their elements, except among names that differ only by zeros at their ends: there, parts come last.
+std::string row_name_after(const Tree& rows, std::string_view name) {
+  std::string from(name.substr(0, kElementNameBytesMax));
+  from.erase(from.find_last_not_of('\0') + 1);
+  std::string first;
+  while (const std::optional<Tree::Entry> element = rows.first_from(from)) {
+    if (!first.empty() && element->key > first) break;
+    if (has_one_row(element->value)) {
+      if (element->key > name) return std::string(element->key);
+    } else if (const auto part = ElementPart::after(name, element->key, element->value.size());
+               part && (first.empty() || part->row_name() < first)) {
+      first = part->row_name();
+    }
+    from.assign(element->key) += '\0';
+  }
+  return first;
 }
 
 }  // namespace
@@ -57,11 +80,22 @@ void Elements::settle(All::iterator held) {
   if (is_unnamed) all_.erase(held);
 }
 
+void Elements::touch_row(uint64_t id, std::string_view name) {
+  changes_.touch(touched_.assign(row_key(RowKind::kElement, id)).append(name), *this);
+}
+
+void Elements::touch_parts(uint64_t id, std::string_view name, size_t bytes) {
+  for (ElementPart part{name, bytes}; part.offset < bytes; part.offset += part.size())
+    touch_row(id, part.row_name());
+}
+
 Collection Elements::exchange(uint64_t id, Collection after, WorkMeter& meter) {
   const auto held = all_.try_emplace(id).first;
   const auto follow = [&](std::string_view name, Tree::Value old, Tree::Value made) {
-    if (made || !MUTANT(kForgetErasedElement))
-      changes_.touch(touched_.assign(row_key(RowKind::kElement, id)).append(name), *this);
+    if (has_one_row(made) || (has_one_row(old) && !MUTANT(kForgetErasedElement))) touch_row(id, name);
+    for (const Tree::Value& value : {old, made}) {
+      if (value && !has_one_row(value)) touch_parts(id, name, value->size());
+    }
     const uint64_t difference = hash_difference(id, name, old, made);
     hash_ += difference;
     held->second.hash += difference;
@@ -91,37 +125,40 @@ void Elements::share(uint64_t id, const Elements& other) {
 
 void Elements::reap(size_t count_max, WorkMeter& meter) {
   size_t removed = 0;
-  while (!garbage_.empty() && removed < count_max) {
+  size_t large_bytes = 0;
+  while (!garbage_.empty() && removed < count_max && large_bytes < kLargeReapedBytes) {
     const uint64_t id = *garbage_.begin();
     const Tree rows = of(id).rows;
+    size_t count = 0;
+    rows.for_each(0, count_max - removed, false, [&](const Tree::Entry& row) {
+      ++count;
+      if (row.value.size() > limits::kElementBytesMax) large_bytes += row.value.size();
+      return large_bytes < kLargeReapedBytes;
+    });
     Collection rest;
-    if (rows.size() > count_max - removed) {
+    if (count < rows.size()) {
       rest.rows = rows;
-      rows.for_each(0, count_max - removed, false,
-                    [&](const Tree::Entry& row) { return rest.rows.erase(row.key); });
+      rows.for_each(0, count, false, [&](const Tree::Entry& row) { return rest.rows.erase(row.key); });
     }
-    removed += rows.size() - rest.size();
+    removed += count;
     exchange(id, std::move(rest), meter);
   }
 }
 
 std::optional<RowValue> Elements::row(std::string_view key) const {
   const ElementName name = ElementName::of(key);
-  const Tree::Value value = of(name.collection).rows.find(name.name);
-  return value ? std::optional(RowValue{std::string(*value), {}}) : std::nullopt;
+  const std::optional<ElementPart> part = ElementPart::of(name.name);
+  const Tree::Value value = of(name.collection).rows.find(part ? part->element : name.name);
+  if (!value || (part ? value->size() != part->element_bytes : !has_one_row(value))) return std::nullopt;
+  return RowValue{std::string(part ? value->substr(part->offset, part->size()) : *value), {}};
 }
 
 std::optional<std::string> Elements::key_after(std::string_view key) const {
   const ElementName name = ElementName::of(key);
-  std::string next;
-  next.reserve(key.size() + 1);
   for (auto held = all_.lower_bound(name.collection); held != all_.end(); ++held) {
-    next.clear();
-    if (held->first == name.collection) next.append(name.name) += '\0';
-    if (const std::optional<Tree::Entry> row = held->second.collection.rows.first_from(next)) {
-      next.assign(row_key(RowKind::kElement, held->first)).append(row->key);
-      return next;
-    }
+    const std::string next =
+        row_name_after(held->second.collection.rows, held->first == name.collection ? name.name : "");
+    if (!next.empty()) return row_key(RowKind::kElement, held->first) + next;
   }
   return std::nullopt;
 }
@@ -130,17 +167,39 @@ std::optional<std::string> Elements::load_row(std::string_view key, std::string_
                                               const Loading& how) {
   constexpr const char* kFault = "an element of a collection makes no sense";
   const ElementName name = ElementName::of(key);
-  if (name.collection == 0 || value.size() > limits::kEntryBytesMax) return kFault;
-  const uint64_t hash = hash_difference(name.collection, name.name, std::nullopt, value);
-  const auto held = all_.try_emplace(name.collection).first;
+  if (name.collection == 0) return kFault;
+  const std::optional<ElementPart> part = ElementPart::of(name.name);
+  if (!part) {
+    if (loading_.is_waiting()) return fault();
+    if (name.name.size() > kElementNameBytesMax || !has_one_row(value) ||
+        !load_element(name.collection, {name.name, value}, how))
+      return kFault;
+    return std::nullopt;
+  }
+  if (!loading_.add(key, *part, value) || of(name.collection).rows.find(part->element)) return kFault;
+  if (part->offset + value.size() < part->element_bytes) return std::nullopt;
+  const std::string joined = loading_.take();
+  const std::string_view whole = std::string_view(joined).substr(joined.size() - part->element_bytes);
+  if (!load_element(name.collection, {part->element, whole}, how)) return kFault;
+  return std::nullopt;
+}
+
+bool Elements::load_element(uint64_t id, const Tree::Entry& element, const Loading& how) {
+  const uint64_t hash = hash_difference(id, element.key, std::nullopt, element.value);
+  const auto held = all_.try_emplace(id).first;
   hash_ += hash;
   held->second.hash += hash;
-  held->second.content += hash_difference(0, name.name, std::nullopt, value);
+  held->second.content += hash_difference(0, element.key, std::nullopt, element.value);
   Collection unkept;
-  if (!(how.keeps_rows ? held->second.collection : unkept).add_row(held->second.type, {name.name, value}))
-    return kFault;
+  Collection& collection = how.keeps_rows ? held->second.collection : unkept;
+  if (!collection.add_row(held->second.type, element, protocol::kLargeElements)) return false;
   count_ += how.keeps_rows ? 1 : 0;
   settle(held);
+  return true;
+}
+
+std::optional<std::string> Elements::fault() const {
+  if (loading_.is_waiting()) return "an element of a collection lacks a part";
   return std::nullopt;
 }
 

@@ -13,6 +13,7 @@
 #include "core/base/work.h"
 #include "core/state/component.h"
 #include "core/state/kv/collection.h"
+#include "core/state/kv/element_parts.h"
 
 namespace patronus {
 
@@ -46,7 +47,7 @@ class Elements : public CustomComponent {
   void refer(uint64_t id, ValueType type, bool adds);
   // Returns what it replaces.
   Collection exchange(uint64_t id, Collection after, WorkMeter& meter);
-  // Removes garbage, at most so many rows.
+  // Removes garbage: at most so many elements, and only a few that are larger than a row.
   void reap(size_t count_max, WorkMeter& meter);
 
   [[nodiscard]] std::optional<RowValue> row(std::string_view key) const;
@@ -54,6 +55,9 @@ class Elements : public CustomComponent {
   // The keys were loaded before.
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how);
+  // The store calls each component by its own type.
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method)
+  [[nodiscard]] std::optional<std::string> fault() const;
 
  private:
   friend class NextKeys;
@@ -68,6 +72,11 @@ class Elements : public CustomComponent {
   };
   using All = std::map<uint64_t, Held>;
 
+  // Call them before the element changes.
+  void touch_row(uint64_t id, std::string_view name);
+  void touch_parts(uint64_t id, std::string_view name, size_t bytes);
+  // False if the collection can't have it.
+  [[nodiscard]] bool load_element(uint64_t id, const Tree::Entry& element, const Loading& how);
   // Updates garbage_, and forgets an empty collection that no key names.
   void settle(All::iterator held);
   // Gives the id the elements that it has in `other`, or none if no key here names it. They are shared, so
@@ -80,6 +89,7 @@ class Elements : public CustomComponent {
   uint64_t changed_ = 0;
   uint64_t hash_ = 0;
   std::string touched_;  // the key of the row that changes; it is kept to save an allocation
+  PartJoiner loading_;
 };
 
 }  // namespace patronus

@@ -32,8 +32,12 @@ std::vector<Victim> choose_victims(const Keys& keys, const Budget& budget,
     SortedList<Item, Order>::Position at;
   };
   std::vector<Cursor> cursors;
+  // Its changes have an earlier revision, which only the histories of its own namespaces can take.
+  const bool is_long_write = std::ranges::any_of(
+      keys.holds(), [&](const auto& one) { return one.second.revision == wanted.spared; });
   keys.for_each_space(budget, [&](std::string_view ns, const Space& space) {
-    if (!(space.*list).empty() &&
+    const bool is_others = space.hold ? space.hold->revision != wanted.spared : is_long_write;
+    if (!(space.*list).empty() && !is_others &&
         (!budget.is_shared() || keys.registry().settings(ns).eviction != Eviction::kNone))
       cursors.push_back({ns, &space, (space.*list).begin()});
   });

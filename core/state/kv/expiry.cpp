@@ -5,7 +5,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/kv/lease_ends.h"
 #include "core/state/kv/leases.h"
+#include "core/state/kv/long_deletion.h"
 #include "core/state/kv/writes.h"
 
 namespace patronus {
@@ -21,6 +23,16 @@ std::vector<Item> expired_in(const std::string& ns, size_t count_max, const Keys
   return expired;
 }
 
+// Null if all keys that the lease has left are in namespaces that a long write holds.
+const Attachment* first_unheld(LeaseId lease, const Keys& keys) {
+  const Keys::Attachments& all = keys.attachments();
+  for (auto at = all.lower_bound({lease, "", ""}); at != all.end() && at->item.lease() == lease;
+       at = all.lower_bound({lease, at->ns + '\0', ""})) {
+    if (!keys.is_held(at->ns)) return &*at;
+  }
+  return nullptr;
+}
+
 // Removes a key that has expired. A lease goes after all its keys, so that none is forgotten; that may take
 // more than `count_max`. Returns how many keys it has removed.
 size_t remove_key(const std::string& ns, std::string_view key, size_t count_max, Transaction& keys) {
@@ -28,8 +40,9 @@ size_t remove_key(const std::string& ns, std::string_view key, size_t count_max,
   const LeaseId lease =
       ns == kLeaseNamespace && !MUTANT(kKeepKeysOfLeases) ? lease_id(key).value_or(LeaseId{}) : LeaseId{};
   for (size_t removed = 0; removed < count_max; ++removed) {
-    const Attachment* attached = lease ? Leases(keys.keys()).first_of(lease) : nullptr;
+    const Attachment* attached = lease ? first_unheld(lease, keys.keys()) : nullptr;
     if (attached == nullptr) {
+      if (lease && Leases(keys.keys()).first_of(lease) != nullptr) return removed;
       keys.remove(ns, key);
       return removed + 1;
     }
@@ -48,11 +61,28 @@ std::vector<std::string> due_namespaces(const Keys& keys, size_t count_max) {
   return names;
 }
 
-// Leases get equal parts. Returns how many of `count_max` are left.
-size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys) {
+// Ends a lease of lease_ends.h if it can. Returns how many of `left` that takes. One that has more keys is
+// passed over, so that it delays no other; but an entry that has no other purpose ends one of those too.
+size_t end_expired_lease(LeaseId id, size_t left, bool& may_exceed, Transaction& keys) {
+  const size_t count = Leases(keys.keys()).count_keys(id);
+  const bool fits = count < left && count <= deleted_per_step();
+  if ((!fits && !may_exceed) || !can_end_lease(id, keys.keys(), keys.may_continue())) return 0;
+  may_exceed = may_exceed && fits;
+  end_lease_with_keys(id, keys);
+  return fits ? count + 1 : 0;
+}
+
+// Leases that end in steps get equal parts. Returns how many of `count_max` are left.
+size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys, bool may_exceed = false) {
   const std::vector<Item> expired = expired_in(ns, count_max, keys.keys());
   size_t left = count_max;
-  for (const Item& item : expired) left -= remove_key(ns, item.key(), count_max / expired.size(), keys);
+  for (auto item = expired.begin(); item != expired.end() && left > 0; ++item) {
+    if (ns == kLeaseNamespace && StoredLease::of(item->view().value).ends_by_entry) {
+      left -= end_expired_lease(lease_id(item->key()).value_or(LeaseId{}), left, may_exceed, keys);
+    } else {
+      left -= remove_key(ns, item->key(), std::min(left, count_max / expired.size()), keys);
+    }
+  }
   return left;
 }
 
@@ -73,11 +103,22 @@ void remove_expired(Transaction& keys) {
   keys.commit();
 }
 
+void end_oldest_expired_lease(Transaction& keys) {
+  for (const Item& item :
+       expired_in(std::string(kLeaseNamespace), limits::kKeysExpiredPerApplyMax, keys.keys())) {
+    const LeaseId id = lease_id(item.key()).value_or(LeaseId{});
+    if (StoredLease::of(item.view().value).ends_by_entry &&
+        can_end_lease(id, keys.keys(), keys.may_continue()))
+      return end_lease_with_keys(id, keys);
+  }
+}
+
 void tidy_up(Transaction& keys) {
   keys.reap(limits::kElementsReapedPerApplyMax);
   const std::vector<std::string> due = due_namespaces(keys.keys(), limits::kKeysExpiredPerApplyMax);
   for (const std::string& ns : due) {
-    const size_t left = remove_some(ns, limits::kKeysSweptPerApplyMax / due.size(), keys);
+    if (keys.keys().is_held(ns)) continue;  // by a lease that has just ended
+    const size_t left = remove_some(ns, limits::kKeysSweptPerApplyMax / due.size(), keys, true);
     keys.commit();
     if (keys.keys().space(ns).clearing) {
       keys.sweep(ns, left);

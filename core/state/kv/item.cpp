@@ -14,10 +14,10 @@ namespace {
 
 // These take one byte.
 // The first ones are those of the ValueTypes.
-constexpr std::array<std::string_view, 8> kUsualTypes{
-    "application/octet-stream",  "application/x-redis-hash", "application/x-redis-set",
-    "application/x-redis-list",  "application/x-redis-zset", "application/x-redis-stream",
-    "text/plain; charset=utf-8", "application/json"};
+constexpr std::array<std::string_view, 9> kUsualTypes{
+    "application/octet-stream",   "application/x-redis-hash",  "application/x-redis-set",
+    "application/x-redis-list",   "application/x-redis-zset",  "application/x-redis-stream",
+    "application/x-redis-string", "text/plain; charset=utf-8", "application/json"};
 
 // Like Writer::varint(), in memory that is known to have room.
 char* put_number(char* at, uint64_t number) {

@@ -17,8 +17,16 @@
 namespace patronus {
 
 // What the value of a key is. The numbers are permanent, and rows have room for 16.
-enum class ValueType : uint8_t { kBytes = 0, kHash = 1, kSet = 2, kList = 3, kSortedSet = 4, kStream = 5 };
-inline constexpr ValueType kLastValueType = ValueType::kStream;
+enum class ValueType : uint8_t {
+  kBytes = 0,
+  kHash = 1,
+  kSet = 2,
+  kList = 3,
+  kSortedSet = 4,
+  kStream = 5,
+  kLongString = 6,  // a collection of its parts (long_string.h)
+};
+inline constexpr ValueType kLastValueType = ValueType::kLongString;
 // What clients of HTTP see as the type of a collection; for kBytes, of a value that was given none.
 [[nodiscard]] std::string_view content_type_of(ValueType type);
 
@@ -43,6 +51,8 @@ struct KeyView {
   void set_value(const Blob& bytes);
   void share_value_of(const KeyView& other);
   [[nodiscard]] bool is_collection() const { return type != ValueType::kBytes; }
+  // To Redis clients.
+  [[nodiscard]] bool is_string() const { return type == ValueType::kBytes || type == ValueType::kLongString; }
   // What is stored: the value, or the head. The type is set before.
   [[nodiscard]] std::string_view stored() const { return is_collection() ? head : value; }
   void set_stored(std::string_view bytes) { (is_collection() ? head : value) = bytes; }

@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/types.h"
+#include "core/state/kv/limits.h"
 
 namespace patronus {
 
@@ -159,6 +160,18 @@ struct BatchStep {
 inline constexpr size_t kCompareBytesMin = 22;
 inline constexpr size_t kBatchStepBytesMin = 40;
 
+// A list of a batch, whose elements take at least `bytes_each`.
+void serialize_batch_list(auto& ar, auto& list, size_t bytes_each) {
+  ar(list, ar.has(protocol::kLargeBatches) ? limits::kWideBatchOpsMax : limits::kBatchOpsMax, bytes_each);
+  size_t count = 0;
+  if constexpr (requires { list.has_value(); }) {
+    count = list ? list->size() : 0;
+  } else {
+    count = list.size();
+  }
+  if (count > limits::kBatchOpsMax) ar.needs(protocol::kLargeBatches);
+}
+
 // A condition within a batch.
 struct BatchBranch {
   std::vector<Compare> compare;
@@ -166,9 +179,9 @@ struct BatchBranch {
   std::vector<BatchStep> otherwise;
 
   void serialize(auto& ar) {
-    ar(compare, limits::kBatchOpsMax, kCompareBytesMin);
-    ar(then, limits::kBatchOpsMax, kBatchStepBytesMin);
-    ar(otherwise, limits::kBatchOpsMax, kBatchStepBytesMin);
+    serialize_batch_list(ar, compare, kCompareBytesMin);
+    serialize_batch_list(ar, then, kBatchStepBytesMin);
+    serialize_batch_list(ar, otherwise, kBatchStepBytesMin);
   }
   friend bool operator==(const BatchBranch&, const BatchBranch&) = default;
 };
@@ -185,10 +198,10 @@ struct BatchOp {
 
   void serialize(auto& ar) {
     ar(ns, limits::kNamespaceBytesMax);
-    ar(compare, limits::kBatchOpsMax, kCompareBytesMin);
-    ar(then, limits::kBatchOpsMax, kBatchStepBytesMin);
-    ar(otherwise, limits::kBatchOpsMax, kBatchStepBytesMin);
-    ar(branches, limits::kBatchOpsMax, 12);
+    serialize_batch_list(ar, compare, kCompareBytesMin);
+    serialize_batch_list(ar, then, kBatchStepBytesMin);
+    serialize_batch_list(ar, otherwise, kBatchStepBytesMin);
+    serialize_batch_list(ar, branches, 12);
     if (ns == kConfigNamespace || ns == kGroupNamespace || ns == kSettingsNamespace)
       ar.needs(protocol::kNamespaces);
     if (ns == kApplicationNamespace) ar.needs(protocol::kApplications);

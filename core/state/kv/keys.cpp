@@ -5,6 +5,7 @@
 #include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/accounts/api_token.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/leases.h"
 #include "core/state/quota.h"
@@ -44,8 +45,35 @@ bool Keys::is_visible(const Space& space, const KeyView& one) const {
   if (space.is_cleared(one) && !MUTANT(kClearOnlyInSteps)) return false;
   if (MUTANT(kKeepExpired)) return true;
   const int64_t early_ms = MUTANT(kExpireEarly) ? 1'000 : 0;
-  if (one.expires_lease_ms != 0 && one.expires_lease_ms - early_ms <= lease_ms_) return false;
+  const int64_t now_ms = space.hold ? space.hold->lease_ms : lease_ms_;
+  // A script has run before its long write began, and its keys expire by that earlier time.
+  const bool is_holders = space.hold && one.mod_revision == space.hold->revision;
+  if (one.expires_lease_ms != 0 && one.expires_lease_ms - early_ms <= now_ms && !is_holders)
+    return &space == &this->space(kLeaseNamespace) && StoredLease::of(one.value).ends_by_entry;
+  if (one.lease && space.hold) {
+    // Only a lease that lives is changed, also by its end.
+    const KeyView lease = find(kLeaseNamespace, to_hex(one.lease.value)).value_or(KeyView{});
+    return lease.expires_lease_ms > now_ms || lease.mod_revision > space.hold->revision ||
+           StoredLease::of(lease.value).ends_by_entry;
+  }
   return !one.lease || Leases(*this).lives(one.lease) || MUTANT(kKeepKeysOfLeases);
+}
+
+std::string_view Keys::held_database_of(std::string_view first) const {
+  for (auto at = holds_.lower_bound(first); at != holds_.end() && at->first.starts_with(first); ++at) {
+    for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
+      if (at->first == redis_database(first, database)) return at->first;
+    }
+  }
+  return {};
+}
+
+void Keys::set_hold(const std::string& ns, std::optional<Hold> hold) {
+  hold ? void(holds_.emplace(ns, *hold)) : void(holds_.erase(ns));
+  const auto space = spaces_.find(ns);
+  if (space == spaces_.end()) return;
+  space->second.hold = hold;
+  settle(space);
 }
 
 bool Keys::for_each(std::string_view ns, const KeyRange& range, size_t looked_max,
@@ -103,6 +131,7 @@ Keys::Spaces::iterator Keys::make_space(std::string_view ns) {
   if (at != spaces_.end() && at->first == ns) return at;
   const auto made = spaces_.emplace_hint(at, ns, Space{});
   made->second.keeps_ages = evicts_oldest(ns);
+  if (const auto held = holds_.find(ns); held != holds_.end()) made->second.hold = held->second;
   return made;
 }
 
@@ -269,6 +298,7 @@ void Keys::update_due(std::string_view ns, Space& keys, bool is_full) {
   const bool must_evict = eviction == Eviction::kOldest ? keys.items.size() > keys.leased_count
                                                         : eviction == Eviction::kExpiring && due != 0;
   if (keys.clearing || must_evict) due = 1;
+  if (keys.hold) due = 0;
   if (due == keys.due_lease_ms) return;
   due_.erase({keys.due_lease_ms, std::string(ns)});
   if (due != 0) due_.emplace(due, ns);

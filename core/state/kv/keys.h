@@ -1,6 +1,6 @@
-// The keys of clients and of the system, with their values. A key may expire, belong to a lease that ends, or
-// be in a namespace that is cleared: from then on nobody sees it, and later entries remove it (expiry.cpp).
-// Leases and locks are keys too (leases.h). Only a Transaction changes them.
+// The keys of clients and of the system, with their values. A key may expire, or be in a namespace that is
+// cleared: from then on nobody sees it, and later entries remove it (expiry.cpp). It may also end with a
+// lease (lease_ends.h). Leases and locks are keys too (leases.h). Only a Transaction changes them.
 #pragma once
 
 #include <algorithm>
@@ -28,6 +28,12 @@
 #include "core/state/rights/registry.h"
 
 namespace patronus {
+
+// A long write has a namespace to itself, whose time stands still meanwhile (core/state/long_writes).
+struct Hold {
+  Index revision;  // of its first entry
+  int64_t lease_ms = 0;
+};
 
 // The keys of one namespace, including those that nobody sees any more.
 struct Space {
@@ -59,6 +65,7 @@ struct Space {
   size_t cleared_count = 0;  // items that wait to be removed, and their bytes
   size_t cleared_bytes = 0;
   int64_t due_lease_ms = 0;  // from when on it has something to remove; 0: never
+  std::optional<Hold> hold;
 
   [[nodiscard]] bool is_cleared(const KeyView& one) const {
     return clearing && one.mod_revision <= clearing->revision;
@@ -118,6 +125,12 @@ class Keys : public CustomComponent {
   const Due& due() const { return due_; }
   bool is_visible(const Space& space, const KeyView& one) const;
 
+  // Nobody else may read or write a namespace while it is held.
+  const Registry::ByName<Hold>& holds() const { return holds_; }
+  bool is_held(std::string_view ns) const { return !holds_.empty() && holds_.contains(ns); }
+  // One of the Redis databases with this first namespace that is held; empty if none is.
+  std::string_view held_database_of(std::string_view first) const;
+
   // Without those of cleared namespaces.
   size_t count() const { return count_ - cleared_count_; }
   size_t count(std::string_view ns) const { return space(ns).count(); }
@@ -160,6 +173,7 @@ class Keys : public CustomComponent {
   void load_base(const Base& base) { expire(base.stamp); }
   [[nodiscard]] std::optional<std::string> load_row(std::string_view key, std::string_view value,
                                                     const Loading& how);
+  [[nodiscard]] std::optional<std::string> fault() const { return elements_.fault(); }
   // Builds the indexes once all rows are loaded.
   void finish_loading();
   // Tracks the keys of access_keys.h for the dashboard's database; nullopt while they aren't copied.
@@ -210,6 +224,7 @@ class Keys : public CustomComponent {
   // Begins or continues to clear a namespace. It ends when nothing is left to remove. `later`: all its keys
   // that are newer than a clearing that begins.
   void set_clearing(std::string_view ns, const Clearing& clearing, const std::vector<KeyView>& later = {});
+  void set_hold(const std::string& ns, std::optional<Hold> hold);
   // True if another key has the row that this one would get.
   bool is_row_taken(std::string_view ns, std::string_view key) const;
 
@@ -242,6 +257,7 @@ class Keys : public CustomComponent {
   Elements elements_;
   Attachments attachments_;
   Due due_;
+  Registry::ByName<Hold> holds_;
   Registry::ByName<std::string> unordered_;  // namespaces, from this key on
   Registry registry_;
   std::optional<RowFeed> access_feed_;

@@ -99,7 +99,8 @@ std::optional<StagedCollections> staged_collections(const Staging& staging, Work
       if (row->ns != kStagedElements) continue;
       const ElementName name = ElementName::of(row->key);
       const auto type = types.find(name.collection);
-      if (type == types.end() || !all[name.collection].add_row(type->second, {name.name, row->value}))
+      if (type == types.end() ||
+          !all[name.collection].add_row(type->second, {name.name, row->value}, protocol::kCollections))
         return std::nullopt;
     }
   }

@@ -127,6 +127,10 @@ struct LeaseScope {
 struct StoredLease {
   Lease lease;
   std::optional<LeaseScope> scope = {};  // none for those of version 1, and the system's own
+  // It lives beyond its time until an entry ends it (lease_ends.h). Set when a lease is granted or renewed
+  // from protocol::kLargeBatches on, so that the upgrade brings no lease back that has ended. It is encoded
+  // as a last byte, since a scope has more than one.
+  bool ends_by_entry = false;
 
   [[nodiscard]] std::string encoded() const;
   [[nodiscard]] static StoredLease of(std::string_view bytes);

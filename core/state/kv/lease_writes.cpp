@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/kv/lease_ends.h"
 #include "core/state/kv/leases.h"
 #include "core/state/kv/lock_place.h"
 #include "core/state/kv/writes.h"
@@ -43,7 +44,7 @@ std::optional<StoredLease> stored_lease(LeaseId id, const Transaction& keys) {
 
 // An ended lease keeps its id until all its keys are deleted.
 bool is_taken(LeaseId id, const Transaction& keys) {
-  return keys.keys().find(kLeaseNamespace, to_hex(id.value)).has_value();
+  return keys.keys().find(kLeaseNamespace, to_hex(id.value)) || Leases(keys.keys()).first_of(id) != nullptr;
 }
 
 StoredLease new_lease(const Lease& lease, const Transaction& keys) {
@@ -66,13 +67,16 @@ std::optional<WriteResult> lack_of_room(std::string_view owner, const Transactio
 }
 
 // Creates or renews the lease. It ends after `left_ms`.
-void set_lease(LeaseId id, const StoredLease& stored, int64_t left_ms, Transaction& keys) {
+void set_lease(LeaseId id, StoredLease stored, int64_t left_ms, Transaction& keys) {
+  stored.ends_by_entry = keys.terms().version >= protocol::kLargeBatches;
   keys.put(kLeaseNamespace, {to_hex(id.value), stored.encoded(), "", keys.keys().lease_ms() + left_ms});
 }
 
-// Readers stop seeing the lease's keys at once. Each entry deletes a limited number of them.
+// Below protocol::kLargeBatches, readers stop seeing the lease's keys at once, and each entry deletes a
+// limited number of them.
 void end_lease(LeaseId id, const StoredLease& stored, Transaction& keys) {
   if (Leases(keys.keys()).first_of(id) == nullptr) return keys.remove(kLeaseNamespace, to_hex(id.value));
+  if (keys.terms().version >= protocol::kLargeBatches) return end_lease_with_keys(id, keys);
   set_lease(id, stored, 0, keys);
   remove_expired(keys);
 }

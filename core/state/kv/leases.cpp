@@ -1,5 +1,7 @@
 #include "core/state/kv/leases.h"
 
+#include <algorithm>
+
 #include "core/base/archive.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -29,12 +31,15 @@ std::optional<LeaseId> lease_id(std::string_view text) {
   return id && text.size() == 16 ? std::optional(id) : std::nullopt;
 }
 
-std::string StoredLease::encoded() const { return serialized(lease) + (scope ? serialized(*scope) : ""); }
+std::string StoredLease::encoded() const {
+  return serialized(lease) + (scope ? serialized(*scope) : "") + (ends_by_entry ? "\x01" : "");
+}
 
 StoredLease StoredLease::of(std::string_view bytes) {
   Reader in(bytes);
   StoredLease stored{decode<Lease>(in)};
-  if (in.remaining() > 0) stored.scope = decode<LeaseScope>(in);
+  if (in.remaining() > 1) stored.scope = decode<LeaseScope>(in);
+  if (in.remaining() == 1) stored.ends_by_entry = in.u8() == 1;
   return in.done() ? stored : StoredLease{};
 }
 
@@ -44,7 +49,8 @@ std::optional<LeaseView> Leases::lease(LeaseId id) const {
   const std::optional<KeyView> one = keys_.get(kLeaseNamespace, to_hex(id.value));
   if (!one) return std::nullopt;
   StoredLease stored = StoredLease::of(one->value);
-  return LeaseView{stored.lease.ttl_ms, one->expires_lease_ms, std::move(stored.scope)};
+  return LeaseView{stored.lease.ttl_ms, std::max(one->expires_lease_ms, keys_.lease_ms()),
+                   std::move(stored.scope)};
 }
 
 std::vector<LeaseId> Leases::all() const {
@@ -59,12 +65,20 @@ std::vector<LeaseId> Leases::all() const {
 int64_t Leases::end_of(const KeyView& one) const {
   const std::optional<KeyView> own =
       one.lease ? keys_.get(kLeaseNamespace, to_hex(one.lease.value)) : std::nullopt;
-  return own.value_or(one).expires_lease_ms;
+  return own ? std::max(own->expires_lease_ms, keys_.lease_ms()) : one.expires_lease_ms;
 }
 
 const Attachment* Leases::first_of(LeaseId id) const {
   const auto first = keys_.attachments().lower_bound({id, "", ""});
   return first == keys_.attachments().end() || first->item.view().lease != id ? nullptr : &*first;
+}
+
+size_t Leases::count_keys(LeaseId id) const {
+  const Keys::Attachments& all = keys_.attachments();
+  keys_.meter().add(limits::kRedisChangeWork);
+  // No namespace has such a name.
+  return all.count_before(all.lower_bound({id, "\xff", ""})) -
+         all.count_before(all.lower_bound({id, "", ""}));
 }
 
 std::vector<std::string> Leases::keys_of(LeaseId id, std::string_view ns, size_t count_max) const {

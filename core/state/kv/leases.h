@@ -40,6 +40,8 @@ class Leases {
   [[nodiscard]] std::vector<std::string> keys_of(LeaseId id, std::string_view ns, size_t count_max) const;
   // The first key that belongs to the lease, also if the lease has ended. Null if there is none.
   [[nodiscard]] const Attachment* first_of(LeaseId id) const;
+  // How many keys and places in the queues of locks belong to it.
+  [[nodiscard]] size_t count_keys(LeaseId id) const;
   // True if the principal may write the namespaces of all keys and locks that end with the lease, or with
   // `only_private` those that are private.
   [[nodiscard]] bool may_delete_all(const Principal& who, LeaseId id, bool only_private) const;

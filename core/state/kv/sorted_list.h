@@ -31,6 +31,13 @@ class SortedList {
       leave_end_of_leaf();
       return *this;
     }
+    Position& operator--() {
+      auto& [at, leaf, branch] = path_;
+      if (at == 0 && leaf == 0) leaf = (*top_)[--branch].size();
+      if (at == 0) at = (*top_)[branch][--leaf].size();
+      --at;
+      return *this;
+    }
     friend bool operator==(const Position& a, const Position& b) {
       return a.path_[2] == b.path_[2] && a.path_[1] == b.path_[1] && a.path_[0] == b.path_[0];
     }
@@ -73,6 +80,14 @@ class SortedList {
     const size_t branch = skip_in(top_);
     const size_t leaf = skip_in(top_[branch]);
     return {top_, {count, leaf, branch}};
+  }
+  // How many elements are before the position.
+  [[nodiscard]] size_t count_before(const Position& position) const {
+    const auto& [at, leaf, branch] = position.path_;
+    size_t count = at;
+    for (size_t i = 0; i < branch; ++i) count += top_[i].count();
+    for (size_t i = 0; i < leaf; ++i) count += top_[branch][i].count();
+    return count;
   }
   [[nodiscard]] Found search(const Key& key) const {
     Found found{begin()};

@@ -89,7 +89,9 @@ std::optional<WriteResult> Transaction::make_room(std::string_view ns, Share sha
   // One that is above its quota, which was lowered, must only not grow.
   const auto namespace_lacks = [&]() -> size_t {
     if (!quota || MUTANT(kIgnoreNamespaceQuota)) return 0;
-    const Share own = share == Share::kEdits ? Share::kOrdinary : share;
+    const Share own = share == Share::kEdits        ? Share::kOrdinary
+                      : share == Share::kDeliveries ? Share::kLeased
+                                                    : share;
     const size_t used = keys_.used_bytes(MUTANT(kQuotaForEachDatabase) ? Budget{ns} : budget);
     const size_t excess = growth(Room::of(0, *quota, terms_.version).left_for(own), used);
     return excess == 0 ? 0 : std::min(excess, growth_of(budget));
@@ -130,6 +132,7 @@ void Transaction::commit() {
                               std::string(step.event), step.event == kEvictedEvent ? 'e' : 'x'});
     }
     has_changed_keys_ = true;
+    log_.feed().add(step.ns, step.after ? step.after : step.before, step.event.empty());
     if (!step.after && MUTANT(kForgetDeletion)) continue;
     log_.add(step.ns, {terms_.at, std::move(step.before), std::move(step.after)}, keys_.registry(),
              step.before_hash);
@@ -149,6 +152,16 @@ void Transaction::roll_back() {
   for (; !replaced_.empty(); replaced_.pop_back())
     keys_.elements_.exchange(replaced_.back().first, std::move(replaced_.back().second), keys_.meter());
   has_clash_ = false;
+}
+
+void Transaction::continue_with(std::vector<std::string> namespaces, std::unique_ptr<LongJob> job) {
+  PATRONUS_ASSERT(may_continue(), "a command begins one long write at most");
+  for (const std::string& ns : namespaces) keys_.set_hold(ns, Hold{terms_.at, keys_.lease_ms()});
+  *terms_.begun = {std::move(namespaces), std::move(job)};
+}
+
+void Transaction::release(std::span<const std::string> namespaces) {
+  for (const std::string& ns : namespaces) keys_.set_hold(ns, std::nullopt);
 }
 
 void Transaction::end_history(std::string_view ns) {
@@ -173,7 +186,8 @@ void Transaction::clear(std::string_view ns) {
 
 void Transaction::clear_earlier(std::string_view ns, const std::vector<KeyView>& later) {
   PATRONUS_ASSERT(steps_.empty(), "the history ends after all earlier changes");
-  if (keys_.count(ns) == later.size()) return;
+  // Redis invalidates all keys also if it has none.
+  if (keys_.count(ns) == later.size()) return log_.feed().add_all_keys(ns);
   keys_.set_clearing(ns, {terms_.at.prev(), ""}, later);
   end_history(ns);
 }

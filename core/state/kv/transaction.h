@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,7 @@
 #include "core/base/protocol.h"
 #include "core/state/history/change_log.h"
 #include "core/state/kv/keys.h"
+#include "core/state/kv/long_job.h"
 #include "core/state/news.h"
 #include "core/state/quota.h"
 #include "core/state/result.h"
@@ -35,6 +37,7 @@ struct Terms {
   std::vector<News>* news = nullptr;  // gets what subscribers are told
   // Removes an expired key of kHoldersNamespace with what it has held. Returns how many steps it has taken.
   size_t (*remove_holder)(std::string_view key, size_t count_max, Transaction& keys) = nullptr;
+  BegunJob* begun = nullptr;  // for continue_with(); only a command has it
 };
 
 class Transaction {
@@ -51,6 +54,7 @@ class Transaction {
 
   [[nodiscard]] const Keys& keys() const { return keys_; }
   [[nodiscard]] const Terms& terms() const { return terms_; }
+  [[nodiscard]] const KeyFeed& feed() const { return log_.feed(); }
   // When something ends that lasts so long; 0 for 0, which is never.
   [[nodiscard]] int64_t expiry_after(int64_t ttl_ms) const {
     return ttl_ms == 0 ? 0 : keys_.lease_ms() + ttl_ms;
@@ -81,6 +85,16 @@ class Transaction {
   void roll_back();
   // True if committed changes are in a namespace of clients.
   [[nodiscard]] bool has_changed_keys() const { return has_changed_keys_; }
+
+  // Makes the operation a long write: the job goes on in later entries, and holds these namespaces meanwhile.
+  // None of them may be held already, so the operation must be one that Store::holds_back() knows.
+  void continue_with(std::vector<std::string> namespaces, std::unique_ptr<LongJob> job);
+  // False while no further long write may begin.
+  [[nodiscard]] bool may_continue() const { return terms_.begun != nullptr && !terms_.begun->job; }
+  // For a long write, before it commits: watches get all its changes there, also if the history doesn't hold
+  // them.
+  void keep_changes(std::string_view ns) { log_.kept().begin(ns, terms_.at, log_.of(ns), keys_.meter()); }
+  void release(std::span<const std::string> namespaces);
 
   // Removes keys by the budget's rule until `bytes` are free, but at most `count_max`, and none that this
   // entry has written. Returns how many.

@@ -16,7 +16,7 @@ namespace {
 // Of the whole allocation, since allocators round anything above a power of two up by much.
 constexpr size_t kLeafBytes = 2'048;
 constexpr size_t kChildrenMax = 32;
-// A node is split after nine splits of its children or more, so 2^64 changes make no higher tree.
+// A node is split after five splits of its children or more, so 10^14 changes make no higher tree.
 constexpr size_t kHeightMax = 21;
 
 struct Sought {
@@ -69,7 +69,7 @@ Place place_of(const Node& leaf, const Sought& sought) {
 
 // The nodes that take the place of one, held by whoever has this.
 struct Successors {
-  std::array<Child, 2> all = {};
+  std::array<Child, 3> all = {};
   size_t size = 0;
 
   [[nodiscard]] static Successors one(Node* node) {
@@ -82,6 +82,18 @@ struct Successors {
     release(node);
     return parts;
   }
+  // The entry gets a leaf of its own, in the place of the items from `first` to before `end`.
+  [[nodiscard]] static Successors around(Node& leaf, size_t first, size_t end, const Tree::Entry& entry) {
+    Successors made;
+    const auto keep = [&](size_t from, size_t to) {
+      if (from == to) return;
+      made.all[made.size++] = as_child(to - from == leaf.size ? hold(leaf) : part_of(leaf, from, to));
+    };
+    keep(0, first);
+    made.all[made.size++] = as_child(leaf_of(entry));
+    keep(end, leaf.size);
+    return made;
+  }
   [[nodiscard]] std::span<const Child> children() const { return {all.data(), size}; }
 };
 
@@ -93,6 +105,9 @@ struct Edit {
   size_t freed = 0;  // bytes of the entry that was there
 };
 
+// An entry that is larger than a leaf is always alone in one, so that no change of another entry copies it.
+bool has_large_entry(const Node& leaf) { return leaf.size == 1 && leaf.entry_bytes > kLeafBytes; }
+
 // `is_first`: it is the tree's first leaf.
 Successors edit_leaf(Node& leaf, Edit& edit, bool is_first) {
   const auto [rank, is_found] = place_of(leaf, edit.sought);
@@ -101,7 +116,10 @@ Successors edit_leaf(Node& leaf, Edit& edit, bool is_first) {
   edit.changes = true;
   if (old) edit.freed = edit.sought.key.size() + old->size();
   const Tree::Entry entry{edit.sought.key, edit.value.value_or(std::string_view())};
-  Node* made = with_entry(leaf, rank, is_found ? rank + 1 : rank, edit.value ? &entry : nullptr);
+  const size_t end = is_found ? rank + 1 : rank;
+  if (edit.value && (bytes_of(entry) > kLeafBytes || has_large_entry(leaf)))
+    return Successors::around(leaf, rank, end, entry);
+  Node* made = with_entry(leaf, rank, end, edit.value ? &entry : nullptr);
   if (!edit.value || made->size == 1 || leaf_bytes(made->size, made->entry_bytes) <= kLeafBytes)
     return Successors::one(made);
   // Lists and streams grow at their ends, and fill their leaves.
@@ -125,6 +143,10 @@ Successors edit_node(Node& node, Edit& edit, bool is_first, bool is_own) {
   is_own = is_own && node.holders == 1 && node.twin == nullptr;
   const std::span<Child> children = node.children();
   size_t first = child_for(node, edit.sought);
+  // Otherwise each of many rising keys before a large entry would get a leaf of its own.
+  if (const Node& child = *children[first].node;
+      node.height == 1 && first > 0 && has_large_entry(child) && edit.sought.key < child.key(0))
+    --first;
   size_t end = first + 1;
   Successors below = edit_node(*children[first].node, edit, is_first && first == 0, is_own);
   if (!edit.changes) return below;
@@ -152,11 +174,11 @@ Successors edit_node(Node& node, Edit& edit, bool is_first, bool is_own) {
 Node* root_of(const Successors& top) {
   if (top.size == 0) return nullptr;
   Node* root = top.all[0].node;
-  if (top.size == 2) {
+  if (top.size > 1) {
     PATRONUS_ASSERT(root->height < kHeightMax, "each level takes many times the changes of the one below");
-    root = allocate(static_cast<uint8_t>(root->height + 1), 2, 0);
-    std::ranges::copy(top.all, root->children().begin());
-    root->count = top.all[0].count + top.all[1].count;
+    root = allocate(static_cast<uint8_t>(root->height + 1), top.size, 0);
+    std::ranges::copy(top.children(), root->children().begin());
+    for (const Child& child : top.children()) root->count += child.count;
   }
   while (root->height > 0 && root->size == 1) release(std::exchange(root, hold(*root->children()[0].node)));
   return root;

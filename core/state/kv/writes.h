@@ -23,6 +23,8 @@ WriteResult run(const ClearOp& op, Transaction& keys);
 WriteResult run(const CompactOp& op, Transaction& keys);
 // batches.cpp
 WriteResult run(const BatchOp& op, Transaction& keys);
+// False if it certainly begins no long write.
+[[nodiscard]] bool may_be_long(const BatchOp& op, const Keys& keys, protocol::Version version);
 // core/state/version_one/edits.cpp
 WriteResult run(const EditOp& op, Transaction& keys);
 // lease_writes.cpp
@@ -32,7 +34,10 @@ void skip_lost_tokens(Transaction& keys);
 
 // expiry.cpp: removes some of the keys that have expired, or whose lease has ended.
 void remove_expired(Transaction& keys);
-// Removes more of them, keys of namespaces that are cleared or above their quota, and deleted collections.
+// Ends one expired lease of lease_ends.h, however many keys it has, if there is one that can end.
+void end_oldest_expired_lease(Transaction& keys);
+// Removes more expired keys, keys of namespaces that are cleared or above their quota, and deleted
+// collections.
 void tidy_up(Transaction& keys);
 
 // keys_restore.cpp: the staged collections by their staged ids; nullopt if their rows don't fit their keys.

@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
 #include "core/state/kv/leases.h"
+#include "core/state/kv/stream_rows.h"
 #include "core/state/redis/holdings.h"
 
 namespace patronus::redis {
@@ -71,7 +72,7 @@ void Call::run(Words words) {
   words_ = words;
   command_ = find_command(words);
   spend(limits::kRedisFindWork + words.size());
-  if (command_ == nullptr || command_->since > context.version) fail(unknown_command(words));
+  if (command_ == nullptr || command_->since > context.version) fail(unknown_command(words, context.version));
   if (!command_->takes(words.size())) fail(wrong_word_count(command_->name));
   if (command_->has(kReads) || command_->has(kWrites)) {
     ns_ = space(command_->has(kShared) ? 0 : context.database,
@@ -110,6 +111,8 @@ int64_t Call::database(size_t at) const {
 bool Call::permits(std::string_view ns, Action action) const {
   if (ns == context.open_space) return !ns.empty();
   if (!keys.has_state()) throw NeedsState{};
+  if (const FixedRights* rights = context.fixed_rights)
+    return std::ranges::count(action == Action::kRead ? rights->readable : rights->writable, ns) > 0;
   if (namespace_fault(ns)) return false;
   return !context.who || keys.state().registry().permits(*context.who, action, ns) ||
          (context.is_in_log && MUTANT(kNoGrantCheckAtApply));
@@ -125,13 +128,9 @@ Value Call::find(std::string_view ns, std::string_view key) {
   spend(limits::kRedisFindWork, key.size());
   Value value = key.empty() ? Value() : keys.find(ns, key);
   ++(value ? hits_ : misses_);
+  if (context.notes_reads && command_ != nullptr && !command_->has(kWrites) && ns == ns_ && !key_fault(key))
+    reads.push_back({static_cast<uint8_t>(context.database), std::string(key)});
   return value;
-}
-
-Item Call::find_string(std::string_view key) {
-  Value value = find(key);
-  if (value && value.item.view().is_collection()) fail(kWrongType);
-  return std::move(value.item);
 }
 
 Object Call::open(std::string_view key, ValueType type, Value value) {
@@ -140,6 +139,11 @@ Object Call::open(std::string_view key, ValueType type, Value value) {
   if (one.type != type) fail(kWrongType);
   return {key,      type, true, CollectionHead::of(one.head), std::move(value.elements), one.expires_lease_ms,
           one.lease};
+}
+
+size_t Call::length(const Object& object) const {
+  return context.version >= protocol::kConsumerGroups ? length_of(object.type, object.elements)
+                                                      : object.size();
 }
 
 int64_t Call::end_of(const KeyView& one) const {
@@ -170,7 +174,7 @@ void Call::save(Object& object, std::string_view event) {
     erase(object.key);
   } else {
     if (object.head.id == 0) object.head.id = keys.new_collection_id();
-    object.head.size = object.size();
+    object.head.size = length(object);
     object.head.bytes = object.elements.cost();
     const std::string head = object.head.encoded();
     spend(kStoreWork);
@@ -182,7 +186,7 @@ void Call::save(Object& object, std::string_view event) {
          .head = head},
         object.elements);
   }
-  notify(kEventGroups[static_cast<size_t>(object.type)], event, object.key);
+  if (!event.empty()) notify(kEventGroups[static_cast<size_t>(object.type)], event, object.key);
   if (ends) notify('g', "del", object.key);
 }
 
@@ -222,16 +226,16 @@ void Call::text(std::string_view bytes) {
 size_t Call::random_below(size_t bound) {
   // Only the leader knows which numbers earlier commands have drawn.
   if (!keys.has_state()) throw NeedsState{};
-  if (!random_) random_.emplace(context.seed);
-  return random_->next() % bound;
+  if (!random) random.emplace(context.seed);
+  return random->next() % bound;
 }
 
-bool Call::has_turn(const Object& object) {
-  if (object.empty()) return false;
+bool Call::has_turn(std::string_view queue, size_t clients) {
+  if (clients == 0) return false;
   if (!context.waiter || context.waiter->overtakes || MUTANT(kPopOutOfTurn)) return true;
-  const std::vector<Waiter> first = first_waiters(keys.state(), ns_, object.key, object.size());
+  const std::vector<Waiter> first = first_waiters(keys.state(), ns_, queue, clients);
   spend(first.size() * limits::kRedisFindWork);
-  return first.size() < object.size() || std::ranges::find(first, *context.waiter) != first.end();
+  return first.size() < clients || std::ranges::find(first, *context.waiter) != first.end();
 }
 
 Object Call::open_to_pop(std::string_view key, ValueType type) {

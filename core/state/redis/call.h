@@ -31,6 +31,12 @@ inline constexpr std::string_view kNoFloat = "ERR value is not a valid float";
 inline constexpr std::string_view kNotPositive = "ERR value is out of range, must be positive";
 inline constexpr std::string_view kNoSuchKey = "ERR no such key";
 
+// The databases that a caller could use when its long write began.
+struct FixedRights {
+  std::vector<std::string> readable;
+  std::vector<std::string> writable;
+};
+
 struct Context {
   std::string_view application;
   std::optional<Principal> who;  // nullopt: the system
@@ -45,6 +51,8 @@ struct Context {
   std::string_view open_space = {};
   protocol::Version version = kSince2;  // of the cluster
   Work work_max = limits::kRedisWorkMax;
+  const FixedRights* fixed_rights = nullptr;  // instead of `who`
+  bool notes_reads = false;                   // in Call::reads
 };
 
 // A collection that a command has opened. It changes its own copy, and saves it.
@@ -89,8 +97,9 @@ class Call {
   // How many keys the commands have looked up with and without success.
   [[nodiscard]] uint32_t hits() const { return hits_; }
   [[nodiscard]] uint32_t misses() const { return misses_; }
-  // True if any command had the flag kAdds.
+  // True if any command had the flag kAdds, or has called count_as_adding().
   [[nodiscard]] bool adds() const { return adds_; }
+  void count_as_adding() { adds_ = true; }
 
   // The words. Those that read a number fail if it is none.
   [[nodiscard]] std::string_view operator[](size_t at) const { return words_[at]; }
@@ -115,9 +124,10 @@ class Call {
   [[nodiscard]] Value find(std::string_view key) { return find(ns_, key); }
   [[nodiscard]] Value find(std::string_view ns, std::string_view key);
   // These fail if the key has another type.
-  [[nodiscard]] Item find_string(std::string_view key);
   [[nodiscard]] Object open(std::string_view key, ValueType type) { return open(key, type, find(key)); }
   [[nodiscard]] static Object open(std::string_view key, ValueType type, Value value);
+  // Its size for clients: a stream also has the rows of its consumer groups.
+  [[nodiscard]] size_t length(const Object& object) const;
   // When the key expires or its lease ends, in lease time; 0: never.
   [[nodiscard]] int64_t end_of(const KeyView& one) const;
 
@@ -125,7 +135,8 @@ class Call {
   void put(const KeyView& content, Collection elements = {}) { put(ns_, content, std::move(elements)); }
   void put(std::string_view ns, const KeyView& content, Collection elements);
   bool erase(std::string_view key);
-  // Stores the collection and tells subscribers. An empty one is deleted, unless it is a stream.
+  // Stores the collection, and tells subscribers if there is an event. An empty one is deleted, unless it is
+  // a stream.
   void save(Object& object, std::string_view event);
   // For the commands that end in STORE: replaces whatever the key has, and returns the size.
   void replace(Object& object, std::string_view event);
@@ -142,7 +153,9 @@ class Call {
   [[nodiscard]] size_t random_below(size_t bound);
 
   // For blocking commands. False if all elements are due to clients that have waited longer.
-  [[nodiscard]] bool has_turn(const Object& object);
+  [[nodiscard]] bool has_turn(const Object& object) { return has_turn(object.key, object.size()); }
+  // The same if there is something for so many of the clients in this queue.
+  [[nodiscard]] bool has_turn(std::string_view queue, size_t clients);
   // Like open(), but one that has waited already passes over keys of other types.
   [[nodiscard]] Object open_to_pop(std::string_view key, ValueType type);
   // There is nothing to pop.
@@ -153,7 +166,9 @@ class Call {
   ReplyWriter out;
   std::optional<Wait> wait;
   std::optional<ScanPlace> scanned;
-  std::string give_back;  // packed: what undoes a blocking pop
+  std::string give_back;         // packed: what undoes a blocking pop
+  std::optional<Random> random;  // once a command has drawn a number
+  std::vector<KeyRead> reads;    // Footprint::reads
 
  private:
   void run(Words words);
@@ -167,7 +182,6 @@ class Call {
   uint32_t hits_ = 0;
   uint32_t misses_ = 0;
   bool adds_ = false;
-  std::optional<Random> random_;
 };
 
 // Fails if it is larger than a value may be.

@@ -34,6 +34,8 @@ bool pattern_matches(Call& c, std::string_view text, std::string_view channel) {
 void publish(Call& c) {
   if (c[1].size() > limits::kRedisChannelBytesMax)
     fail("ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes");
+  if (c[2].size() > limits::kRedisValueBytesMax)
+    fail("ERR a message has at most " + std::to_string(limits::kRedisValueBytesMax) + " bytes");
   const ChannelKind kind = kind_named_in(c.name());
   size_t count = subscribers_of(c, kind, c[1]);
   if (kind == ChannelKind::kChannel) {

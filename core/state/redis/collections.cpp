@@ -5,10 +5,33 @@
 #include <limits>
 #include <set>
 
+#include "core/base/work.h"
+
 namespace patronus::redis {
 namespace {
 
 constexpr int64_t kLargestCount = std::numeric_limits<int64_t>::max();
+
+// `bytes_max` is the limit from protocol::kLargeElements on.
+void check_element(const Call& c, size_t bytes, size_t bytes_max) {
+  if (c.context.version < protocol::kLargeElements) bytes_max = limits::kWideValueBytesMax;
+  if (bytes <= bytes_max) return;
+  fail("ERR string exceeds maximum allowed size (" +
+       std::to_string(std::min(bytes_max, limits::kRedisValueBytesMax)) + " bytes)");
+}
+
+// True if it is more work to copy the elements of these ranks, or all others, than to remove the rest.
+bool is_dearer_to_keep(const Tree& all, Ranks ranks, bool keeps_ranks) {
+  Work kept = 0;
+  const auto add = [&](const Tree::Entry& entry) {
+    kept += limits::kRedisChangeWork + work_of_bytes(entry.key.size() + entry.value.size());
+    return true;
+  };
+  if (keeps_ranks) all.for_each(ranks.first, ranks.end, false, add);
+  if (!keeps_ranks) all.for_each(0, ranks.first, false, add);
+  if (!keeps_ranks) all.for_each(ranks.first + ranks.size(), all.size(), false, add);
+  return 2 * kept > all.size() * limits::kRedisChangeWork + work_of_bytes(all.bytes());
+}
 
 }  // namespace
 
@@ -41,7 +64,9 @@ Tree::Value find_named(Call& c, const Object& object, std::string_view name) {
 }
 
 void put_named(Call& c, Object& object, std::string_view name, std::string_view payload) {
-  check_size(name.size() + payload.size() - std::min(payload.size(), 2 * kScoreBytes));
+  check_element(c, name.size() + payload.size() - std::min(payload.size(), 2 * kScoreBytes),
+                kNamedElementBytesMax);
+  check_element(c, name.size(), limits::kRedisValueBytesMax);
   c.spend(limits::kRedisChangeWork, name.size() + payload.size());
   if (!object.elements.put(name, payload)) fail("ERR another long name in this key has the same hash");
 }
@@ -58,7 +83,8 @@ bool erase_named(Call& c, Object& object, std::string_view name) {
 }
 
 void put_row(Call& c, Object& object, std::string_view name, std::string_view value) {
-  check_size(value.size());
+  check_element(c, value.size(),
+                object.type == ValueType::kList ? limits::kRedisValueBytesMax : kNamedElementBytesMax);
   c.spend(limits::kRedisChangeWork, value.size());
   object.elements.rows.put(name, value);
 }
@@ -68,8 +94,10 @@ void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others) {
   const Tree all = is_sorted_set ? object.elements.by_score : object.elements.rows;
   const size_t removed = removes_others ? all.size() - ranks.size() : ranks.size();
   // What is kept becomes a new collection, and later entries remove the old one.
-  const bool is_rebuilt = removed > all.size() - removed;
+  bool is_rebuilt = removed > all.size() - removed;
   c.expect_changes(is_rebuilt ? all.size() - removed : removed);
+  if (is_rebuilt && c.context.version >= protocol::kLargeElements)
+    is_rebuilt = !is_dearer_to_keep(all, ranks, removes_others);
   if (is_rebuilt) {
     object.elements = {};
     object.head.id = 0;
@@ -172,7 +200,9 @@ std::string decimal_sum(Call& c, std::string_view stored, std::string_view step,
                         std::string_view not_a_number) {
   const auto read = [&](std::string_view text, std::string_view error) {
     std::optional<Decimal> number = Decimal::of(text);
-    if (!number && std::isinf(real_number(text).value_or(0)))
+    // A longer text is no name of infinity, and may have megabytes.
+    const bool is_short = text.size() <= std::string_view("-0xinfinity").size();
+    if (!number && is_short && std::isinf(real_number(text).value_or(0)))
       fail("ERR increment would produce NaN or Infinity");
     if (!number) fail(error);
     return std::move(*number);

@@ -43,7 +43,7 @@ struct MultiPop {
 };
 [[nodiscard]] MultiPop read_multi_pop(const Call& c, size_t at, std::string_view first_end,
                                       std::string_view last_end);
-// How many elements such a command pops: for a waiter, no more than can be held until they are delivered.
+// How many elements such a command pops: for a waiter, one, or as many as a single row could hold.
 [[nodiscard]] size_t count_to_pop(Call& c, const Object& object, const MultiPop& wanted);
 // In milliseconds; 0: for ever.
 [[nodiscard]] int64_t read_timeout(const Call& c, size_t at);

@@ -41,10 +41,13 @@ const std::vector<const CommandInfo*>& by_name() {
   return kAll;
 }
 
-// The first command whose name isn't less; null if there is none.
-const CommandInfo* first_from(std::string_view name) {
-  const auto at = std::ranges::lower_bound(by_name(), name, {}, &CommandInfo::name);
-  return at == by_name().end() ? nullptr : *at;
+bool has_subcommands(const std::string& name, protocol::Version version) {
+  const std::string prefix = name + '|';
+  for (auto at = std::ranges::lower_bound(by_name(), prefix, {}, &CommandInfo::name);
+       at != by_name().end() && (*at)->name.starts_with(prefix); ++at) {
+    if ((*at)->since <= version) return true;
+  }
+  return false;
 }
 
 // A command with the words that name it.
@@ -91,6 +94,12 @@ void tell_time(Call& c) {
   c.out.text(std::to_string(c.context.now.wall_ms % 1'000 * 1'000));
 }
 
+// Scripts get the replies of HELP, so those of a released version can't change.
+std::string_view summary_in(const CommandInfo& command, protocol::Version version) {
+  const bool lacks_groups = command.name == "xinfo|groups" && version < protocol::kConsumerGroups;
+  return lacks_groups ? "Says that there are no consumer groups" : command.summary;
+}
+
 // Errors about subcommands refer to it.
 void list_subcommands(Call& c) {
   const std::string_view prefix = c.name().substr(0, c.name().find('|') + 1);
@@ -98,7 +107,7 @@ void list_subcommands(Call& c) {
   for (const CommandInfo* command : by_name()) {
     if (command->name.starts_with(prefix) && command->since <= c.context.version)
       lines.push_back(std::string(command->name.substr(prefix.size())) + ": " +
-                      std::string(command->summary));
+                      std::string(summary_in(*command, c.context.version)));
   }
   c.out.array(lines.size());
   for (const std::string& line : lines) c.out.simple(line);
@@ -110,6 +119,7 @@ constexpr CommandInfo kConnectionCommands[] = {
     {"object|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
     {"pubsub|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
     {"script|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
+    {"xgroup|help", list_subcommands, 2, 0, kNoKeys, kHelp, protocol::kConsumerGroups},
     {"xinfo|help", list_subcommands, 2, 0, kNoKeys, kHelp, kSince2},
     {"echo", [](Call& c) { c.text(c[1]); }, 2, 0, kNoKeys, "Returns its argument", kSince2},
     {"ping", ping, -1, 0, kNoKeys, "Returns PONG, or its argument", kSince2},
@@ -143,6 +153,8 @@ std::span<const Family> families() {
                                     Family{"generic", scan_commands()},
                                     Family{"generic", sort_commands()},
                                     Family{"string", string_commands()},
+                                    Family{"bitmap", bitmap_commands()},
+                                    Family{"hyperloglog", hyperloglog_commands()},
                                     Family{"hash", hash_commands()},
                                     Family{"set", set_commands()},
                                     Family{"list", list_commands()},
@@ -150,6 +162,8 @@ std::span<const Family> families() {
                                     Family{"sorted-set", sorted_range_commands()},
                                     Family{"sorted-set", sorted_union_commands()},
                                     Family{"stream", stream_commands()},
+                                    Family{"stream", group_commands()},
+                                    Family{"stream", delivery_commands()},
                                     Family{"pubsub", channel_commands()},
                                     Family{"scripting", script_commands()},
                                     Family{"connection", connection_commands()}};
@@ -165,10 +179,9 @@ const CommandInfo* find_command(Words words) {
   return nullptr;
 }
 
-std::string unknown_command(Words words) {
+std::string unknown_command(Words words, protocol::Version version) {
   const std::string name = lower_case(words[0].substr(0, kShownBytesMax));
-  if (const CommandInfo* first = first_from(name + '|');
-      first != nullptr && first->name.starts_with(name + '|'))
+  if (has_subcommands(name, version))
     return words.size() == 1 ? wrong_word_count(name) : unknown_subcommand(words);
   const std::string unknown = "ERR unknown command '" + std::string(words[0].substr(0, kShownBytesMax)) + "'";
   for (const auto& [what, names] : kLeftOut) {

@@ -75,7 +75,7 @@ struct Family {
 // Null if there is no such command. The words may be in upper or lower case.
 [[nodiscard]] const CommandInfo* find_command(Words words);
 // The error for such words. It says so if Redis has the command.
-[[nodiscard]] std::string unknown_command(Words words);
+[[nodiscard]] std::string unknown_command(Words words, protocol::Version version = protocol::kNewest);
 [[nodiscard]] std::string unknown_subcommand(Words words);
 [[nodiscard]] std::string wrong_word_count(std::string_view name);
 
@@ -89,6 +89,8 @@ std::span<const CommandInfo> expiry_commands();
 std::span<const CommandInfo> scan_commands();
 std::span<const CommandInfo> sort_commands();
 std::span<const CommandInfo> string_commands();
+std::span<const CommandInfo> bitmap_commands();
+std::span<const CommandInfo> hyperloglog_commands();
 std::span<const CommandInfo> hash_commands();
 std::span<const CommandInfo> set_commands();
 std::span<const CommandInfo> list_commands();
@@ -96,6 +98,8 @@ std::span<const CommandInfo> sorted_set_commands();
 std::span<const CommandInfo> sorted_range_commands();
 std::span<const CommandInfo> sorted_union_commands();
 std::span<const CommandInfo> stream_commands();
+std::span<const CommandInfo> group_commands();
+std::span<const CommandInfo> delivery_commands();
 std::span<const CommandInfo> channel_commands();
 std::span<const CommandInfo> script_commands();
 std::span<const CommandInfo> connection_commands();

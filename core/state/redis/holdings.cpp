@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "core/base/archive.h"
+#include "core/base/ceiling.h"
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
 #include "core/state/redis/run.h"
@@ -16,6 +17,7 @@ namespace {
 constexpr std::string_view kHeldNamespace = "_redis_held";
 constexpr std::string_view kIndexNamespace = "_redis_index";
 constexpr size_t kHolderBytes = 8;
+constexpr char kHeldPieceMark = 'p';
 
 struct Held {
   std::vector<std::string> indexed;
@@ -50,26 +52,56 @@ void put_own(Overlay& keys, std::string_view ns, std::string_view key, std::stri
   keys.put(ns, key, {Item(KeyView{key, value})});
 }
 
-// Removes what is held under this key, and returns it.
-Held release(Overlay& keys, std::string_view key) {
+// What undoes a pop is in the holding itself, or else in pieces that the holding lists.
+void hold_give_back(Call& call, std::string_view key, Held& held) {
+  const std::string_view all = call.give_back;
+  if (call.context.version < protocol::kLargeElements) {
+    if (all.size() <= limits::kRedisCommandBytesMax) held.give_back = all;
+    return;
+  }
+  const size_t piece_bytes = std::max<size_t>(CEILING(kElementRowBytes, limits::kWideValueBytesMax),
+                                              all.size() / limits::kRedisWaitKeysMax + 1);
+  if (all.size() <= piece_bytes) held.give_back = all;
+  for (size_t offset = held.give_back.size(); offset < all.size(); offset += piece_bytes) {
+    held.indexed.push_back(kHeldPieceMark + std::string(key) + row_name(offset));
+    put_own(call.keys, kIndexNamespace, held.indexed.back(), all.substr(offset, piece_bytes));
+  }
+}
+
+// Removes what is held under this key, and returns it. `joins`: with the pieces of Held::give_back.
+Held release(Overlay& keys, std::string_view key, bool joins = false) {
   const Value stored = keys.find(kHeldNamespace, key);
   if (!stored) return {};
   Held held = deserialized<Held>(stored.item.view().value).value_or(Held{});
-  for (const std::string& indexed : held.indexed) keys.put(kIndexNamespace, indexed, {});
+  for (const std::string& indexed : held.indexed) {
+    const Value piece =
+        joins && indexed.starts_with(kHeldPieceMark) ? keys.find(kIndexNamespace, indexed) : Value();
+    if (piece) held.give_back += piece.item.view().value;
+    keys.put(kIndexNamespace, indexed, {});
+  }
   keys.put(kHeldNamespace, key, {});
   return held;
+}
+
+// True if elements would return to a database that a long write holds.
+bool must_wait_to_return(std::string_view key, const Keys& keys) {
+  const std::optional<KeyView> stored = keys.holds().empty() ? std::nullopt : keys.get(kHeldNamespace, key);
+  const Held held = stored ? deserialized<Held>(stored->value).value_or(Held{}) : Held{};
+  const bool has_pieces = !held.indexed.empty() && held.indexed.front().starts_with(kHeldPieceMark);
+  return (has_pieces || !held.give_back.empty()) &&
+         keys.is_held(redis_database(held.application, held.database));
 }
 
 // It doesn't check the quota: the elements were in it all the time. Returns the work.
 uint64_t end_held(std::string_view key, bool gives_back, Transaction& changes) {
   Overlay keys(&changes.keys());
-  const Held held = release(keys, key);
+  Held held = release(keys, key, gives_back);
   Context context{held.application, std::nullopt, 2, {changes.keys().lease_ms(), changes.terms().wall_ms}};
   context.version = changes.terms().version;
   uint64_t work = (held.indexed.size() + 1) * limits::kRedisChangeWork;
   if (gives_back && !held.give_back.empty() && held.database < limits::kRedisDatabases &&
       !MUTANT(kLoseUndelivered))
-    work += run_unit(keys, context, {held.database, Blob(held.give_back)}).work;
+    work += run_unit(keys, context, {held.database, Blob(std::move(held.give_back))}).work;
   write_changes(keys, changes);
   return work;
 }
@@ -125,11 +157,12 @@ bool note_waiter(Call& call, Index at) {
       held.indexed.push_back(queue_of(call.ns(), wanted) + row_name(at.value) + value);
       put_own(call.keys, kIndexNamespace, held.indexed.back(), value);
     }
-  } else if (call.give_back.size() <= limits::kRedisCommandBytesMax) {
-    held.give_back = std::move(call.give_back);
+  } else {
+    hold_give_back(call, key, held);
   }
-  if (call.wait || !held.give_back.empty()) put_own(call.keys, kHeldNamespace, key, serialized(held));
-  return !held.give_back.empty();
+  const bool holds_elements = !call.wait && !(held.give_back.empty() && held.indexed.empty());
+  if (call.wait || holds_elements) put_own(call.keys, kHeldNamespace, key, serialized(held));
+  return holds_elements;
 }
 
 void for_each_subscription(Call& call, ChannelKind kind, const std::string_view* name,
@@ -156,6 +189,7 @@ size_t remove_holder(std::string_view key, size_t count_max, Transaction& keys) 
       keys.remove(kHoldersNamespace, key);
       return steps + 1;
     }
+    if (must_wait_to_return(first->key(), keys.keys())) break;
     steps += end_held(std::string(first->key()), true, keys) / limits::kRedisChangeWork;
   }
   return count_max;
@@ -169,8 +203,11 @@ WriteResult run(const RedisHolderOp& op, Transaction& keys) {
   WriteResult result;
   uint64_t work = 0;
   for (const uint64_t ticket : op.delivered) end_held(held_key(op.holder, ticket), false, keys);
-  for (; result.number < op.left.size() && work < limits::kRedisEntryWork; ++result.number)
-    work += end_held(held_key(op.holder, op.left[result.number]), true, keys);
+  for (; result.number < op.left.size() && work < limits::kRedisEntryWork; ++result.number) {
+    const std::string key = held_key(op.holder, op.left[result.number]);
+    if (must_wait_to_return(key, keys.keys())) break;
+    work += end_held(key, true, keys);
+  }
   const std::string holder = row_name(op.holder);
   const bool lives =
       is_holding(keys.keys(), op.holder) || (op.begins && !keys.keys().find(kHoldersNamespace, holder));

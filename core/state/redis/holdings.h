@@ -5,6 +5,7 @@
 //   _redis_held     holder, then ticket or subscription    its keys in the index, and what undoes its pop
 //   _redis_index    'q', hash of the key, entry, waiter    a place, in the order of arrival
 //                   's', subscription, holder              the number of clients
+//                   'p', holder, ticket, offset            a piece of what undoes a pop, if that is large
 //
 // What an ended holder has held counts no more. Later entries remove it, and put its popped elements back.
 #pragma once
@@ -24,7 +25,8 @@ namespace patronus::redis {
 [[nodiscard]] bool is_holding(const Keys& keys, uint64_t holder);
 // True if it has its places, or something was popped for it.
 [[nodiscard]] bool is_waiting(const Keys& keys, const Waiter& waiter);
-// Those that have waited longest for the key: at most so many, and limits::kRedisWaitersSeen.
+// Those that have waited longest for the key, or in queue_of_group(): at most so many, and
+// limits::kRedisWaitersSeen.
 [[nodiscard]] std::vector<Waiter> first_waiters(const Keys& keys, std::string_view ns, std::string_view key,
                                                 size_t count_max);
 // Records what a blocking pop has led to. True if it holds elements.

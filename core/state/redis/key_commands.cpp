@@ -6,12 +6,14 @@
 #include "core/state/kv/key_rows.h"
 #include "core/state/redis/call.h"
 #include "core/state/redis/expiries.h"
+#include "core/state/redis/streams.h"
 #include "core/state/rows.h"
 
 namespace patronus::redis {
 namespace {
 
 constexpr std::string_view kSameObjects = "ERR source and destination objects are the same";
+constexpr std::string_view kWrongDump = "ERR DUMP payload version or checksum are wrong";
 constexpr size_t kRandomKeysSeen = 1'000;
 
 void delete_keys(Call& c) {
@@ -133,7 +135,9 @@ void flush_databases(Call& c) {
 void dump_key(Call& c) {
   const Value value = c.find(c[1]);
   if (!value) return c.out.null();
-  c.spend(value.elements.size() * limits::kRedisVisitWork, value.elements.rows.bytes());
+  // The bytes of a string count once, with the reply.
+  c.spend(value.elements.size() * limits::kRedisVisitWork,
+          value.item.view().is_string() ? 0 : value.elements.rows.bytes());
   const std::string bytes = dump_value(value);
   c.text(bytes + row_name(hash64(bytes)));
 }
@@ -155,15 +159,29 @@ void restore_key(Call& c) {
   if (const auto fault = new_key_fault(c[1])) fail("ERR this key can't be stored: " + *fault);
   const int64_t end_ms = c.integer(2) == 0 ? 0 : read_end(c, 2, {false, is_absolute});
   const std::string_view bytes = c[3].substr(0, c[3].size() - std::min<size_t>(c[3].size(), 8));
-  c.spend(bytes.size());
+  const bool is_long = bytes.starts_with(static_cast<char>(ValueType::kLongString));
+  const bool is_known = !is_long || version_has_type(c.context.version, ValueType::kLongString);
+  c.spend(work_to_undump(bytes, c.context.version));
+  if (c[3].substr(bytes.size()) != row_name(hash64(bytes))) fail(kWrongDump);
+  // The id is used up even if the value is refused, and later ids depend on that.
+  const uint64_t id = c.keys.new_collection_id();
+  if (!is_known) fail(kWrongDump);
   const std::optional<Value> value =
-      c[3].substr(bytes.size()) == row_name(hash64(bytes))
-          ? undump_value(bytes, {.key = c[1], .expires_lease_ms = end_ms}, c.keys.new_collection_id())
-          : std::nullopt;
-  if (!value) fail("ERR DUMP payload version or checksum are wrong");
+      undump_value(bytes, {.key = c[1], .expires_lease_ms = end_ms}, id, c.context.version);
+  if (!value) fail(kWrongDump);
+  if (value->item.view().type == ValueType::kStream && c.context.version >= protocol::kLargeElements &&
+      !has_whole_entries(c, value->elements))
+    fail(kWrongDump);
   c.erase(c[1]);
   if (end_ms == 0 || end_ms > c.context.now.lease_ms) {
-    c.put(value->item.view(), value->elements);
+    KeyView content = value->item.view();
+    std::string head;
+    if (content.type == ValueType::kStream) {
+      Object stream = Call::open(c[1], content.type, *value);
+      stream.head.size = c.length(stream);
+      content.head = head = stream.head.encoded();
+    }
+    c.put(content, value->elements);
     c.notify('g', "restore", c[1]);
   }
   c.out.ok();

@@ -14,6 +14,7 @@ std::string dump_value(const Value& value) {
   // Ids differ between an overlay and the state.
   CollectionHead head = CollectionHead::of(one.head);
   head.id = 1;
+  head.size = value.elements.size();  // as undump_value() sets it
   Writer out(bytes);
   out.bytes(head.encoded());
   value.elements.rows.for_each(0, SIZE_MAX, false, [&](const Tree::Entry& row) {
@@ -24,7 +25,8 @@ std::string dump_value(const Value& value) {
   return bytes;
 }
 
-std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id) {
+std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id,
+                                  protocol::Version version) {
   Reader in(bytes);
   key.type = static_cast<ValueType>(in.u8());
   if (!in.ok() || key.type > kLastValueType) return std::nullopt;
@@ -35,18 +37,31 @@ std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t 
   }
   CollectionHead head = CollectionHead::of(in.bytes(limits::kKiB));
   Collection elements;
+  const size_t bytes_max =
+      version >= protocol::kLargeElements ? kLargeElementBytesMax : limits::kElementBytesMax;
   while (in.remaining() > 0) {
-    const Tree::Entry row{in.bytes(kElementNameBytesMax), in.bytes(limits::kElementBytesMax)};
+    const Tree::Entry row{in.bytes(kElementNameBytesMax), in.bytes(bytes_max)};
     if (!in.ok() || row.key.empty() ||
         (!elements.empty() && elements.rows.at(elements.size() - 1).key >= row.key) ||
-        !elements.add_row(key.type, row))
+        !elements.add_row(key.type, row, version))
       return std::nullopt;
   }
-  if (head.id == 0 || (elements.empty() && key.type != ValueType::kStream)) return std::nullopt;
+  if (head.id == 0 || (elements.empty() && !may_have_no_elements(key.type))) return std::nullopt;
   head = {id, elements.size(), elements.cost(), head.added, head.last, head.last_deleted};
   const std::string encoded = head.encoded();
   key.head = encoded;
   return Value{Item(key), std::move(elements)};
+}
+
+Work work_to_undump(std::string_view bytes, protocol::Version version) {
+  if (version < protocol::kLargeElements) return bytes.size();
+  Work work = work_of_bytes(bytes.size());
+  Reader in(bytes);
+  if (static_cast<ValueType>(in.u8()) == ValueType::kBytes) return work;
+  // The head, and then the name and the value of each element.
+  while (in.remaining() > 0)
+    work += std::min<Work>(sizeof(uint32_t) + in.bytes(SIZE_MAX).size(), limits::kRedisChangeWork);
+  return work;
 }
 
 const Keys& Overlay::state() const {
@@ -89,7 +104,7 @@ Value Overlay::find(std::string_view ns, std::string_view key) const {
 void Overlay::for_each(std::string_view ns, std::string_view first, const Visitor& visit) const {
   const Space& space = state().space(ns);
   const size_t cleared = latest(ns, {});
-  auto stored = cleared > 0 ? space.items.end() : space.items.lower_bound(first);
+  auto stored = cleared > 0 && !passes_cleared_ ? space.items.end() : space.items.lower_bound(first);
   const Latest& all = index();
   auto changed = all.lower_bound(Name(ns, first));
   for (bool goes_on = true; goes_on;) {
@@ -101,7 +116,7 @@ void Overlay::for_each(std::string_view ns, std::string_view first, const Visito
       if (step > cleared) goes_on = visit(item ? item.view() : KeyView{name.second}, item && !is_over(item));
     } else if (stored != space.items.end()) {
       const KeyView one = stored->view();
-      goes_on = visit(one, !is_over(*stored) && state_->is_visible(space, one));
+      goes_on = visit(one, cleared == 0 && !is_over(*stored) && state_->is_visible(space, one));
       ++stored;
     } else {
       return;
@@ -124,6 +139,15 @@ size_t Overlay::count(std::string_view ns) const {
 
 void Overlay::put(std::string_view ns, std::string_view key, Value value) {
   steps_.emplace_back(ns, key, std::move(value));
+}
+
+std::optional<Value> Overlay::take_replaced(size_t number) {
+  const size_t cleared = latest(steps_[number].ns, {});
+  const size_t previous = indexed_[number].previous;
+  if (previous == 0) return cleared > 0 ? std::optional(Value()) : std::nullopt;
+  Step& earlier = steps_[previous - 1];
+  if (earlier.value) earlier.erased = earlier.value.item.key();
+  return std::exchange(earlier.value, {});
 }
 
 uint64_t Overlay::new_collection_id() {

@@ -13,6 +13,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/protocol.h"
+#include "core/base/work.h"
 #include "core/state/kv/collection.h"
 #include "core/state/kv/keys.h"
 #include "core/state/news.h"
@@ -30,7 +32,10 @@ struct Value {
 // Type and content, for DUMP and for a script's process.
 [[nodiscard]] std::string dump_value(const Value& value);
 // `key` has the name and the lifetime, and `id` is for a collection. nullopt if the bytes are no value.
-[[nodiscard]] std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id);
+[[nodiscard]] std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id,
+                                                protocol::Version version = protocol::kNewest);
+// The work of that.
+[[nodiscard]] Work work_to_undump(std::string_view bytes, protocol::Version version);
 
 // Thrown by an overlay without a state, for anything that wasn't put into it.
 struct NeedsState {};
@@ -51,15 +56,35 @@ class Overlay {
 
   // The state may be null.
   explicit Overlay(const Keys* state) : state_(state) {}
-  Overlay(const Overlay&) = delete;
+  Overlay(const Overlay& other)
+      : state_(other.state_),
+        horizon_ms_(other.horizon_ms_),
+        passes_cleared_(other.passes_cleared_),
+        steps_(other.steps_),
+        news_(other.news_),
+        last_id_(other.last_id_) {}
   Overlay& operator=(const Overlay&) = delete;
 
   [[nodiscard]] bool has_state() const { return state_ != nullptr; }
   [[nodiscard]] const Keys& state() const;
+  // For one that outlives an entry, since the state may move.
+  void set_state(const Keys* state) { state_ = state; }
+  // for_each() then visits the stored keys of a namespace that was cleared here, as it does once the clearing
+  // is committed.
+  void pass_cleared_keys() { passes_cleared_ = true; }
+  // So that no change has to move all earlier ones.
+  void reserve(size_t changes) {
+    steps_.reserve(changes);
+    indexed_.reserve(changes);
+  }
   // Keys that expire up to this lease time are gone, also if the state hasn't reached it.
   void set_horizon(int64_t lease_ms) { horizon_ms_ = lease_ms; }
 
   [[nodiscard]] Value find(std::string_view ns, std::string_view key) const;
+  // True if something was put under this very name.
+  [[nodiscard]] bool has_change(std::string_view ns, std::string_view key) const {
+    return latest(ns, key) > 0;
+  }
   // In order, from this key on, until `visit` returns false.
   void for_each(std::string_view ns, std::string_view first, const Visitor& visit) const;
   // Like Keys::count(). It looks at all changes of the namespace.
@@ -79,6 +104,9 @@ class Overlay {
     const Step& step = steps_[number];
     return {step.ns, step.value ? step.value.item.key() : step.erased, step.value};
   }
+  // Takes out what this change has replaced, so no roll back may end before the change. nullopt: that is in
+  // the state.
+  [[nodiscard]] std::optional<Value> take_replaced(size_t number);
 
  private:
   using Name = std::pair<std::string_view, std::string_view>;
@@ -114,6 +142,7 @@ class Overlay {
 
   const Keys* state_;
   int64_t horizon_ms_ = 0;
+  bool passes_cleared_ = false;
   std::vector<Step> steps_;
   mutable Latest latest_;
   mutable std::vector<Indexed> indexed_;  // for the first steps

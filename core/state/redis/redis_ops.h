@@ -46,11 +46,14 @@ class Unpacker {
     for (size_t i = 0; i < count; ++i) few_[i] = word();
     return in_.ok() ? Words(few_.data(), count) : Words();
   }
+  // How many bytes are left.
+  [[nodiscard]] size_t remaining() const { return in_.remaining(); }
 
  private:
   std::string_view word() { return in_.raw(in_.varint()); }
   Words read_many(uint64_t count) {
     many_.clear();
+    if (count > in_.remaining()) in_.fail();  // each word takes a byte at least
     while (many_.size() < count && in_.ok()) many_.push_back(word());
     return in_.ok() ? Words(many_) : Words();
   }
@@ -164,6 +167,11 @@ struct RedisOp {
   // The entry stops before a unit with which it would do more work than this. So a leader knows what it
   // admits. 0: any unit may do as much as limits::kRedisWorkMax.
   uint32_t allowance = 0;
+  // If it isn't 0, the only unit lacks its commands and its script's reply. They are the bytes of the staged
+  // request with this id (core/state/long_writes).
+  uint64_t staged = 0;
+  uint32_t staged_reply_bytes = 0;
+  uint64_t dropped = 0;  // a staged request that is needed no more, since its scripts have run
 
   void serialize_head(auto& ar) {
     ar(application, limits::kNamespaceBytesMax);
@@ -177,6 +185,10 @@ struct RedisOp {
     ar(request_hash);
     ar.added(protocol::kWorkAllowances, allowance);
     if (ar.has(protocol::kWorkAllowances)) ar.check(allowance < limits::kRedisWorkMax);
+    ar.added(protocol::kLongWrites, staged);
+    ar.added(protocol::kLongWrites, staged_reply_bytes);
+    ar.added(protocol::kLongWrites, dropped);
+    if (staged != 0) ar.check(units.size() == 1 && !units.front().waiter);
     ar.needs(protocol::kCollections);
   }
   friend bool operator==(const RedisOp&, const RedisOp&) = default;

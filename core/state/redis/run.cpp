@@ -10,6 +10,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
+#include "core/state/redis/deliveries.h"
 #include "core/state/redis/holdings.h"
 #include "core/state/redis/writes.h"
 
@@ -52,20 +53,6 @@ void run_commands(Call& call, const Unit& unit) {
   }
 }
 
-void write_change(const Overlay::Change& change, Transaction& keys) {
-  if (!change.value) {
-    if (keys.keys().find(change.ns, change.key)) keys.remove(change.ns, change.key);
-    return;
-  }
-  const KeyView content = change.value.item.view();
-  if (content.is_collection()) keys.put_elements(CollectionHead::id_of(content.head), change.value.elements);
-  keys.put(change.ns, content);
-}
-
-void pass_news(Overlay& changes, Transaction& keys) {
-  if (keys.terms().news != nullptr) std::ranges::move(changes.news(), std::back_inserter(*keys.terms().news));
-}
-
 // Runs the units of an entry. Each is committed or refused by itself.
 class EntryRun {
  public:
@@ -93,6 +80,7 @@ WriteResult EntryRun::run() {
   Context context{
       op_.application, terms.caller, op_.protocol, {keys_.keys().lease_ms(), terms.wall_ms}, 0, true};
   context.version = terms.version;
+  context.notes_reads = keys_.feed().follows(op_.application);
   result_.units.reserve(op_.units.size());
   written_.reserve(op_.units.size());
   EntryUnits units(op_, context, terms.at);
@@ -100,14 +88,18 @@ WriteResult EntryRun::run() {
     const Unit& unit = op_.units[result_.units.size()];
     Ran& ran = *next;
     const Work before_commit = keys_.keys().meter().done();
+    const uint64_t change_before = keys_.feed().last();
     bool has_keys = false;
     for (size_t n = 0; n < changes_.changes(); ++n) has_keys |= !is_system_namespace(changes_.change(n).ns);
     // A script that has changed keys is done, whether or not there is room to keep its text.
     const Share own = ran.result.is_held ? Share::kUnlimited
                       : unit.waiter      ? Share::kLeased
                                          : Share::kOrdinary;
-    const bool fits = (!has_keys || commit_keys(ran.adds ? Share::kEdits : Share::kOrdinary)) &&
-                      (commit_system_keys(own) || has_keys);
+    // Pending entries may use a namespace's reserve, or consumers could not empty a stream that fills it.
+    const Share of_keys = ran.adds            ? Share::kEdits
+                          : is_delivery(unit) ? Share::kDeliveries
+                                              : Share::kOrdinary;
+    const bool fits = (!has_keys || commit_keys(of_keys)) && (commit_system_keys(own) || has_keys);
     if (fits) {
       pass_news(changes_, keys_);
     } else {
@@ -115,6 +107,8 @@ WriteResult EntryRun::run() {
       ReplyWriter(ran.result.reply, op_.protocol).error(kOutOfMemory);
     }
     changes_.roll_back({});
+    Footprint& footprint = ran.result.footprint;
+    footprint = {std::move(footprint.reads), context.notes_reads, change_before, keys_.feed().last()};
     ran.result.work.value += keys_.keys().meter().done() - before_commit;
     result_.units.push_back(std::move(ran.result));
   }
@@ -220,12 +214,13 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
       if (unit.waiter) ran.result.is_held = note_waiter(call, at);
     }
   } catch (const TooMuchWork&) {
-    ran.is_too_much = true;
+    ran.is_too_much = ran.result.is_too_much = true;
     reply.clear();
     call.out.error(too_much_work());
   }
   if (ran.is_outdated || ran.is_too_much) keys.roll_back(mark);
   ran.result.wait = std::move(call.wait);
+  ran.result.footprint.reads = std::move(call.reads);
   ran.scanned = std::move(call.scanned);
   ran.work = call.work();
   ran.result.work.value = ran.work + (unit.ran ? unit.ran->took_us * kWorkPerMicrosecond : 0);
@@ -252,6 +247,20 @@ std::optional<Ran> EntryUnits::run_next(Overlay& keys) {
   work_ += ran.work;
   if (ran.is_outdated) return std::nullopt;
   return ran;
+}
+
+void write_change(const Overlay::Change& change, Transaction& keys) {
+  if (!change.value) {
+    if (keys.keys().find(change.ns, change.key)) keys.remove(change.ns, change.key);
+    return;
+  }
+  const KeyView content = change.value.item.view();
+  if (content.is_collection()) keys.put_elements(CollectionHead::id_of(content.head), change.value.elements);
+  keys.put(change.ns, content);
+}
+
+void pass_news(Overlay& changes, Transaction& keys) {
+  if (keys.terms().news != nullptr) std::ranges::move(changes.news(), std::back_inserter(*keys.terms().news));
 }
 
 void write_changes(Overlay& changes, Transaction& keys) {

@@ -57,5 +57,8 @@ class EntryUnits {
 
 // Makes the overlay's changes, among which is no clearing, those of the transaction.
 void write_changes(Overlay& changes, patronus::Transaction& keys);
+// Its two parts.
+void write_change(const Overlay::Change& change, patronus::Transaction& keys);
+void pass_news(Overlay& changes, patronus::Transaction& keys);
 
 }  // namespace patronus::redis

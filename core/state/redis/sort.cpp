@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/stored_string.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {
@@ -57,11 +58,12 @@ std::optional<std::string> look_up(Call& c, std::string_view pattern, std::strin
   const bool has_field = arrow != std::string_view::npos && arrow + 2 < pattern.size();
   const Value value =
       c.find(std::string(pattern.substr(0, has_field ? arrow : pattern.size())).replace(star, 1, element));
-  if (!value || value.item.view().type != (has_field ? ValueType::kHash : ValueType::kBytes))
+  if (!value || !(has_field ? value.item.view().type == ValueType::kHash : value.item.view().is_string()))
     return std::nullopt;
-  const Tree::Value payload = has_field ? value.elements.find(pattern.substr(arrow + 2)) : std::nullopt;
-  if (has_field && !payload) return std::nullopt;
-  const std::string_view found = has_field ? Field::of(*payload).value : value.item.view().value;
+  if (!has_field) return StoredString(c, {}, value).read(0, string_size(value.item.view()));
+  const Tree::Value payload = value.elements.find(pattern.substr(arrow + 2));
+  if (!payload) return std::nullopt;
+  const std::string_view found = Field::of(*payload).value;
   c.spend(limits::kRedisFindWork, found.size());
   return std::string(found);
 }

@@ -1,63 +1,113 @@
 // Commands for streams. An entry's value is its fields and their values, packed like a command.
+#include "core/state/redis/streams.h"
+
 #include <algorithm>
 #include <charconv>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/bytes.h"
+#include "core/state/kv/stream_rows.h"
 #include "core/state/redis/collections.h"
+#include "core/state/redis/consumer_group.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {
 namespace {
 
-constexpr StreamId kLastId{UINT64_MAX, UINT64_MAX};
 constexpr size_t kTrimmedAtOnce = 10'000;  // with ~, unless a limit is given
+constexpr uint64_t kWordsCheckedPerWork = 4;
 constexpr std::string_view kInvalidId = "ERR Invalid stream ID specified as stream command argument";
 
-Object open_stream(Call& c, std::string_view key) { return c.open(key, ValueType::kStream); }
-
-uint64_t id_part(std::string_view text) {
+std::optional<uint64_t> id_part(std::string_view text) {
   text.remove_prefix(std::min(text.find_first_not_of(' '), text.size()));
   if (text.starts_with('+')) text.remove_prefix(1);
   uint64_t number = 0;
   const auto [end, fault] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (fault != std::errc() || end != text.data() + text.size()) fail(kInvalidId);
+  if (fault != std::errc() || end != text.data() + text.size()) return std::nullopt;
   return number;
 }
 
-StreamId read_id(std::string_view text, uint64_t missing_sequence = 0) {
+}  // namespace
+
+std::optional<StreamId> parse_stream_id(std::string_view text, uint64_t missing_sequence) {
   const size_t dash = text.find('-');
-  return {id_part(text.substr(0, dash)),
-          dash == std::string_view::npos ? missing_sequence : id_part(text.substr(dash + 1))};
+  const std::optional<uint64_t> ms = id_part(text.substr(0, dash));
+  const std::optional<uint64_t> sequence =
+      dash == std::string_view::npos ? missing_sequence : id_part(text.substr(dash + 1));
+  return ms && sequence ? std::optional(StreamId{*ms, *sequence}) : std::nullopt;
 }
 
-// How many entries are before the id, or up to it.
-size_t rank_of_id(const Object& stream, StreamId id, bool includes_it) {
-  return stream.elements.rows.rank(includes_it ? encode_id(id) + '\0' : encode_id(id));
+StreamId read_id(std::string_view text, uint64_t missing_sequence) {
+  const std::optional<StreamId> id = parse_stream_id(text, missing_sequence);
+  if (!id) fail(kInvalidId);
+  return *id;
 }
-
-// An end of a range.
-struct IdBound {
-  StreamId id;
-  bool is_open = false;
-};
 
 IdBound read_id_bound(std::string_view text, bool is_upper) {
   if (text == "-" || text == "+") return {text == "-" ? StreamId{} : kLastId};
   const bool is_open = text.size() > 1 && text.starts_with('(');
-  return {read_id(text.substr(is_open ? 1 : 0), is_upper ? UINT64_MAX : 0), is_open};
+  const StreamId id = read_id(text.substr(is_open ? 1 : 0), is_upper ? UINT64_MAX : 0);
+  if (is_open && id == (is_upper ? StreamId{} : kLastId))
+    fail(is_upper ? "ERR invalid end ID for the interval" : "ERR invalid start ID for the interval");
+  return {id, is_open};
+}
+
+Object open_stream(Call& c, std::string_view key) { return c.open(key, ValueType::kStream); }
+
+size_t rank_of_id(const Object& stream, StreamId id, bool includes_it) {
+  return stream.elements.rows.rank(includes_it ? encode_id(id) + '\0' : encode_id(id));
+}
+
+StreamId first_id(const Call& c, const Object& stream) {
+  return c.length(stream) == 0 ? StreamId{} : id_in(stream.elements.rows.at(0).key);
+}
+
+Call& reply_field(Call& c, std::string_view name) {
+  c.text(name);
+  return c;
+}
+
+void fail_subcommand(const Call& c, std::string_view command) {
+  fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) + "'. Try " +
+       std::string(command) + " HELP.");
+}
+
+size_t words_of_entry(std::string_view packed) {
+  return std::min<size_t>(Reader(packed).varint(), packed.size());
+}
+
+bool has_whole_entries(Call& c, const Collection& stream) {
+  bool is_whole = true;
+  stream.rows.for_each(0, length_of(ValueType::kStream, stream), false, [&](const Tree::Entry& entry) {
+    Reader in(entry.value);
+    uint64_t left = in.varint();
+    // No command could return an entry with more words.
+    if (left > limits::kRedisWorkMax) return is_whole = false;
+    c.spend(left / kWordsCheckedPerWork);
+    for (; left > 0 && in.ok(); --left) (void)in.raw(in.varint());
+    return is_whole = in.ok() && in.remaining() == 0;
+  });
+  return is_whole;
 }
 
 void reply_entry(Call& c, const Tree::Entry& entry) {
   c.spend(limits::kRedisFindWork);
   c.out.array(2);
   c.text(id_text(id_in(entry.key)));
+  const bool counts_words_first = c.context.version >= protocol::kLargeElements;
+  if (counts_words_first) c.spend(words_of_entry(entry.value));
   Unpacker fields(entry.value);
   const Words words = fields.next();
   c.out.array(words.size());
-  for (const std::string_view word : words) c.text(word);
+  for (const std::string_view word : words) {
+    c.spend(counts_words_first ? 0U : 1U, word.size());
+    c.out.text(word);
+  }
 }
+
+namespace {
 
 void reply_entries(Call& c, const Object& stream, Ranks ranks, size_t count_max, bool backwards = false) {
   const size_t count = std::min(count_max, ranks.size());
@@ -115,7 +165,7 @@ void check_trim(const Call& c, const Trim& is) {
 
 // Returns how many entries it has removed.
 size_t trim_stream(Call& c, Object& stream, const Trim& is) {
-  size_t count = is.size_max     ? stream.size() - std::min(stream.size(), *is.size_max)
+  size_t count = is.size_max     ? c.length(stream) - std::min(c.length(stream), *is.size_max)
                  : is.first_kept ? rank_of_id(stream, *is.first_kept, false)
                                  : 0;
   if (is.is_about && is.limit != 0U) count = std::min(count, is.limit.value_or(kTrimmedAtOnce));
@@ -130,7 +180,11 @@ struct WantedId {
 
   static WantedId of(std::string_view text) {
     if (text == "*") return {};
-    if (text.ends_with("-*")) return {id_part(text.substr(0, text.size() - 2))};
+    if (text.ends_with("-*")) {
+      const std::optional<uint64_t> own_ms = id_part(text.substr(0, text.size() - 2));
+      if (!own_ms) fail(kInvalidId);
+      return {own_ms};
+    }
     const StreamId id = read_id(text);
     return {id.ms, id.sequence};
   }
@@ -190,9 +244,7 @@ void xdel(Call& c) {
 void xrange(Call& c) {
   const bool backwards = c.name() == "xrevrange";
   const IdBound low = read_id_bound(c[backwards ? 3 : 2], false);
-  if (low.is_open && low.id == kLastId) fail("ERR invalid start ID for the interval");
   const IdBound high = read_id_bound(c[backwards ? 2 : 3], true);
-  if (high.is_open && high.id == StreamId{}) fail("ERR invalid end ID for the interval");
   size_t count = SIZE_MAX;
   for (size_t i = 4; i < c.count(); i += 2) {
     if (!c.is(i, "count") || i + 1 == c.count()) fail(kSyntaxError);
@@ -250,7 +302,7 @@ void xread(Call& c) {
           "option.");
     if (text == "$") text = id_text(stream.head.last);
     const size_t first = rank_of_id(stream, read_id(text), true);
-    if (first < stream.size()) found.emplace_back(std::move(stream), first);
+    if (first < c.length(stream)) found.emplace_back(std::move(stream), first);
   }
   if (found.empty()) {
     is.timeout_ms ? c.wait_for(keys, *is.timeout_ms) : c.out.null_array();
@@ -263,7 +315,7 @@ void xread(Call& c) {
   for (const auto& [stream, first] : found) {
     if (c.out.protocol() < 3) c.out.array(2);
     c.text(stream.key);
-    reply_entries(c, stream, {first, stream.size()}, is.count);
+    reply_entries(c, stream, {first, c.length(stream)}, is.count);
   }
 }
 
@@ -285,9 +337,9 @@ void xsetid(Call& c) {
   }
   Object stream = open_stream(c, c[1]);
   if (!stream.exists) fail(kNoSuchKey);
-  if (rank_of_id(stream, last, true) < stream.size())
+  if (rank_of_id(stream, last, true) < c.length(stream))
     fail("ERR The ID specified in XSETID is smaller than the target stream top item");
-  if (added && *added < stream.size())
+  if (added && *added < c.length(stream))
     fail("ERR The entries_added specified in XSETID is smaller than the target stream length");
   stream.head.last = last;
   stream.head.added = added.value_or(stream.head.added);
@@ -297,42 +349,45 @@ void xsetid(Call& c) {
 }
 
 void xinfo(Call& c) {
-  const Object stream = open_stream(c, c[2]);
+  Object stream = open_stream(c, c[2]);
   if (!stream.exists) fail(kNoSuchKey);
-  if (c.name() == "xinfo|groups") return c.out.array(0);
+  if (c.name() == "xinfo|groups") return reply_groups(c, stream);
   const bool is_full = c.count() > 3;
   if (is_full && (!c.is(3, "full") || (c.count() != 4 && (c.count() != 6 || !c.is(4, "count")))))
-    fail("ERR unknown subcommand or wrong number of arguments for '" + std::string(c[1]) +
-         "'. Try XINFO HELP.");
+    fail_subcommand(c, "XINFO");
   const int64_t count = c.count() == 6 && c.integer(5) >= 0 ? c.integer(5) : 10;
-  const Tree& rows = stream.elements.rows;
-  const auto field = [&](std::string_view name) -> Call& {
-    c.text(name);
-    return c;
-  };
-  c.out.map(is_full ? 7 : 8);
-  field("length").number(stream.size());
+  const size_t length = c.length(stream);
+  const auto field = [&](std::string_view name) -> Call& { return reply_field(c, name); };
+  // There are no radix trees here, but some clients count the fields.
+  const bool has_all_fields = c.context.version >= protocol::kConsumerGroups;
+  c.out.map((is_full ? 7U : 8U) + (has_all_fields ? 2U : 0U));
+  field("length").number(length);
+  if (has_all_fields) {
+    field("radix-tree-keys").number(0);
+    field("radix-tree-nodes").number(0);
+  }
   field("last-generated-id").text(id_text(stream.head.last));
   field("max-deleted-entry-id").text(id_text(stream.head.last_deleted));
   field("entries-added").number(stream.head.added);
-  field("recorded-first-entry-id").text(id_text(rows.empty() ? StreamId{} : id_in(rows.at(0).key)));
+  field("recorded-first-entry-id").text(id_text(first_id(c, stream)));
   if (is_full) {
-    reply_entries(field("entries"), stream, {0, stream.size()},
-                  count == 0 ? SIZE_MAX : static_cast<size_t>(count));
-    return field("groups").out.array(0);
+    const size_t count_max = count == 0 ? SIZE_MAX : static_cast<size_t>(count);
+    reply_entries(field("entries"), stream, {0, length}, count_max);
+    return reply_full_groups(field("groups"), stream, count_max);
   }
-  field("groups").number(0);
-  rows.empty() ? field("first-entry").out.null() : reply_entry(field("first-entry"), rows.at(0));
-  rows.empty() ? field("last-entry").out.null() : reply_entry(field("last-entry"), rows.at(rows.size() - 1));
+  const Tree& rows = stream.elements.rows;
+  field("groups").number(ConsumerGroup::count(c, stream));
+  length == 0 ? field("first-entry").out.null() : reply_entry(field("first-entry"), rows.at(0));
+  length == 0 ? field("last-entry").out.null() : reply_entry(field("last-entry"), rows.at(length - 1));
 }
 
 constexpr CommandInfo kStreamCommands[] = {
     {"xadd", xadd, -5, kAdds, kOneKey, "Appends an entry", kSince2, "nomkstream maxlen minid limit"},
     {"xdel", xdel, -3, kWrites, kOneKey, "Removes entries", kSince2},
-    {"xinfo|groups", xinfo, 3, kReads, {2, 2, 1}, "Says that there are no consumer groups", kSince2},
+    {"xinfo|groups", xinfo, 3, kReads, {2, 2, 1}, "Lists the consumer groups", kSince2},
     {"xinfo|stream", xinfo, -3, kReads, {2, 2, 1}, "Describes a stream", kSince2, "full count"},
-    {"xlen", [](Call& c) { c.number(open_stream(c, c[1]).size()); }, 2, kReads, kOneKey, "Counts the entries",
-     kSince2},
+    {"xlen", [](Call& c) { c.number(c.length(open_stream(c, c[1]))); }, 2, kReads, kOneKey,
+     "Counts the entries", kSince2},
     {"xrange", xrange, -4, kReads, kOneKey, "Returns a range of entries", kSince2, "count"},
     {"xread", xread, -4, kReads | kBlocks, kNoKeys, "Returns later entries, or waits for them", kSince2,
      "count block streams group noack"},

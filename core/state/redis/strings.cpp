@@ -8,27 +8,23 @@
 
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
+#include "core/base/protocol.h"
 #include "core/state/redis/call.h"
 #include "core/state/redis/collections.h"
 #include "core/state/redis/expiries.h"
+#include "core/state/redis/stored_string.h"
 
 namespace patronus::redis {
 namespace {
-
-std::string_view text_of(const Item& item) { return item ? item.view().value : std::string_view(); }
-
-void reply_string(Call& c, const Item& item) { item ? c.text(text_of(item)) : c.out.null(); }
 
 KeyView new_string(std::string_view key, std::string_view value) {
   return {key, value, content_type_of(ValueType::kBytes)};
 }
 
-// The key keeps its content type and its end.
-void change_string(Call& c, const Item& old, std::string_view value, std::string_view event) {
-  KeyView content = old ? old.view() : new_string(c[1], {});
-  content.share_value_of({.key = {}, .value = value});
-  c.put(content);
-  c.notify('$', event, c[1]);
+// A bitmap may be too long to be read whole, but then it is no number anyway.
+std::string_view text_of_number(StoredString& stored) {
+  if (!stored.exists()) return "0";
+  return stored.size() > limits::kWideValueBytesMax ? "" : stored.text();
 }
 
 // Of SET and GETEX.
@@ -72,8 +68,9 @@ bool set_string(Call& c, std::string_view value, const SetOptions& is) {
   KeyView content = new_string(c[1], value);
   content.expires_lease_ms = is.end_ms(c);
   const bool keeps_life = is.life == "keepttl";
-  const Item old = is.get ? c.find_string(c[1]) : is.nx || is.xx || keeps_life ? c.find(c[1]).item : Item();
-  if (is.get) reply_string(c, old);
+  const Value found = is.get || is.nx || is.xx || keeps_life ? c.find(c[1]) : Value();
+  if (is.get) StoredString(c, c[1], found).reply();
+  const Item& old = found.item;
   if (old ? is.nx && !MUTANT(kSetExisting) : is.xx) return false;
   if (old && keeps_life) {
     content.expires_lease_ms = old.expires_lease_ms();
@@ -83,7 +80,7 @@ bool set_string(Call& c, std::string_view value, const SetOptions& is) {
     if (c.erase(c[1])) c.notify('g', "del", c[1]);
     return true;
   }
-  c.put(content);
+  put_string(c, content);
   c.notify('$', "set", c[1]);
   if (is.time_at != 0) c.notify('g', "expire", c[1]);
   return true;
@@ -102,22 +99,23 @@ void setex(Call& c) {
 
 void getex(Call& c) {
   const SetOptions options = read_set_options(c, 2);
-  const Item old = c.find_string(c[1]);
-  reply_string(c, old);
-  if (old && (options.time_at != 0 || (options.life == "persist" && old.view().is_temporary())))
-    set_end(c, {old}, options.end_ms(c));
+  const StoredString stored(c, c[1]);
+  stored.reply();
+  const Value& old = stored.value();
+  if (old && (options.time_at != 0 || (options.life == "persist" && old.item.view().is_temporary())))
+    set_end(c, old, options.end_ms(c));
 }
 
 void getdel(Call& c) {
-  reply_string(c, c.find_string(c[1]));
+  StoredString(c, c[1]).reply();
   if (c.erase(c[1])) c.notify('g', "del", c[1]);
 }
 
 void mget(Call& c) {
   c.out.array(c.count() - 1);
   for (const std::string_view key : c.from(1)) {
-    const Item item = c.find(key).item;
-    reply_string(c, item && !item.view().is_collection() ? item : Item());
+    Value value = c.find(key);
+    value&& value.item.view().is_string() ? StoredString(c, key, std::move(value)).reply() : c.out.null();
   }
 }
 
@@ -128,7 +126,7 @@ void mset(Call& c) {
     if (c.find(c[i])) return c.number(0);
   }
   for (size_t i = 1; i < c.count(); i += 2) {
-    c.put(new_string(c[i], c[i + 1]));
+    put_string(c, new_string(c[i], c[i + 1]));
     c.notify('$', "set", c[i]);
   }
   needs_new ? c.number(1) : c.out.ok();
@@ -140,48 +138,56 @@ void add_to_string(Call& c) {
     if (step == std::numeric_limits<int64_t>::min()) fail("ERR decrement would overflow");
     step = -step;
   }
-  const Item old = c.find_string(c[1]);
-  const std::optional<int64_t> before = old ? exact_number(text_of(old)) : 0;
+  StoredString old(c, c[1]);
+  const std::optional<int64_t> before = exact_number(text_of_number(old));
   if (!before) fail(kNoInteger);
   const int64_t sum = checked_sum(*before, step);
-  change_string(c, old, std::to_string(sum), "incrby");
+  change_string(c, c[1], old.value().item, std::to_string(sum));
+  c.notify('$', "incrby", c[1]);
   c.out.number(sum);
 }
 
 void incrbyfloat(Call& c) {
-  const Item old = c.find_string(c[1]);
-  const std::string sum = decimal_sum(c, old ? text_of(old) : "0", c[2], kNoFloat);
-  change_string(c, old, sum, "incrbyfloat");
+  StoredString old(c, c[1]);
+  const std::string sum = decimal_sum(c, text_of_number(old), c[2], kNoFloat);
+  change_string(c, c[1], old.value().item, sum);
+  c.notify('$', "incrbyfloat", c[1]);
   c.text(sum);
 }
 
+// The command's name is also that of its event.
+void write_bytes_at(Call& c, StoredString& stored, size_t offset, std::string_view bytes) {
+  stored.grow(offset + bytes.size(), plain_string_max(c));
+  stored.write(offset, bytes);
+  stored.save();
+  c.notify('$', c.name(), c[1]);
+  c.number(stored.size());
+}
+
 void append(Call& c) {
-  const Item old = c.find_string(c[1]);
-  const std::string value = std::string(text_of(old)).append(c[2]);
-  change_string(c, old, value, "append");
-  c.number(value.size());
+  StoredString stored(c, c[1]);
+  // In version 2, Call::put() checks the key before the size.
+  if (c.context.version >= protocol::kLongStrings) check_string_size(c, stored.size() + c[2].size());
+  write_bytes_at(c, stored, stored.size(), c[2]);
 }
 
 void setrange(Call& c) {
   if (c.integer(2) < 0) fail("ERR offset is out of range");
   const auto offset = static_cast<size_t>(c.integer(2));
-  const Item old = c.find_string(c[1]);
-  if (c[3].empty()) return c.number(text_of(old).size());
-  check_size(offset + c[3].size());
-  std::string value(text_of(old));
-  value.resize(std::max(value.size(), offset + c[3].size()));
-  change_string(c, old, value.replace(offset, c[3].size(), c[3]), "setrange");
-  c.number(value.size());
+  StoredString stored(c, c[1]);
+  if (c[3].empty()) return c.number(stored.size());
+  if (offset + c[3].size() > stored.size()) check_string_size(c, offset + c[3].size());
+  write_bytes_at(c, stored, offset, c[3]);
 }
 
 // An end before the value counts as its first byte, as in Redis 7.0.
 void getrange(Call& c) {
   const int64_t first = c.integer(2);
   const int64_t last = c.integer(3);
-  const Item item = c.find_string(c[1]);
-  const std::string_view value = text_of(item);
-  const Ranks part = Ranks::between(first, std::max(last, -std::ssize(value)), value.size());
-  c.text(last < 0 && first < 0 && first > last ? "" : value.substr(part.first, part.size()));
+  const StoredString stored(c, c[1]);
+  const Ranks range =
+      Ranks::between(first, std::max(last, -static_cast<int64_t>(stored.size())), stored.size());
+  stored.reply(last < 0 && first < 0 && first > last ? Ranks{} : range);
 }
 
 // The longest common subsequence of two texts, and its runs from the last to the first.
@@ -219,9 +225,9 @@ Common common_of(std::string_view a, std::string_view b) {
 }
 
 void lcs(Call& c) {
-  const Item a = c.find(c[1]).item;
-  const Item b = c.find(c[2]).item;
-  if ((a && a.view().is_collection()) || (b && b.view().is_collection()))
+  const Value one = c.find(c[1]);
+  const Value other = c.find(c[2]);
+  if ((one && !one.item.view().is_string()) || (other && !other.item.view().is_string()))
     fail("ERR The specified keys must contain string values");
   bool wants_runs = false;
   bool wants_size = false;
@@ -241,8 +247,10 @@ void lcs(Call& c) {
     }
   }
   if (wants_runs && wants_size) fail("ERR If you want both the length and indexes, please just use IDX.");
-  c.spend((text_of(a).size() + 1) * (text_of(b).size() + 1) / 4);
-  Common common = common_of(text_of(a), text_of(b));
+  StoredString a(c, c[1], one);
+  StoredString b(c, c[2], other);
+  c.spend((a.size() + 1) * (b.size() + 1) / 4);
+  Common common = common_of(a.text(), b.text());
   if (!wants_runs) return wants_size ? c.number(common.text.size()) : c.text(common.text);
   std::erase_if(common.runs, [&](const Common::Run& run) { return std::cmp_less(run.size, shortest); });
   c.out.map(2);
@@ -266,8 +274,7 @@ constexpr CommandInfo kStringCommands[] = {
     {"append", append, 3, kAdds, kOneKey, "Appends to a value", kSince2},
     {"decr", add_to_string, 2, kAdds, kOneKey, "Subtracts one from a number", kSince2},
     {"decrby", add_to_string, 3, kAdds, kOneKey, "Subtracts from a number", kSince2},
-    {"get", [](Call& c) { reply_string(c, c.find_string(c[1])); }, 2, kReads, kOneKey, "Returns a value",
-     kSince2},
+    {"get", [](Call& c) { StoredString(c, c[1]).reply(); }, 2, kReads, kOneKey, "Returns a value", kSince2},
     {"getdel", getdel, 2, kWrites, kOneKey, "Returns a value and deletes the key", kSince2},
     {"getex", getex, -2, kWrites, kOneKey, "Returns a value and changes when the key expires", kSince2,
      "ex px exat pxat persist"},
@@ -288,7 +295,7 @@ constexpr CommandInfo kStringCommands[] = {
     {"setnx", [](Call& c) { c.number(set_string(c, c[2], {.nx = true}) ? 1 : 0); }, 3, kAdds, kOneKey,
      "Sets a value if the key doesn't exist", kSince2},
     {"setrange", setrange, 4, kAdds, kOneKey, "Overwrites a part of a value", kSince2},
-    {"strlen", [](Call& c) { c.number(text_of(c.find_string(c[1])).size()); }, 2, kReads, kOneKey,
+    {"strlen", [](Call& c) { c.number(StoredString(c, c[1]).size()); }, 2, kReads, kOneKey,
      "Returns the size of a value", kSince2},
     {"substr", getrange, 4, kReads, kOneKey, "Returns a part of a value", kSince2},
 };

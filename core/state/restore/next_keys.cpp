@@ -6,6 +6,7 @@
 
 #include "core/base/mutant.h"
 #include "core/state/kv/leases.h"
+#include "core/state/kv/stream_rows.h"
 
 namespace patronus {
 namespace {
@@ -109,7 +110,7 @@ void NextKeys::add_key(const StagedRow& row, const Keys& present) {
   // Later collections need higher ids.
   is_faulty_ = head.id > limits::kCounterMax / 2 ||
                !unfilled_.emplace(staged_id, Keys::Changed{std::string(ns), item}).second;
-  if (one.type != ValueType::kStream) ++empty_collections_;
+  if (!may_have_no_elements(one.type)) ++empty_collections_;
 }
 
 void NextKeys::add_element(const StagedRow& row, const Keys& present) {
@@ -131,7 +132,7 @@ void NextKeys::close_collection(const Keys& present) {
   const auto filled = unfilled_.extract(filling_);
   if (filled.empty()) return;
   const auto& [ns, item] = filled.mapped();
-  if (item.view().type != ValueType::kStream) --empty_collections_;
+  if (!may_have_no_elements(item.view().type)) --empty_collections_;
   follow_key(ns, item.key(), present);
 }
 
@@ -184,7 +185,7 @@ Item NextKeys::put(std::string_view ns, KeyView one, const Keys& present) {
   std::string encoded_head;
   if (one.is_collection()) {
     CollectionHead head = CollectionHead::of(one.head);
-    head.size = keys_.elements().of(head.id).size();
+    head.size = length_of(one.type, keys_.elements().of(head.id));
     head.bytes = keys_.elements().of(head.id).cost();
     one.head = encoded_head = head.encoded();
   }
@@ -248,7 +249,7 @@ bool NextKeys::complete(const Staging& staging, Keys& present, Index at) {
     if (has_keys) settings_.emplace(ns, NamespaceSettings{.is_private = true});
   }
   present.meter().add(owned_.size() * limits::kRedisFindWork);
-  return !is_faulty_ && empty_collections_ == 0;
+  return !is_faulty_ && empty_collections_ == 0 && !keys_.fault();
 }
 
 Keys NextKeys::replace(Keys& present, RestoreCounts& counts) && {

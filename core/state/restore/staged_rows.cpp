@@ -6,6 +6,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/state/kv/element_parts.h"
 #include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rights/application.h"
@@ -32,8 +33,13 @@ bool is_before(const StagedRow& a, const StagedRow& b) {
 
 }  // namespace
 
-size_t StagedRow::cost() const {
-  if (ns == kStagedElements) return kElementOverheadBytes + ElementName::of(key).name.size() + value.size();
+size_t StagedRow::cost(protocol::Version version) const {
+  if (ns == kStagedElements) {
+    const std::string_view name = ElementName::of(key).name;
+    const auto part = version >= protocol::kLargeElements ? ElementPart::of(name) : std::nullopt;
+    if (part && part->offset > 0) return value.size();
+    return kElementOverheadBytes + (part ? part->element : name).size() + value.size();
+  }
   const size_t ends = (ttl_ms == 0 ? 0U : 1U) + (lease ? 1U : 0U);
   return key_cost(key.size(), type == ValueType::kBytes ? value.size() : 0, content_type.size()) +
          ends * kExpiryOverheadBytes;
@@ -77,6 +83,7 @@ std::optional<StagedRow> StagedReader::next() {
   if (has_collections && Reader(in).u32() == kCollectionMark) {
     (void)in.u32();
     row.type = in.enumerated<ValueType>(static_cast<uint8_t>(kLastValueType));
+    if (!version_has_type(version_, row.type)) in.fail();
   }
   row.ns = in.bytes(limits::kNamespaceBytesMax);
   row.key = in.bytes(key_limits(version_).key_bytes);
@@ -111,7 +118,7 @@ bool StagedSum::add(std::string_view piece, protocol::Version version) {
     last = *row;
     ++sum.rows;
     sum.hash = hash64(in.bytes(), sum.hash);
-    sum.cost += row->cost();
+    sum.cost += row->cost(version);
   }
   const size_t rows_max = CEILING(kStagedPieceRows, limits::kStagedPieceRowsMax);
   if (!in.ok() || sum.rows == rows || sum.rows - rows > rows_max) return false;

@@ -41,7 +41,7 @@ struct StagedRow {
            ns != kApplicationNamespace;
   }
   // In the quota.
-  [[nodiscard]] size_t cost() const;
+  [[nodiscard]] size_t cost(protocol::Version version = protocol::kNewest) const;
 };
 
 void put_staged(std::string& out, const StagedRow& row);

@@ -53,7 +53,8 @@ struct Application {
   std::optional<uint64_t> work_percent = {};     // of each node's time
   std::vector<LoginHost> hosts = {};
   int64_t created_wall_ms = 0;
-  std::string created_by = {};  // a user's id
+  std::string created_by = {};                  // a user's id
+  std::optional<uint64_t> script_seconds = {};  // that a script may run
 
   // The namespaces that it owns if it has this name, in ascending order.
   [[nodiscard]] std::vector<std::string> namespaces(std::string_view name) const;
@@ -72,6 +73,8 @@ struct Application {
     ar(hosts, limits::kLoginHostsMax, 12);
     ar(created_wall_ms);
     ar(created_by, limits::kAccountIdBytesMax);
+    ar(script_seconds);
+    ar.check(script_seconds != 0U && script_seconds.value_or(0) <= limits::kScriptSecondsMax);
   }
   friend bool operator==(const Application&, const Application&) = default;
 };

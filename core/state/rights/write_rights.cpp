@@ -36,7 +36,8 @@ bool permits_lease(const Registry& registry, const Principal& who, const LeaseOp
 
 std::optional<bool> permits(const Registry& registry, const Principal& who, const WriteOp& op) {
   if (const auto* lease = std::get_if<LeaseOp>(&op)) return permits_lease(registry, who, *lease);
-  if (std::holds_alternative<RedisOp>(op)) return true;  // each of its commands is checked when it runs
+  // Each command is checked when it runs.
+  if (std::holds_alternative<RedisOp>(op) || std::holds_alternative<StagePieceOp>(op)) return true;
   const std::string* ns = namespace_of(op);
   if (ns == nullptr || role_for(op) == UserRole::kAdmin) return std::nullopt;
   const auto* batch = std::get_if<BatchOp>(&op);

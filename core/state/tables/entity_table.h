@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/base/protocol.h"
 #include "core/state/result.h"
 #include "core/state/row_table.h"
 
@@ -31,7 +32,12 @@ struct Entity {
     ar(create_revision);
     ar(mod_revision);
     ar(version);
-    if constexpr (requires { fields.details; }) ar.last_struct(fields.details);
+    if constexpr (requires { fields.details; }) {
+      ar.last_struct(fields.details);
+    } else if (ar.has(protocol::kSiteRouting) && ar.continues(fields.needs_site_routing())) {
+      fields.serialize_routing(ar);
+      ar.check(fields.needs_site_routing());
+    }
   }
   friend bool operator==(const Entity&, const Entity&) = default;
 };

@@ -16,21 +16,18 @@ constexpr int kScoreMargin = 10;
 constexpr int64_t kLossMarginPpm = 30'000;
 constexpr uint32_t kLatencyMarginUs = 5'000;  // or more: a fifth of the latency, or the jitter
 constexpr int64_t kHourMs = 3'600'000;
+constexpr int64_t kDayHours = 24;
 
-struct Obstacle {
-  SwitchReason reason;
-  uint32_t value = 0;
-};
+}  // namespace
 
-// Why the policy can't use the path; nullopt if it can.
-std::optional<Obstacle> obstacle_of(const PolicyFields& fields, const PathVerdict& path) {
-  if (path.status == PathStatus::kDown) return Obstacle{SwitchReason::kDown};
+std::optional<PathObstacle> obstacle_of(const PolicyFields& fields, const PathVerdict& path) {
+  if (path.status == PathStatus::kDown) return PathObstacle{SwitchReason::kDown};
   if (path.latency_us > fields.max_latency_us.value_or(UINT32_MAX))
-    return Obstacle{SwitchReason::kLatency, path.latency_us};
+    return PathObstacle{SwitchReason::kLatency, path.latency_us};
   if (path.jitter_us > fields.max_jitter_us.value_or(UINT32_MAX))
-    return Obstacle{SwitchReason::kJitter, path.jitter_us};
+    return PathObstacle{SwitchReason::kJitter, path.jitter_us};
   if (path.loss_ppm > fields.max_loss_ppm.value_or(UINT32_MAX))
-    return Obstacle{SwitchReason::kLoss, path.loss_ppm};
+    return PathObstacle{SwitchReason::kLoss, path.loss_ppm};
   return std::nullopt;
 }
 
@@ -45,6 +42,18 @@ uint64_t cost_of(const Tables& tables, const PathKey& key) {
   }
   return cost;
 }
+
+// A margin in either of the two values of badness() counts.
+bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVerdict& best,
+                       const PathVerdict& used) {
+  if (used.score + kScoreMargin <= best.score) return true;
+  if (prefer == PathPreference::kCost) return cost_of(tables, best.key) < cost_of(tables, used.key);
+  if (prefer == PathPreference::kLoss) return best.loss_ppm + kLossMarginPpm <= used.loss_ppm;
+  const int64_t margin_us = std::max({kLatencyMarginUs, used.latency_us / 5, used.jitter_us, best.jitter_us});
+  return best.latency_us + margin_us <= used.latency_us;
+}
+
+namespace {
 
 // Lower is better. If the first values are equal, the second ones decide.
 std::pair<uint64_t, uint64_t> badness(const Tables& tables, PathPreference prefer, const PathVerdict& path) {
@@ -62,50 +71,39 @@ std::pair<uint64_t, uint64_t> badness(const Tables& tables, PathPreference prefe
   return {by_score, 0};
 }
 
-// `best` is at least as good as `used` by badness(). A margin in either of its two values counts.
-bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVerdict& best,
-                       const PathVerdict& used) {
-  if (used.score + kScoreMargin <= best.score) return true;
-  if (prefer == PathPreference::kCost) return cost_of(tables, best.key) < cost_of(tables, used.key);
-  if (prefer == PathPreference::kLoss) return best.loss_ppm + kLossMarginPpm <= used.loss_ppm;
-  const int64_t margin_us = std::max({kLatencyMarginUs, used.latency_us / 5, used.jitter_us, best.jitter_us});
-  return best.latency_us + margin_us <= used.latency_us;
-}
-
-// Null if the path is no longer the policy's, or has no result.
-const PathVerdict* verdict_of(const Tables& tables, const PolicyFields& fields, const PathKey& key) {
-  if (!fields.enabled || key.source_site != fields.source_site ||
-      key.destination_site != fields.destination_site)
+// Null if the path is no longer the pair's, or has no result.
+const PathVerdict* verdict_of(const Tables& tables, const PolicyPair& pair, const PathKey& key) {
+  if (!pair.policy->fields.enabled || key.source_site != pair.source->id ||
+      key.destination_site != pair.destination->id)
     return nullptr;
   const auto at = tables.paths().find(key);
   return at == tables.paths().end() || !at->second ? nullptr : &at->second->verdict;
 }
 
 struct Decision {
-  std::optional<Obstacle> leaves;  // why the selection goes to the best path; nullopt: it stays
+  std::optional<PathObstacle> leaves;  // why the selection goes to the best path; nullopt: it stays
   int64_t due_lease_ms = 0;
 };
 
-Decision decide(const Tables& tables, const Policy& policy, const Selection& before, const PathVerdict* best,
-                Index at, int64_t lease_ms) {
-  const PolicyFields& fields = policy.fields;
-  if (!before.path) return best == nullptr ? Decision{} : Decision{Obstacle{SwitchReason::kUsable}};
-  const PathVerdict* used = verdict_of(tables, fields, *before.path);
-  if (used == nullptr) return {Obstacle{SwitchReason::kChanged}};
-  if (const std::optional<Obstacle> obstacle = obstacle_of(fields, *used)) return {obstacle};
-  if (policy.mod_revision == at && best != used) return {Obstacle{SwitchReason::kChanged}};
+Decision decide(const Tables& tables, const PolicyPair& pair, const Selection& before,
+                const PathVerdict* best, Index at, int64_t lease_ms) {
+  const PolicyFields& fields = pair.policy->fields;
+  if (!before.path) return best == nullptr ? Decision{} : Decision{PathObstacle{SwitchReason::kUsable}};
+  const PathVerdict* used = verdict_of(tables, pair, *before.path);
+  if (used == nullptr) return {PathObstacle{SwitchReason::kChanged}};
+  if (const std::optional<PathObstacle> obstacle = obstacle_of(fields, *used)) return {obstacle};
+  if (pair.policy->mod_revision == at && best != used) return {PathObstacle{SwitchReason::kChanged}};
   if (!is_clearly_better(tables, fields.prefer, *best, *used)) return {};
-  if (tables.site(fields.source_site)->mod_revision == at ||
-      tables.site(fields.destination_site)->mod_revision == at)
-    return {Obstacle{SwitchReason::kChanged}};
+  if (pair.source->mod_revision == at || pair.destination->mod_revision == at)
+    return {PathObstacle{SwitchReason::kChanged}};
   const int64_t due = before.due_lease_ms != 0 ? before.due_lease_ms : lease_ms + kHoldMs;
-  if (lease_ms < before.settled_lease_ms || lease_ms >= due) return {Obstacle{SwitchReason::kBetter}};
+  if (lease_ms < before.settled_lease_ms || lease_ms >= due) return {PathObstacle{SwitchReason::kBetter}};
   return {std::nullopt, due};
 }
 
 // Adds the time from since_wall_ms until `now_ms` to the lapses.
 void close_period(Selection& selection, int64_t now_ms) {
-  std::deque<Lapse>& lapses = selection.lapses;
+  std::vector<Lapse>& lapses = selection.lapses;
   const int64_t first_hour = now_ms / kHourMs - static_cast<int64_t>(limits::kComplianceHoursKept);
   int64_t from = std::max(selection.since_wall_ms, first_hour * kHourMs);
   while (selection.compliance != Compliance::kWithin && from < now_ms) {
@@ -119,8 +117,34 @@ void close_period(Selection& selection, int64_t now_ms) {
   }
   while (!lapses.empty() &&
          (lapses.front().hour < first_hour || lapses.size() > limits::kComplianceHoursKept + 1))
-    lapses.pop_front();
+    lapses.erase(lapses.begin());
   selection.since_wall_ms = now_ms;
+}
+
+// This bounds a selection's row at about 2 KB. The lapses of a day count for the last hour that had one.
+void shorten_history(Selection& selection, int64_t now_ms) {
+  std::vector<Lapse> merged;
+  for (const Lapse& lapse : selection.lapses) {
+    const bool joins = !merged.empty() && lapse.hour < now_ms / kHourMs - kDayHours &&
+                       lapse.hour / kDayHours == merged.back().hour / kDayHours;
+    if (!joins) merged.emplace_back();
+    merged.back() = {lapse.hour, merged.back().outside_ms + lapse.outside_ms,
+                     merged.back().unmeasured_ms + lapse.unmeasured_ms};
+  }
+  selection.lapses = std::move(merged);
+  std::vector<PathSwitch>& switches = selection.switches;
+  const size_t kept = std::min(switches.size(), limits::kPathSwitchesKeptOfMany);
+  switches = std::vector(switches.end() - static_cast<ptrdiff_t>(kept), switches.end());
+}
+
+void switch_path(Selection& selection, const PathVerdict* to, const PathObstacle& why, const Stamp& stamp) {
+  const uint64_t from = selection.path ? path_number(*selection.path) : 0;
+  if (!selection.path) selection.settled_lease_ms = stamp.lease_ms + kSettlingMs;
+  selection.path = to == nullptr ? std::nullopt : std::optional(to->key);
+  std::vector<PathSwitch>& switches = selection.switches;
+  if (switches.size() >= limits::kPathSwitchesKept) switches.erase(switches.begin());
+  switches.push_back({stamp.wall_ms, from, to == nullptr ? 0 : path_number(to->key), why.reason, why.value});
+  ++selection.switch_count;
 }
 
 }  // namespace
@@ -151,29 +175,20 @@ void Selection::set_back(int64_t wall_ms) {
   lapses.back().unmeasured_ms = std::min(lapses.back().unmeasured_ms, passed_ms - lapses.back().outside_ms);
 }
 
-PathSurvey survey_paths(const Tables& tables, const Policy& policy) {
-  const PolicyFields& fields = policy.fields;
+PathSurvey survey_paths(const Tables& tables, const PolicyPair& pair) {
+  const PolicyFields& fields = pair.policy->fields;
   PathSurvey survey;
   if (!fields.enabled) return survey;
   bool is_complete = true;
-  for (const SiteEndpoint& from : tables.site(fields.source_site)->fields.endpoints) {
-    const PathKey first{fields.source_site, from.address, fields.destination_site, {}};
-    for (auto at = tables.paths().lower_bound(first); at != tables.paths().end(); ++at) {
-      const auto& [key, state] = *at;
-      if (key.destination_site != first.destination_site || key.source_endpoint != first.source_endpoint ||
-          key.source_site != first.source_site)
-        break;
-      is_complete = is_complete && state;
-      if (!state) continue;
-      const PathVerdict& path = state->verdict;
-      survey.is_any_up = survey.is_any_up || path.status != PathStatus::kDown;
-      if (obstacle_of(fields, path)) continue;
-      const auto rank = [&](const PathVerdict& one) {
-        return std::pair<std::pair<uint64_t, uint64_t>, const PathKey&>(badness(tables, fields.prefer, one),
-                                                                        one.key);
-      };
-      if (survey.best == nullptr || rank(path) < rank(*survey.best)) survey.best = &path;
-    }
+  for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination)) {
+    is_complete = is_complete && row->second;
+    if (!row->second) continue;
+    const PathVerdict& path = row->second->verdict;
+    survey.is_any_up = survey.is_any_up || path.status != PathStatus::kDown;
+    if (obstacle_of(fields, path)) continue;
+    if (survey.best == nullptr ||
+        badness(tables, fields.prefer, path) < badness(tables, fields.prefer, *survey.best))
+      survey.best = &path;
   }
   if (survey.best != nullptr) {
     survey.compliance = Compliance::kWithin;
@@ -183,15 +198,38 @@ PathSurvey survey_paths(const Tables& tables, const Policy& policy) {
   return survey;
 }
 
-std::optional<Selection> next_selection(const Tables& tables, const Policy& policy, const Selection* before,
+std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPair& pair) {
+  enum class Grade : uint8_t { kSelected, kUsable, kBeyondLimit, kUnmeasured, kDown };
+  using Rank = std::pair<Grade, std::pair<uint64_t, uint64_t>>;
+  const PathKey* selected = selected_path(tables, pair);
+  const auto rank_of = [&](const Tables::PathRow& row) -> Rank {
+    if (selected != nullptr && *selected == row.first) return {Grade::kSelected, {}};
+    if (!row.second) return {Grade::kUnmeasured, {}};
+    const PathVerdict& path = row.second->verdict;
+    if (path.status == PathStatus::kDown) return {Grade::kDown, {}};
+    return {obstacle_of(pair.policy->fields, path) ? Grade::kBeyondLimit : Grade::kUsable,
+            badness(tables, pair.policy->fields.prefer, path)};
+  };
+  std::vector<std::pair<Rank, const PathKey*>> ranked;
+  for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination))
+    ranked.emplace_back(rank_of(*row), &row->first);
+  std::stable_sort(ranked.begin(), ranked.end(),
+                   [](const auto& a, const auto& b) { return a.first < b.first; });
+  std::vector<const PathKey*> order;
+  order.reserve(ranked.size());
+  for (const auto& [rank, key] : ranked) order.push_back(key);
+  return order;
+}
+
+std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& pair, const Selection* before,
                                         Index at, const Stamp& stamp) {
   std::optional<Selection> next;
   if (before == nullptr) {
     before = &next.emplace();
     next->first_wall_ms = next->since_wall_ms = stamp.wall_ms;
   }
-  const PathSurvey survey = survey_paths(tables, policy);
-  const Decision decision = decide(tables, policy, *before, survey.best, at, stamp.lease_ms);
+  const PathSurvey survey = survey_paths(tables, pair);
+  const Decision decision = decide(tables, pair, *before, survey.best, at, stamp.lease_ms);
   if (!decision.leaves && decision.due_lease_ms == before->due_lease_ms &&
       survey.compliance == before->compliance)
     return next;
@@ -199,21 +237,15 @@ std::optional<Selection> next_selection(const Tables& tables, const Policy& poli
   next->due_lease_ms = decision.due_lease_ms;
   if (survey.compliance != next->compliance) close_period(*next, stamp.wall_ms);
   next->compliance = survey.compliance;
-  if (!decision.leaves) return next;
-  const uint64_t from = next->path ? path_number(*next->path) : 0;
-  if (!next->path) next->settled_lease_ms = stamp.lease_ms + kSettlingMs;
-  next->path = survey.best == nullptr ? std::nullopt : std::optional(survey.best->key);
-  next->switches.push_back({stamp.wall_ms, from, next->path ? path_number(*next->path) : 0,
-                            decision.leaves->reason, decision.leaves->value});
-  if (next->switches.size() > limits::kPathSwitchesKept) next->switches.pop_front();
-  ++next->switch_count;
+  if (decision.leaves) switch_path(*next, survey.best, *decision.leaves, stamp);
+  if (tables.pair_count() > limits::kPairsWithLongHistoryMax) shorten_history(*next, stamp.wall_ms);
   return next;
 }
 
-const PathKey* selected_path(const Tables& tables, const Policy& policy) {
-  if (const Selection* selection = tables.selection(policy.id))
+const PathKey* selected_path(const Tables& tables, const PolicyPair& pair) {
+  if (const Selection* selection = tables.selection(pair))
     return selection->path ? &*selection->path : nullptr;
-  const PathVerdict* best = survey_paths(tables, policy).best;
+  const PathVerdict* best = survey_paths(tables, pair).best;
   return best == nullptr ? nullptr : &best->key;
 }
 

@@ -1,4 +1,4 @@
-// Which path the traffic of a policy takes. apply() decides it from the results of probes, so every node
+// Which path the traffic of a pair takes. apply() decides it from the results of probes, so every node
 // names the same path, and a new leader continues where the last one was.
 //
 // A path that is down or beyond the policy's limits is left at once. A usable one is left only for a path
@@ -6,8 +6,8 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -19,6 +19,17 @@
 namespace patronus {
 
 class Tables;
+
+// A policy with one of its source sites. Valid until the next apply().
+struct PolicyPair {
+  const Entity<PolicyFields>* policy = nullptr;
+  const Entity<SiteContent>* source = nullptr;
+  const Entity<SiteContent>* destination = nullptr;
+
+  // The name of its selection's row: the policy's id, and for a policy from a tag a zero and the source's id.
+  [[nodiscard]] std::string key() const;
+  friend bool operator==(const PolicyPair&, const PolicyPair&) = default;
+};
 
 enum class SwitchReason : uint8_t {
   kUsable = 1,  // the policy had no path
@@ -67,11 +78,11 @@ struct Selection {
   int64_t settled_lease_ms = 0;  // until then there is no hold time: other paths may still get a result
   int64_t due_lease_ms = 0;      // when the hold time ends, while another path is better; else 0
   uint64_t switch_count = 0;
-  std::deque<PathSwitch> switches;  // the latest last
+  std::vector<PathSwitch> switches;  // the latest last
   Compliance compliance = Compliance::kUnmeasured;
   int64_t since_wall_ms = 0;  // of that
   int64_t first_wall_ms = 0;  // of this record
-  std::deque<Lapse> lapses;   // that ended before since_wall_ms, the latest last
+  std::vector<Lapse> lapses;  // that ended before since_wall_ms, the latest last
 
   // The share of the measured time within the limits, from 0 to 1, in the present hour and so many before it.
   // nullopt if nothing was measured.
@@ -92,7 +103,7 @@ struct Selection {
   friend bool operator==(const Selection&, const Selection&) = default;
 };
 
-// What the results of probes say about the paths of a policy.
+// What the results of probes say about the paths of a pair.
 struct PathSurvey {
   // The best one that is up and within the limits; null if there is none. Of equal ones the first by its
   // endpoints.
@@ -100,14 +111,33 @@ struct PathSurvey {
   Compliance compliance = Compliance::kUnmeasured;
   bool is_any_up = false;
 };
-[[nodiscard]] PathSurvey survey_paths(const Tables& tables, const Entity<PolicyFields>& policy);
+[[nodiscard]] PathSurvey survey_paths(const Tables& tables, const PolicyPair& pair);
+
+// kDown, or the first of kLatency, kJitter and kLoss that is beyond the policy's limit.
+struct PathObstacle {
+  SwitchReason reason = SwitchReason::kDown;
+  uint32_t value = 0;  // as in PathSwitch
+};
+// Why the policy can't use the path; nullopt if it can.
+[[nodiscard]] std::optional<PathObstacle> obstacle_of(const PolicyFields& fields, const PathVerdict& path);
+// True if the selection leaves `used` for `best` after the hold time. Both are usable, and `best` is at least
+// as good.
+[[nodiscard]] bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVerdict& best,
+                                     const PathVerdict& used);
+// Of both lines together, in millionths for a gigabyte; at least SiteEndpoint::kUnknownCost if one is
+// unknown.
+[[nodiscard]] uint64_t cost_of(const Tables& tables, const PathKey& key);
+
+// All paths of the pair, in the order in which to try them: the selected one, the usable ones, those that are
+// up but beyond a limit, those without a result, those that are down. Usable ones and those beyond a limit
+// are in the order of the policy's preference, the others in that of their endpoints.
+[[nodiscard]] std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPair& pair);
 
 // The selection after the entry `at`; nullopt if it stays `before`, which may be null.
-[[nodiscard]] std::optional<Selection> next_selection(const Tables& tables,
-                                                      const Entity<PolicyFields>& policy,
+[[nodiscard]] std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& pair,
                                                       const Selection* before, Index at, const Stamp& stamp);
 
-// Null if the policy has no usable path. Before protocol::kPathSelection it is always the best one.
-[[nodiscard]] const PathKey* selected_path(const Tables& tables, const Entity<PolicyFields>& policy);
+// Null if the pair has no usable path. Before protocol::kPathSelection it is always the best one.
+[[nodiscard]] const PathKey* selected_path(const Tables& tables, const PolicyPair& pair);
 
 }  // namespace patronus

@@ -1,4 +1,4 @@
-// Checks the fields of a site or policy, without regard to other sites and policies.
+// Merges and checks the fields of a site or policy, without regard to other sites and policies.
 #include <algorithm>
 
 #include "core/base/hash.h"
@@ -49,7 +49,102 @@ bool is_interface_type(std::string_view text) {
   return !text.empty() && text.size() <= kInterfaceTypeBytesMax && is_host(text);
 }
 
+// A cell of a spreadsheet separates tags by ',' and ';'.
+bool is_site_tag(const std::string& tag) {
+  return tag.size() <= kSiteTagBytesMax && !name_fault(tag) && tag.find_first_of(",;") == std::string::npos;
+}
+
+// It is passed to programs, so it must not look like an option.
+bool is_device_name(std::string_view name) {
+  return name.size() <= kInterfaceNameBytesMax && is_host(name) && !name.starts_with('-') &&
+         !name.starts_with('.');
+}
+
+std::optional<FieldFault> fault_of_networks(const std::vector<Network>& networks) {
+  if (networks.size() > kNetworksMax)
+    return FieldFault{"networks", "must be at most " + std::to_string(kNetworksMax)};
+  for (const Network& network : networks) {
+    if (network != network.masked()) {
+      return FieldFault{"networks", "must not have the address of a host, like " + network.text() +
+                                        "; its network is " + network.masked().text()};
+    }
+    if (std::ranges::count(networks, network) > 1)
+      return FieldFault{"networks", "must not have " + network.text() + " twice"};
+  }
+  return std::nullopt;
+}
+
+std::optional<FieldFault> fault_of_exits(const SiteContent& site) {
+  size_t found = 0;
+  for (size_t i = 0; i < site.endpoints.size(); ++i) {
+    const LineExit& exit = site.details.exit_of(site.endpoints[i].address);
+    if (exit.gateway.empty() && exit.interface.empty()) continue;
+    ++found;
+    const std::string place = "endpoints[" + std::to_string(i) + "].";
+    if (!exit.gateway.empty() && !Network::parse_address(exit.gateway))
+      return FieldFault{place + "gateway", "must be an IP address, such as 192.0.2.1"};
+    if (!exit.interface.empty() && !is_device_name(exit.interface)) {
+      return FieldFault{place + "interface", "must be a Linux device such as eth0 or wg0, with at most " +
+                                                 std::to_string(kInterfaceNameBytesMax) +
+                                                 " letters, digits, '-', '_' or '.'"};
+    }
+  }
+  if (found != site.details.exits.size())
+    return FieldFault{"endpoints", "must include each line with a gateway"};
+  return std::nullopt;
+}
+
 }  // namespace
+
+const LineExit& SiteDetails::exit_of(std::string_view address) const {
+  static const LineExit kNone;
+  const auto at = std::ranges::find(exits, address, &LineExit::address);
+  return at == exits.end() ? kNone : *at;
+}
+
+SiteContent content_after(const SiteFields& fields, const DetailsChange& change, const SiteContent* before) {
+  SiteContent content{fields, change.applied_to(before == nullptr ? SiteDetails{} : before->details)};
+  std::vector<LineExit> exits;
+  for (const SiteEndpoint& line : fields.endpoints) {
+    LineExit exit = content.details.exit_of(line.address);
+    for (const ExitChange& one : change.exits) {
+      if (one.address == line.address)
+        exit = {one.address, one.gateway.value_or(exit.gateway), one.interface.value_or(exit.interface)};
+    }
+    if (!exit.gateway.empty() || !exit.interface.empty()) exits.push_back(std::move(exit));
+  }
+  content.details.exits = std::move(exits);
+  return content;
+}
+
+PolicyFields fields_after(const PutPolicyOp& op, const PolicyFields* before) {
+  PolicyFields fields = op.fields;
+  if (before == nullptr) return fields;
+  if (fields.source_site.empty() && fields.source_tag.empty()) fields.source_tag = before->source_tag;
+  if (fields.networks.empty() && !op.clears_networks) fields.networks = before->networks;
+  if (fields.priority == 0 && !op.clears_priority) fields.priority = before->priority;
+  return fields;
+}
+
+std::optional<FieldFault> fault_of(const Recurrence& recurrence) {
+  const auto wrong = [](const std::string& field, std::string reason) {
+    return FieldFault{"recurring_maintenance." + field, std::move(reason)};
+  };
+  if (recurrence.weekdays == 0 || recurrence.weekdays >= 1U << 7U)
+    return wrong("days", "must name a day of the week");
+  if (recurrence.week_of_month > Recurrence::kLastWeek)
+    return wrong("week", "must be one of the first four, or the last");
+  if (recurrence.start_minute >= 24 * 60) return wrong("start", "must be 00:00 to 23:59");
+  if (recurrence.minutes == 0 || recurrence.minutes > kRecurrenceMinutesMax)
+    return wrong("minutes", "must be 1 to " + std::to_string(kRecurrenceMinutesMax));
+  if (recurrence.zone.empty() || recurrence.zone.size() > kTimeZoneBytesMax ||
+      !is_alphanumeric(recurrence.zone, "/_+-"))
+    return wrong("time_zone", "must be the name of a time zone, such as Europe/Oslo");
+  if (recurrence.reason.size() > kTableNameBytesMax)
+    return wrong("reason", "must have at most " + std::to_string(kTableNameBytesMax) + " bytes");
+  if (has_control_character(recurrence.reason)) return wrong("reason", "must not have control characters");
+  return std::nullopt;
+}
 
 std::optional<FieldFault> fault_of(const SiteFields& fields) {
   if (std::optional<std::string> fault = name_fault(fields.name)) return FieldFault{"name", *fault};
@@ -82,12 +177,11 @@ std::optional<FieldFault> fault_of(const SiteFields& fields) {
 
 std::optional<FieldFault> fault_of(const SiteContent& content) {
   if (std::optional<FieldFault> fault = fault_of(static_cast<const SiteFields&>(content))) return fault;
-  const auto& [tags, coordinates, maintenance] = content.details;
+  const auto& [tags, coordinates, maintenance, recurrence, networks, exits] = content.details;
   if (tags.size() > kSiteTagsMax)
     return FieldFault{"tags", "must be at most " + std::to_string(kSiteTagsMax)};
   for (const std::string& tag : tags) {
-    // A cell of a spreadsheet separates tags by these.
-    if (tag.size() > kSiteTagBytesMax || name_fault(tag) || tag.find_first_of(",;") != std::string::npos) {
+    if (!is_site_tag(tag)) {
       return FieldFault{"tags", "must each have 1 to " + std::to_string(kSiteTagBytesMax) +
                                     " bytes, without ',', ';', control characters or spaces at the ends"};
     }
@@ -102,12 +196,21 @@ std::optional<FieldFault> fault_of(const SiteContent& content) {
     return FieldFault{"maintenance.until", "must be after the beginning"};
   if (maintenance && has_control_character(maintenance->reason))
     return FieldFault{"maintenance.reason", "must not have control characters"};
-  return std::nullopt;
+  if (std::optional<FieldFault> fault = recurrence ? fault_of(*recurrence) : std::nullopt) return fault;
+  if (std::optional<FieldFault> fault = fault_of_networks(networks)) return fault;
+  return fault_of_exits(content);
 }
 
 std::optional<FieldFault> fault_of(const PolicyFields& fields) {
   if (std::optional<std::string> fault = name_fault(fields.name)) return FieldFault{"name", *fault};
-  if (fields.source_site.empty()) return FieldFault{"source_site", "must be a site's id"};
+  if (fields.source_tag.empty()) {
+    if (fields.source_site.empty()) return FieldFault{"source_site", "must be a site's id"};
+  } else if (!fields.source_site.empty()) {
+    return FieldFault{"source_tag", "can't be given together with source_site"};
+  } else if (!is_site_tag(fields.source_tag)) {
+    return FieldFault{"source_tag",
+                      "must be one tag, without ',', ';', control characters or spaces at the ends"};
+  }
   if (fields.destination_site.empty()) return FieldFault{"destination_site", "must be a site's id"};
   if (fields.source_site == fields.destination_site) {
     return FieldFault{"destination_site", "must be another site than the source"};
@@ -122,7 +225,9 @@ std::optional<FieldFault> fault_of(const PolicyFields& fields) {
   if (fields.max_loss_ppm && *fields.max_loss_ppm > 1'000'000) {
     return FieldFault{"max_packet_loss_pct", "must be 0 to 100"};
   }
-  return std::nullopt;
+  if (fields.priority > kPolicyPriorityMax)
+    return FieldFault{"priority", "must be 1 to " + std::to_string(kPolicyPriorityMax)};
+  return fault_of_networks(fields.networks);
 }
 
 std::string row_name(const PathKey& key) {

@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/types.h"
+#include "core/state/tables/network.h"
 #include "core/state/tables/site_details.h"
 
 namespace patronus {
@@ -57,21 +58,40 @@ struct SiteContent : SiteFields {
 
   friend bool operator==(const SiteContent&, const SiteContent&) = default;
 };
+// What a site has after a PUT; `before` is null for a new one. Exits go with their endpoints.
+[[nodiscard]] SiteContent content_after(const SiteFields& fields, const DetailsChange& change,
+                                        const SiteContent* before);
 
 enum class PathPreference : uint8_t { kScore = 1, kLatency = 2, kLoss = 3, kCost = 4 };
 inline constexpr std::array<std::string_view, 5> kPreferenceNames{"", "score", "latency", "loss", "cost"};
-// How traffic goes from one site to another. Each endpoint of the source with each endpoint of the
-// destination is a path of the policy.
+// How traffic goes from one site, or from each site with a tag, to another. Each endpoint of a source with
+// each endpoint of the destination is a path of the policy.
 struct PolicyFields {
   std::string name;  // unique among policies
   bool enabled = true;
-  std::string source_site;
+  std::string source_site;  // empty if there is a source_tag
   std::string destination_site;
   PathPreference prefer = PathPreference::kScore;
   std::optional<uint32_t> max_latency_us;
   std::optional<uint32_t> max_jitter_us;
   std::optional<uint32_t> max_loss_ppm;
+  std::string source_tag = {};         // the sources are all sites that have it, except the destination
+  std::vector<Network> networks = {};  // at the destination; empty: all of that site
+  uint16_t priority = 0;               // 1 to kPolicyPriorityMax, of which the lowest wins; 0: none
 
+  [[nodiscard]] bool needs_site_routing() const {
+    return !source_tag.empty() || !networks.empty() || priority != 0;
+  }
+  [[nodiscard]] bool has_ends_of(const PolicyFields& other) const {
+    return source_site == other.source_site && source_tag == other.source_tag &&
+           destination_site == other.destination_site;
+  }
+  // Rows and operations have these three after their other fields.
+  void serialize_routing(auto& ar) {
+    ar.added(protocol::kSiteRouting, source_tag, limits::kSiteTagBytesMax);
+    ar.added(protocol::kSiteRouting, networks, limits::kNetworksMax, Network::kEncodedBytes);
+    ar.added(protocol::kSiteRouting, priority);
+  }
   void serialize(auto& ar) {
     ar(name, limits::kTableNameBytesMax);
     ar(enabled);
@@ -94,13 +114,23 @@ struct PutEntityOp {
   Fields fields;
   std::optional<Index> expected;  // mod_revision
   DetailsChange details = {};     // only of a site
+  // Only of a policy. Without networks or a priority in `fields` it keeps its own, unless these are set. With
+  // neither source_site nor source_tag it keeps its tag. So a client that doesn't know them removes nothing.
+  bool clears_networks = false;
+  bool clears_priority = false;
 
   void serialize(auto& ar) {
     ar(id, limits::kTableIdBytesMax);
     ar(create);
     ar(fields);
     ar(expected);
-    if constexpr (std::is_same_v<Fields, SiteFields>) ar.added(protocol::kSiteDetails, details);
+    if constexpr (std::is_same_v<Fields, SiteFields>) {
+      ar.added(protocol::kSiteDetails, details);
+    } else {
+      fields.serialize_routing(ar);
+      ar.added(protocol::kSiteRouting, clears_networks);
+      ar.added(protocol::kSiteRouting, clears_priority);
+    }
   }
   friend bool operator==(const PutEntityOp&, const PutEntityOp&) = default;
 };
@@ -120,6 +150,8 @@ using PutSiteOp = PutEntityOp<SiteFields, 0>;
 using DeleteSiteOp = DeleteEntityOp<SiteFields, 1>;
 using PutPolicyOp = PutEntityOp<PolicyFields, 2>;
 using DeletePolicyOp = DeleteEntityOp<PolicyFields, 3>;
+// What a policy has after the operation; `before` is null for a new one.
+[[nodiscard]] PolicyFields fields_after(const PutPolicyOp& op, const PolicyFields* before);
 
 struct PathKey {
   std::string source_site;
@@ -192,11 +224,13 @@ struct VerdictsOp {
 struct ImportedSite {
   SiteFields fields;  // its key_generation is ignored
   DetailsChange details = {};
+  bool keeps_lines = false;  // true: as with ImportSitesOp::adds_lines, so without endpoints nothing changes
 
   const std::string& name() const { return fields.name; }
   void serialize(auto& ar) {
     ar(fields);
     ar(details);
+    ar.added(protocol::kSiteRouting, keeps_lines);
   }
   friend bool operator==(const ImportedSite&, const ImportedSite&) = default;
 };
@@ -204,26 +238,31 @@ struct ImportSitesOp {
   static constexpr uint8_t kTag = 5;
   std::string id;  // the ids of new sites are made from it
   std::vector<ImportedSite> rows;
-  bool has_costs = true;  // false: endpoints that remain keep theirs
+  bool has_costs = true;    // false: endpoints that remain keep theirs
+  bool adds_lines = false;  // true: endpoints that a row doesn't name stay, and new ones follow them
 
   void serialize(auto& ar) {
     ar.needs(protocol::kSiteDetails);
     ar(id, limits::kTableIdBytesMax);
     ar(rows, limits::kSitesMax, 15);
     ar(has_costs);
+    ar.added(protocol::kSiteRouting, adds_lines);
   }
   friend bool operator==(const ImportSitesOp&, const ImportSitesOp&) = default;
 };
 struct ImportedPolicy {
   using Limit = std::optional<std::optional<uint32_t>>;
   std::string policy_name;
-  std::string source_site;  // by name, like the next
+  std::string source_site;  // by name, like the next; empty if there is a source_tag
   std::string destination_site;
   std::optional<bool> enabled = {};
   std::optional<PathPreference> prefer = {};
   Limit max_latency_us = {};
   Limit max_jitter_us = {};
   Limit max_loss_ppm = {};
+  std::string source_tag = {};
+  std::optional<std::vector<Network>> networks = {};
+  std::optional<uint16_t> priority = {};
 
   const std::string& name() const { return policy_name; }
   void serialize(auto& ar) {
@@ -232,6 +271,9 @@ struct ImportedPolicy {
     ar(enabled);
     ar(prefer, PathPreference::kCost);
     for (Limit* limit : {&max_latency_us, &max_jitter_us, &max_loss_ppm}) ar(*limit);
+    ar.added(protocol::kSiteRouting, source_tag, limits::kSiteTagBytesMax);
+    ar.added(protocol::kSiteRouting, networks, limits::kNetworksMax, Network::kEncodedBytes);
+    ar.added(protocol::kSiteRouting, priority);
   }
   friend bool operator==(const ImportedPolicy&, const ImportedPolicy&) = default;
 };
@@ -243,7 +285,8 @@ struct ImportPoliciesOp {
   void serialize(auto& ar) {
     ar.needs(protocol::kSiteDetails);
     ar(id, limits::kTableIdBytesMax);
-    ar(rows, limits::kPoliciesMax, 17);
+    ar(rows, ar.has(protocol::kSiteRouting) ? limits::kWidePoliciesMax : limits::kPoliciesMax, 17);
+    if (rows.size() > limits::kPoliciesMax) ar.needs(protocol::kSiteRouting);
   }
   friend bool operator==(const ImportPoliciesOp&, const ImportPoliciesOp&) = default;
 };
@@ -256,8 +299,51 @@ struct ImportCounts {
   [[nodiscard]] static ImportCounts of(uint64_t packed) { return {packed & UINT32_MAX, packed >> 32U}; }
 };
 
+// Changes many sites in one entry, all or none. WriteResult::number tells how many are different afterwards.
+// With kNotFound, or kRefused for fields that would be invalid, WriteResult::id names the site.
+struct ChangeSitesOp {
+  static constexpr uint8_t kTag = 7;
+  std::vector<std::string> ids;  // one that is repeated counts once
+  std::vector<std::string> added_tags = {};
+  std::vector<std::string> removed_tags = {};                  // before the others are added
+  std::optional<std::optional<Maintenance>> maintenance = {};  // as in DetailsChange
+  std::optional<std::optional<Recurrence>> recurrence = {};
+
+  void serialize(auto& ar) {
+    ar.needs(protocol::kSiteRouting);
+    ar(ids, limits::kSitesMax, size_t{4}, limits::kTableIdBytesMax);
+    for (auto* tags : {&added_tags, &removed_tags})
+      ar(*tags, limits::kSiteTagsMax, size_t{4}, limits::kSiteTagBytesMax);
+    ar(maintenance);
+    ar(recurrence);
+  }
+  friend bool operator==(const ChangeSitesOp&, const ChangeSitesOp&) = default;
+};
+
+// The limit for which an operation is refused with kLimitReached. WriteResult::number has it from
+// protocol::kSiteRouting on, and is kUnnamed before.
+enum class TableLimit : uint8_t {
+  kUnnamed = 0,
+  kSites = 1,
+  kEndpoints = 2,
+  kPolicies = 3,
+  kPairs = 4,
+  kPaths = 5
+};
+struct TableLimits {
+  size_t sites = limits::kSitesMax;
+  size_t endpoints = limits::kWideEndpointsMax;
+  size_t policies = limits::kWidePoliciesMax;
+  size_t pairs = limits::kPairsMax;
+  size_t paths = limits::kWidePathsMax;
+};
+[[nodiscard]] constexpr TableLimits table_limits(protocol::Version version) {
+  if (version >= protocol::kSiteRouting) return {};
+  return {.endpoints = limits::kEndpointsMax, .policies = limits::kPoliciesMax, .paths = limits::kPathsMax};
+}
+
 using TableOp = std::variant<PutSiteOp, DeleteSiteOp, PutPolicyOp, DeletePolicyOp, VerdictsOp, ImportSitesOp,
-                             ImportPoliciesOp>;
+                             ImportPoliciesOp, ChangeSitesOp>;
 
 // Why these fields can't be a site's or policy's; nullopt if they can. This checks names, addresses and
 // numbers. Conflicts with other sites and policies are checked when the entry is applied. `field` names the
@@ -269,6 +355,7 @@ struct FieldFault {
 [[nodiscard]] std::optional<FieldFault> fault_of(const SiteFields& fields);
 [[nodiscard]] std::optional<FieldFault> fault_of(const SiteContent& content);
 [[nodiscard]] std::optional<FieldFault> fault_of(const PolicyFields& fields);
+[[nodiscard]] std::optional<FieldFault> fault_of(const Recurrence& recurrence);
 
 // A path's id, as a number and as 16 hexadecimal digits.
 [[nodiscard]] uint64_t path_number(const PathKey& key);

@@ -1,10 +1,9 @@
 #include "core/state/tables/tables.h"
 
 #include <algorithm>
-#include <set>
+#include <string>
 #include <utility>
 
-#include "core/base/assert.h"
 #include "core/base/limits.h"
 
 namespace patronus {
@@ -16,90 +15,108 @@ WriteResult Tables::apply(const TableOp& op, Index at, const Stamp& stamp) {
 WriteResult Tables::execute(const PutSiteOp& op, Index at, const Stamp& stamp) {
   if (std::optional<WriteResult> refusal = sites_.put_obstacle(op)) return *refusal;
   const Site* found = site(op.id);
-  SiteContent fields{op.fields,
-                     op.details.applied_to(found == nullptr ? SiteDetails{} : found->fields.details)};
+  SiteContent fields = content_after(op.fields, op.details, found == nullptr ? nullptr : &found->fields);
   if (found != nullptr && fields.key_generation == 0) fields.key_generation = found->fields.key_generation;
+  // A revoked or replaced agent has the earlier keys.
+  if (found != nullptr && agents_.agents.contains(op.id))
+    fields.key_generation = std::max(fields.key_generation, found->fields.key_generation);
   if (fault_of(fields)) return refused(Outcome::kRefused);
   if (sites_.is_taken(fields.name, op.id)) return refused(Outcome::kNameTaken);
-  const size_t endpoints_before = found == nullptr ? 0 : found->fields.endpoints.size();
-  const size_t endpoints = endpoint_count_ - endpoints_before + fields.endpoints.size();
-  const bool too_many =
-      (found == nullptr && sites().size() >= limits::kSitesMax) || endpoints > limits::kEndpointsMax ||
-      (found != nullptr && paths_with({{op.id, fields.endpoints.size()}}) > limits::kPathsMax);
-  if (too_many) return refused(Outcome::kLimitReached);
-
-  put_site(op.id, std::move(fields), at, stamp);
-  rebuild_paths_of(op.id);
+  ImportPlan<SiteContent> planned{
+      Outcome::kOk, {{op.id, std::move(fields), found}}, found == nullptr ? 1U : 0U};
+  check_limits(planned);
+  if (planned.outcome != Outcome::kOk) return refusal(planned);
+  carry_out(planned, at, stamp);
   return SiteTable::result_of(*site(op.id));
 }
 
-void Tables::put_site(const std::string& id, SiteContent content, Index at, const Stamp& stamp) {
-  const Site* found = site(id);
-  const std::vector<SiteEndpoint> before =
-      found == nullptr ? std::vector<SiteEndpoint>() : found->fields.endpoints;
-  endpoint_count_ = endpoint_count_ - before.size() + content.endpoints.size();
-  sites_.put(id, std::move(content), at, stamp.wall_ms);
-  drop_endpoint_states(id, before);
-  ++version_;
+void Tables::carry_out(ImportPlan<SiteContent>& plan, Index at, const Stamp& stamp) {
+  Links touched;
+  Links changed;
+  for (auto& [id, content, known] : plan.steps) {
+    const SiteContent before = known == nullptr ? SiteContent{} : known->fields;
+    retag(id, before.details.tags, content.details.tags, touched);
+    const bool keeps_paths = std::ranges::equal(before.endpoints, content.endpoints, {},
+                                                &SiteEndpoint::address, &SiteEndpoint::address);
+    for (SiteLink& link : index_.links_of(id)) (keeps_paths ? changed : touched).insert(std::move(link));
+    endpoint_count_ = endpoint_count_ - before.endpoints.size() + content.endpoints.size();
+    sites_.put(id, std::move(content), at, stamp.wall_ms);
+    drop_endpoint_states(id, before.endpoints);
+    journal_.note({id, {}}, at);
+    ++version_;
+  }
+  rebuild(touched, std::move(changed), at);
 }
 
-WriteResult Tables::execute(const DeleteSiteOp& op, Index, const Stamp&) {
+WriteResult Tables::execute(const DeleteSiteOp& op, Index at, const Stamp&) {
   if (std::optional<WriteResult> refusal = sites_.obstacle(op)) return *refusal;
-  const auto names_it = [&](const auto& pair) {
-    return pair.first.first == op.id || pair.first.second == op.id;
-  };
-  if (std::any_of(pairs_.begin(), pairs_.end(), names_it)) return refused(Outcome::kInUse);
-  const std::vector<SiteEndpoint> before = site(op.id)->fields.endpoints;
-  endpoint_count_ -= before.size();
+  if (!index_.policies_naming(op.id).empty()) return refused(Outcome::kInUse);
+  const SiteContent before = site(op.id)->fields;
+  Links touched;
+  retag(op.id, before.details.tags, {}, touched);
+  endpoint_count_ -= before.endpoints.size();
   sites_.erase(op.id);
-  drop_endpoint_states(op.id, before);
+  drop_endpoint_states(op.id, before.endpoints);
+  rebuild(touched, {}, at);
+  agents_.agents.erase(op.id);
+  journal_.note({op.id, {}}, at);
   ++version_;
   return done(op.id);
+}
+
+ImportPlan<PolicyFields> Tables::plan(const PutPolicyOp& op) const {
+  const Policy* found = policy(op.id);
+  const PolicyFields fields = fields_after(op, found == nullptr ? nullptr : &found->fields);
+  if (fault_of(fields)) return {Outcome::kRefused, {}};
+  const Site* source = site(fields.source_site);
+  const Site* destination = site(fields.destination_site);
+  if ((source == nullptr && fields.source_tag.empty()) || destination == nullptr)
+    return {Outcome::kNoSuchSite, {}};
+  if (policies_.is_taken(fields.name, op.id)) return {Outcome::kNameTaken, {}};
+  ImportPlan<PolicyFields> planned{Outcome::kOk, {{op.id, fields, found}}, found == nullptr ? 1U : 0U};
+  check_limits(planned);
+  if (protocol_ >= protocol::kSiteRouting || planned.outcome != Outcome::kOk || source == nullptr)
+    return planned;
+  // Earlier versions don't subtract the paths that the policy leaves.
+  const size_t added = source->fields.endpoints.size() * destination->fields.endpoints.size();
+  if (!index_.links().contains({source->id, destination->id}) && paths_.size() + added > limits::kPathsMax)
+    return {Outcome::kLimitReached, {}, 0, TableLimit::kPaths};
+  return planned;
 }
 
 WriteResult Tables::execute(const PutPolicyOp& op, Index at, const Stamp& stamp) {
   if (std::optional<WriteResult> refusal = policies_.put_obstacle(op)) return *refusal;
-  if (fault_of(op.fields)) return refused(Outcome::kRefused);
-  const Site* source = site(op.fields.source_site);
-  const Site* destination = site(op.fields.destination_site);
-  if (source == nullptr || destination == nullptr) return refused(Outcome::kNoSuchSite);
-  if (policies_.is_taken(op.fields.name, op.id)) return refused(Outcome::kNameTaken);
-  const Policy* found = policy(op.id);
-  if (found == nullptr && policies().size() >= limits::kPoliciesMax) return refused(Outcome::kLimitReached);
-  const Pair pair = pair_of(op.fields);
-  const size_t added =
-      pairs_.contains(pair) ? 0 : source->fields.endpoints.size() * destination->fields.endpoints.size();
-  if (paths_.size() + added > limits::kPathsMax) return refused(Outcome::kLimitReached);
-
-  // The new pair is counted first: if it is the old one, its paths keep their verdicts.
-  use(op.fields);
-  put_counted_policy(op.id, op.fields, at, stamp);
+  ImportPlan<PolicyFields> planned = plan(op);
+  if (planned.outcome != Outcome::kOk) return refusal(planned);
+  carry_out(planned, at, stamp);
   return PolicyTable::result_of(*policy(op.id));
 }
 
-void Tables::put_counted_policy(const std::string& id, const PolicyFields& fields, Index at,
-                                const Stamp& stamp) {
-  if (const Policy* before = policy(id)) release(before->fields);
-  policies_.put(id, fields, at, stamp.wall_ms);
-  rebuild_paths(pair_of(fields));
-  ++version_;
+void Tables::carry_out(ImportPlan<PolicyFields>& plan, Index at, const Stamp& stamp) {
+  Links touched;
+  Links changed;
+  for (auto& [id, fields, before] : plan.steps) {
+    if (before != nullptr && before->fields.has_ends_of(fields) && before->fields.enabled == fields.enabled) {
+      for (std::string& source : index_.sources_of(fields))
+        changed.emplace(std::move(source), fields.destination_site);
+    } else {
+      if (before != nullptr) remove_pairs(id, before->fields, touched);
+      add_pairs(id, fields, touched);
+    }
+    policies_.put(id, std::move(fields), at, stamp.wall_ms);
+    ++version_;
+  }
+  rebuild(touched, std::move(changed), at);
 }
 
-WriteResult Tables::execute(const DeletePolicyOp& op, Index, const Stamp&) {
+WriteResult Tables::execute(const DeletePolicyOp& op, Index at, const Stamp&) {
   if (std::optional<WriteResult> refusal = policies_.obstacle(op)) return *refusal;
-  const PolicyFields fields = policy(op.id)->fields;
+  Links touched;
+  remove_pairs(op.id, policy(op.id)->fields, touched);
   policies_.erase(op.id);
-  release(fields);
+  rebuild(touched, {}, at);
   ++version_;
   return done(op.id);
-}
-
-void Tables::select_paths(Index at, const Stamp& stamp) {
-  selections_.erase_if([&](const auto& row) { return !policies_.contains(row.first); });
-  for (const auto& [id, one] : policies()) {
-    if (std::optional<Selection> next = next_selection(*this, one, selection(id), at, stamp))
-      selections_.put(id, std::move(*next));
-  }
 }
 
 // Wall time was set back. What was seen later than `stamp` counts as seen then.
@@ -117,9 +134,10 @@ void Tables::set_back(const Stamp& stamp) {
   }
   for (const auto& row : selections_.rows())
     selections_.edit(row.first, [&](Selection& early) { early.set_back(stamp.wall_ms); });
+  set_back_agents(stamp.wall_ms);
 }
 
-WriteResult Tables::execute(const VerdictsOp& op, Index, const Stamp& stamp) {
+WriteResult Tables::execute(const VerdictsOp& op, Index at, const Stamp& stamp) {
   WriteResult result;
   for (const EndpointVerdict& verdict : op.endpoints) {
     const EndpointKey place{verdict.site, verdict.address};
@@ -132,12 +150,16 @@ WriteResult Tables::execute(const VerdictsOp& op, Index, const Stamp& stamp) {
     });
     ++result.number;
   }
+  Links measured;
   for (const PathVerdict& verdict : op.paths) {
-    if (!paths_.contains(verdict.key) || !is_probed(verdict.key)) continue;
+    const SiteLink link{verdict.key.source_site, verdict.key.destination_site};
+    if (!paths_.contains(verdict.key) || !is_probed(link)) continue;
     paths_.edit(verdict.key, [&](std::optional<PathState>& state) {
       const bool is_change = !state || state->verdict.status != verdict.status;
+      if (is_change) journal_.note(link, at);
       state = PathState{verdict, is_change ? stamp.wall_ms : state->since_wall_ms};
     });
+    if (measured.insert(link).second) reconsider_pairs_of(link);
     ++result.number;
   }
   return result;
@@ -160,63 +182,6 @@ void Tables::drop_endpoint_states(const std::string& site, const std::vector<Sit
     const EndpointKey place{site, endpoint.address};
     if (!has_endpoint(place)) endpoints_.erase(place);
   }
-}
-
-// How many paths there would be in all if these sites had so many endpoints.
-size_t Tables::paths_with(const EndpointCounts& changed) const {
-  size_t count = 0;
-  for (const auto& [pair, use] : pairs_) {
-    const auto endpoints = [&](const std::string& end) {
-      const auto at = changed.find(end);
-      return at != changed.end() ? at->second : site(end)->fields.endpoints.size();
-    };
-    count += endpoints(pair.first) * endpoints(pair.second);
-  }
-  return count;
-}
-
-void Tables::use(const PolicyFields& fields) {
-  Use& use = pairs_[pair_of(fields)];
-  ++use.policies;
-  if (fields.enabled) ++use.enabled;
-}
-
-void Tables::release(const PolicyFields& fields) {
-  const Pair pair = pair_of(fields);
-  const auto at = pairs_.find(pair);
-  PATRONUS_ASSERT(at != pairs_.end() && at->second.policies > 0, "a policy's pair is counted");
-  if (fields.enabled) --at->second.enabled;
-  if (--at->second.policies == 0) pairs_.erase(at);
-  if (!is_probed(pair)) rebuild_paths(pair);
-}
-
-bool Tables::is_probed(const Pair& pair) const {
-  const auto at = pairs_.find(pair);
-  return at != pairs_.end() && at->second.enabled > 0;
-}
-
-void Tables::rebuild_paths_of(const std::string& id) {
-  for (const auto& [pair, use] : pairs_) {
-    if (pair.first == id || pair.second == id) rebuild_paths(pair);
-  }
-}
-
-// A path that isn't probed any more has no verdict: nobody would notice when it changes.
-void Tables::rebuild_paths(const Pair& pair) {
-  const bool stays = is_probed(pair);
-  std::set<PathKey> wanted;
-  if (pairs_.contains(pair)) {
-    for (const SiteEndpoint& from : site(pair.first)->fields.endpoints) {
-      for (const SiteEndpoint& to : site(pair.second)->fields.endpoints)
-        wanted.insert({pair.first, from.address, pair.second, to.address});
-    }
-  }
-  auto at = paths().lower_bound(PathKey{pair.first, {}, {}, {}});
-  while (at != paths().end() && at->first.source_site == pair.first) {
-    const PathKey& key = (at++)->first;
-    if (key.destination_site == pair.second && (!stays || !wanted.contains(key))) paths_.erase(key);
-  }
-  for (const PathKey& key : wanted) paths_.add_empty(key);
 }
 
 }  // namespace patronus

@@ -1,10 +1,10 @@
-// Creates and changes many sites or policies in one entry, all or none. Rows are found by their names.
+// Creates and changes many sites or policies in one entry, all or none. Imports find rows by their names.
 #include <algorithm>
-#include <map>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/state/tables/tables.h"
@@ -18,9 +18,26 @@ std::string id_of_row(const std::string& import_id, size_t row) {
   return import_id.substr(0, import_id.size() - std::min(import_id.size(), number.size())) + number;
 }
 
-SiteContent content_of(const ImportedSite& row, bool has_costs, const Site* before) {
-  SiteContent content{row.fields, row.details.applied_to(before ? before->fields.details : SiteDetails{})};
-  content.key_generation = before == nullptr ? 1 : before->fields.key_generation;
+// The known lines in their order, as the row has them if it names them, and then the row's others.
+std::vector<SiteEndpoint> with_added_lines(std::vector<SiteEndpoint> lines,
+                                           const std::vector<SiteEndpoint>& named) {
+  for (const SiteEndpoint& line : named) {
+    const auto same = std::ranges::find(lines, line.address, &SiteEndpoint::address);
+    if (same == lines.end()) {
+      lines.push_back(line);
+    } else {
+      *same = line;
+    }
+  }
+  return lines;
+}
+
+SiteContent content_of(const ImportedSite& row, const ImportSitesOp& op, const Site* before) {
+  SiteFields fields = row.fields;
+  fields.key_generation = before == nullptr ? 1 : before->fields.key_generation;
+  if (before != nullptr && (op.adds_lines || row.keeps_lines))
+    fields.endpoints = with_added_lines(before->fields.endpoints, row.fields.endpoints);
+  SiteContent content = content_after(fields, row.details, before == nullptr ? nullptr : &before->fields);
   if (before == nullptr) return content;
   const std::vector<SiteEndpoint>& known = before->fields.endpoints;
   for (SiteEndpoint& endpoint : content.endpoints) {
@@ -28,14 +45,14 @@ SiteContent content_of(const ImportedSite& row, bool has_costs, const Site* befo
     if (same == known.end()) continue;
     // The same file must not move traffic away from a free line when it is imported again.
     const bool stays_free = !endpoint.has_cost() && same->cost_per_gb_micros == 0;
-    if (!has_costs || stays_free) endpoint.cost_per_gb_micros = same->cost_per_gb_micros;
+    if (!op.has_costs || stays_free) endpoint.cost_per_gb_micros = same->cost_per_gb_micros;
   }
   return content;
 }
 
 // Adds a step unless the row stays as it is. `wanted(row, before)` is nullopt if a site is missing.
 template <typename Table, typename Op, typename Wanted>
-auto plan_rows(const Table& table, const Op& op, size_t rows_max, const Wanted& wanted) {
+auto plan_rows(const Table& table, const Op& op, const Wanted& wanted) {
   ImportPlan<decltype(Table::Row::fields)> plan;
   const auto refuse = [&plan](Outcome outcome) {
     plan.outcome = outcome;
@@ -43,6 +60,7 @@ auto plan_rows(const Table& table, const Op& op, size_t rows_max, const Wanted& 
   };
   std::set<std::string_view> names;
   for (size_t i = 0; i < op.rows.size(); ++i) {
+    plan.row = i;
     const std::string& name = op.rows[i].name();
     const auto* before = table.find_by_name(name);
     auto fields = wanted(op.rows[i], before);
@@ -55,7 +73,6 @@ auto plan_rows(const Table& table, const Op& op, size_t rows_max, const Wanted& 
     if (before == nullptr) ++plan.created;
     plan.steps.push_back({std::move(id), std::move(*fields), before});
   }
-  if (table.size() + plan.created > rows_max) return refuse(Outcome::kLimitReached);
   return plan;
 }
 
@@ -67,21 +84,10 @@ WriteResult result_of_import(const std::string& id, const ImportPlan<Fields>& pl
 }  // namespace
 
 ImportPlan<SiteContent> Tables::plan(const ImportSitesOp& op) const {
-  ImportPlan<SiteContent> plan =
-      plan_rows(sites_, op, limits::kSitesMax, [&](const ImportedSite& row, const Site* before) {
-        return std::optional(content_of(row, op.has_costs, before));
-      });
-  size_t endpoints = endpoint_count_;
-  EndpointCounts changed;
-  for (const auto& step : plan.steps) {
-    endpoints += step.fields.endpoints.size();
-    if (step.before == nullptr) continue;
-    endpoints -= step.before->fields.endpoints.size();
-    changed[step.id] = step.fields.endpoints.size();
-  }
-  if (plan.outcome == Outcome::kOk &&
-      (endpoints > limits::kEndpointsMax || paths_with(changed) > limits::kPathsMax))
-    plan.outcome = Outcome::kLimitReached;
+  ImportPlan<SiteContent> plan = plan_rows(sites_, op, [&](const ImportedSite& row, const Site* before) {
+    return std::optional(content_of(row, op, before));
+  });
+  check_limits(plan);
   return plan;
 }
 
@@ -89,49 +95,75 @@ ImportPlan<PolicyFields> Tables::plan(const ImportPoliciesOp& op) const {
   const auto wanted = [&](const ImportedPolicy& row, const Policy* before) -> std::optional<PolicyFields> {
     const Site* source = site_by_name(row.source_site);
     const Site* destination = site_by_name(row.destination_site);
-    if (source == nullptr || destination == nullptr) return std::nullopt;
+    const bool is_from_tag = row.source_site.empty() && !row.source_tag.empty();
+    if ((source == nullptr && !is_from_tag) || destination == nullptr) return std::nullopt;
     const PolicyFields old = before == nullptr ? PolicyFields{} : before->fields;
     return PolicyFields{row.policy_name,
                         row.enabled.value_or(old.enabled),
-                        source->id,
+                        is_from_tag ? std::string() : source->id,
                         destination->id,
                         row.prefer.value_or(old.prefer),
                         row.max_latency_us.value_or(old.max_latency_us),
                         row.max_jitter_us.value_or(old.max_jitter_us),
-                        row.max_loss_ppm.value_or(old.max_loss_ppm)};
+                        row.max_loss_ppm.value_or(old.max_loss_ppm),
+                        row.source_tag,
+                        row.networks.value_or(old.networks),
+                        row.priority.value_or(old.priority)};
   };
-  ImportPlan<PolicyFields> plan = plan_rows(policies_, op, limits::kPoliciesMax, wanted);
-  std::map<Pair, Use> pairs = pairs_;
-  for (const auto& step : plan.steps) {
-    ++pairs[pair_of(step.fields)].policies;
-    if (step.before != nullptr) --pairs[pair_of(step.before->fields)].policies;
+  ImportPlan<PolicyFields> plan = plan_rows(policies_, op, wanted);
+  check_limits(plan);
+  return plan;
+}
+
+ImportPlan<SiteContent> Tables::plan(const ChangeSitesOp& op) const {
+  ImportPlan<SiteContent> plan;
+  std::set<std::string_view> seen;
+  for (size_t i = 0; i < op.ids.size(); ++i) {
+    const Site* before = site(op.ids[i]);
+    if (before == nullptr) return {.outcome = Outcome::kNotFound, .steps = {}, .row = i};
+    if (!seen.insert(before->id).second) continue;
+    SiteContent content = before->fields;
+    SiteDetails& details = content.details;
+    // A tag that is removed and added keeps its place, so the same operation changes nothing a second time.
+    for (const std::string& tag : op.removed_tags) {
+      if (std::ranges::count(op.added_tags, tag) == 0) std::erase(details.tags, tag);
+    }
+    for (const std::string& tag : op.added_tags) {
+      if (std::ranges::count(details.tags, tag) == 0) details.tags.push_back(tag);
+    }
+    details.maintenance = op.maintenance.value_or(details.maintenance);
+    details.recurrence = op.recurrence.value_or(details.recurrence);
+    if (fault_of(content)) return {.outcome = Outcome::kRefused, .steps = {}, .row = i};
+    if (content != before->fields) plan.steps.push_back({before->id, std::move(content), before});
   }
-  size_t paths = 0;
-  for (const auto& [pair, use] : pairs) {
-    if (use.policies > 0)
-      paths += site(pair.first)->fields.endpoints.size() * site(pair.second)->fields.endpoints.size();
-  }
-  if (plan.outcome == Outcome::kOk && paths > limits::kPathsMax) plan.outcome = Outcome::kLimitReached;
+  check_limits(plan);
   return plan;
 }
 
 WriteResult Tables::execute(const ImportSitesOp& op, Index at, const Stamp& stamp) {
   ImportPlan<SiteContent> planned = plan(op);
-  if (planned.outcome != Outcome::kOk) return refused(planned.outcome);
-  for (auto& step : planned.steps) put_site(step.id, std::move(step.fields), at, stamp);
-  for (const auto& [pair, use] : pairs_) {
-    if (site(pair.first)->mod_revision == at || site(pair.second)->mod_revision == at) rebuild_paths(pair);
-  }
+  if (planned.outcome != Outcome::kOk) return refusal(planned);
+  carry_out(planned, at, stamp);
   return result_of_import(op.id, planned);
 }
 
 WriteResult Tables::execute(const ImportPoliciesOp& op, Index at, const Stamp& stamp) {
-  const ImportPlan<PolicyFields> planned = plan(op);
-  if (planned.outcome != Outcome::kOk) return refused(planned.outcome);
-  // New pairs are counted first: a pair that passes from one policy to another keeps its results.
-  for (const auto& step : planned.steps) use(step.fields);
-  for (const auto& step : planned.steps) put_counted_policy(step.id, step.fields, at, stamp);
+  ImportPlan<PolicyFields> planned = plan(op);
+  if (planned.outcome != Outcome::kOk) return refusal(planned);
+  carry_out(planned, at, stamp);
   return result_of_import(op.id, planned);
+}
+
+WriteResult Tables::execute(const ChangeSitesOp& op, Index at, const Stamp& stamp) {
+  ImportPlan<SiteContent> planned = plan(op);
+  work_ += op.ids.size() * limits::kPairWork;
+  if (planned.outcome != Outcome::kOk) {
+    WriteResult result = refusal(planned);
+    if (planned.outcome != Outcome::kLimitReached) result.id = op.ids[planned.row];
+    return result;
+  }
+  carry_out(planned, at, stamp);
+  return done("", planned.steps.size());
 }
 
 }  // namespace patronus

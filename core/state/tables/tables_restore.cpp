@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/limits.h"
 #include "core/state/tables/tables.h"
 
 namespace patronus {
@@ -12,14 +13,20 @@ void Tables::become(const Tables& wanted, Index at, RestoreCounts& counts) {
   const uint64_t changes = counts.put + counts.deleted;
   replace(sites_, wanted.sites_, at, counts);
   replace(policies_, wanted.policies_, at, counts);
-  pairs_ = wanted.pairs_;
+  index_ = wanted.index_;
   endpoint_count_ = wanted.endpoint_count_;
   // Verdicts on endpoints that still exist stay valid, and those on paths that are still probed.
   endpoints_.erase_if([&](const auto& endpoint) { return !has_endpoint(endpoint.first); });
-  paths_.erase_if(
-      [&](const auto& path) { return !wanted.paths_.contains(path.first) || !is_probed(path.first); });
+  paths_.erase_if([&](const PathRow& path) {
+    return !wanted.paths_.contains(path.first) ||
+           !is_probed({path.first.source_site, path.first.destination_site});
+  });
   for (const auto& [key, state] : wanted.paths()) paths_.add_empty(key);
   if (counts.put + counts.deleted > changes) ++version_;
+  reconsiders_all_ = true;
+  drop_orphaned_agents();
+  journal_.forget(at);
+  work_ += (sites_.size() + pair_count() + paths_.size()) * limits::kPairWork;
 }
 
 template <typename Table>

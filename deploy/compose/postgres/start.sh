@@ -2,7 +2,7 @@
 # Starts Patroni under the container's host name.
 set -eu
 
-advice="is not set in .env; see PostgreSQL in deploy/compose/README.md"
+advice="is not set in .env; see PostgreSQL in deploy/docs/reference/compose.md"
 : "${PATRONI_ETCD3_PASSWORD:?PATRONUS_PATRONI_TOKEN $advice}"
 : "${PATRONI_SUPERUSER_PASSWORD:?PATRONUS_POSTGRES_PASSWORD $advice}"
 : "${EXPORT_PASSWORD:?PATRONUS_EXPORT_PASSWORD $advice}"

@@ -1,4 +1,4 @@
-# README.md describes each value.
+# deploy/docs/reference/helm-chart.md describes each value.
 
 replicas: 3
 

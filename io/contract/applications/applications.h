@@ -58,6 +58,7 @@ struct ApplicationSettings {
   Eviction eviction = Eviction::kNone;
   std::optional<uint64_t> connections_max = {};
   std::optional<uint64_t> work_percent = {};
+  std::optional<uint64_t> script_seconds = {};
   std::vector<LoginHost> hosts = {};
 
   Object table() {
@@ -80,6 +81,8 @@ struct ApplicationSettings {
          {"work_percent", work_percent, defaulted(integer(1, 100)),
           "How much of a node's time its requests may take; further ones wait. null: all that the other "
           "applications leave."},
+         {"script_seconds", script_seconds, defaulted(integer(1, limits::kScriptSecondsMax)),
+          "How long one of its Lua scripts may run; its other Redis writes wait meanwhile. null: 5 seconds."},
          {"hosts", hosts, defaulted(at_most(limits::kLoginHostsMax)),
           "The hosts at which users log in to it."}}};
   }

@@ -72,8 +72,7 @@ struct LeftOut {
 };
 
 inline constexpr const char* kAboutLeftOut =
-    "Keys of the snapshot that are not restored: those whose lease has ended. A cluster at version 1 leaves "
-    "out all with a time to live or a lease.";
+    "Keys of the snapshot that are not restored: those whose lease has ended.";
 
 struct RestorePlan {
   std::string id = {};

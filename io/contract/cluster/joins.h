@@ -42,7 +42,7 @@ struct InvitationView {
             {{"id", id},
              {"kind", kind, kInvitationKind},
              {"count", count, "How many machines it admits."},
-             {"used_by", used_by, "Their names. Before cluster version 3, a name is an empty text."},
+             {"used_by", used_by, "Their names."},
              {"expires_at", expires_at}}};
   }
 };

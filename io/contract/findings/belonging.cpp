@@ -53,7 +53,8 @@ void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Fi
     findings.push_back(finding_of(
         Severity::kOk, "certificate_not_revoked", id,
         "node " + id + " was removed, but its certificate is still valid, so its machine can join again",
-        {"unless it is meant to come back", "patronusctl node remove " + id + " --revoke", true}));
+        {"unless that machine is meant to join again, revoke its certificate",
+         "patronusctl node remove " + id + " --revoke", true}));
   }
 }
 

@@ -24,8 +24,9 @@ bool signs_certificates(const contract::ClusterStatus* status) {
 Help renewal_of(const contract::ClusterStatus* status, const std::string& node, bool has_expired) {
   if (node.empty() || status == nullptr) {
     return {
-        "if the authority's directory made it, renew it there with `patronusctl tls renew --node ID`. If "
-        "`patronusctl setup` did, run this on its machine, where patronusd must be running",
+        "if `patronusctl tls issue` made the certificate, run `patronusctl tls renew --node ID` in the "
+        "authority's directory. If `patronusctl setup` made it, run this on the node's machine, where "
+        "patronusd must be running",
         "patronusctl node renew --now"};
   }
   if (!signs_certificates(status))

@@ -44,8 +44,8 @@ std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
   }
   // A write to a mapped page needs a new block, and the process gets SIGBUS if there is none.
   return FileSystemRisk{
-      place + ": if that disk gets full, the node may end, and not start until there is room",
-      "keep room on that disk, or move the directory to ext4 or XFS"};
+      place + ": if that disk gets full, the node may crash, and not start until there is free space",
+      "keep free space on that disk, or move the directory to ext4 or XFS"};
 }
 
 }  // namespace patronus::findings

@@ -151,7 +151,7 @@ class Diagnosis {
     if (is_full) {
       add(Severity::kCritical, "disks_full", "",
           "nobody can write: the disks of a majority of the nodes are full",
-          {"free some space on the disks that are named here, or enlarge them; nothing must be restarted"});
+          {"free some space on the disks that are named here, or enlarge them; no restart is needed"});
       return;
     }
     uint64_t quorum = 0;      // 0: unknown
@@ -168,10 +168,10 @@ class Diagnosis {
     }
     if (with_disks < quorum) {
       add(Severity::kCritical, "no_quorum", "",
-          "nobody can write, and no leader can be elected: that takes " + plural(quorum, "node") +
+          "nobody can write, and no leader can be elected: an election needs " + plural(quorum, "node") +
               " with their data, and only " + std::to_string(with_disks) + " can still have it",
-          {"give them their data directories back. If those are lost for good, let one node go on alone; "
-           "without --yes, this only shows what would be lost",
+          {"give the nodes their data directories back. If those are lost for good, start a new cluster from "
+           "one remaining node. Without --yes, this command only shows what would be lost",
            kRecover, true});
       return;
     }
@@ -180,15 +180,15 @@ class Diagnosis {
     if (quorum != 0 && answering >= quorum) {
       add(Severity::kCritical, "no_quorum", "", text + ", which is enough to elect one",
           {"wait a few seconds. If there is still no leader, check that the nodes reach each other, by "
-           "default on port 7443. If they do, their disks don't fit together: let one node go on alone; "
-           "without --yes, this only shows what would be lost",
+           "default on port 7443. If they do, their data directories don't belong together: start a new "
+           "cluster from one node. Without --yes, this command only shows what would be lost",
            kRecover, true});
       return;
     }
     add(Severity::kCritical, "no_quorum", "",
         text + (quorum == 0 ? "" : ", and " + std::to_string(quorum) + " are needed"),
-        {"start the nodes that are down. Only if their disks are lost for good, let one node go on alone; "
-         "without --yes, this only shows what would be lost",
+        {"start the nodes that are down. Only if their disks are lost for good, start a new cluster from one "
+         "remaining node. Without --yes, this command only shows what would be lost",
          kRecover, true});
   }
 
@@ -197,8 +197,9 @@ class Diagnosis {
       return one.status && one.status->healthy && one.status->degraded == true;
     };
     if (std::any_of(examined_.begin(), examined_.end(), says_degraded))
-      add(Severity::kWarning, "degraded", "", "writes are served, but not all is well: a node may be down",
-          {"the nodes say more after `patronusctl login`"});
+      add(Severity::kWarning, "degraded", "",
+          "writes are served, but the cluster is degraded: a node may be down",
+          {"run `patronusctl login` to see the details"});
   }
 
   void look_at_components(const Examined& one) {
@@ -222,8 +223,9 @@ class Diagnosis {
         // Several nodes may notice it.
         if (namesakes_.insert(reason).second)
           add(Severity::kWarning, "same_id", "", reason.substr(0, reason.find(';')),
-              {"stop the wrong one, and start it again with a PATRONUS_NODE_ID of its own and an empty data "
-               "directory. Copies of machines become a cluster of their own with `patronusctl node fork`"});
+              {"stop the node that shouldn't have this id, and start it again with a PATRONUS_NODE_ID of its "
+               "own and an empty data directory. Copies of machines become a cluster of their own with "
+               "`patronusctl node fork`"});
       } else if (component.tolerated) {
         add(Severity::kWarning, "impaired", one.node,
             "node " + one.node + " serves clients, but its component " + name + " fails: " + reason,
@@ -252,7 +254,7 @@ class Diagnosis {
     if (const std::string& user = status_->keyed_writes_refused_to; !user.empty())
       add(Severity::kWarning, "keyed_writes_refused", "",
           "writes of user " + user +
-              " with an Idempotency-Key are refused, because they are more than can be remembered for ten "
+              " with an Idempotency-Key are refused, because the cluster can't remember so many keys for ten "
               "minutes",
           {"let that program write less often, or without the key. `patronusctl user list` shows who it is"});
   }
@@ -278,18 +280,20 @@ class Diagnosis {
       add(Severity::kWarning, "other_disk", id,
           "node " + id + " has another data directory than the one that the cluster knows",
           has_leader_
-              ? Help{"it joins by itself if that is empty and PATRONUS_AUTO_JOIN is on. Else give it its own "
-                     "disk back. Only "
-                     "if that is lost, remove it, and then add it again with `patronusctl node add`",
+              ? Help{"the node joins by itself if that directory is empty and PATRONUS_AUTO_JOIN is on. "
+                     "Otherwise give it its own disk back. Only if that disk is lost, remove the node, and "
+                     "then add it again with `patronusctl node add`",
                      "patronusctl node remove " + id, true}
-              : Help{"give it its own disk back; with an empty one it can join only once there is a leader"});
+              : Help{
+                    "give it its own disk back; with an empty disk it can join only once there is a leader"});
     // For an expired certificate there is a finding already.
     else if (!node.healthy && !expired_.contains(id))
       add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
           // Without a leader no node can be removed.
-          has_leader_
-              ? Help{"start it. Only if its machine is lost for good", "patronusctl node remove " + id, true}
-              : Help{"start it"});
+          has_leader_ ? Help{"start it. If its machine is lost for good, let a new machine with the same "
+                             "name join, or remove the node",
+                             "patronusctl node remove " + id, true}
+                      : Help{"start it"});
     if (node.draining)
       add(Severity::kWarning, "drains", id,
           "node " + id + " is draining, so load balancers send it no new clients",
@@ -301,7 +305,7 @@ class Diagnosis {
       add(Severity::kOk, "no_vote", id,
           "node " + id + " has no vote yet: it is catching up, " + std::to_string(node.lag_entries) +
               " entries to go",
-          {"wait until it has one before you stop another node"});
+          {"wait until it has a vote before you stop another node"});
   }
 
   // What the whole cluster can bear.
@@ -319,7 +323,7 @@ class Diagnosis {
     if (!takes_clients)
       add(Severity::kCritical, "all_drain", "",
           "all nodes that work are draining, so load balancers send new clients to none of them",
-          {"put one back into service", "patronusctl node undrain " + draining});
+          {"put a node back into service", "patronusctl node undrain " + draining});
     if (voters > 1 && status_->failure_tolerance == 0U)
       add(Severity::kWarning, "no_spare", "", "if one more node fails, nobody can write",
           {"solve the other problems that are named here first; if there are none, add a node"});
@@ -328,7 +332,7 @@ class Diagnosis {
           {"add two nodes" + how_to_add()});
     if (voters > 1 && voters % 2 == 0)
       add(Severity::kOk, "even_voters", "",
-          std::to_string(voters) + " nodes with a vote bear no more failures than " +
+          std::to_string(voters) + " nodes with a vote survive no more failures than " +
               std::to_string(voters - 1),
           {"add a node" + how_to_add() + "; or remove one"});
   }

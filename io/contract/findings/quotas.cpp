@@ -97,9 +97,9 @@ void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Findi
   for (const std::string& name : status.tokens_without_hosts) {
     findings.push_back(
         finding_of(Severity::kOk, "token_without_hosts", "",
-                   "the token " + name + " passes the login of every application that admits members",
-                   {"replace it by one from `patronusctl token add NAME --role member`, with --host for each "
-                    "application that it needs"}));
+                   "the token " + name + " can open every web application that admits the role member",
+                   {"replace it by a token from `patronusctl token add NAME --role member`, with --host for "
+                    "each application that it needs"}));
   }
   for (const contract::NearQuota& space : status.namespaces_near_quota)
     look_at_near_quota(space, false, findings);

@@ -38,7 +38,7 @@ void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
     findings.push_back(
         finding_of(Severity::kOk, "restart_pending", one.node,
                    "the file of " + node + " has changes that need a restart: " + with_commas(pending),
-                   {"restart it while the other nodes are well"}));
+                   {"restart the node while the other nodes are healthy"}));
   }
   if (one.report.scripts_unconfined) {
     findings.push_back(finding_of(
@@ -52,18 +52,18 @@ void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
     findings.push_back(
         finding_of(Severity::kWarning, "reload_failed", one.node,
                    node + " has kept its settings, and would not start again: " + one.report.reload_error,
-                   {"correct that, and " + std::string(kReloadNode)}));
+                   {"correct the setting, and " + std::string(kReloadNode)}));
   }
 }
 
 void look_at_secrets(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
                      std::vector<Finding>& findings) {
   if (status.previous_secret_accepted) {
-    findings.push_back(
-        finding_of(Severity::kOk, "secret_not_retired", "", "the previous cluster secret is still accepted",
-                   {"once the users have been active since the switch, since the others must log "
-                    "in again",
-                    "patronusctl secret retire", true}));
+    findings.push_back(finding_of(Severity::kOk, "secret_not_retired", "",
+                                  "the previous cluster secret is still accepted",
+                                  {"users who have not been active since the switch will have to log in "
+                                   "again. When that is acceptable, retire the previous secret",
+                                   "patronusctl secret retire", true}));
   }
   for (const Examined& one : examined) {
     if (!one.report.has_retired_secret) continue;
@@ -80,12 +80,13 @@ void look_at_weights(const contract::ClusterStatus& status, std::vector<Finding>
     const std::string& id = node.id;
     if (node.weight == contract::kFullWeight) continue;
     const bool is_out = node.weight == 0;
-    findings.push_back(finding_of(
-        is_out ? Severity::kWarning : Severity::kOk, "reduced_weight", id,
-        "node " + id + " has the weight " + std::to_string(node.weight) + ", so load balancers send it " +
-            (is_out ? "no clients" : "fewer clients than the others"),
-        {is_out ? "once it runs a program that you trust" : "when its trial is over",
-         "patronusctl node weight " + id + " 100"}));
+    findings.push_back(finding_of(is_out ? Severity::kWarning : Severity::kOk, "reduced_weight", id,
+                                  "node " + id + " has the weight " + std::to_string(node.weight) +
+                                      ", so load balancers send it " +
+                                      (is_out ? "no clients" : "fewer clients than the others"),
+                                  {is_out ? "once it runs a release that you trust, restore its weight"
+                                          : "when you have finished testing it, restore its weight",
+                                   "patronusctl node weight " + id + " 100"}));
   }
 }
 

@@ -18,7 +18,7 @@ Help help_for_zones(const contract::ClusterStatus& status) {
   const contract::ZoneView& largest =
       *std::ranges::max_element(status.zones, {}, &contract::ZoneView::voters);
   if (2 * largest.voters < contract::count_voters(status.nodes))
-    return {"the voters are spread well; bring back those that are not well"};
+    return {"the voters are spread well; bring back those that are not healthy"};
   const std::string rule = "every zone must have fewer than half of the voters, such as 1+1+1 or 2+2+1: ";
   const std::string from = "zone " + largest.name;
   if (status.zones.size() >= 3) return {rule + "replace a voter in " + from + " by one in another zone"};

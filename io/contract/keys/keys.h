@@ -40,17 +40,18 @@ struct KeyContent {
   uint64_t version = 0;
 
   Object table() {
-    return {
-        {"key", key.text, kOptional, "If it is valid UTF-8."},
-        {"key_base64", key.base64, kOptional, "Otherwise."},
-        {"value", value.text, kOptional, "If it is valid UTF-8."},
-        {"value_base64", value.base64, kOptional, "Otherwise."},
-        {"type", type, optional(one_of("hash set list zset stream")), "Of a collection, which has no value."},
-        {"size", size, kOptional, "How many elements a collection has."},
-        {"content_type", content_type, kOptional},
-        {"create_revision", create_revision, kOptional},
-        {"mod_revision", mod_revision, kOptional},
-        {"version", version, kOptional}};
+    return {{"key", key.text, kOptional, "If it is valid UTF-8."},
+            {"key_base64", key.base64, kOptional, "Otherwise."},
+            {"value", value.text, kOptional, "If it is valid UTF-8."},
+            {"value_base64", value.base64, kOptional, "Otherwise."},
+            {"type", type, optional(one_of("hash set list zset stream string")),
+             "Of a collection, which has no value, or of a long string, whose value only a read of that key "
+             "has."},
+            {"size", size, kOptional, "How many elements a collection has, or how many bytes a long string."},
+            {"content_type", content_type, kOptional},
+            {"create_revision", create_revision, kOptional},
+            {"mod_revision", mod_revision, kOptional},
+            {"version", version, kOptional}};
   }
 };
 
@@ -89,6 +90,7 @@ struct CollectionElement : FieldAndValue {
   std::string score = {};
   std::string id = {};
   std::vector<FieldAndValue> fields = {};
+  std::optional<uint64_t> truncated_from = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
@@ -97,7 +99,9 @@ struct CollectionElement : FieldAndValue {
              {"member_base64", member.base64, kOptional},
              {"score", score, kOptional, "A number, inf or -inf."},
              {"id", id, kOptional, "Of a stream's entry, like the next."},
-             {"fields", fields, kOptional}},
+             {"fields", fields, kOptional},
+             {"truncated_from", truncated_from, kOptional,
+              "The bytes of an element above 1.5 MiB, of which only the beginning is shown."}},
             &table_of<FieldAndValue>()};
   }
 };

@@ -13,7 +13,8 @@
 namespace patronus::contract {
 
 inline constexpr std::string_view kAlarmCodes =
-    "probes_cut_off site_down line_down sites_never_seen policy_no_path policy_outside_limits";
+    "probes_cut_off site_down line_down sites_never_seen policy_no_path policy_outside_limits "
+    "policy_overlap agent_silent route_differs";
 
 struct NamedEntity {
   std::string id = {};

@@ -35,19 +35,21 @@ struct TableImport {
   std::vector<std::string> notes = {};
 
   Object table() {
-    return {
-        "Import",
-        {{"dry_run", dry_run},
-         {"created", created},
-         {"changed", changed},
-         {"unchanged", unchanged},
-         {"removals", removals,
-          "How many of the changes remove a line of a site, or a limit of a policy. They are listed first."},
-         {"changes", changes, at_most(limits::kImportItemsShown), "The first ones."},
-         {"notes", notes, "What was assumed or ignored."}}};
+    return {"Import",
+            {{"dry_run", dry_run},
+             {"created", created},
+             {"changed", changed},
+             {"unchanged", unchanged},
+             {"removals", removals,
+              "How many of the changes remove a line, a gateway, a network or a tag that a policy uses from "
+              "a site, or a limit from a policy. They are listed first."},
+             {"changes", changes, at_most(limits::kImportItemsShown), "The first ones."},
+             {"notes", notes, "What was assumed or ignored."}}};
   }
 };
 
+// The body of an import is the file's bytes: CSV, JSON or .xlsx. Parameters: dry_run, and sheet (the name of
+// a workbook's sheet); for sites also add (keep the lines that the file doesn't name) and default_port.
 constexpr Route<TableImport> kImportSites{"/api/v1/sites/import", Method::kPost};
 constexpr Route<> kExportSites{"/api/v1/sites/export"};
 constexpr Route<TableImport> kImportPolicies{"/api/v1/policies/import", Method::kPost};

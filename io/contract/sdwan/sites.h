@@ -1,4 +1,15 @@
 // Sites of the SD-WAN, with the endpoints that probes reach.
+//
+// A form can send its fields as people have typed them. The node reads these texts like the cells of a file
+// (site_texts.h), and an error names the field:
+//
+//   cost_per_gb            "$0.15", "0,15 €"; "" and "unknown" are like null
+//   latitude, longitude    "46,95°", "33.9 S"; "" is like null
+//   interface_type         "Dark Fiber" is stored as Dark-Fiber, "4G/LTE" as 4G-LTE
+//   networks               one text or a list: "10.1.0.0/24; 10.2.0.0 255.255.0.0"
+//   tags and their kin     one text or a list: "europe, hub"
+//   days, start            "Sunday", "mon-fri", "daily"; "2:00", "2am"
+//   time_zone              in any case; an error suggests the name that was probably meant
 #pragma once
 
 #include <cstdint>
@@ -11,6 +22,9 @@
 
 namespace patronus::contract {
 
+inline constexpr Schema kSiteStatusFilter = one_of("active degraded inactive maintenance");
+inline constexpr Schema kSiteOrder = one_of("id name");
+
 struct LineView {
   std::string address = {};
   std::string interface_type = {};
@@ -18,13 +32,17 @@ struct LineView {
   // Clients send back what they have read, and nodes of earlier releases refuse this field.
   bool cost_unknown = false;
   std::optional<bool> reachable = {};
+  std::string gateway = {};
+  std::string interface = {};
 
   Object table() {
     return {{"address", address, "host:port of the site's probe responder, UDP."},
             {"interface_type", interface_type},
             {"cost_per_gb", cost_per_gb, "0 if it is unknown."},
             {"cost_unknown", cost_unknown, kOptional, "Present only if it is true."},
-            {"reachable", reachable, "null: not probed yet."}};
+            {"reachable", reachable, "null: not probed yet."},
+            {"gateway", gateway, kOptional, "The next hop on this line, for the site's agent."},
+            {"interface", interface, kOptional, "The line's device on the site's machine."}};
   }
 };
 
@@ -33,6 +51,27 @@ struct MaintenanceView {
   Time until = {};
   std::string reason = {};
   Object table() { return {{"from", from}, {"until", until}, {"reason", reason}}; }
+};
+
+// In requests and responses.
+struct RecurringMaintenance {
+  std::vector<std::string> days = {};
+  uint64_t week = 0;
+  std::string start = {};
+  uint64_t minutes = 0;
+  std::string time_zone = {};
+  std::string reason = {};
+
+  Object table() {
+    return {"RecurringMaintenance",
+            {{"days", days, at_most(7), "On which a window begins: mon, tue, wed, thu, fri, sat, sun."},
+             {"week", week, defaulted(integer(0, 5)),
+              "0: every week. 1 to 4: only the first to fourth such day of a month. 5: the last."},
+             {"start", start, text(16), "The time of day, such as 02:00."},
+             {"minutes", minutes, integer(1, limits::kRecurrenceMinutesMax), "How long a window lasts."},
+             {"time_zone", time_zone, text(limits::kTimeZoneBytesMax), "Such as Europe/Zurich or UTC."},
+             {"reason", reason, defaulted(text(limits::kTableNameBytesMax))}}};
+  }
 };
 
 struct SiteView {
@@ -50,23 +89,36 @@ struct SiteView {
   Index create_revision = {};
   Index mod_revision = {};
   uint64_t version = 0;
+  std::vector<std::string> networks = {};
+  std::optional<RecurringMaintenance> recurring_maintenance = {};
+  bool in_maintenance = false;
+  std::optional<MaintenanceView> next_maintenance = {};
+  std::string maintenance_problem = {};
 
   Object table() {
-    return {"Site",
-            {{"id", id},
-             {"name", name},
-             {"status", status, one_of("active degraded inactive")},
-             {"endpoints", endpoints},
-             {"tags", tags},
-             {"latitude", latitude},
-             {"longitude", longitude},
-             {"maintenance", maintenance, "While it lasts, the site raises no alarms."},
-             {"last_seen", last_seen, kOrNull},
-             {"key_generation", key_generation},
-             {"created_at", created_at},
-             {"create_revision", create_revision},
-             {"mod_revision", mod_revision},
-             {"version", version}}};
+    return {
+        "Site",
+        {{"id", id},
+         {"name", name},
+         {"status", status, one_of("active degraded inactive")},
+         {"endpoints", endpoints},
+         {"tags", tags},
+         {"latitude", latitude},
+         {"longitude", longitude},
+         {"maintenance", maintenance, "While it lasts, the site raises no alarms."},
+         {"recurring_maintenance", recurring_maintenance, kOptional},
+         {"in_maintenance", in_maintenance, kOptional, "Present only while a window of either kind lasts."},
+         {"next_maintenance", next_maintenance, kOptional,
+          "Only with recurring_maintenance: its window that lasts now, or else its next window."},
+         {"maintenance_problem", maintenance_problem, kOptional,
+          "Why this node can't follow recurring_maintenance."},
+         {"networks", networks, kOptional, "Behind the site, such as 10.1.0.0/24."},
+         {"last_seen", last_seen, kOrNull},
+         {"key_generation", key_generation},
+         {"created_at", created_at},
+         {"create_revision", create_revision},
+         {"mod_revision", mod_revision},
+         {"version", version}}};
   }
 };
 
@@ -75,14 +127,19 @@ struct WantedLine {
   std::string interface_type = {};
   std::optional<std::optional<double>> cost_per_gb = {};
   bool cost_unknown = false;
+  std::optional<std::string> gateway = {};
+  std::optional<std::string> interface = {};
 
   Object table() {
     return {{"address", address, text(limits::kEndpointAddressBytesMax),
              "host:port of the site's probe responder, UDP."},
             {"interface_type", interface_type, text(limits::kInterfaceTypeBytesMax)},
             {"cost_per_gb", cost_per_gb, kOptional,
-             "null or missing: unknown. If it is missing, a cost of 0 stays."},
-            {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is above 0."}};
+             "null or missing: unknown. If it is missing, a cost of 0 stays. May be a text such as $0.15."},
+            {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is above 0."},
+            {"gateway", gateway, kOptional,
+             "An IP address. If it is missing, it stays as it is, like interface. An empty text removes it."},
+            {"interface", interface, kOptional, "The name of a Linux device, such as eth1."}};
   }
 };
 
@@ -107,6 +164,8 @@ struct WantedSite {
   std::optional<std::optional<double>> longitude = {};
   std::optional<std::optional<WantedMaintenance>> maintenance = {};
   uint64_t key_generation = 0;
+  std::optional<std::vector<std::string>> networks = {};
+  std::optional<std::optional<RecurringMaintenance>> recurring_maintenance = {};
 
   Object table() {
     return {
@@ -114,13 +173,39 @@ struct WantedSite {
         {{"name", name, text(limits::kTableNameBytesMax)},
          {"endpoints", endpoints, at_most(limits::kSiteEndpointsMax)},
          {"tags", tags, optional(at_most(limits::kSiteTagsMax)),
-          "If it is missing, it stays as it is, like the next three. null removes those."},
+          "If it is missing, it stays as it is, like the next five. null removes those."},
          {"latitude", latitude, kOptional},
          {"longitude", longitude, kOptional},
          {"maintenance", maintenance, kOptional},
+         {"recurring_maintenance", recurring_maintenance, kOptional},
+         {"networks", networks, kOptional, "Such as 10.1.0.0/24 or 2001:db8:1::/48."},
          {"key_generation", key_generation, optional(integer(1, 1'000'000'000)),
           "Of the key with which the site's responder proves itself. If it is missing, it stays as it is."}}};
   }
+};
+
+// The node reads it like a site.
+struct SitesChange {
+  std::vector<std::string> sites = {};
+  std::vector<std::string> add_tags = {};
+  std::vector<std::string> remove_tags = {};
+  std::optional<std::optional<WantedMaintenance>> maintenance = {};
+  std::optional<std::optional<RecurringMaintenance>> recurring_maintenance = {};
+
+  Object table() {
+    return {{"sites", sites, at_most(limits::kSitesMax), "Their ids or names."},
+            {"add_tags", add_tags, optional(at_most(limits::kSiteTagsMax))},
+            {"remove_tags", remove_tags, optional(at_most(limits::kSiteTagsMax))},
+            {"maintenance", maintenance, kOptional,
+             "If it is missing, it stays as it is, like recurring_maintenance. null ends it."},
+            {"recurring_maintenance", recurring_maintenance, kOptional}};
+  }
+};
+
+struct ChangedSites {
+  uint64_t changed = 0;
+  uint64_t unchanged = 0;
+  Object table() { return {{"changed", changed}, {"unchanged", unchanged}}; }
 };
 
 struct ProbeKey {
@@ -133,7 +218,9 @@ struct ProbeKey {
   }
 };
 
+// Its parameters: find (a part of the name), tag, status, address, and sort=name.
 constexpr Route<Page<SiteView>> kListSites{"/api/v1/sites"};
+constexpr Route<ChangedSites, SitesChange> kChangeSites{"/api/v1/sites/change", Method::kPost};
 constexpr Route<SiteView, WantedSite> kCreateSite{kListSites.path, Method::kPost};
 constexpr Route<SiteView> kGetSite{"/api/v1/sites/{id}"};
 constexpr Route<SiteView, WantedSite> kPutSite{kGetSite.path, Method::kPut};

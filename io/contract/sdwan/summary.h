@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "io/contract/route.h"
+#include "io/contract/sdwan/policies.h"
 
 namespace patronus::contract {
 
@@ -59,12 +60,14 @@ struct NetworkSummary {
   PathCounts paths = {};
   uint64_t policies = 0;
   Index revision = {};
+  PairCounts pairs = {};
 
   Object table() {
     return {{"sites", sites},
             {"endpoints", endpoints},
             {"paths", paths},
             {"policies", policies},
+            {"pairs", pairs, "Each policy with each of its source sites."},
             {"revision", revision}};
   }
 };

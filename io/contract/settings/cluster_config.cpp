@@ -3,10 +3,12 @@
 #include <algorithm>
 
 #include "core/base/number_text.h"
+#include "core/state/kv/limits.h"
 #include "io/base/text.h"
 #include "io/base/values/size.h"
 #include "io/base/values/switch.h"
 #include "io/contract/limits.h"
+#include "io/contract/settings/config.h"
 #include "io/contract/settings/live_settings.h"
 
 namespace patronus::contract {
@@ -40,22 +42,32 @@ std::string check_switch(std::string& text) {
   return is_on ? "" : "is on or off";
 }
 
+std::string check_txn_ops(std::string& text) {
+  const auto count = static_cast<uint64_t>(exact_number(text).value_or(0));
+  if (count >= limits::kBatchOpsMax && count <= limits::kWideBatchOpsMax) return "";
+  return "is " + std::to_string(limits::kBatchOpsMax) + " to " + std::to_string(limits::kWideBatchOpsMax);
+}
+
 std::vector<SharedSetting> shared_rows() {
   std::vector<SharedSetting> rows;
   for (LiveSettings defaults; const Setting& row : defaults.table()) {
-    rows.push_back({setting_name(row.name),
-                    "As the variable of a node, which wins there: " + std::string(row.help) + ".", nullptr,
-                    row.member.value, row.since, row.member.may_be_empty});
+    const bool has_variable = std::ranges::find(settings(), row.name, &Setting::name) != settings().end();
+    const std::string scope = has_variable ? "Unless a node sets its own value: " : "For every node: ";
+    rows.push_back({setting_name(row.name), scope + std::string(row.help) + ".", nullptr, row.member.value,
+                    row.since, row.member.may_be_empty});
   }
   std::ranges::sort(rows, {}, &SharedSetting::name);
   rows.insert(
       rows.begin(),
-      {{std::string(kQuotaSetting), "For all keys, users and tables.", check_quota},
+      {{std::string(kQuotaSetting), "The most space that all keys, users and tables may take together.",
+        check_quota},
        {std::string(kLeaderZoneSetting), "Leadership moves to a healthy voter in this zone.", check_zone},
-       {std::string(kFactorRolesSetting), "Users with these roles need a second factor; with commas.",
-        check_roles},
+       {std::string(kFactorRolesSetting),
+        "Users with these roles need a second factor; separate the roles with commas.", check_roles},
        {std::string(kScriptsSetting), "on or off: whether Redis clients may run Lua scripts.", check_switch,
-        "on", protocol::kScriptSwitch}});
+        "on", protocol::kScriptSwitch},
+       {std::string(kTxnOpsSetting), "How many operations a transaction of etcd's clients may have.",
+        check_txn_ops, std::to_string(limits::kBatchOpsMax), protocol::kLargeBatches}});
   return rows;
 }
 

@@ -113,10 +113,10 @@ struct Config {
     const auto is_id = [](const std::string& id) { return is_node_id(id) && id != "." && id != ".."; };
     return {
         {"NODE_ID", setting::identifier(node_id, is_id, "a node id", "dashboard1"),
-         "this node's name; never its address", "host name"},
+         "this node's name in the cluster; not its address", "host name"},
         {"ROLE", setting::unless_empty(setting::either(is_replica, "voter", "replica")),
-         "replica: serves clients and forwards their writes, but never votes, and begins empty at each "
-         "start"},
+         "voter or replica. A replica serves clients and forwards their writes, but never votes, and is "
+         "empty at each start"},
         {"ZONE",
          setting::unless_empty(setting::identifier(zone, is_node_id, "the name of a zone", "eu-west-1a")),
          "the region, data centre or rack that may fail as a whole, such as eu-west-1a"},
@@ -132,35 +132,38 @@ struct Config {
     };
     return {
         {"NODE_ADDR", setting::shown(listen_https ? listen_https->text() : ""),
-         "where HTTPS is served, once there is a certificate", "0.0.0.0:8443"},
+         "the address on which HTTPS is served; needs PATRONUS_TLS_CERT", "0.0.0.0:8443"},
         {"TLS_CERT", setting::shown(https_tls ? https_tls->certificate.path : ""),
          "file of the certificate for HTTPS, which patronusctl tls issue makes"},
-        {"TLS_KEY", setting::shown(https_tls ? https_tls->key.path : ""), "file of its key"},
+        {"TLS_KEY", setting::shown(https_tls ? https_tls->key.path : ""),
+         "file of that certificate's private key"},
         {"LISTEN_PLAIN", port(listen_plain),
-         "where plain HTTP is served besides: a loopback address such as 127.0.0.1:8081"},
+         "an additional address for plain HTTP; it must be a loopback address such as 127.0.0.1:8081"},
         {"REDIS_ADDR", port(listen_redis),
-         "where the Redis protocol is served, with the certificate of HTTPS: such as 0.0.0.0:6379; on a "
-         "loopback address it is plain"},
+         "the address for Redis clients, such as 0.0.0.0:6379. It uses TLS with the HTTPS certificate, "
+         "except on a loopback address"},
         {"REDIS_OWN_PORT", setting::unless_empty(setting::number(redis_own_port, 0, UINT16_MAX)),
-         "while PATRONUS_REDIS_LISTENER is on, this node opens this port, and leaves that one to a load "
-         "balancer on its machine; 0: it opens that one"},
+         "with PATRONUS_REDIS_LISTENER, this node listens on this port instead, so that a load balancer on "
+         "the same machine can use the cluster's Redis port; 0: the node uses the cluster's Redis port"},
         {"REDIS_READS", setting::either(redis_reads_stale, "linearizable", "stale"),
-         "linearizable: a Redis client reads what any other one wrote before; stale: it may miss the latest "
-         "writes, but no node is asked"},
+         "linearizable: a Redis read sees every earlier write; stale: a read may miss the latest writes, but "
+         "needs no other node"},
         {"ETCD_ADDR", port(listen_etcd),
-         "where etcd's gRPC API is served, with the certificate of HTTPS: such as 0.0.0.0:2379; on a "
-         "loopback address also without TLS"},
-        {"HTTP_CONNECTIONS", count(http_connections), "how many connections of HTTP clients this node takes"},
+         "the address for etcd's gRPC clients, such as 0.0.0.0:2379. It uses TLS with the HTTPS certificate; "
+         "a loopback address also accepts clients without TLS"},
+        {"HTTP_CONNECTIONS", count(http_connections),
+         "how many connections of HTTP clients this node accepts"},
         {"REDIS_CONNECTIONS", count(redis_connections),
-         "how many connections of Redis clients this node takes"},
+         "how many connections of Redis clients this node accepts"},
         {"ETCD_CONNECTIONS", count(etcd_connections),
-         "how many connections of etcd's gRPC clients this node takes"},
+         "how many connections of etcd's gRPC clients this node accepts"},
         {"HTTP_STREAMS", count(http_streams),
          "how many event streams and WebSockets this node serves; one user or token can have half"},
         {"ETCD_STREAMS", count(etcd_streams),
          "how many gRPC streams of watches this node serves; one user or token can have half"},
         {"ADVERTISE_ADDR", setting::shown(advertised_api),
-         "host:port under which clients reach this node; the host's name stands for a wildcard",
+         "the host:port at which clients reach this node; a wildcard such as 0.0.0.0 is replaced by the "
+         "host's name",
          "the address of HTTPS or plain HTTP"},
     };
   }
@@ -168,39 +171,41 @@ struct Config {
   SettingTable peer_rows() {
     return {
         {"PEER_ADDR", setting::shown(peer_address.text()),
-         "where the other nodes reach this one; without TLS 127.0.0.1:7443", "0.0.0.0:7443"},
+         "the address on which this node listens for the other nodes; without TLS, the default is "
+         "127.0.0.1:7443",
+         "0.0.0.0:7443"},
         {"PEER_CA", setting::shown(peer_tls ? peer_tls->authority.path : ""),
-         "file of the authority that other nodes' certificates must come from; turns TLS on"},
+         "the CA file that verifies the other nodes' certificates; turns on TLS between the nodes"},
         {"PEER_CERT", setting::shown(peer_tls ? peer_tls->certificate.path : ""),
-         "file of the certificate that other nodes are shown", "PATRONUS_TLS_CERT"},
-        {"PEER_KEY", setting::shown(peer_tls ? peer_tls->key.path : ""), "file of its key",
-         "PATRONUS_TLS_KEY"},
+         "file of the certificate that this node presents to the other nodes", "PATRONUS_TLS_CERT"},
+        {"PEER_KEY", setting::shown(peer_tls ? peer_tls->key.path : ""),
+         "file of that certificate's private key", "PATRONUS_TLS_KEY"},
         {"TLS_CRL", setting::shown(revocations ? revocations->path : ""),
-         "file of revoked certificates, signed by that authority: other nodes that show one are refused, and "
-         "clients find the list at /pki/ca.crl"},
+         "that CA's list of revoked certificates. A node with a revoked certificate is refused. Clients can "
+         "get the list at /pki/ca.crl"},
         {"NODE_CA", setting::shown(node_authority ? node_authority->path : ""),
-         "file of the authority that signs certificates for nodes that join with a token: node-ca.pem; one "
-         "node needs it, and the cluster keeps it"},
+         "file of the authority that signs certificates for nodes that join with a token: node-ca.pem. Only "
+         "one node needs it, since the cluster stores it"},
         {"PEERS", setting::shown(other_nodes()),
-         "the nodes of the cluster: id=host:port,... or host:port,..., or dns:name:port, each of whose "
-         "addresses is a node's",
+         "the nodes of the cluster: id=host:port,... or host:port,..., or dns:name:port, where the name "
+         "resolves to the addresses of the nodes",
          "none"},
         {"FOUNDING_NODES", setting::shown(std::to_string(founding_nodes)),
-         "how many nodes must be present and empty to found a cluster; needed with dns:; 0: this one only "
-         "joins",
+         "how many nodes must be present and empty to found a cluster; needed if PATRONUS_PEERS is a dns: "
+         "name; 0: this node only joins an existing cluster",
          "all peers and itself"},
         {"LEADER_PRIORITY", setting::priority(leader_priority, limits::kLeaderPriorityMax),
-         "0 to 100: a healthy node with a higher one is handed leadership after a while; equal ones: no "
-         "wish"},
+         "0 to 100. After a while, leadership moves to a healthy node with a higher priority; equal "
+         "priorities mean no preference"},
         {"AUTO_JOIN", setting::on_or_off(auto_join),
-         "whether a node that starts empty and reaches this one is taken into the cluster"},
+         "whether an empty node that connects to this node is added to the cluster automatically"},
         {"PROTOCOL_MAX", setting::shown(std::to_string(protocol_max)),
          "the cluster's version doesn't rise above this, so an upgrade can be undone; like patronusctl "
          "upgrade hold",
          "the newest"},
         {"CLUSTER_SECRET", setting::shown(secret_sizes()),
-         "32 random bytes in hex or base64url; rather name their file in _FILE. Two, while it is being "
-         "replaced",
+         "the secret that all nodes share: 32 random bytes in hex or base64url. Prefer a file, named in "
+         "PATRONUS_CLUSTER_SECRET_FILE. While the secret is being replaced, give both secrets",
          ""},
     };
   }
@@ -209,38 +214,41 @@ struct Config {
     const RestoreSetting wanted = restore.value_or(RestoreSetting{});
     const std::optional<int64_t> restore_ms = parse_time(wanted.at);
     return {
-        {"DATA_DIR", setting::path(data_dir), "where the log is kept"},
+        {"DATA_DIR", setting::path(data_dir), "the directory for the node's data: its log and checkpoints"},
         {"DB_PATH", setting::shown(database_path.empty() ? "off" : database_path),
          "the SQLite database that the dashboard's tables are copied to, for Litestream and other readers; "
          "off: none",
          "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set"},
         {"DB_CHECK_INTERVAL", setting::duration(database_check_interval, "1s", "86400s"),
-         "how often all of that database is checked; header and size are each second"},
+         "how often that whole database is checked for damage; its header and size are checked every second"},
         {"BACKUP_TARGETS", setting::text(backup_targets),
          "where this node archives the cluster, besides the targets of patronusctl backup set: URLs such as "
          "s3://bucket/prefix, separated by commas or blanks"},
         {"RESTORE", setting::shown(restore_ms ? rfc3339(*restore_ms) : wanted.at),
-         "with an empty data directory, brings back a lost cluster from off site: latest, or a time (RFC "
+         "restores a lost cluster from its backup if the data directory is empty: latest, or a time (RFC "
          "3339)"},
-        {"RESTORE_FROM", setting::shown(wanted.from), "whose backup that is: <target>/<cluster id>"},
+        {"RESTORE_FROM", setting::shown(wanted.from),
+         "the backup for PATRONUS_RESTORE: <target>/<cluster id>"},
         {"RESTORE_NODE", setting::shown(wanted.node),
-         "which node does it; the others begin empty and join it",
+         "the node that restores the backup; the other nodes start empty and join it",
          "the lowest id of PATRONUS_PEERS and this node"},
         {"CHECKPOINT_INTERVAL",
          setting::duration(checkpoint_interval, format_duration(limits::kCheckpointIntervalMin), "600s"),
-         "the state is written to a checkpoint this long after it changed, or earlier"},
+         "the longest time between a change and the next checkpoint of the state"},
         {"LOG_RETENTION",
          setting::size(log_retained_bytes, limits::kLogRetainedBytesMin, limits::kLogRetainedBytesMax),
-         "how much of the log is kept for nodes that are away; one that lacks more is given the whole state"},
+         "how much of the log is kept for nodes that are down; a node that has missed more gets the whole "
+         "state"},
     };
   }
 
   SettingTable request_rows() {
     return {
         {"REQUEST_TIMEOUT", setting::duration(request_timeout, "10ms", "5m"),
-         "after this a request that can't be decided is answered 503 or 504"},
+         "a request that isn't finished after this time gets the response 503 or 504"},
         {"DRAIN_GRACE", setting::duration(drain_grace, "0", "5m"),
-         "how long a node that was told to stop still serves, so that balancers see it is leaving"},
+         "how long a node keeps serving after it is told to stop, so that load balancers notice that it is "
+         "leaving"},
     };
   }
 

@@ -25,6 +25,7 @@ struct LiveSettings {
   Duration election_timeout = std::chrono::seconds(5);
   Duration heartbeat_interval = std::chrono::seconds(1);
   Duration probe_interval = std::chrono::seconds(1);  // 0: no probes
+  size_t probe_rate = 2'000;
   Duration session_idle = std::chrono::hours(2);
   Duration session_life = std::chrono::hours(7 * 24);
   auth::TrustedProxies trusted_proxies;
@@ -40,7 +41,17 @@ struct LiveSettings {
   std::string redis_url;
   std::string etcd_url;
 
-  SettingTable table() { return setting::joined({election_rows(), service_rows(), listener_rows()}); }
+  SettingTable table() {
+    return setting::joined({election_rows(), service_rows(), listener_rows(), probe_rows()});
+  }
+
+  SettingTable probe_rows() {
+    SettingTable rows{{"PROBE_RATE", setting::number(probe_rate, 100, 20'000),
+                       "probes that a node sends in a second at most; with more endpoints and paths, each is "
+                       "probed less often"}};
+    rows.front().since = protocol::kSiteRouting;
+    return rows;
+  }
 
   SettingTable listener_rows() {
     SettingTable rows{
@@ -110,6 +121,7 @@ inline constexpr std::string_view kLeaderZoneSetting =
     "leader_zone";  // or leadership would go back and forth
 inline constexpr std::string_view kFactorRolesSetting = "second_factor_roles";  // a list
 inline constexpr std::string_view kScriptsSetting = "redis_scripts";
+inline constexpr std::string_view kTxnOpsSetting = "etcd_max_txn_ops";
 
 // By the name that a setting has in the cluster: its variable in lower case, without the prefix.
 using SettingTexts = std::map<std::string, std::string, std::less<>>;

@@ -21,6 +21,28 @@ enum class Topic : uint8_t {
   kRedisList,
   kRedisKill,
   kRedisMonitor,
+  kRedisRedirect,     // a client redirects its invalidations to the target
+  kRedisEndRedirect,  // and no longer does
+  kRedisTargets,      // which of the targets still get them
+};
+
+// CLIENT TRACKING with REDIRECT to a client at another node (io/services/redis/redirects.cpp).
+struct Redirect {
+  static constexpr size_t kTargetsMax = 65'536;
+
+  std::vector<uint64_t> targets = {};  // ids of clients
+  // The others are for kRedisRedirect.
+  std::string first_namespace = {};
+  uint32_t databases = 0;        // a bit for each that the target must be allowed to read
+  bool invalidates_all = false;  // the client has tracked before, so the target may have missed something
+
+  void serialize(auto& ar) {
+    ar(targets, kTargetsMax, 8);
+    ar(first_namespace, limits::kNamespaceBytesMax);
+    ar(databases);
+    ar(invalidates_all);
+  }
+  friend bool operator==(const Redirect&, const Redirect&) = default;
 };
 
 struct Query {
@@ -30,18 +52,20 @@ struct Query {
   Topic topic = Topic::kSummary;
   std::string application = {};
   uint32_t limit = 0;                       // of kClients
-  std::vector<std::string> arguments = {};  // the filters of CLIENT LIST and CLIENT KILL
-  uint64_t client = 0;                      // the id of the client that has sent CLIENT KILL
+  std::vector<std::string> arguments = {};  // the filters of CLIENT LIST and CLIENT KILL, or tracked prefixes
+  uint64_t client = 0;                      // the id of the client that has sent CLIENT KILL or TRACKING
+  Redirect redirect = {};
 
   [[nodiscard]] bool changes_nodes() const {
-    return topic == Topic::kResetSlow || topic == Topic::kRedisKill;
+    return topic == Topic::kResetSlow || topic == Topic::kRedisKill || topic == Topic::kRedisRedirect;
   }
   void serialize(auto& ar) {
-    ar(topic, Topic::kRedisMonitor);
+    ar(topic, Topic::kRedisTargets);
     ar(application, limits::kAccountIdBytesMax);
     ar(limit);
     ar(arguments, kArgumentsMax, 4, kArgumentBytesMax);
     ar(client);
+    ar(redirect);
   }
   friend bool operator==(const Query&, const Query&) = default;
 };

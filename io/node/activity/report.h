@@ -173,6 +173,11 @@ struct RedisReport {
   std::string list = {};  // of CLIENT LIST
   std::vector<MonitorLine> lines = {};
   bool has_lost_lines = false;
+  uint64_t tracking = 0;  // clients
+  uint64_t tracked_keys = 0;
+  uint64_t tracked_reads = 0;  // a key counts once for each client
+  uint64_t tracked_prefixes = 0;
+  std::vector<uint64_t> targets = {};  // those of Redirect that this node sends invalidations to
 
   void serialize(auto& ar) {
     for (uint64_t* number : {&connected, &blocked, &accepted, &refused, &per_second, &killed})
@@ -180,6 +185,9 @@ struct RedisReport {
     ar(list, kAny);
     ar(lines, kAny, 16);
     ar(has_lost_lines);
+    for (uint64_t* number : {&tracking, &tracked_keys, &tracked_reads, &tracked_prefixes})
+      ar.short_number(*number);
+    ar(targets, kAny, 8);
   }
 };
 

@@ -41,9 +41,10 @@ void Dispatcher::serve(Now now) {
   serve_postponed(now);
   pursue_job(now);
   for (const ConnId conn : gateway_.watches().update(gateway_.store())) streams_.wake(conn);
-  subjects_.feed(streams_, now);
+  subjects_.feed(streams_, polls_, now);
   streams_.serve(now, draining_);
   serve_pauses(now);
+  serve_polls(now);
   if (relays_.deadline() <= now.mono) end_relays(relays_.take_late(now.mono), now);
   if (now.mono >= next_relay_check_) leave_silent_nodes(now);
 }
@@ -51,7 +52,7 @@ void Dispatcher::serve(Now now) {
 Instant Dispatcher::deadline() const {
   if (needs_turn()) return Instant{};
   const Instant relays = relays_.deadline();
-  return std::min({subjects_.deadline(), streams_.deadline(), relays,
+  return std::min({subjects_.deadline(), streams_.deadline(), polls_.deadline(), relays,
                    relays == Instant::never() ? relays : next_relay_check_,
                    pauses_.all.empty() ? Instant::never() : pauses_.next});
 }

@@ -28,6 +28,7 @@
 #include "io/node/operations/subjects.h"
 #include "io/node/operations/view.h"
 #include "io/node/ports.h"
+#include "io/node/streams/long_polls.h"
 #include "io/node/streams/streams.h"
 
 namespace patronus {
@@ -121,6 +122,7 @@ class Dispatcher final : private Gateway::Codec {
     std::string user = {};     // whose share of what is scarce the request takes
     // Who reads which namespace. The state that answers may be later than the one that has admitted them.
     std::optional<std::pair<Caller, std::string>> reader = {};
+    std::string written = {};  // the namespace of an operation that may write
     size_t body_bytes = 0;
     bool has_written = false;  // before its latest write
     Instant write_began = Instant::never();
@@ -133,7 +135,8 @@ class Dispatcher final : private Gateway::Codec {
                  std::function<api::Step(SnapshotAnswer&&, Now)>,
                  std::function<api::Step(const history::Answer&, Now)>,
                  std::function<api::Step(const activity::Gathered&, Now)>,
-                 std::function<api::Step(const WebAnswer&, Now)>>
+                 std::function<api::Step(const WebAnswer&, Now)>,
+                 std::function<api::Step(api::AwaitNews::Reason, Now)>>
         then = {};
   };
   struct Attached {
@@ -200,6 +203,13 @@ class Dispatcher final : private Gateway::Codec {
   void serve_pauses(Now now);
   void pursue_job(Now now);
 
+  // polling.cpp
+  void perform(RequestId id, Waiting&& waiting, api::AwaitNews&& step, Now now);
+  void continue_poll(uint64_t request, api::AwaitNews::Reason reason, Now now);
+  // Continues those that are due, as many as fit into this turn.
+  void serve_polls(Now now);
+  [[nodiscard]] size_t polls_max() const;
+
   // relaying.cpp
   // Passes a request on to the node that it is about.
   void relay(Waiting&& waiting, api::Call&& call, const NodeId& node, Now now);
@@ -233,6 +243,8 @@ class Dispatcher final : private Gateway::Codec {
   Shares http_streams_{table_.limits().http_streams};
   Shares grpc_streams_{table_.limits().grpc_streams};
   Streams streams_;  // of clients_
+  LongPolls polls_;  // they stay in waiting_
+  TurnBudget for_polls_{gateway_.meter()};
   struct {
     std::vector<std::pair<Waiting, api::Pause>> all;
     Shares shares{limits::kLockWaitsMax};

@@ -116,10 +116,13 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   if (call.caller) waiting.user = call.caller->user;
   const std::string_view ns =
       call.caller ? api::namespace_in(gateway_, *call.caller, operation, call.request) : "";
-  if (!ns.empty() && !operation.writes) waiting.reader.emplace(*call.caller, ns);
+  const bool may_only_read = !operation.writes || operation.need == api::Need::kViewer;
+  if (!ns.empty() && may_only_read) waiting.reader.emplace(*call.caller, ns);
   if (waiting.counted.ledger) note_place(waiting, call, ns);
   if (operation.writes) {
-    waiting.body_bytes = call.body().size();
+    waiting.written = ns;
+    // A larger one is written in pieces.
+    waiting.body_bytes = std::min(call.body().size(), limits::kHttpFileBytesMax);
     if (!call.caller) waiting.user = node_.client_of(call.request, call.remote).limit_key;
   }
   call.cluster_version = gateway_.store().version();

@@ -17,7 +17,8 @@ namespace {
 api::Problem read_problem(ReadFailure failure) {
   switch (failure) {
     case ReadFailure::kNoLeader:
-      return api::Problem::unavailable("no_leader", "no leader is known, so nobody can vouch for a read");
+      return api::Problem::unavailable(
+          "no_leader", "no leader is known, so this node can't confirm that its data is current");
     case ReadFailure::kTimeout:
       return api::Problem::unavailable("no_quorum", "the read was not confirmed by a quorum in time");
     case ReadFailure::kBusy:
@@ -158,7 +159,8 @@ bool Dispatcher::is_gone(ConnId conn) const {
 void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Pause&& step, Now now) {
   waiting.counted.has_paused = true;
   const bool has_left = is_gone(waiting.conn);
-  if (has_left || pauses_.shares.take(waiting.user, 1) == 0) {
+  // One that only ends its turn takes no share.
+  if (has_left || (step.until != Instant{} && pauses_.shares.take(waiting.user, 1) == 0)) {
     api::Step end = step.then(has_left ? api::Pause::Reason::kClientLeft : api::Pause::Reason::kEnding, now);
     return take_step(id, std::move(waiting), std::move(end), now);
   }
@@ -181,7 +183,7 @@ void Dispatcher::serve_pauses(Now now) {
   pauses_.next = Instant::never();
   // Continuing may lead to another pause at once.
   for (auto& [waiting, pause] : std::exchange(pauses_.all, {})) {
-    pauses_.shares.give_back(waiting.user, 1);
+    if (pause.until != Instant{}) pauses_.shares.give_back(waiting.user, 1);
     const auto reason = is_gone(waiting.conn) ? api::Pause::Reason::kClientLeft
                         : draining_           ? api::Pause::Reason::kEnding
                                               : api::Pause::Reason::kProgress;
@@ -303,6 +305,13 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
                              (!caller.is_program() && !store.accounts().session_view(caller.session));
       return answer(*waiting, has_ended ? api::unauthorized("the session or token has ended") : *lost, now);
     }
+  }
+  const std::string& ns = waiting->reader ? waiting->reader->second : waiting->written;
+  if (read != nullptr && waiting->reads_state && gateway_.store().kv().is_held(ns) &&
+      !MUTANT(kReadDuringLongWrite)) {
+    api::Read again{after_long_write(*read, ns),
+                    std::get<std::function<api::Step(const ReadResult&, Now)>>(std::move(waiting->then))};
+    return perform(RequestId{next_request_++}, std::move(*waiting), std::move(again), now);
   }
   const Work work_before = gateway_.meter().done();
   api::Step step = std::visit(

@@ -50,6 +50,12 @@ class RoundRobin {
   size_t size_ = 0;
 };
 
+// The read that follows one whose namespace a long write holds.
+[[nodiscard]] inline ClientRead after_long_write(const ReadResult& first, std::string_view ns) {
+  const Consistency consistency = first.staleness ? Consistency::kStale : Consistency::kLinearizable;
+  return {{}, ReachedQuery{std::string(ns)}, consistency, first.revision, {}};
+}
+
 // Results of reads whose responses must wait for a later turn.
 class PostponedReads {
  public:

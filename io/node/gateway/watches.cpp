@@ -19,33 +19,35 @@ void Watches::unsubscribe(SubscriptionId id) {
 }
 
 std::set<ConnId> Watches::update(const StateView& store) {
-  const Index before = std::exchange(matched_, store.applied());
-  if (before == matched_ || subscriptions_.empty()) return {};
+  if (subscriptions_.empty()) changes_.skip(store);
+  if (matched() == store.applied()) return {};
+  const ChangeFollower::Found found = changes_.look(store);
   std::set<SubscriptionId> concerned;
-  const ChangeLog& log = store.change_log();
-  std::set<std::string_view> changed;
-  const bool is_known = log.for_each_changed(before, [&](std::string_view ns) {
-    if (index_.has(ns)) changed.insert(ns);
-  });
   // Changes may be missing, for example after a restore. Each subscriber finds out whether it lacks them.
-  if (!is_known) {
+  if (!found.is_known) {
     for (const auto& [id, subscription] : subscriptions_) concerned.insert(id);
   }
-  for (const std::string_view ns : changed) {
-    const ChangeList changes = log.of(ns);
+  // They stop being up to date until the long write is done.
+  for (const auto& [ns, before] : found.newly_held) {
+    if (index_.has(ns)) index_.find_all(ns, concerned);
+  }
+  for (const auto& [ns, before] : found.changed) {
+    if (!index_.has(ns)) continue;
+    const ChangeList changes = store.change_log().of(ns);
     // If that takes too long, each subscriber looks for itself when it has its turn.
     size_t steps = 0;
     auto at = changes.after(before);
     for (; at != changes.end() && steps < limits::kWatchComparesPerTurn; ++at)
       steps += index_.find(ns, at->key(), concerned);
-    if (changes.compacted() > before || at != changes.end()) index_.find_all(ns, concerned);
+    const bool was_held = before != found.before;
+    if (was_held || changes.compacted() > before || at != changes.end()) index_.find_all(ns, concerned);
     store.meter().add(steps * limits::kLookedKeyWork);
   }
   store.meter().add(concerned.size() * limits::kRedisFindWork);
   std::set<ConnId> conns;
   for (const SubscriptionId id : concerned) {
     const Subscription& one = subscriptions_.at(id);
-    one.subscriber->lag_from(before);
+    one.subscriber->lag_from(found.before);
     conns.insert(one.conn);
   }
   return conns;

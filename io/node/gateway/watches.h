@@ -11,6 +11,7 @@
 #include "core/state/state_view.h"
 #include "io/base/limits.h"
 #include "io/base/shares.h"
+#include "io/node/gateway/change_follower.h"
 #include "io/node/gateway/watch_index.h"
 #include "io/node/ports.h"
 
@@ -42,8 +43,8 @@ class Watches {
 
   // Tells those who watch something of what was applied since the last call, and returns their connections.
   [[nodiscard]] std::set<ConnId> update(const StateView& store);
-  // Everything up to here was compared with the watches.
-  [[nodiscard]] Index matched() const { return matched_; }
+  // Everything up to here was compared with the watches, except in namespaces that a long write holds.
+  [[nodiscard]] Index matched() const { return changes_.seen(); }
 
  private:
   struct Subscription {
@@ -58,7 +59,7 @@ class Watches {
   std::map<SubscriptionId, Subscription> subscriptions_;
   SubscriptionId last_id_ = 0;
   Shares shares_{limits::kWatchesMax};
-  Index matched_;
+  ChangeFollower changes_;
 };
 
 }  // namespace patronus

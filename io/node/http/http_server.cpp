@@ -17,7 +17,7 @@ http::Limits http_limits() {
   limits.header_bytes_max = limits::kHttpHeaderBytesMax;
   limits.header_count_max = limits::kHttpHeadersMax;
   limits.body_bytes_max = limits::kHttpBodyBytesMax;
-  limits.judged_body_bytes_max = limits::kHttpFileBytesMax;
+  limits.judged_body_bytes_max = limits::kHttpLongBodyBytesMax;
   limits.pipeline_max = limits::kHttpPipelineMax;
   return limits;
 }

@@ -193,7 +193,7 @@ void request_families(Families& all, const Metrics& metrics) {
   family(all, "patronus_checkpoint_duration_seconds", "Duration of one checkpoint", MetricType::Histogram)
       .metric.push_back(histogram(metrics.checkpoints));
   MetricFamily& requests = family(all, "patronus_http_request_duration_seconds",
-                                  "Time from a whole request to its answer", MetricType::Histogram);
+                                  "Time from a whole request to its response", MetricType::Histogram);
   for (const auto& [labels, durations] : metrics.requests) {
     ClientMetric metric = histogram(durations);
     metric.label = {{"route", std::string(std::get<0>(labels))},
@@ -306,12 +306,12 @@ void probe_families(Families& all, const sdwan::Figures& probes) {
     counter(all, name, help, static_cast<double>(value));
   };
   total("patronus_probes_sent_total", "Probes of endpoints and paths sent", probes.sent);
-  total("patronus_probe_answers_total", "Authentic answers that came in time", probes.answers);
-  total("patronus_probe_lost_total", "Probes without an answer in time", probes.lost);
-  total("patronus_probe_late_total", "Authentic answers that came too late", probes.late);
-  total("patronus_probe_forged_total", "Datagrams that were not made with the site's key, or are no answers",
-        probes.forged);
-  total("patronus_probe_replayed_total", "Authentic answers that had come before", probes.replayed);
+  total("patronus_probe_answers_total", "Authentic responses that came in time", probes.answers);
+  total("patronus_probe_lost_total", "Probes without a response in time", probes.lost);
+  total("patronus_probe_late_total", "Authentic responses that came too late", probes.late);
+  total("patronus_probe_forged_total",
+        "Datagrams that were not made with the site's key, or are not responses", probes.forged);
+  total("patronus_probe_replayed_total", "Authentic responses that had come before", probes.replayed);
   total("patronus_probe_malformed_total", "Datagrams that are no probes", probes.malformed);
   total("patronus_probe_unsent_total", "Probes that the system had no room for", probes.unsent);
   total("patronus_verdicts_proposed_total", "Verdicts on endpoints and paths proposed as leader",

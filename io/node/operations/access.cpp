@@ -76,8 +76,8 @@ UserRole role_of(Need need) {
 
 Problem cannot_vouch() {
   return Problem::unavailable("cannot_vouch",
-                              "this node can't judge a session: it has not heard from a quorum for too long, "
-                              "or its state differs from the majority's");
+                              "this node can't check the session: it has not heard from a majority of the "
+                              "nodes for too long, or its state differs from the majority's");
 }
 
 Problem unauthorized(std::string detail) {

@@ -109,6 +109,18 @@ struct Pause {
   std::function<bool()> is_over = nullptr;  // asked when entries were applied; then it continues early
 };
 
+// Continues when Subjects::feed() wakes the subject, or at `until`. `then` may return another one.
+struct AwaitNews {
+  enum class Reason : uint8_t {
+    kDue,
+    kNoPlace,  // too many requests wait, or a later one waits for the same subject
+    kDraining,
+  };
+  std::string subject;
+  Instant until;
+  std::function<Step(Reason, Now)> then;
+};
+
 // A response with a write that nobody waits for.
 struct Reply {
   std::variant<http::Response, Problem> response;
@@ -126,7 +138,7 @@ struct BeginStream {
 struct Later {};
 
 using AnyStep = std::variant<http::Response, Problem, Write, Read, ChangeLeader, HashPassword, AskSnapshots,
-                             AskHistory, AskNodes, Fetch, Pause, Reply, BeginStream, Later>;
+                             AskHistory, AskNodes, Fetch, Pause, AwaitNews, Reply, BeginStream, Later>;
 struct Step : AnyStep {
   using AnyStep::AnyStep;
 };

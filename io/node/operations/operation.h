@@ -81,6 +81,7 @@ struct Content {
   bool is_optional = false;
   bool is_large = false;  // up to limits::kHttpBodyBytesMax instead of limits::kAccountBodyBytesMax
   bool is_file = false;   // up to limits::kHttpFileBytesMax
+  bool is_long = false;   // up to limits::kHttpLongBodyBytesMax
 };
 
 struct Result {

@@ -193,6 +193,7 @@ std::optional<Problem> parameter_fault(const Operation& operation, const http::R
 }
 
 size_t body_bytes_max(const Operation& operation) {
+  if (operation.body.is_long) return limits::kHttpLongBodyBytesMax;
   if (operation.body.is_file) return limits::kHttpFileBytesMax;
   return operation.body.is_large ? limits::kHttpBodyBytesMax : limits::kAccountBodyBytesMax;
 }

@@ -78,12 +78,12 @@ Problem write_problem(const WriteResult& result) {
       return responses_exhausted(result);
     case Outcome::kWouldBreakQuorum:
       return Problem::conflict("would_break_quorum",
-                               "without this node, the healthy voters with room on their disks would be no "
-                               "majority; mend another node "
-                               "first")
+                               "without this node, too few healthy voters with free disk space would remain "
+                               "for a majority; repair another node first")
           .with_maybe_applied(maybe);
     case Outcome::kLeads:
-      return Problem::conflict("leads", "this node leads; have another one lead first")
+      return Problem::conflict(
+                 "leads", "this node is the leader; move leadership first, with patronusctl leader transfer")
           .with_maybe_applied(maybe);
     case Outcome::kNoLeader:
       return Problem::unavailable("no_leader", "no leader is known; nothing was written");
@@ -92,6 +92,7 @@ Problem write_problem(const WriteResult& result) {
     case Outcome::kMaybeApplied:
       return Problem::timeout("commit_unknown",
                               "the write was not confirmed in time; it may or may not take effect");
+    case Outcome::kHeldBack:
     case Outcome::kBusy:
       return Problem::unavailable("busy", "too many writes are waiting").with_maybe_applied(maybe);
     case Outcome::kFull:

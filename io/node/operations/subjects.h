@@ -7,6 +7,7 @@
 
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
+#include "io/node/streams/long_polls.h"
 #include "io/node/streams/streams.h"
 
 namespace patronus::api {
@@ -40,8 +41,8 @@ class Subjects {
   // Calls the operation's handler with the view that it takes.
   [[nodiscard]] virtual Step handle(const Operation& operation, Call& call, Now now) = 0;
   [[nodiscard]] virtual Job& job() = 0;
-  // Wakes the streams for which there is news. It is called in each turn.
-  virtual void feed(Streams& streams, Now now) = 0;
+  // Wakes the streams and long polls for which there is news. It is called in each turn.
+  virtual void feed(Streams& streams, LongPolls& polls, Now now) = 0;
   // When the job or feed() needs a turn.
   [[nodiscard]] virtual Instant deadline() const = 0;
 };

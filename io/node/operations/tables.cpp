@@ -2,7 +2,7 @@
 
 #include <cmath>
 
-#include "core/base/limits.h"
+#include "core/base/protocol.h"
 
 namespace patronus::api {
 
@@ -18,6 +18,36 @@ PageWanted page_in(const http::Request& request) {
 
 Problem no_such(std::string_view what) {
   return Problem::not_found("not_found", "there is no such " + std::string(what));
+}
+
+Problem limit_problem(TableLimit limit, const TableLimits& most) {
+  const auto beyond = [](size_t present, size_t newest, const char* what) {
+    return Problem::insufficient_storage(
+        "limit_reached",
+        "a cluster has at most " + std::to_string(present) + " " + what +
+            (present == newest ? ""
+                               : "; from cluster version " + std::to_string(protocol::kSiteRouting) +
+                                     " on it may have " + std::to_string(newest)));
+  };
+  constexpr TableLimits kNewest;
+  switch (limit) {
+    case TableLimit::kSites:
+      return beyond(most.sites, kNewest.sites, "sites");
+    case TableLimit::kEndpoints:
+      return beyond(most.endpoints, kNewest.endpoints, "endpoints, in all its sites together");
+    case TableLimit::kPolicies:
+      return beyond(most.policies, kNewest.policies, "policies");
+    case TableLimit::kPairs:
+      return beyond(most.pairs, kNewest.pairs, "pairs; each policy has one for each of its source sites");
+    case TableLimit::kPaths:
+      return beyond(
+          most.paths, kNewest.paths,
+          "paths; two sites with a policy have one from each endpoint of the first to each of the second");
+    case TableLimit::kUnnamed:
+      break;
+  }
+  return Problem::insufficient_storage(
+      "limit_reached", "another write has filled the table meanwhile; try again to learn the limit");
 }
 
 Problem table_problem(const std::string& what, const WriteResult& result) {
@@ -37,11 +67,8 @@ Problem table_problem(const std::string& what, const WriteResult& result) {
       return Problem::invalid("no_such_site",
                               "source_site and destination_site must be ids of sites that there are");
     case Outcome::kLimitReached:
-      return Problem::insufficient_storage(
-          "limit_reached", "there are at most " + std::to_string(limits::kSitesMax) + " sites with " +
-                               std::to_string(limits::kEndpointsMax) + " endpoints, " +
-                               std::to_string(limits::kPoliciesMax) + " policies and " +
-                               std::to_string(limits::kPathsMax) + " paths between endpoints of their sites");
+      // Only clusters with the newest limits name one.
+      return limit_problem(static_cast<TableLimit>(result.number), TableLimits{});
     default:
       return write_problem(result);
   }

@@ -39,6 +39,8 @@ class Pager {
     last_ = std::move(id);
     return true;
   }
+  // The page takes no more items.
+  void end() { limit_ = page_.items.size(); }
   http::Response response() const { return respond_with(page_); }
 
  private:
@@ -75,6 +77,8 @@ template <typename Service>
 
 // The error response for a failed write to a "site" or "policy".
 [[nodiscard]] Problem table_problem(const std::string& what, const WriteResult& result);
+// For a write that would exceed this limit of a cluster with these limits.
+[[nodiscard]] Problem limit_problem(TableLimit limit, const TableLimits& most);
 // An object with its ETag.
 [[nodiscard]] http::Response object_response(int status, std::string body, Index mod_revision);
 

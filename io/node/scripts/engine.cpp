@@ -8,11 +8,11 @@
 #include "core/base/archive.h"
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
-#include "core/state/redis/overlay.h"
 #include "core/state/redis/reply_writer.h"
 #include "core/state/redis/text.h"
 #include "io/node/scripts/digest.h"
 #include "io/node/scripts/interpreter.h"
+#include "io/node/scripts/known_keys.h"
 #include "io/node/scripts/limits.h"
 #include "io/node/scripts/transcript.h"
 #include "io/protocols/resp/tokens.h"
@@ -22,19 +22,6 @@ namespace {
 
 constexpr std::string_view kExists = "*1\r\n:1\r\n";
 constexpr std::string_view kNoScript = "NOSCRIPT No matching script. Please use EVAL.";
-
-void put_known_keys(const Job& job, redis::Overlay& known) {
-  for (const KnownKey& one : job.keys) {
-    // To an overlay, the empty key means all keys.
-    if (one.key.empty()) continue;
-    std::optional<redis::Value> value = redis::Value();
-    if (!one.dump.empty()) {
-      value = redis::undump_value(one.dump, {.key = one.key, .expires_lease_ms = one.expires_lease_ms},
-                                  known.new_collection_id());
-    }
-    if (value) known.put(job.open_space, one.key, std::move(*value));
-  }
-}
 
 // nullopt unless the reply is a string.
 std::optional<std::string_view> text_of_reply(std::string_view reply) {
@@ -60,8 +47,7 @@ void Engine::serve() {
 
 bool Engine::run(const Job& job) {
   if (job.forgets) loaded_.clear();
-  redis::Overlay known(nullptr);
-  put_known_keys(job, known);
+  KnownKeys known(job);
   for (const JobUnit& unit : job.units) {
     Transcript calls(job, unit, known, channel_);
     Task task{job, unit, calls};
@@ -72,7 +58,7 @@ bool Engine::run(const Job& job) {
     } catch (const Stop& stop) {
       done.is_void = true;
       redis::ReplyWriter(done.reply, unit.protocol).error(stop.error);
-      known.roll_back({});
+      known.forget_all();
       loaded_.clear();
       callers_.remove_if([&](const Caller& one) { return one.id == job.caller; });
     }
@@ -106,7 +92,7 @@ void Engine::run_commands(Task& task) {
     } else {
       evaluate(task, words, command->name);
     }
-    if (task.reply.size() > task.calls.room()) throw Stop{kTooLarge};
+    if (task.reply.size() > task.calls.room()) throw Stop{task.calls.too_large()};
     if (!task.unit.is_transaction) break;
   }
 }

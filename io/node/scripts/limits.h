@@ -7,12 +7,13 @@
 
 namespace patronus::limits {
 
-inline constexpr size_t kLuaRunBytesMax = 64 * kMiB;   // that one run of a script adds to its interpreter
-inline constexpr int kLuaDepthMax = 1'000;             // of tables in a reply or in MessagePack
-inline constexpr size_t kLuaInterpretersMax = 32;      // then the least recently used one goes
-inline constexpr size_t kLuaKeptBytesMax = 64 * kMiB;  // of all interpreters, between runs
-inline constexpr size_t kLuaDigestsMax = 16'384;       // of scripts that are taken to be loaded
+inline constexpr size_t kLuaRunBytesMax = 128 * kMiB;   // that one run of a script adds to its interpreter
+inline constexpr int kLuaDepthMax = 1'000;              // of tables in a reply or in MessagePack
+inline constexpr size_t kLuaInterpretersMax = 32;       // then the least recently used one goes
+inline constexpr size_t kLuaKeptBytesMax = 64 * kMiB;   // of all interpreters, between runs
+inline constexpr size_t kLuaKnownBytesMax = 64 * kMiB;  // of the copies of keys; then they are forgotten
+inline constexpr size_t kLuaDigestsMax = 16'384;        // of scripts that are taken to be loaded
 // What the process may map beyond its program. It also bounds cjson, which bypasses Lua's allocator.
-inline constexpr size_t kLuaProcessBytesMax = 768 * kMiB;
+inline constexpr size_t kLuaProcessBytesMax = 1'024 * kMiB;
 
 }  // namespace patronus::limits

@@ -12,7 +12,7 @@ namespace patronus::scripts {
 class Transcript;
 
 inline constexpr std::string_view kTooMuchMemory =
-    "ERR the script needs more than 64 MiB of memory, so nothing was done";
+    "ERR the script needs more than 128 MiB of memory, so nothing was done";
 
 // What all coroutines of an interpreter share.
 struct Running {

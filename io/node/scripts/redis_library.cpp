@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "core/state/redis/commands.h"
+#include "core/state/redis/deliveries.h"
 #include "core/state/redis/text.h"
 #include "io/node/scripts/conversions.h"
 #include "io/node/scripts/digest.h"
@@ -21,6 +23,7 @@ constexpr std::string_view kNotForScripts =
     "slaveof "
     "ssubscribe subscribe sunsubscribe sync unsubscribe unwatch wait watch ";
 constexpr std::string_view kNotAllowed = "ERR This Redis command is not allowed from script";
+constexpr std::string_view kScannedByDefault = "100";
 constexpr int kHighestLevel = 3;  // of the log, and of the flags of replication
 
 [[noreturn]] void raise_error(lua_State* lua, std::string_view text) {
@@ -64,8 +67,12 @@ std::string_view refusal(redis::Words words, const redis::CommandInfo* command, 
   }
   if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
   if (command->has(redis::kNotInScripts)) return kNotAllowed;
-  // Redis lets BLMPOP and BZMPOP through, which then don't wait.
-  if (command->has(redis::kBlocks | redis::kWrites) && !command->name.ends_with("mpop")) return kNotAllowed;
+  if (command->name == "xreadgroup") {
+    if (redis::GroupRead::of(words).timeout_ms)
+      return "ERR xreadgroup command is not allowed with BLOCK option from scripts";
+  } else if (command->has(redis::kBlocks | redis::kWrites) && !command->name.ends_with("mpop")) {
+    return kNotAllowed;  // Redis lets BLMPOP and BZMPOP through, which then don't wait
+  }
   if (command->name == "xread" && has_block_option(words))
     return "ERR xread command is not allowed with BLOCK option from scripts";
   if (is_read_only && command->has(redis::kWrites))
@@ -80,11 +87,15 @@ bool run_command(lua_State* lua) {
   std::vector<std::string_view> words;
   std::string_view error = read_words(lua, words);
   const redis::CommandInfo* command = error.empty() ? redis::find_command(words) : nullptr;
+  if (command != nullptr && command->since > redis::version_of_reads(run.calls->version())) command = nullptr;
   if (error.empty()) error = refusal(words, command, run.is_read_only);
   if (!error.empty()) {
     push_error(lua, error);
     return false;
   }
+  // Each step of a scan is a round trip to the leader. A COUNT of the script comes later, and replaces this.
+  if (command->name == "scan" && run.calls->version() >= protocol::kScriptTimes)
+    words.insert(words.begin() + 2, {"count", kScannedByDefault});
   std::string_view reply;
   try {
     run.calls->use_protocol(run.protocol);

@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "core/base/archive.h"
+#include "core/base/work.h"
 #include "core/state/redis/run.h"
 
 namespace patronus::scripts {
@@ -22,27 +23,20 @@ redis::Context context_of(const Job& job, const JobUnit& unit) {
           .version = job.version};
 }
 
-// Only the leader knows where a cursor of SCAN stands. Without known keys, an attempt would cost an
-// exception.
-bool needs_leader(const redis::CommandInfo& command, const redis::Overlay& known) {
-  return command.name == "scan" ||
-         (known.changes() == 0 && (command.has(redis::kReads) || command.has(redis::kWrites)));
-}
-
-bool may_change_keys(const redis::CommandInfo& command) {
-  return command.has(redis::kWrites) && command.name != "publish" && command.name != "spublish";
-}
-
 }  // namespace
 
-Transcript::Transcript(const Job& job, const JobUnit& unit, redis::Overlay& known, Channel& channel)
-    : channel_(channel), call_(known, context_of(job, unit), reply_) {}
+Transcript::Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Channel& channel)
+    : job_(job), known_(known), channel_(channel), call_(known.overlay(), context_of(job, unit), reply_) {}
 
 std::string_view Transcript::call(redis::Words words, const redis::CommandInfo* command) {
   note(words);
-  if ((command != nullptr && needs_leader(*command, call_.keys)) || !run_here(words)) {
+  if ((command == nullptr || known_.may_predict(words, *command)) && run_here(words)) {
+    known_.tidy(words);
+    tell_if_due();
+  } else if (command != nullptr) {
+    run_at_leader(words, *command);
+  } else {
     ask_leader();
-    if (command != nullptr && may_change_keys(*command)) call_.keys.roll_back({});
   }
   return chain_reply();
 }
@@ -56,6 +50,7 @@ std::string_view Transcript::ask(std::initializer_list<std::string_view> words) 
 void Transcript::predict(std::initializer_list<std::string_view> words, std::string_view reply) {
   note({words.begin(), words.size()});
   hash_ = redis::with_reply(hash_, reply);
+  tell_if_due();
 }
 
 void Transcript::use_protocol(int protocol) {
@@ -70,23 +65,26 @@ void Transcript::use_database(int64_t number) {
 }
 
 Done Transcript::finish(std::string&& reply) {
-  if (reply.size() > room()) throw Stop{kTooLarge};
+  if (reply.size() > room()) throw Stop{too_large()};
   return {std::move(untold_), hash_, std::move(reply)};
 }
 
 void Transcript::note(redis::Words words) {
   // Many words may be one large string of Lua, so they are measured before they are copied.
+  const size_t left = calls_bytes_max(job_.version) - bytes_;
   size_t size = 0;
   for (const std::string_view word : words) size += word.size();
-  if (size > room()) throw Stop{kTooLarge};
+  if (size > left) throw Stop{too_large()};
   const size_t start = untold_.size();
   redis::pack(untold_, words);
-  if (untold_.size() - start > room()) throw Stop{kTooLarge};
+  if (untold_.size() - start > left) throw Stop{too_large()};
   bytes_ += untold_.size() - start;
 }
 
 bool Transcript::run_here(redis::Words words) {
   reply_.clear();
+  // The leader counts the work of all calls together.
+  call_.context.work_max = call_.work() + limits::kRedisWorkMax;
   try {
     call_.execute(words);
     return true;
@@ -97,16 +95,35 @@ bool Transcript::run_here(redis::Words words) {
   }
 }
 
-void Transcript::ask_leader() {
-  channel_.say(serialized(FromProcess{Question{std::exchange(untold_, {})}}));
+void Transcript::run_at_leader(redis::Words words, const redis::CommandInfo& command) {
+  const bool is_open = redis_database(job_.application, database()) == job_.open_space;
+  Question question;
+  if (is_open) known_.want(words, command, question);
+  Answer answer = ask_leader(question);
+  known_.forget_changed(words, command);
+  if (is_open) known_.learn(command, question, answer);
+  reply_ = std::move(answer.reply);
+}
+
+void Transcript::tell_if_due() {
+  if (untold_.size() >= limits::kScriptUntoldBytes || call_.work() - told_work_ >= TurnBudget::of_turn())
+    ask_leader();
+}
+
+void Transcript::ask_leader() { reply_ = ask_leader({}).reply; }
+
+Answer Transcript::ask_leader(const Question& question) {
+  told_work_ = call_.work();
+  channel_.say(serialized(FromProcess{Question{std::exchange(untold_, {}), question.wanted, question.key}}));
   const std::optional<std::string> bytes = channel_.hear();
   std::optional<ToProcess> message = bytes ? deserialized<ToProcess>(*bytes) : std::nullopt;
   Answer* answer = message ? std::get_if<Answer>(&message->body) : nullptr;
   is_cut_ = answer == nullptr;
   if (is_cut_) throw Stop{"ERR the leader doesn't answer, so nothing was done"};
-  reply_ = std::move(answer->reply);
-  if (reply_.starts_with('-') && std::string_view(reply_).substr(1).starts_with(redis::too_much_work()))
+  const std::string_view reply = answer->reply;
+  if (reply.starts_with('-') && reply.substr(1).starts_with(redis::too_much_work()))
     throw Stop{redis::too_much_work()};
+  return std::move(*answer);
 }
 
 std::string_view Transcript::chain_reply() {

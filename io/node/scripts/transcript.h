@@ -1,4 +1,4 @@
-// The calls of one unit. Those that need only the job's keys run here; the leader is asked for the others.
+// The calls of one unit. Those that need only known keys run here; the leader is asked for the others.
 #pragma once
 
 #include <cstddef>
@@ -7,9 +7,12 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/protocol.h"
+#include "core/node/scripts/limits.h"
 #include "core/node/scripts/messages.h"
 #include "core/state/redis/call.h"
 #include "io/node/scripts/channel.h"
+#include "io/node/scripts/known_keys.h"
 
 namespace patronus::scripts {
 
@@ -17,12 +20,10 @@ namespace patronus::scripts {
 struct Stop {
   std::string_view error;
 };
-inline constexpr std::string_view kTooLarge =
-    "ERR the commands and the reply of this script are too large together, so nothing was done";
 
 class Transcript {
  public:
-  Transcript(const Job& job, const JobUnit& unit, redis::Overlay& known, Channel& channel);
+  Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Channel& channel);
 
   // These return the reply, which is valid until the next call, or throw Stop.
   std::string_view call(redis::Words words, const redis::CommandInfo* command);
@@ -35,8 +36,12 @@ class Transcript {
   void use_database(int64_t database);
   [[nodiscard]] int64_t database() const { return call_.context.database; }
 
+  [[nodiscard]] protocol::Version version() const { return job_.version; }  // of the cluster
+
   // How large the reply for the client may be.
-  [[nodiscard]] size_t room() const { return limits::kRedisCommandBytesMax - bytes_; }
+  [[nodiscard]] size_t room() const { return reply_bytes_max(job_.version, bytes_); }
+  // The error for calls or a reply that are larger than they may be.
+  [[nodiscard]] std::string_view too_large() const { return scripts::too_large(job_.version); }
   // The leader has gone, or has sent something else than an answer.
   [[nodiscard]] bool is_cut() const { return is_cut_; }
   [[nodiscard]] Done finish(std::string&& reply);
@@ -44,13 +49,21 @@ class Transcript {
  private:
   void note(redis::Words words);
   [[nodiscard]] bool run_here(redis::Words words);
+  void run_at_leader(redis::Words words, const redis::CommandInfo& command);
+  // The leader runs the calls of one message in one turn, so it must get them in time.
+  void tell_if_due();
+  // Sends the calls that the leader doesn't have yet.
+  [[nodiscard]] Answer ask_leader(const Question& question);
   void ask_leader();
   std::string_view chain_reply();
 
+  const Job& job_;
+  KnownKeys& known_;
   Channel& channel_;
   std::string reply_;
   redis::Call call_;
-  std::string untold_;  // packed
+  std::string untold_;      // packed
+  uint64_t told_work_ = 0;  // of call_
   size_t bytes_ = 0;
   uint64_t hash_ = 0;
   bool is_cut_ = false;

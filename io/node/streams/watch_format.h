@@ -13,11 +13,15 @@
 
 namespace patronus {
 
+// A revision with more changes is sent in several turns.
+inline constexpr size_t kChangesAtOnce = 10'000;
+
 // What one connection watches.
 struct WatchList {
   std::vector<Watch> all;
   Index seen;             // the client has been sent all changes up to this revision
   bool is_named = false;  // events say to which watches they belong
+  size_t taken = 0;       // by UnseenChanges, of a revision that is too large for one turn
 };
 
 // The revision up to which changes are compacted, if the client lacks some of them.
@@ -31,9 +35,12 @@ class UnseenChanges {
     const KeyChange* change;
   };
 
-  UnseenChanges(const WatchList& watched, const ChangeLog& log);
-  // Returns the next revision, and replaces `changes` by its own. nullopt if none is left.
-  [[nodiscard]] std::optional<Index> next(std::vector<Change>& changes);
+  UnseenChanges(const WatchList& watched, const ChangeLog& log, Index applied);
+  // Returns the next revision, and replaces `changes` by its own. nullopt if none is left. If `taken` isn't 0
+  // afterwards, they are only a part, and the next turn goes on from there.
+  [[nodiscard]] std::optional<Index> next(std::vector<Change>& changes, size_t& taken);
+  // The revision that the client has seen once none is left.
+  [[nodiscard]] Index last() const { return last_; }
 
  private:
   struct Rest {
@@ -42,6 +49,7 @@ class UnseenChanges {
     ChangeList::Iterator end;
   };
   std::vector<Rest> rests_;  // none is empty
+  Index last_;
 };
 
 // Writes changes in a client's protocol.

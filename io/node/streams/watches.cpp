@@ -43,6 +43,13 @@ Stream::Next WatchStream::turn(const Turn& turn, std::string& out) {
     out = format_->progress(watched_, true);
     return Next::kEnd;
   }
+  // The end of the long write wakes the stream.
+  const auto is_held = [&](const Watch& watch) { return store_.kv().is_held(watch.ns); };
+  if (std::ranges::any_of(watched_.all, is_held) && !MUTANT(kWatchDuringLongWrite)) {
+    is_current_ = false;
+    if (is_progress_due) out = format_->progress(watched_, false);
+    return Next::kWait;
+  }
   const ChangeLog& log = store_.change_log();
   if (const std::optional<Index> compacted = compacted_for(watched_, log)) {
     out = format_->compacted(*compacted);

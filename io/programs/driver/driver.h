@@ -191,6 +191,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
     report_search();
     dispatcher_.lost_link(peer, now_);
     activity_.gatherer().lost_link(peer, now_);
+    redis_.lost_link();
     step(LinkLost{peer, how});
   }
   void on_peer_gone(const NodeId& peer, bool on_purpose) override { step(PeerGone{peer, on_purpose}); }

@@ -61,13 +61,13 @@ int ask(Cluster& cluster, const ApiGiven& given) {
 void add_api_command(const Verb& top) {
   auto& given = top.keep<ApiGiven>();
   top.add("api",
-          "Any request to the API, as whoever is logged in: patronusctl api GET /api/v1/sites. Prints what "
-          "comes back.",
+          "Sends a request to the HTTP API with your login, and prints the response. Example: patronusctl "
+          "api GET /api/v1/sites",
           {ask, given},
           {Option("METHOD", given.method).one_of("GET PUT POST DELETE PATCH").in_any_case(),
-           {"PATH", given.path, "with its query"},
-           {"--body", given.body, "of the request; @FILE reads it from a file, @- from standard input"},
-           Option("--content-type", given.content_type, "of the body").with_default()});
+           {"PATH", given.path, "the request's path, with its query string"},
+           {"--body", given.body, "the request's body; @FILE reads it from a file, @- from standard input"},
+           Option("--content-type", given.content_type, "the body's content type").with_default()});
 }
 
 }  // namespace patronus::ctl

@@ -126,7 +126,7 @@ void print_candidates(const CLI::App& app, const std::vector<std::string>& words
 }
 
 void add_completion_command(const Verb& top) {
-  const Verb completion = top.group("completion", "Prints what makes a shell complete verbs and options.");
+  const Verb completion = top.group("completion", "Prints a shell script that completes verbs and options.");
   completion.add("bash", "For bash.", {print_script, kBash});
   completion.add("zsh", "For zsh.", {print_script, kZsh});
   completion.add("fish", "For fish.", {print_script, kFish});

@@ -26,29 +26,27 @@ namespace {
 void add_connection_options(CLI::App& app, Connection& connection) {
   app.add_option(
          "--endpoint", connection.endpoints,
-         "where a node or the balancer is reached, https://host:port; may be repeated, and the next one is "
-         "tried when one does not answer [a running patronusd --dev, else the session's, else "
-         "https://127.0.0.1:8443]")
+         "the address of a node or load balancer, https://host:port; if repeated, they are tried in turn [a "
+         "running patronusd --dev, else the address of your login, else https://127.0.0.1:8443]")
       ->expected(1)
       ->delimiter(',')
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->envname("PATRONUS_ENDPOINTS");
   app.add_option(
          "--ca", connection.ca,
-         "file of the authority that the nodes' certificates come from [the session's, else the system's]")
+         "the CA file that verifies the nodes' certificates [the file used at login, else the system's CAs]")
       ->envname("PATRONUS_CA");
-  app.add_option(
-         "--crl", connection.crl,
-         "file of the authority's revoked certificates, which no node may show [the ca.crl beside --ca, if "
-         "there is one]")
+  app.add_option("--crl", connection.crl,
+                 "the CA's list of revoked certificates; a node with such a certificate is refused [the "
+                 "ca.crl beside --ca, if there is one]")
       ->envname("PATRONUS_CRL");
   app.add_option(
          "--token", connection.token,
-         "a token of patronusctl token add, or an access token, instead of the session of patronusctl login")
+         "use this token instead of your login: a token from patronusctl token add, or an access token")
       ->envname("PATRONUS_TOKEN");
   app.add_option("--timeout", connection.timeout, "how long one request may take: 10, 10s, 500ms")
       ->capture_default_str();
-  app.add_flag("--yes", connection.yes, "do it without asking, where a verb would ask");
+  app.add_flag("--yes", connection.yes, "don't ask for confirmation");
 }
 
 // The connection options as the user typed them, for commands in messages. Without the token, since it is
@@ -114,6 +112,8 @@ void add_commands(const Verb& top) {
   add_first_admin_command(top);
   add_probe_commands(top);
   add_site_commands(top);
+  add_agent_admin_commands(top);
+  add_site_machine_commands(top);
   add_policy_commands(top);
   add_audit_commands(top);
   add_event_commands(top);

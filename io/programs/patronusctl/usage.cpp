@@ -126,7 +126,8 @@ std::string overview(const CLI::App& app) {
   std::string options = "Options:";
   for (const CLI::Option* option : app.get_options()) options += " " + option->get_name(false, true);
   return text + "\n" + wrapped(options, kColumns) +
-         "\n\npatronusctl VERB --help describes a verb, and --help-all the options and verbs.\n";
+         "\n\npatronusctl VERB --help describes a verb, and --help-all the options and verbs.\n"
+         "In these descriptions, [brackets] show the default.\n";
 }
 
 void fit_help(CLI::App& app) {

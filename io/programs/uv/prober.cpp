@@ -7,7 +7,7 @@
 
 namespace patronus::uv {
 
-Prober::Prober(uv_loop_t* loop, Duration interval, std::function<Now()> clock, Driver& driver,
+Prober::Prober(uv_loop_t* loop, Duration interval, size_t rate, std::function<Now()> clock, Driver& driver,
                std::function<void()> on_work)
     : loop_(loop), clock_(std::move(clock)), driver_(driver), on_work_(std::move(on_work)) {
   for (size_t slot = 0; slot < names_.size(); ++slot) {
@@ -18,12 +18,12 @@ Prober::Prober(uv_loop_t* loop, Duration interval, std::function<Now()> clock, D
   uv_timer_init(loop, timer_->get());
   timer_->on([this] { engine_->wake(); });
   sdwan::World& world = *this;
-  engine_ = std::make_unique<sdwan::Engine>(open_sockets(interval), driver_.secrets(), world);
+  engine_ = std::make_unique<sdwan::Engine>(open_sockets(interval, rate), driver_.secrets(), world);
   driver_.use_samples(*engine_);
 }
 
 // A node that has never probed has no port open for it.
-sdwan::EngineOptions Prober::open_sockets(Duration interval) {
+sdwan::EngineOptions Prober::open_sockets(Duration interval, size_t rate) {
   const auto received = [this](const sdwan::UdpAddress&, std::string_view datagram) {
     engine_->received(datagram);
   };
@@ -36,11 +36,12 @@ sdwan::EngineOptions Prober::open_sockets(Duration interval) {
       *slot = std::move(socket);
     }
   }
-  return {interval, v4_ != nullptr, v6_ != nullptr};
+  return {interval, v4_ != nullptr, v6_ != nullptr, rate};
 }
 
-void Prober::set_interval(Duration interval) {
-  if (interval != engine_->options().interval) engine_->set_options(open_sockets(interval));
+void Prober::set_pace(Duration interval, size_t rate) {
+  if (interval == engine_->options().interval && rate == engine_->options().rate) return;
+  engine_->set_options(open_sockets(interval, rate));
 }
 
 void Prober::start() { engine_->start(); }

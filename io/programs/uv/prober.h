@@ -20,13 +20,13 @@ class Prober final : private sdwan::World {
  public:
   // `clock` is the driver's clock. `on_work` is called when the driver has new work and must be flushed. The
   // driver must outlive this object.
-  Prober(uv_loop_t* loop, Duration interval, std::function<Now()> clock, Driver& driver,
+  Prober(uv_loop_t* loop, Duration interval, size_t rate, std::function<Now()> clock, Driver& driver,
          std::function<void()> on_work);
   ~Prober() override = default;
 
   // Call this after the driver has started.
   void start();
-  void set_interval(Duration interval);
+  void set_pace(Duration interval, size_t rate);
   // The node has other secrets.
   void derive_keys_again() { engine_->derive_keys_again(); }
 
@@ -44,7 +44,7 @@ class Prober final : private sdwan::World {
   void propose(VerdictsOp&& verdicts) override;
   void turned(const std::string& remark) override;
 
-  sdwan::EngineOptions open_sockets(Duration interval);
+  sdwan::EngineOptions open_sockets(Duration interval, size_t rate);
 
   uv_loop_t* loop_;
   std::function<Now()> clock_;

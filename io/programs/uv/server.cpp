@@ -167,8 +167,8 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   options.clients.connections = descriptors.connections;
   driver_ = std::make_unique<Driver>(std::move(options), ports);
   prober_ = std::make_unique<Prober>(
-      loop_.get(), config_.live.values.probe_interval, [this] { return now(); }, *driver_,
-      [this] { needs_flush_ = true; });
+      loop_.get(), config_.live.values.probe_interval, config_.live.values.probe_rate,
+      [this] { return now(); }, *driver_, [this] { needs_flush_ = true; });
   use_certificates(std::move(certificates));
   if (!database_) return;
   backup_ = std::make_shared<BackupMailbox>(config_.database_path);

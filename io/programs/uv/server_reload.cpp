@@ -92,7 +92,7 @@ void Server::take_settings(const NodeSettings& read) {
 
 void Server::settings_changed(const LiveSettings& settings) {
   set_log_level(settings.log_level);
-  prober_->set_interval(settings.probe_interval);
+  prober_->set_pace(settings.probe_interval, settings.probe_rate);
   take_listener_settings(settings);
 }
 

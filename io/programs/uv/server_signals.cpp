@@ -42,9 +42,10 @@ void Server::on_signal(const char* name) {
     return;
   }
   service_.stopping(config_.drain_grace + limits::kDrainTimeout + kCloseMargin, "draining");
-  log_line(
-      LogLevel::kInfo, "drain",
-      std::string(name) + " received; hands over, lets balancers notice, answers what is under way, stops");
+  log_line(LogLevel::kInfo, "drain",
+           std::string(name) +
+               " received; hands over leadership, gives load balancers time to notice, finishes the requests "
+               "under way, and stops");
   driver_->drain(config_.drain_grace);
   needs_flush_ = true;
 }

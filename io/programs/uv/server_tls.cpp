@@ -25,8 +25,10 @@ void Server::use_certificate(LoadedCertificate&& one, const std::string& variabl
                              void (TlsStreams::*take)(TlsStreams::Context)) {
   (streams_.get()->*take)(one.context);
   if (one.context->not_after() <= now().wall.unix_ms / 1000) {
-    log_line(LogLevel::kError, "certificate",
-             variable + " has expired and is used for want of another; issue one with patronusctl tls renew");
+    log_line(
+        LogLevel::kError, "certificate",
+        variable +
+            " has expired and is used because there is no other; issue a new one with patronusctl tls renew");
   }
   reloader_->add(std::move(one.watch), [this, take](const tls::CertificateWatch::Found& found) {
     log_line(found.is_error ? LogLevel::kError : LogLevel::kInfo, "certificate", found.line);

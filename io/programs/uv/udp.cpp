@@ -2,9 +2,11 @@
 
 #include <netinet/in.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <cstring>
 #include <utility>
 
@@ -60,6 +62,22 @@ UdpAddress own_address(const sockaddr* from) {
   return out;
 }
 
+// The device is set before the address, so that sockets on different devices can share a port. Returns
+// libuv's error code. uv_udp_open() sets SO_REUSEADDR, with which a port that is in use would go unnoticed.
+int open_on_device(uv_udp_t* udp, int family, const std::string& device) {
+  const int fd = ::socket(family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  if (fd < 0) return uv_translate_sys_error(errno);
+  if (const int code = uv_udp_open(udp, fd); code != 0) {
+    ::close(fd);
+    return code;
+  }
+  const int off = 0;
+  const bool is_set =
+      setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &off, sizeof(off)) == 0 &&
+      setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device.data(), static_cast<socklen_t>(device.size())) == 0;
+  return is_set ? 0 : uv_translate_sys_error(errno);
+}
+
 }  // namespace
 
 struct UdpSocket::Socket {
@@ -82,14 +100,15 @@ UdpSocket::~UdpSocket() {
            [](uv_handle_t* handle) { delete static_cast<Socket*>(handle->data); });
 }
 
-std::optional<std::string> UdpSocket::open(const Address& address) {
+std::optional<std::string> UdpSocket::open(const Address& address, const std::string& device) {
   sockaddr_storage where{};
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
   const bool is_v4 = uv_ip4_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&where)) == 0;
   if (!is_v4 && uv_ip6_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&where)) != 0)
     return address.text() + ": must be a numeric address";
   socket_->is_v6 = !is_v4;
-  int code = uv_udp_bind(&socket_->udp, reinterpret_cast<const sockaddr*>(&where), 0);
+  int code = device.empty() ? 0 : open_on_device(&socket_->udp, where.ss_family, device);
+  if (code == 0) code = uv_udp_bind(&socket_->udp, reinterpret_cast<const sockaddr*>(&where), 0);
   if (code != 0) return address.text() + ": " + uv_strerror(code);
   // Responses come in bursts while the loop may be busy. The kernel caps SO_RCVBUF.
   int bytes = limits::kProbeSocketBytes;

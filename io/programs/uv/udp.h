@@ -23,8 +23,9 @@ class UdpSocket {
   UdpSocket& operator=(const UdpSocket&) = delete;
 
   // Opens the socket at a numeric address and starts receiving; port 0 selects a free port. An IPv6 socket
-  // bound to "::" can also use IPv4. Returns the error, or nullopt. Call it only once.
-  [[nodiscard]] std::optional<std::string> open(const Address& address);
+  // bound to "::" can also use IPv4. Returns the error, or nullopt. Call it only once. With a `device`, it
+  // sends and receives only through that network interface.
+  [[nodiscard]] std::optional<std::string> open(const Address& address, const std::string& device = "");
   // The local address; port 0 if the socket isn't open.
   [[nodiscard]] Address bound() const;
 

@@ -78,7 +78,7 @@ class Transfer {
   static size_t give_mail(char* bytes, size_t, size_t size, void* transfer);
   static curl_socket_t open_unless_link_local(void* transfer, curlsocktype, curl_sockaddr* address);
   static CURLcode set_up_context(CURL*, void* context, void* transfer);
-  static int note_dial(void* transfer, curl_socket_t, curlsocktype);
+  static int before_dial(void* transfer, curl_socket_t socket, curlsocktype);
   // Returns 1 to end the transfer.
   static int gives_up(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t);
 
@@ -100,6 +100,7 @@ class Transfer {
   std::array<char, CURL_ERROR_SIZE> why_{};
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> headers_{nullptr, curl_slist_free_all};
   std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> recipients_{nullptr, curl_slist_free_all};
+  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> connect_to_{nullptr, curl_slist_free_all};
   std::unique_ptr<CURL, decltype(&curl_easy_cleanup)> curl_{start() ? curl_easy_init() : nullptr,
                                                             curl_easy_cleanup};
 };
@@ -114,6 +115,8 @@ Transfer::Transfer(const Request& request) : request_(request) {
   };
   fill(headers_, request.headers);
   fill(recipients_, request.mail.recipients);
+  if (const std::string& ip = request.server_address; !ip.empty())
+    fill(connect_to_, {"::" + (ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":"});
   if (!curl_) {
     reply_ = {.error = "libcurl could not be started", .failure = Failure::kNoLibrary};
     return;
@@ -178,13 +181,14 @@ void Transfer::set_connection() {
   if (request_.proxy) curl_easy_setopt(curl(), CURLOPT_PROXY, request_.proxy->c_str());
   if (request_.refuses_link_local)
     curl_easy_setopt(curl(), CURLOPT_OPENSOCKETFUNCTION, open_unless_link_local);
+  curl_easy_setopt(curl(), CURLOPT_CONNECT_TO, connect_to_.get());
   curl_easy_setopt(curl(), CURLOPT_FRESH_CONNECT, long{request_.needs_new_connection});
   curl_easy_setopt(curl(), CURLOPT_QUICK_EXIT, long{request_.abandons_look_up});
   curl_easy_setopt(curl(), CURLOPT_TIMEOUT_MS, static_cast<long>(in_ms(request_.timeout)));
   curl_easy_setopt(curl(), CURLOPT_CONNECTTIMEOUT_MS, static_cast<long>(in_ms(request_.connect_timeout)));
   curl_easy_setopt(curl(), CURLOPT_LOW_SPEED_LIMIT, long{request_.silence_max > Duration{}});
   curl_easy_setopt(curl(), CURLOPT_LOW_SPEED_TIME, static_cast<long>(in_ms(request_.silence_max) / 1'000));
-  if (request_.dial_timeout > Duration{}) curl_easy_setopt(curl(), CURLOPT_SOCKOPTFUNCTION, note_dial);
+  curl_easy_setopt(curl(), CURLOPT_SOCKOPTFUNCTION, before_dial);
   curl_easy_setopt(curl(), CURLOPT_XFERINFOFUNCTION, gives_up);
   curl_easy_setopt(curl(), CURLOPT_NOPROGRESS, 0L);
 }
@@ -251,9 +255,11 @@ CURLcode Transfer::set_up_context(CURL*, void* context, void* transfer) {
   return tls.set_up(static_cast<SSL_CTX*>(context)) ? CURLE_OK : CURLE_OUT_OF_MEMORY;
 }
 
-int Transfer::note_dial(void* transfer, curl_socket_t, curlsocktype) {
-  static_cast<Transfer*>(transfer)->dialed_ = std::chrono::steady_clock::now();
-  return CURL_SOCKOPT_OK;
+int Transfer::before_dial(void* transfer, curl_socket_t socket, curlsocktype) {
+  auto& self = *static_cast<Transfer*>(transfer);
+  if (self.request_.dial_timeout > Duration{}) self.dialed_ = std::chrono::steady_clock::now();
+  return !self.request_.set_up_socket || self.request_.set_up_socket(socket) ? CURL_SOCKOPT_OK
+                                                                             : CURL_SOCKOPT_ERROR;
 }
 
 int Transfer::gives_up(void* transfer, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
@@ -276,6 +282,7 @@ void Transfer::end(CURLcode code) {
   if (!check(code)) {
     reply_.failure =
         has_refused_address_ && code == CURLE_COULDNT_CONNECT ? Failure::kLinkLocal : failure_of(code);
+    reply_.system_error = number(CURLINFO_OS_ERRNO);
     reply_.cause = curl_easy_strerror(code);
     reply_.was_sent = !never_left(code) && has_connected();
     reply_.certificate_expired = reply_.failure == Failure::kUnverified &&

@@ -55,6 +55,9 @@ struct Request {
   Mail mail = {};
   std::optional<std::string> proxy = "";  // empty: none; nullopt: that of the environment
   bool refuses_link_local = false;        // checks each address before it connects (io/base/link_local.h)
+  // Called for each new socket before it connects. It returns false if the socket must not be used.
+  std::function<bool(int socket)> set_up_socket = {};
+  std::string server_address = {};  // an IP address to use instead of looking up the URL's host
   Tls tls = {};
 
   Duration timeout{};
@@ -100,6 +103,7 @@ struct Reply {
   std::string redirect_url = {};
   Failure failure = Failure::kNone;
   int head_status = 0;     // also of an incomplete response
+  int system_error = 0;    // errno of a connection that has failed; may be 0
   const char* cause = "";  // the kind of error; unlike `error`, it quotes neither the URL nor the server
 
   // The first value of this header, or empty. `name` must be lower case.

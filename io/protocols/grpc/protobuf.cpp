@@ -101,6 +101,14 @@ void wrap_field(std::string& out, size_t begin, uint32_t number) {
   out.insert(begin, FieldHead(tag_of_bytes(number), out.size() - begin).view());
 }
 
+std::string field_head(uint32_t number, size_t bytes) {
+  return std::string(FieldHead(tag_of_bytes(number), bytes).view());
+}
+
+size_t integer_size(uint32_t number, uint64_t value) {
+  return FieldHead(tag_of(number, protozero::pbf_wire_type::varint), value).view().size();
+}
+
 size_t field_size(uint32_t number, size_t bytes) {
   return static_cast<size_t>(protozero::length_of_varint(tag_of_bytes(number)) +
                              protozero::length_of_varint(bytes)) +

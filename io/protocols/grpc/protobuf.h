@@ -43,6 +43,10 @@ void append_integer(std::string& out, uint32_t number, uint64_t value);
 void append_bytes(std::string& out, uint32_t number, std::string_view value);
 // Turns what was appended from `begin` on into a field.
 void wrap_field(std::string& out, size_t begin, uint32_t number);
+// What comes before the content of a field with so many bytes.
+[[nodiscard]] std::string field_head(uint32_t number, size_t bytes);
+// Of a field with this number.
+[[nodiscard]] size_t integer_size(uint32_t number, uint64_t value);
 // Of a field with so many bytes.
 [[nodiscard]] size_t field_size(uint32_t number, size_t bytes);
 

@@ -19,6 +19,8 @@ constexpr int64_t kUntrustedWordBytesMax = 16'384;
 
 // Room for so many words is kept between commands.
 constexpr size_t kKeptWords = 16;
+// More than this is freed although further commands follow it.
+constexpr size_t kReadBytesKept = 16 * kLineBytesMax;
 
 constexpr uint64_t kLineEndBytes = resp::kLineEnd.size();
 
@@ -129,9 +131,12 @@ void RequestReader::release() {
   if (words_.capacity() > kKeptWords) std::vector<std::string_view>().swap(words_);
   if (!places_.empty()) return;
   begin_ = at_;
-  if (at_ < input_.size()) return;
-  if (input_.capacity() > kLineBytesMax) std::string().swap(input_);
-  input_.clear();
+  if (at_ < input_.size() && (at_ < kReadBytesKept || at_ < input_.size() / 2)) return;
+  if (input_.capacity() > kLineBytesMax) {
+    input_.substr(at_).swap(input_);
+  } else {
+    input_.clear();
+  }
   at_ = begin_ = 0;
 }
 

@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <set>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include "io/base/text.h"
@@ -71,6 +72,27 @@ bool is_grouped(std::string_view digits, char mark) {
   return true;
 }
 
+// Empty if the text, in lower case, is no currency. Cents are none, since they would change the amount.
+std::string currency_named(std::string_view text) {
+  constexpr std::pair<std::string_view, std::string_view> kSigns[] = {
+      {"$", "USD"},      {"us$", "USD"},    {"a$", "AUD"},     {"c$", "CAD"},     {"ca$", "CAD"},
+      {"r$", "BRL"},     {"\u20AC", "EUR"}, {"euro", "EUR"},   {"\u00A3", "GBP"}, {"\u00A5", "JPY"},
+      {"\uFFE5", "JPY"}, {"\u20B9", "INR"}, {"\u20A9", "KRW"}, {"\u20BD", "RUB"}, {"\u20BA", "TRY"},
+      {"\u20AA", "ILS"}, {"fr.", "CHF"},    {"kr", "kr"},      {"kr.", "kr"},     {"z\u0142", "PLN"},
+      {"k\u010D", "CZK"}};
+  constexpr std::string_view kCodes =
+      "aed ars aud brl cad chf clp cny cop czk dkk egp eur gbp hkd huf idr ils inr jpy kes krw mxn myr ngn "
+      "nok nzd "
+      "php pln ron rub sar sek sgd thb try twd uah usd vnd zar";
+  for (const auto& [sign, code] : kSigns) {
+    if (text == sign) return std::string(code);
+  }
+  if (text.size() != 3 || text.find(' ') != kNone || kCodes.find(text) == kNone) return {};
+  std::string code(text);
+  for (char& letter : code) letter = static_cast<char>(letter - 'a' + 'A');
+  return code;
+}
+
 // A number's sign, digits with their marks, and exponent.
 struct NumberParts {
   bool is_negative = false;
@@ -79,7 +101,8 @@ struct NumberParts {
 };
 
 NumberParts parts_of(std::string_view cell, std::string_view unit) {
-  const std::string whole = ascii_lower(replaced(replaced(cleaned(cell), "\u2212", "-"), "\u2019", "'"));
+  const std::string amount = unit == kMoney ? price_in(cell).amount : cleaned(cell);
+  const std::string whole = ascii_lower(replaced(replaced(amount, "\u2212", "-"), "\u2019", "'"));
   std::string_view text = whole;
   if (text.ends_with(unit)) text = trimmed(text.substr(0, text.size() - unit.size()));
   if (text.starts_with('\'')) text.remove_prefix(1);
@@ -180,6 +203,37 @@ std::optional<bool> boolean_in(std::string_view cell) {
   if (is_among("true yes y 1 on enabled wahr vrai verdadero vero")) return true;
   if (is_among("false no n 0 off disabled falsch faux falso")) return false;
   return std::nullopt;
+}
+
+Price price_in(std::string_view cell) {
+  const std::string whole = cleaned(cell);
+  if (whole.find_first_not_of("0123456789.,") == kNone) return {whole, {}};
+  const std::string lower = ascii_lower(whole);
+  std::string_view text = lower;
+  for (const std::string_view per : {"/gb", "/ gb", "per gb"}) {
+    if (text.ends_with(per)) text = trimmed(text.substr(0, text.size() - per.size()));
+  }
+  size_t first = text.find_first_of(kDigits);
+  if (first == kNone) return {whole, {}};
+  // The point of "$.15" belongs to the amount, and that of "Fr.15" to the currency.
+  if (first > 0 && (text[first - 1] == '.' || text[first - 1] == ',') &&
+      currency_named(text.substr(0, first)).empty())
+    --first;
+  const size_t end = text.find_last_of(kDigits) + 1;
+  const std::string_view before = trimmed(text.substr(0, first));
+  std::string_view after = text.substr(end);
+  if (after.starts_with(".-") || after.starts_with(",-")) after.remove_prefix(2);
+  after = trimmed(after);
+  std::string currency = currency_named(before.empty() ? after : before);
+  if (currency.empty() || (!before.empty() && !after.empty())) return {std::string(text), {}};
+  return {std::string(text.substr(first, end - first)), std::move(currency)};
+}
+
+std::string unambiguous_number(std::string number) {
+  const size_t end = std::min(number.find_first_not_of("-.0123456789"), number.size());
+  const size_t point = number.find('.');
+  if (point != kNone && point + 4 == end && number.front() != '0') number.insert(end, "0");
+  return number;
 }
 
 NumberColumn::NumberColumn(const Sheet& sheet, size_t column, std::string_view unit, bool has_thousands)

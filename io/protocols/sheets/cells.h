@@ -31,12 +31,27 @@ namespace patronus::sheets {
 // nullopt if it is no word for yes or no.
 [[nodiscard]] std::optional<bool> boolean_in(std::string_view cell);
 
+// "$0.15", "0,15 € per GB" and "CHF 2.-" as an amount and a currency. Other cells are all amount.
+struct Price {
+  std::string amount;
+  std::string currency;  // such as EUR, the same for all its spellings; may be empty
+};
+[[nodiscard]] Price price_in(std::string_view cell);
+// As the unit of a column: any currency.
+inline constexpr std::string_view kMoney = "\u00A4";
+
+// Adds a zero to a number such as 1.234 whose point is known to be the decimal mark.
+[[nodiscard]] std::string unambiguous_number(std::string number);
+
 // Reads the numbers of one column. Whether "1,234" is about one or about a thousand follows from the other
 // cells; if they don't show it, the cell is refused.
 class NumberColumn {
  public:
   // `unit` may follow a number. `has_thousands`: false if no valid number reaches a thousand.
   NumberColumn(const Sheet& sheet, size_t column, std::string_view unit, bool has_thousands);
+  // For a number that stands alone, such as one in a form. Its usual decimal mark is the point.
+  NumberColumn(std::string_view unit, bool has_thousands)
+      : unit_(unit), has_thousands_(has_thousands), usual_mark_('.') {}
   // The number, or why the cell is none.
   [[nodiscard]] std::variant<double, std::string> read(std::string_view cell) const;
 

@@ -64,8 +64,13 @@ std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
 }  // namespace
 
 std::variant<FileText, Fault> text_of_file(std::string_view bytes) {
-  if (bytes.starts_with("PK\x03\x04") || bytes.starts_with("\xD0\xCF\x11\xE0"))
-    return Fault{0, "", "is a workbook or an archive; save the sheet as \"CSV UTF-8\""};
+  // Excel keeps an encrypted .xlsx in the container of .xls, as a stream named EncryptedPackage in UTF-16.
+  if (bytes.starts_with("\xD0\xCF\x11\xE0")) {
+    return Fault{0, "",
+                 bytes.find("E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k"sv) != std::string_view::npos
+                     ? "is protected by a password; save a copy without the password"
+                     : "is a workbook of Excel 97-2003 (.xls); save it as .xlsx or as \"CSV UTF-8\""};
+  }
   if (bytes.starts_with("\x1F\x8B")) return Fault{0, "", "is compressed; unpack it first"};
   std::string text = plain_text(with_mark(bytes));
   if (const size_t zero = text.find('\0'); zero != std::string::npos)

@@ -1,21 +1,18 @@
 #include "io/protocols/sheets/sheet.h"
 
 #include <algorithm>
-#include <cctype>
+#include <map>
 #include <utility>
 
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/sheets/cells.h"
+#include "io/protocols/sheets/limits.h"
 
 namespace patronus::sheets {
 namespace {
 
-constexpr size_t kTitleRowsMax = 100;
-constexpr size_t kCellsMax = 1'024;  // of a row; more are counted, but not kept
-constexpr size_t kCellBytesMax = 1'024;
-constexpr size_t kRecordsMax = 1'048'576;  // with empty ones; the rows of a spreadsheet
-constexpr size_t kNotesMax = 10;
+constexpr size_t kHeadingsShown = 10;
 constexpr size_t kNowhere = std::string_view::npos;
 
 // Splits text into records (RFC 4180). A quote is special only at the beginning of a cell.
@@ -24,21 +21,22 @@ class Records {
   Records(std::string_view text, char separator) : rest_(text), separator_(separator) {}
 
   // False at the end.
-  bool next(std::vector<std::string>& cells) {
+  bool next(GridRow& row) {
+    std::vector<GridCell>& cells = row.cells;
     cells.clear();
     has_bad_quote_ = false;
     if (rest_.empty()) return false;
-    ++number_;
+    row.number = ++number_;
     for (bool has_more = true; has_more;) {
       std::string cell = take_cell();
-      if (cells.size() < kCellsMax || !cell.empty()) cells.resize(std::min(cells.size() + 1, kCellsMax));
-      if (!cell.empty()) cells.back() = std::move(cell);
+      if (cells.size() < limits::kSheetColumnsMax || !cell.empty())
+        cells.resize(std::min(cells.size() + 1, limits::kSheetColumnsMax));
+      if (!cell.empty()) cells.back().text = std::move(cell);
       has_more = rest_.starts_with(separator_);
       rest_.remove_prefix(std::min<size_t>(1, rest_.size()));
     }
     return true;
   }
-  size_t number() const { return number_; }
   bool has_bad_quote() const { return has_bad_quote_; }
 
  private:
@@ -79,73 +77,207 @@ std::string essence_of(std::string_view header) {
   return essence;
 }
 
-size_t column_of(std::string_view header, std::span<const Column> columns) {
-  const std::string essence = essence_of(header);
-  for (size_t i = 0; i < columns.size() && !essence.empty(); ++i) {
-    const std::vector<std::string> aliases = list_items(columns[i].aliases);
-    if (essence == essence_of(columns[i].name) || std::ranges::count(aliases, essence) > 0) return i;
-  }
-  return kNowhere;
-}
-
 struct Header {
-  Records records;  // after it
-  char separator = ',';
-  std::vector<std::string> cells = {};
-  std::vector<size_t> columns = {};  // for each cell; kNowhere if it isn't wanted
+  GridRow row = {};
+  std::vector<size_t> columns = {};    // for each cell; kNowhere if it isn't wanted
+  std::vector<size_t> outranked = {};  // for each cell: the column for which it is an unused fallback
   size_t known = 0;
+  size_t filled = 0;
+
+  // A title such as "Site" may name one column too, but it has fewer cells than the header.
+  bool is_better_than(const Header& other) const {
+    return known > other.known || (known == 1 && other.known == 1 && other.filled == 1 && filled > 1);
+  }
 };
 
-// The first of the rows that name the most columns, with any separator.
-Header find_header(std::string_view text, std::span<const Column> columns) {
-  Header best{Records(text, ',')};
+// Finds the columns that the cells of a row name.
+class Headings {
+ public:
+  explicit Headings(std::span<const Column> columns) : count_(columns.size()) {
+    for (size_t i = 0; i < columns.size(); ++i) {
+      names_.emplace(essence_of(columns[i].name), i);
+      for (std::string& alias : list_items(columns[i].aliases)) names_.emplace(std::move(alias), i);
+      for (std::string& fallback : list_items(columns[i].fallbacks))
+        fallbacks_.emplace(std::move(fallback), Fallback{i, fallbacks_.size()});
+    }
+  }
+
+  Header header_of(const GridRow& row) const {
+    const std::vector<size_t> none(row.cells.size(), kNowhere);
+    Header header{row, none, none};
+    std::multimap<size_t, std::pair<size_t, size_t>> candidates;  // cell and column, by rank
+    for (size_t i = 0; i < row.cells.size(); ++i) {
+      if (row.cells[i].text.empty()) continue;
+      ++header.filled;
+      const std::string essence = essence_of(row.cells[i].text);
+      if (const auto name = names_.find(essence); name != names_.end()) header.columns[i] = name->second;
+      if (const auto other = fallbacks_.find(essence); other != fallbacks_.end())
+        candidates.emplace(other->second.rank, std::pair(i, other->second.column));
+    }
+    std::vector<bool> is_named(count_);
+    for (const size_t column : header.columns) {
+      if (column != kNowhere) is_named[column] = true;
+    }
+    for (const auto& [rank, candidate] : candidates) {
+      const auto [cell, column] = candidate;
+      (is_named[column] ? header.outranked : header.columns)[cell] = column;
+      is_named[column] = true;
+    }
+    header.known = static_cast<size_t>(std::ranges::count(is_named, true));
+    return header;
+  }
+
+ private:
+  struct Fallback {
+    size_t column = 0;
+    size_t rank = 0;
+  };
+  size_t count_;
+  std::map<std::string, size_t> names_;
+  std::map<std::string, Fallback> fallbacks_;
+};
+
+// The first of the rows that name the most columns.
+Header find_header(const Grid& grid, std::span<const Column> columns) {
+  const Headings headings(columns);
+  Header best;
+  for (const GridRow& row : grid) {
+    if (row.number > limits::kSheetTitleRowsMax) break;
+    if (Header header = headings.header_of(row); header.is_better_than(best)) best = std::move(header);
+  }
+  return best;
+}
+
+struct CsvHeader {
+  Header header;
+  Records records;  // after it
+  char separator = ',';
+};
+
+// The same with any separator.
+CsvHeader find_header(std::string_view text, std::span<const Column> columns) {
+  const Headings headings(columns);
+  CsvHeader best{{}, Records(text, ',')};
   for (const char separator : {',', ';', '\t', '|'}) {
-    Header row{Records(text, separator), separator};
-    while (row.records.number() < kTitleRowsMax && row.records.next(row.cells)) {
-      row.columns.clear();
-      for (const std::string& cell : row.cells) row.columns.push_back(column_of(cell, columns));
-      row.known = 0;
-      for (size_t i = 0; i < columns.size(); ++i)
-        row.known += std::ranges::count(row.columns, i) > 0 ? 1U : 0U;
-      if (row.known > best.known) best = row;
+    Records records(text, separator);
+    for (GridRow row; row.number < limits::kSheetTitleRowsMax && records.next(row);) {
+      Header header = headings.header_of(row);
+      if (header.is_better_than(best.header)) best = {std::move(header), records, separator};
     }
   }
   return best;
 }
 
-std::optional<Fault> header_fault(const Header& header, std::span<const Column> columns) {
+// `hint` ends the message about a missing header.
+std::optional<Fault> header_fault(const Header& header, std::span<const Column> columns,
+                                  std::string_view hint) {
   std::string required;
   for (const Column& column : columns) {
     if (column.is_required) required.append(required.empty() ? "" : ", ").append(column.name);
   }
-  if (header.known < 2) {
-    return Fault{
-        0, "",
-        "has no header row with the columns " + required + ", separated by commas, semicolons or tabs"};
+  const bool needs_several = required.find(',') != kNowhere;
+  if (header.known < (needs_several ? 2U : 1U)) {
+    return Fault{0, "",
+                 "has no header row with the column" + std::string(needs_several ? "s " : " ") + required +
+                     std::string(hint)};
   }
   for (size_t i = 0; i < columns.size(); ++i) {
     const auto count = std::ranges::count(header.columns, i);
     const std::string name(columns[i].name);
-    if (count > 1) return Fault{header.records.number(), name, "two columns have this meaning; remove one"};
+    if (count > 1) return Fault{header.row.number, name, "two columns have this meaning; remove one"};
     if (count == 0 && columns[i].is_required)
-      return Fault{header.records.number(), name, "this column is missing; needed are " + required};
+      return Fault{header.row.number, name, "this column is missing; the file needs " + required};
   }
   return std::nullopt;
 }
 
-Sheet empty_sheet(const FileText& file, const Header& header, std::span<const Column> columns) {
-  Sheet sheet{header.separator, std::vector<bool>(columns.size()), {}, {}};
-  if (file.was_windows_1252) sheet.notes.emplace_back("the file is not UTF-8, and was read as Windows-1252");
-  for (size_t i = 0; i < header.cells.size(); ++i) {
-    if (header.columns[i] != kNowhere) {
-      sheet.has_column[header.columns[i]] = true;
-      if (columns[header.columns[i]].is_number) sheet.number_columns.push_back(header.columns[i]);
-    } else if (!header.cells[i].empty() && sheet.notes.size() < kNotesMax) {
-      sheet.notes.push_back("the column " + shown(header.cells[i]) + " is unknown, and was ignored");
-    }
-  }
-  return sheet;
+// Why a cell can't be used; empty if it can.
+std::string cell_fault(const GridCell& cell) {
+  if (cell.text.size() > limits::kSheetCellBytesMax) return shown(cell.text) + " is far too long";
+  if (cell.kind == CellKind::kDate)
+    return "the spreadsheet has made a date or a time of this cell; format the column as text, and type it "
+           "again";
+  if (cell.kind == CellKind::kError) return "has the error " + shown(cell.text);
+  if (cell.kind == CellKind::kFormula)
+    return "is a formula whose result isn't in the file; open the file in a spreadsheet program and save it";
+  return {};
 }
+
+// Collects the rows below a header.
+class SheetBuilder {
+ public:
+  SheetBuilder(const Header& header, std::span<const Column> columns, size_t rows_max)
+      : header_(header), columns_(columns), rows_max_(rows_max) {
+    sheet.has_column.resize(columns.size());
+    sheet.header_row = header.row.number;
+    for (const size_t column : header.columns) {
+      if (column == kNowhere) continue;
+      sheet.has_column[column] = true;
+      if (columns[column].is_number) sheet.number_columns.push_back(column);
+    }
+    note_ignored_columns();
+  }
+
+  // True for an empty row and for a repeated header.
+  bool skips(const GridRow& row) const {
+    const auto is_blank = [](const GridCell& cell) {
+      return cell.text.size() <= limits::kSheetCellBytesMax && cleaned(cell.text).empty();
+    };
+    return std::ranges::all_of(row.cells, is_blank) ||
+           std::ranges::equal(row.cells, header_.row.cells, {}, &GridCell::text, &GridCell::text);
+  }
+
+  Fault too_many_rows() const { return {0, "", "has more than " + std::to_string(rows_max_) + " rows"}; }
+
+  // Takes the texts out of the row.
+  std::optional<Fault> add(GridRow& given) {
+    if (sheet.rows.size() == rows_max_) return too_many_rows();
+    SheetRow& row =
+        sheet.rows.emplace_back(SheetRow{given.number, std::vector<std::string>(columns_.size())});
+    for (size_t i = 0; i < std::min(given.cells.size(), header_.columns.size()); ++i) {
+      const size_t column = header_.columns[i];
+      if (column == kNowhere) continue;
+      GridCell& cell = given.cells[i];
+      if (std::string fault = cell_fault(cell); !fault.empty())
+        return Fault{row.number, std::string(columns_[column].name), std::move(fault)};
+      const bool is_number = cell.kind == CellKind::kNumber && columns_[column].is_number;
+      row.cells[column] = is_number ? unambiguous_number(std::move(cell.text)) : std::move(cell.text);
+    }
+    return std::nullopt;
+  }
+
+  Sheet sheet;
+
+ private:
+  void note_ignored_columns() {
+    std::vector<std::string> unknown;
+    for (size_t i = 0; i < header_.columns.size(); ++i) {
+      const std::string& heading = header_.row.cells[i].text;
+      if (header_.columns[i] != kNowhere || heading.empty()) continue;
+      sheet.ignored_headings.push_back(essence_of(heading));
+      const auto used = std::ranges::find(header_.columns, header_.outranked[i]);
+      if (header_.outranked[i] == kNowhere || used == header_.columns.end()) {
+        unknown.push_back(shown(heading));
+      } else if (sheet.notes.size() < kHeadingsShown) {
+        const GridCell& rival = header_.row.cells[static_cast<size_t>(used - header_.columns.begin())];
+        sheet.notes.push_back("the column " + shown(heading) + " was ignored, since " + shown(rival.text) +
+                              " was read as " + std::string(columns_[*used].name));
+      }
+    }
+    if (unknown.size() == 1)
+      sheet.notes.push_back("the column " + unknown[0] + " is unknown, and was ignored");
+    if (unknown.size() < 2) return;
+    std::string note = "these columns are unknown, and were ignored: " + unknown[0];
+    for (size_t i = 1; i < std::min(unknown.size(), kHeadingsShown); ++i) note += ", " + unknown[i];
+    if (unknown.size() > kHeadingsShown)
+      note += " and " + std::to_string(unknown.size() - kHeadingsShown) + " more";
+    sheet.notes.push_back(std::move(note));
+  }
+
+  const Header& header_;
+  std::span<const Column> columns_;
+  size_t rows_max_;
+};
 
 }  // namespace
 
@@ -157,44 +289,53 @@ std::string Fault::place() const {
 std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns,
                                       size_t rows_max) {
   if (trimmed(file.text).empty()) return Fault{0, "", "is empty"};
-  Header header = find_header(file.text, columns);
-  if (std::optional<Fault> fault = header_fault(header, columns)) return std::move(*fault);
-  Sheet sheet = empty_sheet(file, header, columns);
-  const auto is_blank = [](const std::string& cell) {
-    return cell.size() <= kCellBytesMax && cleaned(cell).empty();
-  };
+  auto [header, records, separator] = find_header(file.text, columns);
+  if (std::optional<Fault> fault = header_fault(header, columns, ", separated by commas, semicolons or tabs"))
+    return std::move(*fault);
+  SheetBuilder rows(header, columns, rows_max);
+  std::vector<std::string>& notes = rows.sheet.notes;
+  rows.sheet.separator = separator;
+  if (file.was_windows_1252)
+    notes.emplace(notes.begin(), "the file is not UTF-8, and was read as Windows-1252");
   bool has_short_row = false;
-  for (std::vector<std::string> cells; header.records.next(cells);) {
-    const size_t number = header.records.number();
-    if (number > kRecordsMax || sheet.rows.size() > rows_max) break;
-    if (header.records.has_bad_quote())
-      return Fault{number, "",
+  for (GridRow row; records.next(row);) {
+    if (row.number > limits::kSheetRecordsMax) return rows.too_many_rows();
+    if (records.has_bad_quote())
+      return Fault{row.number, "",
                    R"(a cell begins with ", but doesn't end with one; write "" for a " within it)"};
-    if (std::ranges::all_of(cells, is_blank) || cells == header.cells) continue;
+    if (rows.skips(row)) continue;
     // Even an empty cell too many may show that a decimal comma has shifted the others.
-    const size_t width = header.cells.size();
-    if (cells.size() > width) {
-      return Fault{number, "",
-                   "has " + std::to_string(cells.size()) + " cells, but the header has " +
-                       std::to_string(width) + "; put a text or number with '" + header.separator +
+    const size_t width = header.columns.size();
+    if (row.cells.size() > width) {
+      return Fault{row.number, "",
+                   "has " + std::to_string(row.cells.size()) + " cells, but the header has " +
+                       std::to_string(width) + "; put a text or number with '" + separator +
                        "' in double quotes, and remove separators at the end of the row"};
     }
-    if (cells.size() < width && !std::exchange(has_short_row, true)) {
-      sheet.notes.push_back("row " + std::to_string(number) +
-                            " is the first with fewer cells than the header; missing cells count as empty");
+    if (row.cells.size() < width && !std::exchange(has_short_row, true)) {
+      notes.push_back("row " + std::to_string(row.number) +
+                      " is the first with fewer cells than the header; missing cells count as empty");
     }
-    SheetRow& row = sheet.rows.emplace_back(SheetRow{number, std::vector<std::string>(columns.size())});
-    for (size_t i = 0; i < cells.size(); ++i) {
-      const size_t column = header.columns[i];
-      if (column == kNowhere) continue;
-      if (cells[i].size() > kCellBytesMax)
-        return Fault{number, std::string(columns[column].name), shown(cells[i]) + " is far too long"};
-      row.cells[column] = std::move(cells[i]);
-    }
+    if (std::optional<Fault> fault = rows.add(row)) return std::move(*fault);
   }
-  if (header.records.number() > kRecordsMax || sheet.rows.size() > rows_max)
-    return Fault{0, "", "has more than " + std::to_string(rows_max) + " rows"};
-  return sheet;
+  return std::move(rows.sheet);
+}
+
+std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max) {
+  if (grid.empty()) return Fault{0, "", "is empty"};
+  const Header header = find_header(grid, columns);
+  if (std::optional<Fault> fault = header_fault(header, columns, "")) return std::move(*fault);
+  SheetBuilder rows(header, columns, rows_max);
+  for (GridRow& row : grid) {
+    if (row.number <= header.row.number || rows.skips(row)) continue;
+    if (std::optional<Fault> fault = rows.add(row)) return std::move(*fault);
+  }
+  return std::move(rows.sheet);
+}
+
+size_t columns_in_header(const Grid& grid, std::span<const Column> columns) {
+  const Header header = find_header(grid, columns);
+  return header_fault(header, columns, "") ? 0 : header.known;
 }
 
 SheetWriter::SheetWriter(std::span<const Column> columns) {

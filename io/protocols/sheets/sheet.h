@@ -1,8 +1,9 @@
-// CSV as spreadsheet programs save it: any usual separator and encoding, a title above the header, empty
-// rows, and columns in any order and spelling.
+// Tables as people keep them: a title above the header, empty rows, and columns in any order and spelling.
+// They come from CSV with any usual separator and encoding, or from the cells of a workbook.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -17,6 +18,9 @@ struct Column {
   bool is_required = false;
   std::string_view aliases = {};  // separated by spaces; in lower case, letters only
   bool is_number = false;
+  // Like aliases, but such a heading counts only if the column has no other. The earliest in this list wins,
+  // even against another column of that name.
+  std::string_view fallbacks = {};
 };
 
 struct Fault {
@@ -38,7 +42,21 @@ struct Sheet {
   std::vector<SheetRow> rows;      // without empty ones
   std::vector<std::string> notes;  // what was assumed or ignored
   std::vector<size_t> number_columns = {};
+  size_t header_row = 0;
+  std::vector<std::string> ignored_headings = {};  // their letters and digits, in lower case
 };
+
+// kFormula: a formula whose result isn't in the file.
+enum class CellKind : uint8_t { kText, kNumber, kDate, kError, kFormula };
+struct GridCell {
+  std::string text;
+  CellKind kind = CellKind::kText;
+};
+struct GridRow {
+  size_t number = 0;
+  std::vector<GridCell> cells;
+};
+using Grid = std::vector<GridRow>;  // ascending; empty rows may be missing
 
 struct FileText {
   std::string text;  // UTF-8
@@ -49,6 +67,10 @@ struct FileText {
 // A file with more than `rows_max` rows below its header is refused.
 [[nodiscard]] std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns,
                                                     size_t rows_max);
+[[nodiscard]] std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns,
+                                                    size_t rows_max);
+// How many of the columns the grid's header names.
+[[nodiscard]] size_t columns_in_header(const Grid& grid, std::span<const Column> columns);
 
 // Writes RFC 4180. Make the cells with cells.h.
 class SheetWriter {

@@ -65,10 +65,11 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
     checks.push_back({"admission", "warning", "everybody who has an account at this provider can log in"});
   const std::string age = spell_duration(std::chrono::seconds(settings.max_age_seconds));
   const bool tells = oidc::flag_claim(provider.metadata, "backchannel_logout_supported").value_or(false);
-  checks.push_back({"leavers", "ok",
-                    "a session lasts at most " + age +
-                        (tells ? ", and ends with that at the provider if this has the logout URI"
-                               : "; this provider has no back-channel logout")});
+  checks.push_back(
+      {"leavers", "ok",
+       "a session lasts at most " + age +
+           (tells ? "; a logout at the provider ends it earlier, if the logout URI is registered there"
+                  : "; this provider has no back-channel logout")});
   return checks;
 }
 

@@ -175,6 +175,7 @@ void take_settings(json::Fields& in, const View& node, const std::string& name,
   application.eviction = given.eviction;
   application.connections_max = given.connections_max;
   application.work_percent = given.work_percent;
+  application.script_seconds = given.script_seconds;
   application.hosts = check_hosts(in, node, name, given.hosts);
   check_history_budgets(in, node.state.registry(), name, application);
 }

@@ -95,6 +95,7 @@ contract::Application application_body(const StateView& store, const std::string
   body.eviction = application.eviction;
   body.connections_max = application.connections_max;
   body.work_percent = application.work_percent;
+  body.script_seconds = application.script_seconds;
   body.hosts = hosts_body(application.hosts);
   body.name = name;
   body.adopted = static_cast<bool>(revision);

@@ -119,8 +119,8 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
   const http::Request& request = call.request;
   const LiveSettings& settings = node.settings.values();
   if (host.empty() || !opens_page(request)) {
-    Problem problem =
-        call.unknown.value_or(unauthorized("you are not logged in; Location has the login page"));
+    Problem problem = call.unknown.value_or(unauthorized(
+        "you are not logged in; open this address in a browser, or send a token in Authorization"));
     const std::string* named = request.header("x-forwarded-host");
     if (host.empty() && named != nullptr)
       problem.detail += "; for logins at '" + *named +

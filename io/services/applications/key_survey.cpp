@@ -48,7 +48,7 @@ void rank_key(std::vector<contract::SizedKey>& top, auto rank_of, const std::str
 void examine(const std::string& ns, const KeyView& one, contract::KeySurvey& found) {
   ++found.examined;
   contract::SizedKey key{.bytes = cost_of(one)};
-  if (one.is_collection()) key.length = CollectionHead::of(one.head).size;
+  if (!one.is_string()) key.length = CollectionHead::of(one.head).size;
   rank_key(found.largest, [](const contract::SizedKey& k) { return k.bytes; }, ns, one, key);
   if (one.type == ValueType::kList || one.type == ValueType::kSortedSet || one.type == ValueType::kStream)
     rank_key(found.queues, [](const contract::SizedKey& k) { return k.length; }, ns, one, key);

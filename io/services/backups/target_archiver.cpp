@@ -21,7 +21,7 @@ TargetArchiver::TargetArchiver(backup::Target target, bool needs_copies, const A
       needs_copies_(needs_copies),
       pace_(pace),
       started_(node.now),
-      log_base_at_start_(node.log.base_index()),
+      released_through_(node.log.base_index()),
       now_(node.now) {}
 
 std::optional<archive::Task> TargetArchiver::next(Lane lane, const ArchivedNode& node) {
@@ -31,6 +31,7 @@ std::optional<archive::Task> TargetArchiver::next(Lane lane, const ArchivedNode&
 
 void TargetArchiver::follow(const ArchivedNode& node) {
   now_ = node.now;
+  released_through_ = std::max(released_through_, end_of_segments());
   if (std::exchange(has_led_, node.leads) != node.leads) {
     stands_in_after_.reset();
     must_survey_ = must_survey_ || node.leads;
@@ -95,7 +96,7 @@ Instant TargetArchiver::next_survey(const ArchivedNode& node) const {
 std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& node) {
   if (log_task_since_ || node.now < log_retry_at_) return std::nullopt;
   // A survey can wait for the append that is due, unless it must say where that begins.
-  const bool may_append = uploads(node) && !must_survey_;
+  const bool may_append = uploads(node) && !must_survey_ && !ahead_since_;
   if (may_append) choose_start(node);
   const bool is_hurried = sent_ && *sent_ < hurried_through_;
   const bool is_due =
@@ -124,24 +125,15 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
   return archive::Append{std::move(segment)};
 }
 
-// Continues where the archive ends. If the log doesn't reach back so far, the archive has a gap.
+// Continues where the archive is known to end, and skips no entry that the log has after that. A list may be
+// late, so a log that begins after the listed end may still join the real one.
 void TargetArchiver::choose_start(const ArchivedNode& node) {
   // A base may be ahead of the segments.
-  const Index unbroken = std::min(head_, tip());
+  const Index unbroken = head_ ? std::min(head_, tip()) : tip();
   if (sent_ && *sent_ >= unbroken && can_continue_after(*sent_, node.log)) return;
-  sent_.reset();
+  // One entry is left out after another history, so that nothing joins the two.
+  sent_ = std::max({unbroken, node.log.base_index(), foreign_through_.next()});
   sent_hash_.reset();
-  for (const Index start : {unbroken, std::max(head_, tip())}) {
-    if (!sent_ && start > foreign_through_ && can_continue_after(start, node.log)) sent_ = start;
-  }
-  // An archive that seems empty may only be listed late, and then it may end anywhere in the log.
-  if (!sent_ && !head_ && !tip_ && !foreign_through_ && node.applied)
-    sent_ = std::max(Index{1}, node.log.base_index());
-  // With one entry to upload, so that the other nodes see that somebody works on the archive.
-  if (const Index start = std::max(node.applied.prev(), node.log.base_index());
-      !sent_ && start > foreign_through_)
-    sent_ = start;
-  if (!sent_) return;
   run_start_ = *sent_;
   base_from_.reset();
 }
@@ -192,15 +184,7 @@ void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& 
   if (is_new && found.head.base >= listed_.base) note_new_base(node);
   tip_ = found.tip;
   listed_ = found.head;
-  const std::optional<Index> sent = sent_;
   take_head(std::move(found));
-  // Uploads that seem deleted may only be listed very late. If the log can't repeat them, a base follows. But
-  // the next segment still joins them: to skip entries would make a gap where there may be none.
-  if (sent && !sent_ && *sent < node.applied && !can_continue_after(std::max(head_, tip()), node.log)) {
-    sent_ = sent;
-    run_start_ = *sent;
-    base_from_.reset();
-  }
   check_history(node);
   judge_uploader(by_others, tip() > tip_before, node);
 }
@@ -330,15 +314,13 @@ void TargetArchiver::note_new_base(const ArchivedNode& node) {
 }
 
 std::optional<Index> TargetArchiver::needs_log_after(const Log& log) const {
-  const Index through = sent_ ? *sent_ : std::max(head_, tip());
-  // This node has seen nothing of the archive yet, so that may end anywhere in its log.
-  if (!through) {
-    // A target that only another container can reach must not keep the log for good.
-    const bool may_be_needed = !needs_copies_ && log.base_index() <= log_base_at_start_;
-    return may_be_needed ? std::optional(log.base_index()) : std::nullopt;
-  }
+  const Index through = end_of_segments();
+  // A target that only another container can reach must not keep the log for good.
+  if (needs_copies_ && !through) return std::nullopt;
+  // The log has lost entries that were to be kept. The archive has a gap, which later entries can't close.
+  if (log.base_index() > std::max(released_through_, through)) return std::nullopt;
   // One entry more, to compare it with the archive's last one.
-  return can_continue_after(through, log) ? std::optional(through.prev()) : std::nullopt;
+  return through.prev();
 }
 
 std::string TargetArchiver::problem() const {

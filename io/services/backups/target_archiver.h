@@ -75,6 +75,8 @@ class TargetArchiver {
 
   bool uploads(const ArchivedNode& node) const { return node.is_trusted && (node.leads || stands_in_after_); }
   Index tip() const { return tip_ ? tip_->last : Index{}; }
+  // As far as this node knows. A base doesn't count: the entries before it are needed for earlier times.
+  Index end_of_segments() const { return sent_.value_or(tip()); }
   void follow(const ArchivedNode& node);
   void check_history(const ArchivedNode& node);
   Instant next_survey(const ArchivedNode& node) const;
@@ -96,7 +98,9 @@ class TargetArchiver {
   bool needs_copies_;
   ArchivePace pace_;
   Instant started_;
-  Index log_base_at_start_;
+  // The archive needs no entry up to here from this node. It never goes back, although lists do. At the start
+  // it is where the log begins, since the node has kept what the archive lacked before its restart too.
+  Index released_through_;
 
   // What the target has.
   std::optional<Instant> surveyed_;  // when the last successful survey began

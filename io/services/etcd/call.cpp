@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "io/protocols/grpc/protobuf.h"
+#include "io/services/etcd/long_response.h"
 #include "io/services/etcd/txn.h"
 #include "io/services/keys/leases.h"
 
@@ -34,9 +35,10 @@ Header Responder::header(Index revision) const {
   return {node->gateway.cluster_id().words[0], number_of(node->self), revision, node->gateway.term()};
 }
 
-void Responder::append(std::string& text, Call call, Index revision, const PutFields& put) const {
+std::vector<Gap> Responder::append(std::string& text, Call call, Index revision, const PutFields& put) const {
   const bool is_line = encoding == Encoding::kJson && call == Call::kStream;
   const size_t begin = text.size();
+  if (begin == 0) text.reserve(kUsualResponseBytes);
   if (is_line) text += R"({"result":)";
   if (encoding == Encoding::kProtobuf) text.append(grpc::kFrameHeadBytes, '\0');
   Out out(encoding, text);
@@ -44,8 +46,12 @@ void Responder::append(std::string& text, Call call, Index revision, const PutFi
   put(out);
   out.finish();
   if (is_line) text += "}\n";
-  if (encoding == Encoding::kProtobuf)
-    text.replace(begin, grpc::kFrameHeadBytes, grpc::frame_head(text.size() - begin - grpc::kFrameHeadBytes));
+  std::vector<Gap> gaps = out.take_gaps();
+  if (encoding == Encoding::kJson) return gaps;
+  size_t bytes = text.size() - begin - grpc::kFrameHeadBytes;
+  for (const Gap& gap : gaps) bytes += gap.bytes;
+  text.replace(begin, grpc::kFrameHeadBytes, grpc::frame_head(bytes));
+  return gaps;
 }
 
 http::Response Responder::response(std::string&& messages) const {
@@ -55,7 +61,6 @@ http::Response Responder::response(std::string&& messages) const {
 
 http::Response Responder::respond(Index revision, const PutFields& put) const {
   std::string body;
-  body.reserve(kUsualResponseBytes);
   append(body, Call::kSingle, revision, put);
   return response(std::move(body));
 }
@@ -69,7 +74,8 @@ api::Step Responder::submit(ClientWrite&& write, PutResult&& put) const {
   return api::Write{std::move(write),
                     [client = *this, put = std::move(put)](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome != Outcome::kOk) return failure_of(result);
-                      return client.respond(result.revision, [&](Out& out) { put(out, result); });
+                      const auto fields = [&](Out& out) { put(out, result); };
+                      return send_whole(client, {client, Call::kSingle, result.revision, fields});
                     }};
 }
 

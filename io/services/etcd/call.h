@@ -64,8 +64,6 @@ template <typename Result>
   return std::move(std::get<std::vector<Result>>(all).front());
 }
 
-// Adds a response's fields, besides the header.
-using PutFields = std::function<void(Out& out)>;
 using PutResult = std::function<void(Out& out, const WriteResult& result)>;
 
 // How a client is answered.
@@ -74,8 +72,9 @@ struct Responder {
 
   [[nodiscard]] const StateView& store() const { return node->gateway.store(); }
   [[nodiscard]] Header header(Index revision) const;
-  // Appends a whole message. In a stream of JSON, each is a `result` on a line.
-  void append(std::string& text, Call call, Index revision, const PutFields& put) const;
+  // Appends a whole message. In a stream of JSON, each is a `result` on a line. Returns the lists that `put`
+  // has left out.
+  std::vector<Gap> append(std::string& text, Call call, Index revision, const PutFields& put) const;
   [[nodiscard]] http::Response response(std::string&& messages) const;
   [[nodiscard]] http::Response respond(Index revision, const PutFields& put) const;
   [[nodiscard]] http::Response respond(const PutFields& put) const { return respond(store().applied(), put); }

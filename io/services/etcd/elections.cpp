@@ -122,12 +122,13 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
     if (!is_complete) return api::Reply{error_response(too_many_candidates()), withdrawal()};
     if (ahead_.created) return pause(now);
     if (!is_last_writer()) return take_over();
-    if (!has_waited) return won(written_, written_ == place_.created);
-    // This node may lag, and the lease have ended.
+    const bool is_news = has_waited || written_ == place_.created;
+    if (!has_waited && !client_.store().kv().is_held(client_.ns)) return won(written_, is_news);
+    // This node may lag, and the lease have ended. Or a long deletion has yet to reach the key.
     return api::Write{client_.write(place_.only_if(CompareTarget::kModRevision, written_, {})),
-                      [self = shared_from_this()](const WriteResult& result, Now) {
+                      [self = shared_from_this(), is_news](const WriteResult& result, Now) {
                         if (result.outcome != Outcome::kOk) return failure_of(result);
-                        return result.succeeded ? self->won(result.revision, true) : self->take_over();
+                        return result.succeeded ? self->won(result.revision, is_news) : self->take_over();
                       }};
   }
 
@@ -279,18 +280,22 @@ class LeaderMessages final : public WatchFormat {
       : client_(std::move(client)), queue_(std::move(queue)), told_(told) {}
 
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override {
-    const ChangeList changes = log.of(client_.ns);
+    const ChangeList changes = log.to_watch(client_.ns, watched.seen);
     std::string text;
     size_t compared = 0;
     auto at = changes.after(watched.seen);
     while (at != changes.end() && text.size() < bytes_max && compared < limits::kWatchComparesPerTurn) {
       watched.seen = at->revision;
-      bool concerns = false;
-      for (; at != changes.end() && at->revision == watched.seen; ++at, ++compared)
-        concerns = concerns || at->key().starts_with(queue_.prefix);
+      const auto first = std::exchange(at, changes.after(watched.seen));
+      const auto count = static_cast<size_t>(at - first);
+      compared += count;
+      // After a long deletion, it is less work to look for the leader.
+      const bool concerns =
+          has_skipped_ || count > limits::kWatchComparesPerTurn ||
+          std::any_of(first, at, [&](const KeyChange& one) { return one.key().starts_with(queue_.prefix); });
       if (concerns) compared += static_cast<size_t>(changes.end() - at) + tell(watched.seen, text);
     }
-    if (at == changes.end()) watched.seen = std::max(watched.seen, applied);
+    if (at == changes.end()) watched.seen = std::max(watched.seen, changes.last(applied));
     return text;
   }
   [[nodiscard]] std::string progress(const WatchList&, bool) override { return {}; }
@@ -300,6 +305,7 @@ class LeaderMessages final : public WatchFormat {
   // Returns how many keys it has looked at.
   size_t tell(Index revision, std::string& text) {
     const std::optional<KeysAt> keys = client_.store().keys_at(client_.ns, queue_.range(), revision);
+    has_skipped_ = !keys;
     const Winner winner = keys ? winner_of(*keys) : Winner();
     if (winner.key && winner.looked <= limits::kEtcdKeysMax &&
         std::exchange(told_, winner.key->mod_revision) != winner.key->mod_revision)
@@ -310,6 +316,7 @@ class LeaderMessages final : public WatchFormat {
   Client client_;
   Queue queue_;
   Index told_;
+  bool has_skipped_ = false;  // a revision that the history no longer has
 };
 
 api::Step observe_from(const Client& client, ConnId conn, const Queue& queue,

@@ -69,6 +69,11 @@ Error error(Code code, const std::string& text) { return {code, "etcdserver: " +
 
 Error compacted() { return error(Code::kOutOfRange, "mvcc: required revision has been compacted"); }
 Error future_revision() { return error(Code::kOutOfRange, "mvcc: required revision is a future revision"); }
+Error keys_have_changed() {
+  return error(Code::kUnavailable,
+               "the namespace's history no longer has the revision of this read; ask again, or give the "
+               "namespace a longer history");
+}
 Error no_key() { return error(Code::kInvalidArgument, "key is not provided"); }
 Error permission_denied() { return error(Code::kPermissionDenied, "permission denied"); }
 Error no_leader() { return error(Code::kUnavailable, "no leader"); }

@@ -15,6 +15,8 @@ using Error = grpc::Status;
 
 [[nodiscard]] Error compacted();
 [[nodiscard]] Error future_revision();
+// A read has taken longer than the history is long.
+[[nodiscard]] Error keys_have_changed();
 [[nodiscard]] Error no_key();
 [[nodiscard]] Error no_leader();
 [[nodiscard]] Error permission_denied();

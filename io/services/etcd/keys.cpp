@@ -4,10 +4,14 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/number_text.h"
+#include "core/state/kv/long_string.h"
+#include "io/contract/settings/live_settings.h"
 #include "io/node/operations/operations.h"
 #include "io/services/etcd/call.h"
+#include "io/services/etcd/long_response.h"
 #include "io/services/etcd/range.h"
-#include "io/services/etcd/range_stream.h"
+#include "io/services/etcd/reading.h"
 #include "io/services/etcd/txn.h"
 #include "io/services/etcd/watch.h"
 
@@ -18,20 +22,37 @@ std::string_view first_key(const BatchOp& batch) {
   return batch.then.empty() ? std::string_view() : batch.then.front().key;
 }
 
+// Only a read of one key returns the bytes of a long string. Elsewhere its value is empty, as in histories.
+api::Step respond_with_long_string(const Client& client, const RangeRequest& request, KeyView one) {
+  if (string_size(one) > limits::kRedisValueBytesMax)
+    return error_response(
+        error(Code::kResourceExhausted, "the key is a bitmap that is too large to be read whole"));
+  const std::optional<std::string> bytes = read_long_string(client.store().kv(), client.ns, one);
+  if (!bytes) return error_response(compacted());
+  one.value = *bytes;
+  return client.respond([&](Out& out) { put_found(out, request, {{one}, 1}); });
+}
+
+api::Step respond_with_range(Reading& read) {
+  const RangeRequest& wanted = read.request().ranges.front();
+  if (const std::vector<Item>& found = read.kept(0); wanted.end.empty() && !wanted.keys_only &&
+                                                     !found.empty() &&
+                                                     found[0].view().type == ValueType::kLongString)
+    return respond_with_long_string(read.client(), wanted, found[0].view());
+  const auto put = [&](Out& out) { read.put_range(out, 0); };
+  return send_in_pieces(read.client(), {read.client(), Call::kSingle, read.result().revision, put});
+}
+
 api::Step range(api::View& node, api::Call& call, Now) {
   std::variant<RangeRequest, Error> read = understand<RangeRequest>(call, read_range);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  auto& request = std::get<RangeRequest>(read);
-  call.key = request.key;
-  const Consistency consistency = request.is_stale ? Consistency::kStale : Consistency::kLinearizable;
-  return read_then(
-      consistency, [client = Client(node, call), request = std::move(request)](Now) -> api::Step {
-        std::variant<Found, TooMany, Error> found = find_keys(client.store(), client.ns, request);
-        if (const auto* error = std::get_if<Error>(&found)) return error_response(*error);
-        if (auto* all = std::get_if<Found>(&found))
-          return client.respond([&](Out& out) { put_found(out, request, std::move(*all)); });
-        return api::BeginStream{client.response({}), std::make_unique<RangeStream>(client, request)};
-      });
+  TxnRequest request;
+  const RangeRequest& wanted = request.ranges.emplace_back(std::get<RangeRequest>(std::move(read)));
+  if (wanted.key.empty()) return error_response(no_key());
+  call.key = wanted.key;
+  const Consistency consistency = wanted.is_stale ? Consistency::kStale : Consistency::kLinearizable;
+  return std::make_shared<Reading>(Client(node, call), std::move(request))
+      ->run(consistency, respond_with_range);
 }
 
 api::Step run_step(api::View& node, api::Call& call, std::variant<BatchStep, Error>&& read,
@@ -55,32 +76,45 @@ api::Step delete_range(api::View& node, api::Call& call, Now) {
                   [](Out& out, const WriteResult& result) { put_deletion(out, result.steps.front()); });
 }
 
-api::Step run_txn(const Client& client, TxnRequest&& request) {
-  return client.run(std::move(request.batch),
-                    [txn = std::move(request.txn), past = std::move(request.past)](
-                        Out& out, const WriteResult& result) { put_txn(out, txn, past, result); });
+api::Step respond_with_reads(Reading& read) {
+  const auto put = [&](Out& out) {
+    put_txn(out, read.request(), read.result(), [&](size_t range) { read.put_range(out, range); });
+  };
+  return send_in_pieces(read.client(), {read.client(), Call::kSingle, read.result().revision, put});
 }
 
-// Each part of the reads is a read of its own, so other clients are served in between.
-api::Step read_past_and_run(const Client& client, TxnRequest&& request) {
-  const Consistency consistency = request.past.empty() ? Consistency::kLinearizable : Consistency::kStale;
-  return read_then(consistency, [client, request = std::move(request)](Now) mutable -> api::Step {
-    if (!client.may(Action::kWrite)) return error_response(permission_denied());
-    if (const std::optional<Error> error = read_past(client.store(), request)) return error_response(*error);
-    if (request.past.size() < request.past_reads.size()) return read_past_and_run(client, std::move(request));
-    return run_txn(client, std::move(request));
-  });
+api::Step write_txn(Reading& past) {
+  if (!past.client().may(Action::kWrite)) return error_response(permission_denied());
+  return past.client().run(
+      std::move(past.request().batch), [read = past.shared_from_this()](Out& out, const WriteResult& result) {
+        put_txn(out, read->request(), result, [&](size_t range) { read->put_range(out, range); });
+      });
+}
+
+size_t txn_ops_max(const StateView& store) {
+  const std::string* setting = store.registry().cluster_settings().find(kTxnOpsSetting);
+  const std::optional<int64_t> number = setting != nullptr ? exact_number(*setting) : std::nullopt;
+  return number ? static_cast<size_t>(*number) : limits::kBatchOpsMax;
 }
 
 api::Step txn(api::View& node, api::Call& call, Now) {
-  std::variant<TxnRequest, Error> read = understand<TxnRequest>(call, read_txn);
+  std::variant<TxnRequest, Error> read = understand<TxnRequest>(
+      call, [&](const Message& in) { return read_txn(in, txn_ops_max(node.state), node.state.meter()); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  auto& request = std::get<TxnRequest>(read);
-  const Client client(node, call);
-  request.batch.ns = client.ns;
+  const auto reading = std::make_shared<Reading>(Client(node, call), std::get<TxnRequest>(std::move(read)));
+  const Client& client = reading->client();
+  const TxnRequest& request = reading->request();
+  const std::vector<RangeRequest>& ranges = request.ranges;
   call.key = first_key(request.batch);
-  if (request.past_reads.empty()) return run_txn(client, std::move(request));
-  return read_past_and_run(client, std::move(request));
+  if (request.kind == TxnRequest::Kind::kReads) {
+    const bool is_stale = !ranges.empty() && std::ranges::all_of(ranges, &RangeRequest::is_stale);
+    return reading->run(is_stale ? Consistency::kStale : Consistency::kLinearizable, respond_with_reads);
+  }
+  if (auto problem = api::namespace_problem(node.gateway, client.caller, Action::kWrite, client.ns))
+    return std::move(*problem);
+  const bool reads_past =
+      std::ranges::any_of(ranges, [](const RangeRequest& one) { return one.revision > 0; });
+  return reads_past ? reading->run(Consistency::kLinearizable, write_txn) : write_txn(*reading);
 }
 
 // In protocol version 1 all namespaces have one history. So this only says whether the revision is in it.
@@ -139,12 +173,13 @@ const api::Operation kOperations[] = {
     {.route = method_at("/v3/kv/txn"),
      .id = "etcdTxn",
      .summary = "Compares keys, then does all operations or none, like etcd v3",
-     .need = api::Need::kOperator,
+     .description = "If any branch has a put or a deletion, it needs the right to write.",
+     .need = api::Need::kViewer,
      .in_etcd_namespace = true,
      .writes = true,
      .body = {.schema = object(kMessage), .is_optional = true, .is_large = true},
      .results = {{200, "A TxnResponse."}},
-     .errors = {400, 404},
+     .errors = {400, 404, 429},
      .handler = txn},
     {.route = method_at("/v3/kv/compaction"),
      .id = "etcdCompact",

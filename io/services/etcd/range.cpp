@@ -1,25 +1,11 @@
 #include "io/services/etcd/range.h"
 
 #include <algorithm>
-#include <utility>
-
-#include "io/services/etcd/limits.h"
 
 namespace patronus::etcd {
 namespace {
 
-// What the response has for each key besides key and value.
-constexpr size_t kFieldsBytes = 96;
-
 uint64_t positive(int64_t number) { return number > 0 ? static_cast<uint64_t>(number) : 0; }
-
-bool is_selected(const RangeRequest& request, const KeyView& record) {
-  const auto is_within = [](Index revision, uint64_t min, uint64_t max) {
-    return revision.value >= min && (max == 0 || revision.value <= max);
-  };
-  return is_within(record.mod_revision, request.min_mod, request.max_mod) &&
-         is_within(record.create_revision, request.min_create, request.max_create);
-}
 
 bool is_less(RangeRequest::Target target, const KeyView& a, const KeyView& b) {
   switch (target) {
@@ -38,7 +24,7 @@ bool is_less(RangeRequest::Target target, const KeyView& a, const KeyView& b) {
 }
 
 void arrange(const RangeRequest& request, std::vector<KeyView>& keys) {
-  std::erase_if(keys, [&](const KeyView& key) { return !is_selected(request, key); });
+  std::erase_if(keys, [&](const KeyView& key) { return !request.selects(key); });
   const bool descends = request.order == RangeRequest::Order::kDescend;
   std::stable_sort(keys.begin(), keys.end(), [&](const KeyView& a, const KeyView& b) {
     return descends ? is_less(request.target, b, a) : is_less(request.target, a, b);
@@ -67,31 +53,12 @@ RangeRequest read_range(const Message& in) {
   return request;
 }
 
-std::variant<Found, TooMany, Error> find_keys(const StateView& store, std::string_view ns,
-                                              const RangeRequest& request) {
-  if (request.key.empty()) return no_key();
-  const Index revision{positive(request.revision)};
-  if (revision > store.applied()) return future_revision();
-  const std::optional<KeysAt> keys = store.keys_at(ns, request.range(), revision);
-  if (!keys) return compacted();
-  const bool is_page = request.limit != 0 && !request.needs_all() && !request.count_only;
-  Found found;
-  const bool is_complete = keys->for_each(limits::kEtcdKeysMax, [&](const KeyView& one) {
-    ++found.count;
-    // One more than the limit shows that there are more.
-    if (!request.count_only && (!is_page || found.keys.size() <= request.limit)) found.keys.push_back(one);
-    return true;
-  });
-  if (request.needs_all()) arrange(request, found.keys);
-  if (request.limit != 0 && found.keys.size() > request.limit) found.keys.resize(request.limit + 1);
-  size_t bytes = 0;
-  for (const KeyView& one : found.keys)
-    bytes += kFieldsBytes + one.key.size() + (request.keys_only ? 0 : one.value.size());
-  const bool is_full_page = is_page && found.keys.size() > request.limit;
-  if ((is_complete || is_full_page) && bytes <= limits::kEtcdResponseBytesMax) return found;
-  if (!request.needs_all()) return TooMany{};
-  return error(Code::kResourceExhausted,
-               "the range has too many keys to sort or select them; read it in the order of keys");
+bool RangeRequest::selects(const KeyView& one) const {
+  const auto is_within = [](Index of_key, uint64_t min, uint64_t max) {
+    return of_key.value >= min && (max == 0 || of_key.value <= max);
+  };
+  return is_within(one.mod_revision, min_mod, max_mod) &&
+         is_within(one.create_revision, min_create, max_create);
 }
 
 void put_found(Out& out, const RangeRequest& request, Found&& found) {

@@ -1,16 +1,12 @@
-// Reads of ranges of keys.
+// Requests for ranges of keys, and their responses.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/state/kv/item.h"
 #include "core/state/kv/key_range.h"
-#include "core/state/state_view.h"
-#include "io/services/etcd/errors.h"
 #include "io/services/etcd/message.h"
 #include "io/services/etcd/responses.h"
 
@@ -38,6 +34,8 @@ struct RangeRequest {
   uint64_t max_create = 0;
 
   [[nodiscard]] KeyRange range() const { return {key, end}; }
+  // Whether the key is within the bounds of the revisions.
+  [[nodiscard]] bool selects(const KeyView& one) const;
   // Whether the response depends on all keys, and not only on the first ones.
   [[nodiscard]] bool needs_all() const {
     return order == Order::kDescend || target != Target::kKey ||
@@ -46,17 +44,12 @@ struct RangeRequest {
 };
 [[nodiscard]] RangeRequest read_range(const Message& in);
 
+// What a step of a batch has read.
 struct Found {
   std::vector<KeyView> keys;
   uint64_t count = 0;  // of all keys in the range
 };
 
-// The keys are too many to be found at once, and need a RangeStream.
-struct TooMany {};
-
-// What the state has. It is valid until the next entry.
-[[nodiscard]] std::variant<Found, TooMany, Error> find_keys(const StateView& store, std::string_view ns,
-                                                            const RangeRequest& request);
 // Adds the fields of a RangeResponse, besides the header. Selects, sorts and limits the keys as requested.
 void put_found(Out& out, const RangeRequest& request, Found&& found);
 // The fields that follow the keys.

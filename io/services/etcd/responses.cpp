@@ -1,5 +1,7 @@
 #include "io/services/etcd/responses.h"
 
+#include <span>
+
 #include "core/base/hash.h"
 #include "io/base/json/base64.h"
 #include "io/protocols/grpc/protobuf.h"
@@ -60,9 +62,25 @@ void Out::list_of_bytes(Field field, std::vector<std::string> all) {
   list_of_texts(field, all);
 }
 
-void Out::end_item(Field field, size_t begin) {
-  if (!is_json_) return grpc::wrap_field(text_, begin, field.number);
-  json_.end();
+void Out::gap(Gap&& list) {
+  if (is_json_) json_.begin_array(list.field.name);
+  list.at = text_.size();
+  gaps_.push_back(std::move(list));
+  if (is_json_) json_.end();
+}
+
+void Out::end_item(Field field, size_t begin, size_t first_gap) {
+  if (is_json_) {
+    json_.end();
+    return;
+  }
+  if (first_gap == gaps_.size()) return grpc::wrap_field(text_, begin, field.number);
+  const std::span<Gap> inner = std::span(gaps_).subspan(first_gap);
+  size_t bytes = text_.size() - begin;
+  for (const Gap& one : inner) bytes += one.bytes;
+  const std::string head = grpc::field_head(field.number, bytes);
+  text_.insert(begin, head);
+  for (Gap& one : inner) one.at += head.size();
 }
 
 uint64_t number_of(const NodeId& node) { return node.empty() ? 0 : hash64(node) | 1; }
@@ -84,6 +102,16 @@ void put_key(Out& out, const KeyView& one, bool with_value) {
   if (with_value) out.bytes(kKeyValue, one.value);
   // The lease of a client of the native API may be a negative number here.
   out.signed_number({6, "lease"}, static_cast<int64_t>(one.lease.value));
+}
+
+size_t key_size(Field list, const KeyView& one, bool with_value) {
+  size_t bytes = grpc::field_size(1, one.key.size());
+  // The numbers of all these fields take one byte.
+  for (const uint64_t number :
+       {one.create_revision.value, one.mod_revision.value, one.version, one.lease.value})
+    bytes += number == 0 ? 0 : grpc::integer_size(1, number);
+  if (with_value && !one.value.empty()) bytes += grpc::field_size(kKeyValue.number, one.value.size());
+  return grpc::field_size(list.number, bytes);
 }
 
 }  // namespace patronus::etcd

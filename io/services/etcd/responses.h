@@ -4,16 +4,41 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/types.h"
 #include "core/state/kv/item.h"
 #include "io/base/json/writer.h"
+#include "io/services/etcd/errors.h"
 #include "io/services/etcd/message.h"
 
 namespace patronus::etcd {
+
+// How far work has come that takes several turns of the event loop.
+struct Progress {
+  bool is_done = false;
+  std::optional<Error> error = {};  // it can't be finished
+};
+
+class Out;
+// Adds the fields of a message. For a response, those besides the header.
+using PutFields = std::function<void(Out& out)>;
+
+// A list that a message leaves out, since it is too long for one turn. LongResponse writes it.
+struct Gap {
+  // Takes an element, and what that takes of the list in protobuf. Returns false for a pause after it.
+  using Emit = std::function<bool(size_t bytes, const PutFields& put)>;
+
+  Field field;
+  size_t bytes = 0;  // of all elements
+  std::function<Progress(const Emit&)> next_elements = nullptr;
+  size_t at = 0;  // in the text
+};
 
 // Appends the fields of one message.
 class Out {
@@ -43,19 +68,24 @@ class Out {
     for (const auto& one : all) item(field, [&] { put(one); });
     if (is_json_) json_.end();
   }
+  // The list must have at least one element.
+  void gap(Gap&& list);
+  [[nodiscard]] std::vector<Gap> take_gaps() { return std::move(gaps_); }
 
  private:
   void item(Field field, const auto& put) {
     const size_t begin = text_.size();
+    const size_t first_gap = gaps_.size();
     if (is_json_) json_.begin_object();
     put();
-    end_item(field, begin);
+    end_item(field, begin, first_gap);
   }
-  void end_item(Field field, size_t begin);
+  void end_item(Field field, size_t begin, size_t first_gap);
 
   bool is_json_;
   std::string& text_;
   json::Writer json_;
+  std::vector<Gap> gaps_;
 };
 
 // A response within a transaction says only the revision.
@@ -72,5 +102,7 @@ void put_header(Out& out, const Header& header);
 inline constexpr Field kKeyValue{5, "value"};
 // Adds the fields of a KeyValue.
 void put_key(Out& out, const KeyView& one, bool with_value = true);
+// What it takes as an element of this list, in protobuf.
+[[nodiscard]] size_t key_size(Field list, const KeyView& one, bool with_value);
 
 }  // namespace patronus::etcd

@@ -8,43 +8,52 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/state/kv/key_ranges.h"
+#include "core/state/kv/limits.h"
 
 namespace patronus::etcd {
 namespace {
 
-// Comparisons and steps of a transaction together, so that any fits an entry.
-constexpr size_t kPartsMax = 3 * limits::kBatchOpsMax;
+// Comparisons and operations of a transaction together. Each counts once for every transaction that it is in.
+constexpr size_t kPartsMax = 5 * limits::kWideBatchOpsMax;
+// What an entry has besides its batch, at most.
+constexpr size_t kCommandBytes = 4 * limits::kKiB;
 
 Error too_many_operations() { return error(Code::kInvalidArgument, "too many operations in txn request"); }
-
-Error too_much() {
-  return error(Code::kInvalidArgument,
-               "the transaction concerns more keys or values than one may: " +
-                   std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges, and " +
-                   std::to_string(limits::kBatchResultBytesMax / limits::kMiB) + " MiB in its response");
-}
 
 // Reads requests and keeps the first error.
 class TxnReader {
  public:
   std::optional<Error> fault;
   BatchOp batch{{}, {}, {}, std::vector<BatchStep>(), {}};
-  std::vector<RangeRequest> past_reads;
+  std::vector<RangeRequest> ranges;
+  bool writes = false;
+  size_t parts = 0;
 
-  Txn read(const Message& in, std::vector<Compare>& compare, std::vector<BatchStep>& then,
+  // An inner transaction may have as many operations as the outer one. In etcd they share that number, but
+  // programs may rely on what earlier releases have accepted.
+  Txn read(const Message& in, size_t ops_max, std::vector<Compare>& compare, std::vector<BatchStep>& then,
            std::vector<BatchStep>& otherwise) {
-    for (const Message& one : listed(in, {1, "compare"})) read_compare(one, compare);
+    const std::vector<Message> compares = in.messages({1, "compare"});
+    const std::vector<Message> success = in.messages({2, "success"});
+    const std::vector<Message> failure = in.messages({3, "failure"});
+    const size_t ops = std::max({compares.size(), success.size(), failure.size()});
+    parts += (depth_ + 1) * (compares.size() + success.size() + failure.size());
+    if ((ops > ops_max || parts > kPartsMax) && !fault) fault = too_many_operations();
+    if (fault) return {};
+    for (const Message& one : compares) read_compare(one, compare);
     // Some comparisons became two.
-    if (compare.size() > limits::kBatchOpsMax && !fault) fault = too_many_operations();
-    Txn txn;
-    txn.success = read_steps(in, {2, "success"}, then);
-    txn.failure = read_steps(in, {3, "failure"}, otherwise);
+    if (compare.size() > limits::kWideBatchOpsMax && !fault) fault = too_many_operations();
+    ++depth_;
+    Txn txn{read_steps(success, ops_max, then), read_steps(failure, ops_max, otherwise)};
+    --depth_;
     return txn;
   }
 
   BatchStep read_put(const Message& in) {
     BatchStep step;
     step.kind = StepKind::kPut;
+    writes = true;
     step.key = in.bytes({1, "key"});
     step.value = Blob(in.bytes({2, "value"}));
     step.content_type = kValueType;
@@ -59,6 +68,7 @@ class TxnReader {
   BatchStep read_deletion(const Message& in) {
     BatchStep step;
     step.kind = StepKind::kDelete;
+    writes = true;
     step.key = in.bytes({1, "key"});
     step.end = in.bytes({2, "range_end"});
     step.returns_old = in.boolean({3, "prev_kv"});
@@ -78,14 +88,6 @@ class TxnReader {
     if (key.size() > limits::kWideKeyBytesMax || end.size() > limits::kWideKeyBytesMax)
       refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
     if (const auto wrong = key_fault(key); end.empty() && wrong) refuse("there can't be this key: " + *wrong);
-  }
-
-  std::vector<Message> listed(const Message& in, Field field) {
-    std::vector<Message> all = in.messages(field);
-    parts_ += all.size();
-    if (all.size() <= limits::kBatchOpsMax && parts_ <= kPartsMax) return all;
-    if (!fault) fault = too_many_operations();
-    return {};
   }
 
   void read_compare(const Message& in, std::vector<Compare>& all) {
@@ -128,25 +130,22 @@ class TxnReader {
     all.push_back(std::move(compare));
   }
 
-  std::vector<Txn::Op> read_steps(const Message& in, Field field, std::vector<BatchStep>& steps) {
+  std::vector<Txn::Op> read_steps(const std::vector<Message>& all, size_t ops_max,
+                                  std::vector<BatchStep>& steps) {
     std::vector<Txn::Op> ops;
-    for (const Message& one : listed(in, field)) {
+    for (const Message& one : all) {
       Txn::Op& op = ops.emplace_back();
       if (const auto put = one.message({2, "request_put"})) {
         steps.push_back(read_put(*put));
       } else if (const auto deletion = one.message({3, "request_delete_range"})) {
         steps.push_back(read_deletion(*deletion));
       } else if (const auto range = one.message({1, "request_range"})) {
-        op.range = etcd::read_range(*range);
-        check_range(op.range.key, op.range.end);
-        if (op.range.revision > 0) {
-          op.past = past_reads.size();
-          past_reads.push_back(op.range);
-        } else {
-          steps.push_back(read_step(op.range));
-        }
+        op.range = ranges.size();
+        const RangeRequest& wanted = ranges.emplace_back(etcd::read_range(*range));
+        check_range(wanted.key, wanted.end);
+        if (wanted.revision <= 0) steps.push_back(read_step(wanted));
       } else if (const auto txn = one.message({4, "request_txn"})) {
-        op.txn = read_branch(*txn, steps);
+        op.txn = read_branch(*txn, ops_max, steps);
       } else {
         refuse("key not found");  // etcd's error for an empty request
       }
@@ -166,7 +165,7 @@ class TxnReader {
     return step;
   }
 
-  std::shared_ptr<const Txn> read_branch(const Message& in, std::vector<BatchStep>& steps) {
+  std::shared_ptr<const Txn> read_branch(const Message& in, size_t ops_max, std::vector<BatchStep>& steps) {
     BatchStep step;
     step.kind = StepKind::kBranch;
     step.number = static_cast<uint32_t>(batch.branches.size());
@@ -174,23 +173,23 @@ class TxnReader {
     // Its own branches come after it.
     batch.branches.emplace_back();
     BatchBranch branch;
-    auto txn = std::make_shared<const Txn>(read(in, branch.compare, branch.then, branch.otherwise));
+    Txn txn = read(in, ops_max, branch.compare, branch.then, branch.otherwise);
+    txn.branch = step.number;
     batch.branches[step.number] = std::move(branch);
-    if (batch.branches.size() > limits::kBatchOpsMax && !fault) fault = too_many_operations();
-    return txn;
+    if (batch.branches.size() > limits::kWideBatchOpsMax && !fault) fault = too_many_operations();
+    return std::make_shared<const Txn>(std::move(txn));
   }
 
-  size_t parts_ = 0;
+  size_t depth_ = 0;
 };
 
 // What a list of steps may write, with all its branches.
 struct Written {
   std::set<std::string_view> puts;
-  std::vector<KeyRange> deletions;
+  KeyRanges deletions;
 
   [[nodiscard]] bool has(std::string_view key) const {
-    return puts.contains(key) || std::any_of(deletions.begin(), deletions.end(),
-                                             [&](const KeyRange& range) { return range.contains(key); });
+    return puts.contains(key) || deletions.contains({key});
   }
 };
 
@@ -198,7 +197,7 @@ struct Written {
 std::optional<Written> written_by(const BatchOp& op, const std::vector<BatchStep>& steps) {
   Written all;
   for (const BatchStep& step : steps) {
-    if (step.kind == StepKind::kDelete) all.deletions.push_back({step.key, step.end});
+    if (step.kind == StepKind::kDelete) all.deletions.add({step.key, step.end});
   }
   for (const BatchStep& step : steps) {
     if (step.kind != StepKind::kBranch) continue;
@@ -209,8 +208,8 @@ std::optional<Written> written_by(const BatchOp& op, const std::vector<BatchStep
     if (std::any_of(then->puts.begin(), then->puts.end(), [&](std::string_view key) { return all.has(key); }))
       return std::nullopt;
     all.puts.merge(then->puts);
-    for (const Written* side : {&*then, &*otherwise})
-      all.deletions.insert(all.deletions.end(), side->deletions.begin(), side->deletions.end());
+    all.deletions.add(then->deletions);
+    all.deletions.add(otherwise->deletions);
   }
   for (const BatchStep& step : steps) {
     if (step.kind != StepKind::kPut) continue;
@@ -223,30 +222,37 @@ std::optional<Written> written_by(const BatchOp& op, const std::vector<BatchStep
 // Writes the results, which are in the order of execution.
 class ResultWriter {
  public:
-  ResultWriter(Out& out, std::span<const StepResult> past, const WriteResult& result)
-      : out_(out), revision_(result.revision), past_(past), left_(result.steps) {}
+  ResultWriter(Out& out, const TxnRequest& request, const WriteResult& result, const PutRange& put_range)
+      : out_(out),
+        request_(request),
+        put_range_(put_range),
+        revision_(result.revision),
+        left_(result.steps) {}
 
   void write(const Txn& txn, bool succeeded) {
     out_.flag({2, "succeeded"}, succeeded);
-    out_.messages({3, "responses"}, succeeded ? txn.success : txn.failure, [&](const Txn::Op& op) {
-      write_one(op, op.past ? past_[*op.past] : std::exchange(left_, left_.subspan(1)).front());
-    });
+    out_.messages({3, "responses"}, succeeded ? txn.success : txn.failure,
+                  [&](const Txn::Op& op) { write_one(op); });
   }
 
  private:
-  void write_one(const Txn::Op& op, const StepResult& result) {
+  void write_one(const Txn::Op& op) {
     const auto respond = [&](Field field, Index revision, const auto& put) {
       out_.message(field, [&] {
         put_header(out_, {.revision = revision});
         put();
       });
     };
+    if (op.range && !request_.is_step(*op.range))
+      return respond({1, "response_range"}, revision_, [&] { put_range_(*op.range); });
+    const StepResult& result = std::exchange(left_, left_.subspan(1)).front();
     if (op.txn) {
       respond({4, "response_txn"}, Index{}, [&] { write(*op.txn, result.branched); });
     } else if (result.kind == StepKind::kPut) {
       respond({2, "response_put"}, revision_, [&] { put_put(out_, result); });
     } else if (result.kind == StepKind::kGet) {
-      respond({1, "response_range"}, revision_, [&] { put_found(out_, op.range, found_by(result)); });
+      respond({1, "response_range"}, revision_,
+              [&] { put_found(out_, request_.ranges[*op.range], found_by(result)); });
     } else {
       respond({3, "response_delete_range"}, revision_, [&] { put_deletion(out_, result); });
     }
@@ -264,8 +270,9 @@ class ResultWriter {
   }
 
   Out& out_;
+  const TxnRequest& request_;
+  const PutRange& put_range_;
   Index revision_;
-  std::span<const StepResult> past_;
   std::span<const StepResult> left_;
 };
 
@@ -296,14 +303,20 @@ WriteOp write_of(std::string_view ns, BatchStep&& step) {
   return batch;
 }
 
-std::variant<TxnRequest, Error> read_txn(const Message& in) {
+std::variant<TxnRequest, Error> read_txn(const Message& in, size_t ops_max, WorkMeter& meter) {
   TxnReader reader;
   BatchOp& batch = reader.batch;
-  Txn txn = reader.read(in, batch.compare, batch.then, *batch.otherwise);
+  Txn txn = reader.read(in, ops_max, batch.compare, batch.then, *batch.otherwise);
+  meter.add(std::min(reader.parts, kPartsMax) * limits::kRedisChangeWork);
   if (reader.fault) return std::move(*reader.fault);
   if (!written_by(batch, batch.then) || !written_by(batch, *batch.otherwise))
     return error(Code::kInvalidArgument, "duplicate key given in txn request");
-  return TxnRequest{std::move(batch), std::move(txn), std::move(reader.past_reads)};
+  // Each operation takes more bytes in an entry than in the request.
+  if (reader.writes && reader.parts > limits::kBatchOpsMax &&
+      serialized(batch).size() + kCommandBytes > limits::kEntryBytesMax)
+    return error(Code::kInvalidArgument, "request is too large");
+  return TxnRequest{reader.writes ? TxnRequest::Kind::kWrites : TxnRequest::Kind::kReads,
+                    std::move(reader.ranges), std::move(batch), std::move(txn)};
 }
 
 std::optional<Error> put_fault(const BatchStep& step) {
@@ -316,26 +329,14 @@ std::optional<Error> put_fault(const BatchStep& step) {
   return std::nullopt;
 }
 
-std::optional<Error> read_past(const StateView& store, TxnRequest& request) {
-  const Work enough = store.meter().done() + limits::kTurnWork;
-  while (request.past.size() < request.past_reads.size() && store.meter().done() < enough) {
-    const RangeRequest& range = request.past_reads[request.past.size()];
-    const std::variant<Found, TooMany, Error> read = find_keys(store, request.batch.ns, range);
-    if (const auto* error = std::get_if<Error>(&read)) return *error;
-    const auto* found = std::get_if<Found>(&read);
-    if (found == nullptr) return too_much();
-    StepResult& result = request.past.emplace_back();
-    result.count = found->count;
-    request.past_count += found->count;
-    for (const KeyView& one : found->keys) {
-      result.keys.push_back({std::string(one.key), one.record()});
-      request.past_bytes += one.key.size() + one.value.size();
-    }
-    if (request.past_bytes > limits::kBatchResultBytesMax ||
-        request.past_count > limits::kDeletePrefixKeysMax)
-      return too_much();
-  }
-  return std::nullopt;
+Error too_much() {
+  const auto in_mib = [](size_t bytes) { return std::to_string(bytes / limits::kMiB) + " MiB"; };
+  return error(Code::kInvalidArgument,
+               "the request concerns more keys or values than a write may: it compares and reads " +
+                   std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges, and returns " +
+                   in_mib(limits::kBatchResultBytesMax) +
+                   ". Unless an upgrade is unfinished, it may delete any number, and return " +
+                   in_mib(limits::kDeletedResultBytesMax) + " of those");
 }
 
 std::optional<Error> error_of(const WriteResult& result) {
@@ -361,12 +362,23 @@ void put_put(Out& out, const StepResult& result) {
 
 void put_deletion(Out& out, const StepResult& result) {
   out.number({2, "deleted"}, result.deleted);
-  out.messages({3, "prev_kvs"}, result.keys,
+  static constexpr Field kOldKeys{3, "prev_kvs"};
+  out.messages(kOldKeys, result.keys,
                [&](const KeyRecord& one) { put_key(out, view_of(one.key, one.record)); });
+  if (!result.deleted_items) return;
+  size_t bytes = 0;
+  for (const Item& item : *result.deleted_items) bytes += key_size(kOldKeys, item.view(), true);
+  out.gap({kOldKeys, bytes, [items = result.deleted_items, next = size_t{0}](const Gap::Emit& emit) mutable {
+             for (bool goes_on = true; goes_on && next < items->size(); ++next) {
+               const KeyView one = (*items)[next].view();
+               goes_on = emit(key_size(kOldKeys, one, true), [&](Out& element) { put_key(element, one); });
+             }
+             return Progress{next == items->size()};
+           }});
 }
 
-void put_txn(Out& out, const Txn& txn, std::span<const StepResult> past, const WriteResult& result) {
-  ResultWriter(out, past, result).write(txn, result.succeeded);
+void put_txn(Out& out, const TxnRequest& request, const WriteResult& result, const PutRange& put_range) {
+  ResultWriter(out, request, result, put_range).write(request.txn, result.succeeded);
 }
 
 }  // namespace patronus::etcd

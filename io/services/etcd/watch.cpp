@@ -79,8 +79,7 @@ class WatchesOfClient final : public Stream {
 
   void take(WatchWish&& wish, Now now) {
     if (auto* request = std::get_if<WatchRequest>(&wish)) create(std::move(*request), now);
-    if (const auto* cancel = std::get_if<CancelWish>(&wish); cancel != nullptr && remove(cancel->id))
-      reply(cancel->id, [](Out& out) { out.flag({4, "canceled"}, true); });
+    if (const auto* cancelled = std::get_if<CancelWish>(&wish)) cancel(cancelled->id);
     if (std::holds_alternative<ProgressWish>(wish)) owes_progress_ = true;
   }
 
@@ -96,23 +95,25 @@ class WatchesOfClient final : public Stream {
   Next turn(const Turn& turn, std::string& out) override {
     if (ending_ || !is_permitted(turn.now)) return Next::kEnd;
     if (turn.drains) return take_leave(turn, out);
-    out = std::exchange(replies_, {});
+    send_replies(out);
     while (!due_.empty() && due_.begin()->first <= turn.now.mono)
       lagging_.insert(due_.extract(due_.begin()).value().second);
-    for (compared_ = 0;
-         !lagging_.empty() && out.size() < turn.room && compared_ < limits::kWatchComparesPerTurn;
-         compared_ += kComparesOfTurn) {
-      const auto next = lagging_.upper_bound(last_served_);
+    for (turns_.compared = 0;
+         has_lagging() && out.size() < turn.room && turns_.compared < limits::kWatchComparesPerTurn;
+         turns_.compared += kComparesOfTurn) {
+      const auto next =
+          turns_.unfinished ? lagging_.find(*turns_.unfinished) : lagging_.upper_bound(last_served_);
       last_served_ = lagging_.extract(next == lagging_.end() ? lagging_.begin() : next).value();
       serve(last_served_, {turn.now, turn.room - out.size()}, out);
+      if (ending_ || turns_.is_broken) return Next::kEnd;
+      send_replies(out);
     }
-    if (ending_) return Next::kEnd;
-    if (lagging_.empty() || MUTANT(kProgressTooEarly)) report_progress(out);
+    if (!turns_.unfinished && (lagging_.empty() || MUTANT(kProgressTooEarly))) report_progress(out);
     if (watches_.empty() && (client_.encoding == Encoding::kJson || turn.is_input_done)) {
       ending_.emplace();  // all is well
       return Next::kEnd;
     }
-    return lagging_.empty() ? Next::kWait : Next::kContinue;
+    return has_lagging() ? Next::kContinue : Next::kWait;
   }
 
   [[nodiscard]] Instant deadline() const override {
@@ -133,7 +134,28 @@ class WatchesOfClient final : public Stream {
     return permit_.check(now) == Permit::State::kValid;
   }
 
+  // True if a watch that may have something to send can send it.
+  [[nodiscard]] bool has_lagging() const {
+    return turns_.unfinished ? lagging_.contains(*turns_.unfinished) : !lagging_.empty();
+  }
+
+  void cancel(int64_t id) {
+    if (turns_.unfinished == id) {
+      cancelled_ = id;
+    } else if (remove(id)) {
+      reply(id, [](Out& out) { out.flag({4, "canceled"}, true); });
+    }
+  }
+
+  void send_replies(std::string& out) {
+    if (turns_.unfinished) return;
+    if (cancelled_) cancel(*std::exchange(cancelled_, std::nullopt));
+    out += std::exchange(replies_, {});
+  }
+
   Next take_leave(const Turn& turn, std::string& out) {
+    ending_ = Error{Code::kUnavailable, "this node drains; connect to another one"};
+    if (turns_.unfinished) return Next::kEnd;
     out = std::exchange(replies_, {});
     client_.store().meter().add(watches_.size() * limits::kRedisFindWork);
     for (const auto& [id, one] : watches_) {
@@ -141,7 +163,6 @@ class WatchesOfClient final : public Stream {
       (void)one.stream->turn(turn, part);
       out += part;
     }
-    ending_ = Error{Code::kUnavailable, "this node drains; connect to another one"};
     return Next::kEnd;
   }
 
@@ -180,7 +201,7 @@ class WatchesOfClient final : public Stream {
     const Index from = request.from;
     // A revision of the future is waited for.
     WatchList watched{{{client_.ns, common_prefix(request.range()), from}}, std::min(applied, from.prev())};
-    auto messages = std::make_unique<WatchMessages>(client_, std::move(request), compared_);
+    auto messages = std::make_unique<WatchMessages>(client_, std::move(request), turns_);
     watches_[id] = {
         std::make_unique<WatchStream>(conn_, std::move(watched), client_.caller, client_.node->gateway, now,
                                       std::move(messages), [this, id] { lagging_.insert(id); }),
@@ -215,6 +236,7 @@ class WatchesOfClient final : public Stream {
 
   // It says that all watches have all changes up to a revision, and they would resume there.
   void report_progress(std::string& out) {
+    if (!watches_.empty() && client_.store().kv().is_held(client_.ns)) return;
     const Index revision = client_.node->gateway.watches().matched();
     if (std::exchange(owes_progress_, false) && (starts_.empty() || *starts_.rbegin() <= revision.next()))
       append_watch_response(out, client_, revision, kNoWatch, [](Out&) {});
@@ -225,7 +247,8 @@ class WatchesOfClient final : public Stream {
   bool resumes_;
   Permit permit_;
   Instant next_check_;
-  size_t compared_ = 0;
+  WatchTurns turns_;
+  std::optional<int64_t> cancelled_;  // the unfinished watch, once it has finished
   std::map<int64_t, One> watches_;
   std::multiset<Index> starts_;  // One::from of each
   std::set<int64_t> lagging_;    // they may have something to send

@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -11,6 +12,7 @@
 #include "core/state/kv/key_range.h"
 #include "io/node/streams/watch_format.h"
 #include "io/services/etcd/call.h"
+#include "io/services/etcd/long_response.h"
 
 namespace patronus::etcd {
 
@@ -37,24 +39,44 @@ struct WatchRequest {
 void append_watch_response(std::string& text, const Client& client, Index revision, int64_t id,
                            const PutFields& put);
 
+// What the watches of one stream share.
+struct WatchTurns {
+  size_t compared = 0;  // changes that they have looked at in this turn
+  // The watch that sends a large revision. Nothing else may be sent between its pieces.
+  std::optional<int64_t> unfinished;
+  bool is_broken = false;  // it can't finish its message
+};
+
 class WatchMessages final : public WatchFormat {
  public:
-  // `client` and `compared` must outlive it. That counts the changes which all watches of a stream have
-  // looked at in this turn.
-  WatchMessages(const Client& client, WatchRequest request, size_t& compared)
-      : client_(client), request_(std::move(request)), compared_(compared), told_(request_.from.prev()) {}
+  // `client` and `turns` must outlive it.
+  WatchMessages(const Client& client, WatchRequest request, WatchTurns& turns)
+      : client_(client), request_(std::move(request)), turns_(turns), told_(request_.from.prev()) {}
 
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override;
   [[nodiscard]] std::string progress(const WatchList& watched, bool is_last) override;
   [[nodiscard]] std::string compacted(Index revision) const override;
 
  private:
+  // A revision whose events take several turns. Each message is measured first, and then written.
+  struct LargeRevision {
+    Index revision;
+    ChangeList::Iterator begin = {};  // valid for one turn
+    std::ptrdiff_t written = 0;       // changes
+    std::ptrdiff_t measured = 0;
+    size_t bytes = 0;  // of the events between these two
+    std::optional<LongResponse> message = {};
+  };
+
+  [[nodiscard]] std::string next_piece(WatchList& watched, const ChangeList& changes, size_t bytes_max);
+  [[nodiscard]] Progress emit_events(const Gap::Emit& emit);
   [[nodiscard]] size_t size_of(const KeyChange& change) const;
   [[nodiscard]] std::string events(std::span<const KeyChange* const> changes, Index revision) const;
 
   const Client& client_;
   WatchRequest request_;
-  size_t& compared_;
+  WatchTurns& turns_;
+  std::optional<LargeRevision> large_;
   Index told_;  // the client would resume after it
 };
 

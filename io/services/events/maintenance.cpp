@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/events/limits.h"
 #include "io/services/events/records.h"
 
@@ -27,6 +28,7 @@ std::vector<std::string> sites_of(const StateView& state, const contract::EventS
   const Policy* policy =
       subject.kind == contract::SubjectKind::kPolicy ? state.tables().policy(subject.id) : nullptr;
   if (policy == nullptr) return {};
+  if (!policy->fields.source_tag.empty()) return {policy->fields.destination_site};
   return {policy->fields.source_site, policy->fields.destination_site};
 }
 
@@ -34,7 +36,7 @@ bool is_in_maintenance(const StateView& state, const contract::EventSubject& sub
   if (is_machine(subject)) return state.get(kEventNamespace, key_of_drain_mark(subject.id)).has_value();
   return std::ranges::any_of(sites_of(state, subject), [&](const std::string& id) {
     const Site* site = state.tables().site(id);
-    return site != nullptr && site->fields.details.is_in_maintenance(now_ms);
+    return site != nullptr && sdwan::is_in_maintenance(site->fields.details, now_ms);
   });
 }
 

@@ -70,7 +70,7 @@ struct Recorder::Look {
   }
   // The lines and paths of a site don't fail and return in the same second.
   [[nodiscard]] bool is_consequence(const ClusterEvent& event) const {
-    if (event.code == "site_down") return false;
+    if (event.code == "site_down" || event.code == "policy_overlap") return false;
     return touches(event, down_sites) || (event.code != "line_down" && touches(event, sites_with_down_lines));
   }
   // The problem may last although it isn't seen.
@@ -145,7 +145,8 @@ void Recorder::follow_problems(const RecordingNode& node, const Surveyor& survey
   }
   if (node.now >= next_alarms_) {
     const Tables& tables = node.state.tables();
-    const size_t seconds = (tables.sites().size() + tables.paths().size()) / limits::kSitesPerSecond;
+    const size_t seconds = std::min((tables.sites().size() + tables.paths().size()) / limits::kSitesPerSecond,
+                                    limits::kAlarmSurveySecondsMax);
     next_alarms_ = node.now + std::chrono::seconds(seconds);
     alarms_ = surveyor.alarms(subjects);
   }

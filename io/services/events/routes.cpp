@@ -96,8 +96,7 @@ const Operation kEventOperations[] = {
     {.route = contract::kListEvents,
      .id = "clusterEvents",
      .summary = "The history of findings and alarms, the latest first",
-     .description = "By default from this node's own state, so it also works without a leader. It is empty "
-                    "before cluster version 3.",
+     .description = "By default from this node's own state, so it also works without a leader.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,

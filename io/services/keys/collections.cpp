@@ -1,11 +1,14 @@
 #include "io/services/keys/collections.h"
 
 #include <algorithm>
+#include <cstdint>
 #include <optional>
 #include <string>
 
 #include "core/state/kv/collection.h"
+#include "core/state/kv/stream_rows.h"
 #include "core/state/redis/redis_ops.h"
+#include "core/state/redis/streams.h"
 #include "core/state/redis/text.h"
 #include "core/state/redis/values.h"
 #include "io/base/json/base64.h"
@@ -36,27 +39,47 @@ std::optional<size_t> element_rank(const Tree& rows, std::string_view cursor) {
   return first + std::min<uint64_t>(*alike, rows.size() - first);
 }
 
+// It doesn't end within a character of UTF-8.
+std::string_view beginning_of_text(std::string_view text) {
+  constexpr size_t kFollowingBytesMax = 3;
+  size_t end = limits::kTruncatedTextBytes;
+  if (text.size() <= end) return text;
+  for (size_t i = 0; i < kFollowingBytesMax && (static_cast<uint8_t>(text[end]) & 0xc0U) == 0x80U; ++i) --end;
+  return text.substr(0, end);
+}
+
 contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
-  using contract::AnyBytes;
+  const bool is_truncated = std::max(row.key.size(), row.value.size()) > limits::kElementBytesMax;
+  size_t bytes = 0;
+  const auto shown = [&](std::string_view text) {
+    bytes += text.size();
+    return contract::AnyBytes::of(is_truncated ? beginning_of_text(text) : text);
+  };
   contract::CollectionElement one;
   if (type == ValueType::kHash) {
     const Collection::Named field = Collection::named(row);
-    one.field = AnyBytes::of(field.name);
-    one.value = AnyBytes::of(redis::Field::of(field.payload).value);
+    one.field = shown(field.name);
+    one.value = shown(redis::Field::of(field.payload).value);
   } else if (type == ValueType::kSet) {
-    one.member = AnyBytes::of(Collection::named(row).name);
+    one.member = shown(Collection::named(row).name);
   } else if (type == ValueType::kSortedSet) {
-    one.member = AnyBytes::of(row.key.substr(kScoreBytes));
+    one.member = shown(row.key.substr(kScoreBytes));
     one.score = redis::real_text(redis::score_in(row.key));
   } else if (type == ValueType::kList) {
-    one.value = AnyBytes::of(row.value);
+    one.value = shown(row.value);
   } else {
     one.id = redis::id_text(redis::id_in(row.key));
     redis::Unpacker packed(row.value);
     const redis::Words words = packed.next();
-    for (size_t i = 0; i + 1 < words.size(); i += 2)
-      one.fields.push_back({AnyBytes::of(words[i]), AnyBytes::of(words[i + 1])});
+    for (size_t i = 0; i + 1 < words.size(); i += 2) {
+      if (is_truncated && one.fields.size() == limits::kTruncatedFields) {
+        bytes += words[i].size() + words[i + 1].size();
+      } else {
+        one.fields.push_back({shown(words[i]), shown(words[i + 1])});
+      }
+    }
   }
+  if (is_truncated) one.truncated_from = bytes;
   return one;
 }
 
@@ -104,15 +127,19 @@ Step collection_response(const StateView& store, std::string_view ns, const KeyV
     const Tree& rows = one.type == ValueType::kSortedSet ? all.by_score : all.rows;
     const std::optional<size_t> first = element_rank(rows, page.after);
     if (!first) return Problem::bad_request("bad_parameter", "cursor is not one that a collection returned");
-    size_t next = *first;
+    const size_t length = length_of(one.type, all);
+    size_t next = std::min(*first, length);
     size_t bytes = 0;
     auto& elements = body.elements->emplace();
-    rows.for_each(next, std::min(rows.size(), next + page.limit), false, [&](const Tree::Entry& row) {
-      bytes += contract::to_json(elements.emplace_back(element_of(one.type, row))).size();
+    rows.for_each(next, std::min(length, next + page.limit), false, [&](const Tree::Entry& row) {
+      // All words of an entry are unpacked, also if few are shown.
+      const size_t words = one.type == ValueType::kStream ? redis::words_of_entry(row.value) : 0;
+      store.kv().meter().add(words);
+      bytes += std::max(words, contract::to_json(elements.emplace_back(element_of(one.type, row))).size());
       ++next;
       return bytes < limits::kElementPageBytes;
     });
-    if (next < rows.size()) *body.cursor = element_cursor(rows, next);
+    if (next < length) *body.cursor = element_cursor(rows, next);
   }
   http::Response response = respond_with(body);
   response.headers.push_back({"ETag", etag(one.mod_revision)});

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/state/kv/collection.h"
+#include "core/state/kv/long_string.h"
 
 namespace patronus::api {
 
@@ -15,10 +16,11 @@ contract::KeyContent content_of(const KeyView& one, bool with_value) {
                                .version = one.version};
   if (one.is_collection()) {
     content.type = type_name(one.type);
-    if (!one.head.empty()) content.size = CollectionHead::of(one.head).size;
-  } else if (with_value) {
-    content.value = contract::AnyBytes::of(one.value);
+    if (!one.head.empty())
+      content.size = one.is_string() ? string_size(one) : CollectionHead::of(one.head).size;
   }
+  if (with_value && (!one.is_collection() || !one.value.empty()))
+    content.value = contract::AnyBytes::of(one.value);
   return content;
 }
 

@@ -10,7 +10,8 @@
 
 namespace patronus::api {
 
-// A collection has its type and size instead of a value.
+// A collection has its type and size instead of a value. So has a long string, but it also has the value if
+// the view was given one.
 [[nodiscard]] contract::KeyContent content_of(const KeyView& one, bool with_value);
 // With `lease_ms`, it also says when the key ends, as of this lease time.
 [[nodiscard]] contract::KeyItem item_of(const KeyView& one, bool with_value, std::optional<int64_t> lease_ms);

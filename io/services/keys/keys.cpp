@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/state/kv/long_string.h"
 #include "io/base/json/base64.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/conditions.h"
@@ -102,7 +103,29 @@ struct KeyWanted {
   bool with_meta = false;
 };
 
+// As JSON, it has its value only if a plain value may be as large.
+Step show_long_string(const StateView& store, const KeyWanted& wanted, KeyView one, int64_t lease_ms) {
+  const bool fits =
+      string_size(one) <= (wanted.with_meta ? limits::kWideValueBytesMax : limits::kRedisValueBytesMax);
+  std::optional<std::string> bytes = fits ? read_long_string(store.kv(), wanted.ns, one) : std::nullopt;
+  if (wanted.with_meta) {
+    if (bytes) one.value = *bytes;
+    return key_response(one, true, lease_ms);
+  }
+  if (!fits) {
+    return Problem::invalid("value_too_large", "the bitmap has " + std::to_string(string_size(one)) +
+                                                   " bytes; read ranges of it with Redis's GETRANGE");
+  }
+  if (!bytes)
+    return Problem::gone("compacted", "the earlier bytes of a long string aren't kept; read the present");
+  one.content_type = content_type_of(ValueType::kBytes);
+  http::Response response = key_response(one, false, lease_ms);
+  response.body = std::move(*bytes);
+  return response;
+}
+
 Step show_key(const StateView& store, const KeyWanted& wanted, const KeyView& one, int64_t lease_ms) {
+  if (one.type == ValueType::kLongString) return show_long_string(store, wanted, one, lease_ms);
   return one.is_collection() ? collection_response(store, wanted.ns, one, wanted.page, lease_ms)
                              : Step(key_response(one, wanted.with_meta, lease_ms));
 }

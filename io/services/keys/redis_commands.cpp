@@ -10,6 +10,7 @@
 
 #include "core/base/limits.h"
 #include "core/node/requests/charge.h"
+#include "core/state/long_writes/staged_requests.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/run.h"
 #include "io/contract/limits.h"
@@ -29,6 +30,7 @@ constexpr std::string_view kRespType = "application/x-resp";
 std::vector<std::string_view> take_resp_words(std::string_view& text) {
   std::vector<std::string_view> words;
   const resp::Token head = resp::take_token(text);
+  if (std::cmp_greater(head.number, limits::kRedisCommandBytesMax)) return {};
   for (int64_t left = head.type == '*' ? head.number : 0; left > 0; --left) {
     const resp::Token word = resp::take_token(text);
     if (word.type != '$') return {};
@@ -45,7 +47,17 @@ bool is_served_over_http(const redis::CommandInfo& command, bool writes) {
   return writes ? command.has(redis::kWrites) : command.has(redis::kReads) && !command.has(redis::kWrites);
 }
 
-std::variant<std::vector<redis::Unit>, Problem> units_in(const http::Request& request, bool writes) {
+Problem too_many_commands(bool has_long_writes) {
+  return Problem::too_large("commands_too_large",
+                            "a request has at most " + std::to_string(limits::kRedisUnitsMax) +
+                                " commands, with " + std::to_string(limits::kRedisCommandBytesMax) +
+                                " bytes together; a single write may have " +
+                                std::to_string(limits::kRedisRequestBytesMax) +
+                                (has_long_writes ? "" : " once all nodes are upgraded"));
+}
+
+std::variant<std::vector<redis::Unit>, Problem> units_in(const Call& call, bool writes) {
+  const http::Request& request = call.request;
   if (std::optional<Problem> fault = refuse_namespace(request)) return std::move(*fault);
   const std::string* type = request.header("content-type");
   if (type == nullptr || *type != kRespType) {
@@ -54,6 +66,7 @@ std::variant<std::vector<redis::Unit>, Problem> units_in(const http::Request& re
   }
   std::vector<redis::Unit> units;
   size_t bytes = 0;
+  const bool has_long_writes = call.cluster_version >= protocol::kLongWrites;
   std::string_view rest = request.body;
   do {
     const std::string which = "command " + std::to_string(units.size() + 1);
@@ -72,12 +85,10 @@ std::variant<std::vector<redis::Unit>, Problem> units_in(const http::Request& re
     std::string packed;
     redis::pack(packed, words);
     bytes += packed.size();
-    if (units.size() == limits::kRedisUnitsMax || bytes > limits::kRedisCommandBytesMax) {
-      return Problem::too_large("commands_too_large",
-                                "a request has at most " + std::to_string(limits::kRedisUnitsMax) +
-                                    " commands, with " + std::to_string(limits::kRedisCommandBytesMax) +
-                                    " bytes together");
-    }
+    const bool may_be_long = writes && units.empty() && rest.empty() && has_long_writes;
+    if (units.size() == limits::kRedisUnitsMax ||
+        bytes > (may_be_long ? limits::kRedisRequestBytesMax : limits::kRedisCommandBytesMax))
+      return too_many_commands(has_long_writes);
     units.push_back({.commands = Blob(std::move(packed))});
   } while (!rest.empty());
   return units;
@@ -100,6 +111,17 @@ void append_scan(std::string& replies, std::string_view reply, const redis::Scan
   out.raw(reply);
 }
 
+// A client can't ask for less than one element, so large strings don't count.
+bool is_too_large_for_http(std::string_view reply) {
+  size_t bytes = reply.size();
+  while (bytes > limits::kHttpRedisReplyBytesMax) {
+    const resp::Token token = resp::take_token(reply);
+    if (token.type == resp::Token::kIncomplete || token.type == resp::Token::kMalformed) return true;
+    if (token.text.size() > limits::kWideValueBytesMax) bytes -= token.text.size();
+  }
+  return false;
+}
+
 std::string read_units(const StateView& store, const redis::Context& context,
                        const std::vector<redis::Unit>& units) {
   redis::Overlay keys(&store.kv());
@@ -109,7 +131,7 @@ std::string read_units(const StateView& store, const redis::Context& context,
     if (work >= limits::kRedisEntryWork || replies.size() >= limits::kListBytesMax) break;
     const redis::Ran ran = redis::run_unit(keys, context, unit);
     work += ran.work;
-    if (ran.is_too_much || ran.result.reply.size() > limits::kHttpRedisReplyBytesMax) {
+    if (ran.is_too_much || is_too_large_for_http(ran.result.reply)) {
       redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; ask for less at once");
     } else if (ran.scanned) {
       append_scan(replies, ran.result.reply, *ran.scanned);
@@ -121,7 +143,7 @@ std::string read_units(const StateView& store, const redis::Context& context,
 }
 
 Step read_by_commands(View& node, Call& call, Now) {
-  auto units = units_in(call.request, false);
+  auto units = units_in(call, false);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
   auto respond = [&gateway = node.gateway, ns = call.request.segments[3], caller = *call.caller,
                   units = std::get<0>(std::move(units))](const ReadResult& read, Now now) -> Step {
@@ -133,6 +155,10 @@ Step read_by_commands(View& node, Call& call, Now) {
     return resp_response(read_units(gateway.store(), context, units));
   };
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable, std::move(respond));
+}
+
+Problem not_staged() {
+  return Problem::unavailable("busy", "the command was not staged in time; nothing was done");
 }
 
 // The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
@@ -157,10 +183,35 @@ Step write_units(protocol::Version version, const Caller& caller, RedisOp op, in
   return Write{std::move(write), std::move(go_on)};
 }
 
+// Stages the next piece of a single large command, or runs it after the last one.
+Step write_in_pieces(const Caller& caller, RedisOp op, UnitPieces pieces) {
+  if (pieces.is_done()) {
+    pieces.name_in(op);
+    return Write{write_by(caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
+                   if (result.outcome != Outcome::kOk) return write_problem(result);
+                   if (result.units.empty()) return not_staged();
+                   return resp_response(result.units.front().reply);
+                 }};
+  }
+  ClientWrite write = write_by(caller, pieces.next());
+  auto go_on = [caller, op = std::move(op), pieces = std::move(pieces)](const WriteResult& result,
+                                                                        Now) mutable -> Step {
+    // A piece has no effect by itself.
+    if (result.maybe_applied || result.outcome == Outcome::kNotFound) return not_staged();
+    if (result.outcome != Outcome::kOk) return write_problem(result);
+    return write_in_pieces(caller, std::move(op), std::move(pieces));
+  };
+  return Write{std::move(write), std::move(go_on)};
+}
+
 Step write_by_commands(View& node, Call& call, Now) {
-  auto units = units_in(call.request, true);
+  auto units = units_in(call, true);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
   RedisOp op{.application = call.request.segments[3], .units = std::get<0>(std::move(units))};
+  if (op.units.front().commands.size() > limits::kRedisCommandBytesMax) {
+    UnitPieces pieces(op.application, node.gateway.random_word() | 1U, op.units.front());
+    return write_in_pieces(*call.caller, std::move(op), std::move(pieces));
+  }
   return write_units(node.state.version(), *call.caller, std::move(op), 0);
 }
 
@@ -184,7 +235,7 @@ const Operation kRedisCommandOperations[] = {
      .description = kRespDescription,
      .need = Need::kOperator,
      .writes = true,
-     .body = {.schema = kBytes, .media_type = kRespType, .is_large = true},
+     .body = {.schema = kBytes, .media_type = kRespType, .is_large = true, .is_long = true},
      .results = {{200, "The replies.", {}, kBytes, kRespType}},
      .errors = {409, 422},
      .handler = write_by_commands},

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -133,9 +134,10 @@ std::variant<WatchList, Problem> understand_watches(const Call& call, const Name
 std::string next_events(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) {
   std::string events;
   size_t compared = 0;
-  UnseenChanges unseen(watched, log);
+  UnseenChanges unseen(watched, log, applied);
   std::vector<UnseenChanges::Change> changes;
-  while (const std::optional<Index> revision = unseen.next(changes)) {
+  bool is_rest = watched.taken > 0;
+  while (const std::optional<Index> revision = unseen.next(changes, watched.taken)) {
     std::string of_revision;  // without the empty line that ends the last event
     for (const auto& [ns, change] : changes) {
       const std::vector<size_t> found = watches_of(watched, ns, *change);
@@ -144,11 +146,14 @@ std::string next_events(WatchList& watched, const ChangeLog& log, Index applied,
       if (!of_revision.empty()) of_revision += "\n";
       of_revision += event_of(ns, *change, watched.is_named ? found : std::vector<size_t>());
     }
+    if (watched.taken > 0) return of_revision.empty() ? events : events + of_revision + "\n";
     watched.seen = *revision;
+    // The revision's earlier events had no id.
+    if (std::exchange(is_rest, false) && of_revision.empty()) events += progress_event(watched);
     if (!of_revision.empty()) events += of_revision + id_of(*revision) + "\n";
     if (events.size() >= bytes_max || compared >= limits::kWatchComparesPerTurn) return events;
   }
-  watched.seen = std::max(watched.seen, applied);
+  watched.seen = std::max(watched.seen, unseen.last());
   return events;
 }
 

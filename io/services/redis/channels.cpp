@@ -113,6 +113,7 @@ void Server::confirm_subscriptions(ConnId conn, Conn& one) {
     reply(&name);
   }
   count(one, {.info = change.info}, reply_at);
+  tracker_.note_subscriber(one);
 }
 
 void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {

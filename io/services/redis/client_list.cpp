@@ -109,7 +109,11 @@ std::string describe_client(const Connection& one, const Address& own, Instant n
   const auto field = [](const char* name, auto number) {
     return std::string(" ") + name + "=" + std::to_string(number);
   };
-  const char* const flags = one.is_monitor ? "O" : one.blocked ? "b" : one.subscriptions.empty() ? "N" : "P";
+  std::string flags = one.is_monitor ? "O" : one.blocked ? "b" : one.subscriptions.empty() ? "" : "P";
+  if (session.tracking.is_on()) flags += 't';
+  if (session.tracking.is_redirect_broken) flags += 'R';
+  if (session.tracking.mode.broadcasts) flags += 'B';
+  if (flags.empty()) flags = "N";
   return "id=" + std::to_string(session.id) + " addr=" + client.address.text() + " laddr=" + own.text() +
          " fd=-1 name=" + session.name + field("age", in_ms(now - client.accepted_at) / 1'000) +
          field("idle", in_ms(now - client.heard_at) / 1'000) + " flags=" + flags +
@@ -119,8 +123,8 @@ std::string describe_client(const Connection& one, const Address& own, Instant n
          " qbuf-free=0 argv-mem=0" + field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" +
          field("obl", one.output.size()) + " oll=0" + field("omem", one.place.output) +
          field("tot-mem", one.place.input + one.place.output) +
-         " events=r cmd=" + std::string(client.last_command) + " user=" + session.user + " redir=-1" +
-         field("resp", session.protocol) + "\n";
+         " events=r cmd=" + std::string(client.last_command) + " user=" + session.user +
+         field("redir", session.tracking.shown_redirect()) + field("resp", session.protocol) + "\n";
 }
 
 void list_clients(const Asked& asked) {

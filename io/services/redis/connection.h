@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/state/long_writes/staged_requests.h"
 #include "io/node/activity/ledger.h"
 #include "io/node/clients/connection_table.h"
 #include "io/protocols/resp/request_reader.h"
@@ -30,6 +31,8 @@ struct Blocked {
   Instant until;
   std::string reply;  // for that time
   uint64_t ticket = 0;
+  std::optional<std::string> group = {};  // of XREADGROUP
+  size_t count = 0;                       // and its GroupRead::count
 };
 
 // A change of subscriptions that the cluster has yet to confirm.
@@ -81,6 +84,7 @@ struct Connection {
   Transaction transaction;
   std::deque<Task> tasks;                    // understood, but not begun
   std::vector<Task> group;                   // the core works on them
+  std::unique_ptr<UnitPieces> pieces;        // of its only task, while the core works on one of them
   size_t last_group_size = 0;                // the next one is probably as large
   Instant repeats_since = Instant::never();  // its group, without any effect
   int short_entries = 0;                     // in a row, that have stopped before the last command

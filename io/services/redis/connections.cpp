@@ -9,7 +9,7 @@
 namespace patronus::redis {
 namespace {
 
-constexpr RequestLimits kRequestLimits{limits::kRedisCommandBytesMax, limits::kRedisWordsMax};
+constexpr RequestLimits kRequestLimits{limits::kRedisRequestBytesMax, limits::kRedisWordsMax};
 
 }  // namespace
 
@@ -36,6 +36,7 @@ void Server::accept(ConnId conn, const Remote& remote, Now now) {
     one->reader.refuse_browsers();
   }
   if (is_draining_) touch(conn, *one);  // it came before the listener was closed
+  tracker_.add(*one);
   conns_.emplace(conn, std::move(one));
 }
 
@@ -73,8 +74,10 @@ void Server::ended(ConnId conn) {
   unwatch(conn, one);
   end_subscriptions(conn, one, ports_.now());
   end_monitor(conn, one);
+  tracker_.remove(one);
   table_.remove(one.place);
   conns_.erase(at);
+  touch_all(large_inputs_.remove(conn));
 }
 
 void Server::written(ConnId conn, size_t bytes, Now) {
@@ -86,6 +89,21 @@ void Server::written(ConnId conn, size_t bytes, Now) {
 
 void Server::touch(ConnId conn, Conn& one) {
   if (!std::exchange(one.is_touched, true)) touched_.push_back(conn);
+}
+
+void Server::touch_all(const std::vector<ConnId>& conns) {
+  for (const ConnId conn : conns) touch(conn, *conns_.at(conn));
+}
+
+// A pipeline whose replies aren't read yet has a limit of its own.
+bool Server::has_turn_to_read(ConnId conn, Conn& one, Now now) {
+  if (one.place.input > limits::kRedisCommandBytesMax + limits::kMiB && one.place.output == 0) {
+    // It isn't silent while the cluster works on its request, however long that takes.
+    const Instant active_at = one.is_busy ? now.mono + limits::kLongWritePatience : one.client.heard_at;
+    return large_inputs_.may_read(conn, one.place.application, active_at, now.mono);
+  }
+  if (!large_inputs_.empty()) touch_all(large_inputs_.remove(conn));
+  return true;
 }
 
 void Server::recount(Conn& one) {
@@ -105,6 +123,7 @@ void Server::flush(Now now) {
   follow_holder(now);
   if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
   serve_messages(now);
+  tracker_.serve(now);
   wake_blocked(now);
   if (has_monitoring() && now.mono >= next_monitor_look_) serve_monitors(now);
   while (!for_reads_.is_spent()) {
@@ -113,6 +132,7 @@ void Server::flush(Now now) {
     finish(read->request, std::move(read->result), now);
   }
   serve_held(now);
+  touch_all(large_inputs_.take_due(now.mono));
   // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
   for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
   table_.enforce();
@@ -122,7 +142,7 @@ void Server::flush(Now now) {
 Instant Server::deadline() const {
   if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() || !messages_.empty())
     return Instant{};
-  Instant next = holder_.deadline();
+  Instant next = std::min({holder_.deadline(), large_inputs_.deadline(), tracker_.deadline()});
   if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
   if (has_monitoring()) next = std::min(next, next_monitor_look_);
   const auto idle =
@@ -151,6 +171,7 @@ void Server::flush_one(ConnId conn, Now now) {
   if (one.is_overrun)
     return table_.disconnect(one.place,
                              "messages for subscribers are more than they read or the node can pass on");
+  if (tracker_.holds_back(one)) return touch(conn, one);
   work(conn, one, now);
   if (!one.output.empty()) {
     const size_t size = one.output.size();
@@ -171,7 +192,7 @@ void Server::flush_one(ConnId conn, Now now) {
   }
   const bool waits = one.is_occupied() || one.is_held || one.place.output > 0 || one.is_touched;
   const size_t enough = one.place.output > 0 ? limits::kRedisPipelineBytesMax : limits::kRedisInputEnough;
-  const bool pause = waits && one.reader.buffered_bytes() > enough;
+  const bool pause = !has_turn_to_read(conn, one, now) || (waits && one.reader.buffered_bytes() > enough);
   if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);
 }
 
@@ -187,7 +208,8 @@ void Server::close_listener() {
 
 bool Server::is_busy(ConnId conn) const {
   const Conn& one = *conns_.at(conn);
-  return one.is_occupied() || one.is_held || !one.subscriptions.empty() || one.is_monitor;
+  return one.is_occupied() || one.is_held || !one.subscriptions.empty() || one.is_monitor ||
+         one.session.tracking.has_listener();
 }
 
 }  // namespace patronus::redis

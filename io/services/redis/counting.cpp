@@ -32,6 +32,13 @@ std::vector<std::string> slow_arguments(const Task& task) {
   return activity::shortened(Words(all).subspan(std::min(of_name, all.size())), activity::kSlowArguments);
 }
 
+// For CLIENT REPLY. The confirmation of a subscription counts as a message, which the client always gets.
+void drop_reply(Connection& one, std::string_view command, size_t reply_at) {
+  if (!command.ends_with("subscribe") || one.output[reply_at] == '-') one.output.resize(reply_at);
+  Replies& replies = one.session.replies;
+  if (replies != Replies::kOff) replies = replies == Replies::kSkipsTwo ? Replies::kSkipsOne : Replies::kOn;
+}
+
 }  // namespace
 
 void Server::join_application(Conn& one) {
@@ -58,6 +65,7 @@ void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cos
                                 : info->is_internal() ? kConfigName
                                                       : info->name;
   const bool has_failed = one.output[reply_at] == '-';
+  if (one.session.replies != Replies::kOn) drop_reply(one, name, reply_at);
   uint64_t*& of_node = command_counts_[name.data()][has_failed ? 1 : 0];
   if (of_node == nullptr) of_node = &metrics_.redis_commands[{name, has_failed}];
   ++*of_node;

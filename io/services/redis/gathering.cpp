@@ -1,5 +1,6 @@
 // Commands that concern all nodes: how a connection waits for their reports, and this node's part of them.
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <variant>
@@ -42,17 +43,23 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
                          activity::RedisReport& report, Now now) {
   using activity::Topic;
   if (query.topic == Topic::kRedisMonitor) return drain_tap(query.application, asker, report, now);
+  if (query.topic >= Topic::kRedisRedirect) return tracker_.answer(query, report, now);
   const std::vector<std::string_view> words = views_of(query.arguments);
   const auto read = query.topic == Topic::kRedisKill ? read_kill_filter(words) : read_list_filter(words);
   const auto* filter = std::get_if<ClientFilter>(&read);
   if (ledger == nullptr || filter == nullptr) return;
   gateway_.meter().add(ledger->clients().size() * limits::kLookedKeyWork);
+  std::set<std::string_view> tracked;
   for (const activity::Client* client : ledger->clients()) {
     if (client->protocol != activity::Protocol::kRedis) continue;
     Conn& one = *conns_.at(client->conn);
     if (one.is_killed || !filter->selects(one, options_.address, query.client)) continue;
     ++report.connected;
     if (one.blocked) ++report.blocked;
+    const Session& session = one.session;
+    if (session.tracking.is_on()) ++report.tracking;
+    if (session.tracking.has_listener() && tracked.insert(session.first_namespace).second)
+      tracker_.report(session.first_namespace, report);
     if (query.topic == Topic::kRedisList && report.list.size() < limits::kRedisListBytesMax)
       report.list += describe_client(one, options_.address, now.mono, gateway_.meter());
     if (query.topic != Topic::kRedisKill) continue;

@@ -98,6 +98,8 @@ void Holder::answered(RequestId ticket, const Answer& answer, Now now) {
     for (const uint64_t delivered : op.delivered) end_wait({op.holder, delivered}, true);
     not_before_ = now.mono + limits::kRedisHolderRetry;
   }
+  // Elements can't return while a long write holds their database.
+  if (!op.left.empty() && result.number == 0) not_before_ = now.mono + limits::kRedisHolderRetry;
   if (is_failing_ || op.holder != id_) return;
   has_begun_ = true;
   renewed_ = now.mono;

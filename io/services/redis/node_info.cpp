@@ -7,6 +7,7 @@
 
 #include "core/base/hash.h"
 #include "core/base/number_text.h"
+#include "core/node/scripts/limits.h"
 #include "core/state/redis/text.h"
 #include "io/node/activity/report.h"
 #include "io/services/redis/command_table.h"
@@ -121,6 +122,9 @@ Fields stats_fields(const Asked& asked, const activity::Gathered& all,
           {"evicted_keys", std::to_string(evicted_keys(asked))},
           {"keyspace_hits", std::to_string(sum.hits)},
           {"keyspace_misses", std::to_string(sum.misses)},
+          {"tracking_total_keys", std::to_string(all.sum(&activity::RedisReport::tracked_keys))},
+          {"tracking_total_items", std::to_string(all.sum(&activity::RedisReport::tracked_reads))},
+          {"tracking_total_prefixes", std::to_string(all.sum(&activity::RedisReport::tracked_prefixes))},
           {"total_error_replies", std::to_string(sum.errors)},
           {"patronus_missing_nodes", std::to_string(all.missing.size())}};
 }
@@ -192,7 +196,8 @@ void answer_info(const Asked& asked) {
       {"Clients",
        {{"connected_clients", std::to_string(all->sum(&activity::RedisReport::connected))},
         {"maxclients", std::to_string(clients_max(asked))},
-        {"blocked_clients", std::to_string(all->sum(&activity::RedisReport::blocked))}}},
+        {"blocked_clients", std::to_string(all->sum(&activity::RedisReport::blocked))},
+        {"tracking_clients", std::to_string(all->sum(&activity::RedisReport::tracking))}}},
       {"Memory",
        {{"used_memory", std::to_string(memory.used)},
         {"used_memory_human", in_mebibytes(memory.used)},
@@ -236,17 +241,20 @@ void answer_config(const Asked& asked) {
   const Memory memory(asked);
   const std::optional<KeyView> events =
       asked.server.gateway.store().get(kKeyEventsNamespace, asked.session.first_namespace);
+  const Duration script_time =
+      scripts::time_limit(asked.server.gateway.store().registry(), asked.session.first_namespace,
+                          asked.server.gateway.store().version());
   Fields fields{{"appendfsync", "always"},
                 {"appendonly", "yes"},
                 {"cluster-enabled", "no"},
                 {"databases", std::to_string(limits::kRedisDatabases)},
-                {"lua-time-limit", std::to_string(in_ms(limits::kScriptTimeMax))},
+                {"lua-time-limit", std::to_string(in_ms(script_time))},
                 {"maxclients", std::to_string(clients_max(asked))},
                 {"maxmemory", std::to_string(memory.most)},
                 {"maxmemory-policy", memory.policy},
                 {"notify-keyspace-events", std::string(events ? events->value : "")},
                 {"port", std::to_string(asked.server.address.port)},
-                {"proto-max-bulk-len", std::to_string(limits::kWideValueBytesMax)},
+                {"proto-max-bulk-len", std::to_string(limits::kRedisValueBytesMax)},
                 {"save", ""},
                 {"slowlog-log-slower-than", std::to_string(limits::kSlowTime.count())},
                 {"slowlog-max-len", std::to_string(limits::kSlowShown)},

@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/node/requests/charge.h"
 #include "core/state/redis/run.h"
+#include "io/services/redis/consumers.h"
 
 namespace patronus::redis {
 namespace {
@@ -41,15 +42,8 @@ std::string_view failure_of(const WriteResult& result) {
 
 // No command of the same group can follow it, or come before.
 bool stands_alone(const Task& task) {
-  return task.blocks() || task.lists() || task.selects || task.unit.is_transaction ||
+  return task.blocks() || task.lists() || task.selects || task.unit.is_transaction || task.is_staged ||
          !std::ranges::all_of(task.edits, may_share_entry);
-}
-
-// XREAD waits only if it is told to.
-bool may_wait(const Task& task) {
-  if (!task.blocks() || task.kind != TaskKind::kRead) return task.blocks();
-  Unpacker commands(task.unit.commands.view());
-  return std::ranges::any_of(commands.next(), [](std::string_view word) { return is_word(word, "block"); });
 }
 
 // The client's next commands are those of the group from this one on.
@@ -134,15 +128,17 @@ void Server::begin_group(ConnId conn, Conn& one, Task&& first, Now now) {
     one.group.push_back(std::move(*more));
   }
   one.last_group_size = one.group.size();
+  if (is_idle_poll(one, now)) return begin_reads(conn, false, now);
   kind == TaskKind::kRead ? begin_reads(conn, true, now) : begin_writes(conn, one, now);
 }
 
 void Server::begin_reads(ConnId conn, bool may_be_stale, Now now) {
   // A node that is cut off can't know which tokens were revoked.
-  const bool is_stale =
-      may_be_stale && ((options_.reads_are_stale && gateway_.vouches(now)) || MUTANT(kReadOwnState));
-  const Consistency consistency = is_stale ? Consistency::kStale : Consistency::kLinearizable;
+  const bool allows_stale = (options_.reads_are_stale && gateway_.vouches(now)) || MUTANT(kReadOwnState);
   Conn& one = *conns_.at(conn);
+  // The target's node may have sent the invalidation for a change that this one hasn't applied yet.
+  const bool is_stale = may_be_stale && allows_stale && !one.session.tracking.mode.is_remote;
+  const Consistency consistency = is_stale ? Consistency::kStale : Consistency::kLinearizable;
   one.is_busy = true;
   ++unanswered_;
   gateway_.submit_read({this, RequestId{conn}}, ClientRead{{}, ReachedQuery{}, consistency, {}, {}},
@@ -153,7 +149,7 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   // A node whose disk hangs holds back what it would send to the leader, for as long as that takes.
   if (!gateway_.vouches(now)) return refuse_all(conn, one, std::exchange(one.group, {}), kNoLeader);
   Task& first = one.group.front();
-  if (first.blocks() && !first.unit.waiter) first.unit.waiter = Waiter{holder_.id(now), ++last_ticket_};
+  if (!first.unit.waiter && takes_place(first)) first.unit.waiter = Waiter{holder_.id(now), ++last_ticket_};
   const Session& session = one.session;
   RedisOp commands{session.first_namespace, first.kind == TaskKind::kScript,
                    static_cast<uint8_t>(session.protocol)};
@@ -172,11 +168,26 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
     commands.allowance = allowance_for(words, bytes, one.short_entries, gateway_.store().version());
   if (commands.units.empty()) edits.ns = session.ns();
   WriteOp op = commands.units.empty() ? WriteOp(std::move(edits)) : WriteOp(std::move(commands));
+  if (first.is_staged) {
+    op = next_staged(one, std::get<RedisOp>(std::move(op)));
+    const auto* piece = std::get_if<StagePieceOp>(&op);
+    bytes = piece != nullptr ? piece->bytes.size() : bytes - first.unit.commands.size();
+  }
   // The answer may come at once.
   one.is_busy = true;
   ++unanswered_;
   gateway_.submit_counted({this, RequestId{conn}}, write_by(session.caller, std::move(op)),
                           session.caller.user, bytes, now);
+}
+
+WriteOp Server::next_staged(Conn& one, RedisOp&& commands) {
+  if (!one.pieces) {
+    one.pieces = std::make_unique<UnitPieces>(commands.application, gateway_.random_word() | 1U,
+                                              commands.units.front());
+  }
+  if (!one.pieces->is_done()) return one.pieces->next();
+  std::exchange(one.pieces, nullptr)->name_in(commands);
+  return std::move(commands);
 }
 
 void Server::answered(RequestId request, const Answer& answer, Now now) {
@@ -210,9 +221,21 @@ void Server::finish(RequestId request, const Answer& answer, Now now) {
 
 void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, const WriteResult& result,
                            Now now) {
+  // A piece has no effect by itself.
+  if (one.pieces && result.maybe_applied) return refuse_all(conn, one, group, kBusy);
   if (const std::string_view failure = failure_of(result); !failure.empty())
     return refuse_all(conn, one, group, failure);
   one.was_served = true;
+  Task& first = group.front();
+  // A transaction may be too much work although it is short.
+  const bool needs_steps = !result.units.empty() && result.units.front().is_too_much && !first.is_staged &&
+                           first.kind == TaskKind::kWrite && first.unit.is_transaction &&
+                           gateway_.store().version() >= protocol::kLongWrites;
+  if (one.pieces || needs_steps) {
+    first.is_staged = true;
+    one.group = std::move(group);
+    return begin_writes(conn, one, now);
+  }
   if (group.front().kind == TaskKind::kEdits) {
     std::span<const EditResult> results = result.edits;
     for (const Task& task : group) {
@@ -256,6 +279,7 @@ void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& 
   if (task.selects && result.reply.starts_with('*') && !result.reply.starts_with("*-"))
     one.session.database = *task.selects;
   count(one, task, reply_at, cost);
+  if (one.session.tracking.is_on()) tracker_.note_reply(one, task, result.footprint, now);
 }
 
 void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, const ReadResult& read,
@@ -264,8 +288,16 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
     return refuse_all(conn, one, group, *read.failure == ReadFailure::kBusy ? kBusy : kNoLeader);
   if (group.front().kind == TaskKind::kLocal) return run(conn, one, std::move(group.front()), true, now);
   one.was_served = true;
+  const std::string_view held = gateway_.store().kv().held_database_of(one.session.first_namespace);
+  if (!held.empty() && !MUTANT(kReadDuringLongWrite)) {
+    one.group = std::move(group);
+    one.is_busy = true;
+    ++unanswered_;
+    return gateway_.submit({this, RequestId{conn}}, after_long_write(read, held), now);
+  }
   // The token may have been revoked since the commands came. Each checks its own rights.
   if (!gateway_.confirm(one.session.caller, now)) return refuse_all(conn, one, group, kNoAuthentication);
+  if (group.front().kind == TaskKind::kWrite) return finish_poll(conn, one, std::move(group), now);
   const StateView& store = gateway_.store();
   Context context = context_of(one, now);
   context.now.lease_ms = read.lease_ms;
@@ -281,6 +313,7 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
     Task& task = group[done];
     if (task.words.empty()) {
       ++context.seed;
+      context.notes_reads = task.is_tracked;
       Ran ran = run_unit(keys, context, task.unit);
       work += ran.work;
       if (ran.scanned) cursors_.remember(std::move(*ran.scanned));
@@ -302,6 +335,7 @@ void Server::refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, 
   if (error == kNoLeader || error == kBusy || error == kOutdated) one.refusal = error;
   one.repeats_since = Instant::never();
   one.short_entries = 0;
+  one.pieces.reset();
   unblock(conn, one);
   // With these a worker announces itself. Other writes would count twice if the client repeated them.
   const bool is_start = !one.was_served && std::ranges::all_of(group, [](const Task& task) {

@@ -25,12 +25,15 @@
 #include "io/node/activity/activity.h"
 #include "io/node/clients/connection_table.h"
 #include "io/node/clients/turn.h"
+#include "io/node/gateway/change_follower.h"
 #include "io/node/gateway/gateway.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/ports.h"
 #include "io/services/redis/connection.h"
 #include "io/services/redis/holder.h"
+#include "io/services/redis/large_inputs.h"
 #include "io/services/redis/limits.h"
+#include "io/services/redis/tracker.h"
 
 namespace patronus::redis {
 
@@ -55,6 +58,9 @@ class Server final : public ClientServer, private Gateway::Codec {
   // Passes what an entry has published to this node's subscribers, as far as that fits into this turn.
   void announce(const std::vector<News>& all, Now now);
 
+  // The link to another node has ended.
+  void lost_link() { tracker_.lost_link(); }
+
   // Writes out the replies since the last flush, and begins what clients have sent meanwhile.
   void flush(Now now);
   // Accepts no more connections, and closes each one once its commands are answered, so that clients connect
@@ -73,16 +79,22 @@ class Server final : public ClientServer, private Gateway::Codec {
  private:
   using Conn = Connection;
   using KeyName = std::pair<std::string, std::string>;  // namespace and key
-  struct Interest {
-    std::map<ConnId, Index> watchers;    // and since when
-    std::map<uint64_t, ConnId> blocked;  // in the order of arrival
-
-    [[nodiscard]] bool empty() const { return watchers.empty() && blocked.empty(); }
-  };
   // An element waits for a client of another node.
   struct Stall {
     Instant until;
     Waiter first;
+  };
+  // Those of one group of a stream.
+  struct Consumers {
+    std::map<uint64_t, ConnId> blocked;  // in the order of arrival
+    std::optional<Stall> stall;
+  };
+  struct Interest {
+    std::map<ConnId, Index> watchers;    // and since when
+    std::map<uint64_t, ConnId> blocked;  // in the order of arrival
+    std::map<std::string, Consumers> groups;
+
+    [[nodiscard]] bool empty() const { return watchers.empty() && blocked.empty() && groups.empty(); }
   };
   // Of one application's subscribers.
   struct Listening {
@@ -137,7 +149,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   void read_task(ConnId conn, const Request& request, Conn& one, Task& task, Now now);
   std::optional<Task> next_task(ConnId conn, Conn& one, Now now);
   void make_unit(Conn& one, Task& task, Now now);
-  void make_transaction(Conn& one, Task& task, Now now);
+  void complete_transaction(Conn& one, Task& task, Now now);
+  void add_watched(Conn& one, Task& task);
   Context context_of(const Conn& one, Now now) const;
   // Unless it `may_wait`, a command about all nodes covers only this one.
   void answer_own(Conn& one, const NodeCommand& command, Words words, ReplyWriter out, bool may_wait,
@@ -156,7 +169,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   void join_application(Conn& one);
   // A known client's command will run in this database.
   void observe(Conn& one, const Task& task, Words words, int64_t database, Now now);
-  // Counts the command. Its reply begins at this position of the output.
+  // Counts the command. Its reply begins at this position of the output, and is removed if the client wants
+  // none.
   void count(Conn& one, const Task& task, size_t reply_at, const Cost& cost = {});
   void note_slow(const Conn& one, const Task& task, const activity::Served& served);
 
@@ -186,6 +200,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   void begin_group(ConnId conn, Conn& one, Task&& first, Now now);
   void begin_reads(ConnId conn, bool may_be_stale, Now now);
   void begin_writes(ConnId conn, Conn& one, Now now);
+  // The next entry of a staged task: a piece, or the one that runs it.
+  [[nodiscard]] WriteOp next_staged(Conn& one, RedisOp&& commands);
   // A connection has one group at a time, so its number is the ticket.
   void answered(RequestId request, const Answer& answer, Now now) override;
   bool is_abandoned(RequestId request) const override { return !conns_.contains(request.value); }
@@ -207,6 +223,16 @@ class Server final : public ClientServer, private Gateway::Codec {
   void wake_blocked(Now now);
   void offer(const KeyName& name, Now now);
   void try_again(ConnId conn, bool overtakes, Now now);
+
+  // consumers.cpp
+  // True if the client's group is a consumer's command that would change nothing in this node's state.
+  bool is_idle_poll(const Conn& one, Now now) const;
+  // This node has caught up. If the command would change something after all, it becomes a write.
+  void finish_poll(ConnId conn, Conn& one, std::vector<Task>&& group, Now now);
+  void enlist_consumer(ConnId conn, Conn& one);
+  void choose_consumers(const KeyName& name, const std::string& group, Consumers& waiting, size_t entries,
+                        std::vector<std::pair<ConnId, bool>>& chosen, Now now);
+  void offer_to_consumers(const KeyName& name, Now now);
 
   // channels.cpp
   void change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now);
@@ -237,6 +263,9 @@ class Server final : public ClientServer, private Gateway::Codec {
   void recount(Conn& one);
   // True if a pop is under way, or not delivered yet.
   bool has_pops() const;
+  // False while it must wait for other connections with large requests.
+  [[nodiscard]] bool has_turn_to_read(ConnId conn, Conn& one, Now now);
+  void touch_all(const std::vector<ConnId>& conns);
   void flush_one(ConnId conn, Now now);
 
   Options options_;
@@ -257,13 +286,14 @@ class Server final : public ClientServer, private Gateway::Codec {
   RoundRobin<ConnId> held_;
   TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;  // they count as unanswered
+  LargeInputs large_inputs_;
   bool is_draining_ = false;
 
   Failovers failovers_;
   Holder holder_;
   uint64_t last_ticket_ = 0;
   std::map<KeyName, Interest> interests_;
-  Index followed_;              // by follow_changes()
+  ChangeFollower followed_;
   std::set<KeyName> to_offer_;  // to those that are blocked
   std::map<KeyName, Stall> stalls_;
   std::set<std::pair<Instant, ConnId>> blocked_;            // by the end of their time
@@ -283,6 +313,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   std::map<std::string, std::map<NodeId, Tap>> taps_;  // by application, and by the node that asks
   size_t tapped_bytes_ = 0;
   Instant next_monitor_look_;
+
+  Tracker tracker_{gateway_, activity_.gatherer(), [this](Conn& one) { touch(one.place.conn, one); }};
 };
 
 }  // namespace patronus::redis

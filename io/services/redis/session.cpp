@@ -5,6 +5,7 @@
 
 #include "core/base/number_text.h"
 #include "core/state/redis/text.h"
+#include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/client_list.h"
 #include "io/services/redis/connection.h"
 #include "io/services/redis/limits.h"
@@ -26,6 +27,21 @@ void set_library(Session& session, std::string_view attribute, std::string_view 
   const size_t blank = std::min(session.library.find(' '), session.library.size());
   if (is_word(attribute, "lib-name")) session.library.replace(0, blank, given);
   if (is_word(attribute, "lib-ver")) session.library.replace(blank, std::string::npos, " " + given);
+}
+
+void set_replies(const Asked& asked) {
+  if (asked.words.size() != 3) return asked.out.error(wrong_word_count("client|reply"));
+  Replies& replies = asked.session.replies;
+  if (is_word(asked.words[2], "on")) {
+    replies = Replies::kOn;
+  } else if (is_word(asked.words[2], "off")) {
+    replies = Replies::kOff;
+  } else if (!is_word(asked.words[2], "skip")) {
+    return asked.out.error(kSyntaxError);
+  } else if (replies != Replies::kOff) {
+    replies = Replies::kSkipsTwo;  // this reply is the first
+  }
+  asked.out.ok();
 }
 
 std::optional<std::string> read_hello_options(const std::vector<std::string>& words, Greeting& greeting) {
@@ -58,6 +74,8 @@ void answer_client(const Asked& asked) {
                                      asked.server.gateway.meter()));
   if (is_word(what, "list")) return list_clients(asked);
   if (is_word(what, "kill")) return kill_clients(asked);
+  if (is_word(what, "reply")) return set_replies(asked);
+  if (answer_tracking(asked)) return;
   if (is_word(what, "getname") && count == 2)
     return session.name.empty() ? out.null() : out.text(session.name);
   if (is_word(what, "setname") && count == 3) {
@@ -83,7 +101,11 @@ std::optional<std::string> obstacle(const Gateway& gateway, const Session& sessi
   const Permission permission =
       gateway.authorize(session.caller, info.has(kWrites) ? Action::kWrite : Action::kRead,
                         redis_database(session.first_namespace, info.has(kShared) ? 0 : database));
-  if (permission == Permission::kGiven) return std::nullopt;
+  if (permission == Permission::kGiven) {
+    if (info.since <= version_of_reads(gateway.store().version())) return std::nullopt;
+    // This node may not have applied the upgrade yet.
+    return std::string(gateway.vouches(now) ? kNeedsUpgrade : kNoLeader);
+  }
   // There may be a grant that this node hasn't heard of.
   if (!gateway.vouches(now)) return std::string(kNoLeader);
   if (permission == Permission::kNeedsRole)

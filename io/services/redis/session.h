@@ -14,11 +14,15 @@
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/gateway.h"
 #include "io/services/redis/command_table.h"
+#include "io/services/redis/tracking.h"
 
 namespace patronus::redis {
 
 // Of database 0, for tokens that have no databases of their own.
 inline constexpr std::string_view kSharedNamespace = "redis";
+
+// CLIENT REPLY.
+enum class Replies : uint8_t { kOn, kOff, kSkipsTwo, kSkipsOne };
 
 struct Session {
   uint64_t id = 0;
@@ -30,6 +34,8 @@ struct Session {
   std::string name = {};     // CLIENT SETNAME
   std::string library = {};  // CLIENT SETINFO: its name, a blank, and its version
   std::string master = {};   // that it has asked a Sentinel for
+  Replies replies = Replies::kOn;
+  Tracking tracking = {};
 
   bool is_known() const { return !caller.user.empty(); }
   // The namespace of the keys that it uses.
@@ -70,6 +76,7 @@ inline constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
 struct Connection;
+class Tracker;
 
 // For the commands that a node answers by itself.
 struct ServerView {
@@ -84,6 +91,7 @@ struct ServerView {
   // The reports of all nodes about the caller's application. If it returns null, the command must return
   // without a reply: it has got an error, or is called again when the reports are there.
   std::function<const activity::Gathered*(activity::Query&&)> ask_nodes;
+  Tracker& tracker;
 };
 
 // Replies with an error and returns true if the caller may not write its database 0.

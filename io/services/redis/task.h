@@ -35,9 +35,12 @@ struct Task {
   std::vector<Write> edits = {};        // for each command of the unit
   std::optional<int64_t> selects = {};  // the database after a transaction
   size_t bytes = 0;
-  size_t word_count = 0;  // of the unit
-  size_t sent_bytes = 0;  // of its own words
-  Instant began = {};     // when it was read
+  size_t word_count = 0;    // of the unit
+  size_t sent_bytes = 0;    // of its own words
+  Instant began = {};       // when it was read
+  bool is_staged = false;   // it gets into the log in pieces (core/state/long_writes)
+  bool needs_node = false;  // its transaction has commands that the node must answer or complete
+  bool is_tracked = false;  // its client caches what it reads
 
   [[nodiscard]] static Task failed(const CommandInfo* info, std::string_view error) {
     return {.info = info, .error = std::string(error)};

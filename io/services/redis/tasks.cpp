@@ -28,8 +28,14 @@ bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
 }
 
 std::string too_large() {
-  return "ERR a command has at most " + std::to_string(limits::kRedisCommandBytesMax) + " bytes and " +
+  return "ERR a command has at most " + std::to_string(limits::kRedisRequestBytesMax) + " bytes and " +
          std::to_string(limits::kRedisWordsMax) + " words; this one was ignored";
+}
+
+std::string too_large_for_an_entry(const Task& task) {
+  return "ERR a command has at most " + std::to_string(limits::kRedisCommandBytesMax) + " bytes " +
+         (task.blocks() ? "if it blocks" : "until the upgrade of all nodes is finished") +
+         "; this one was ignored";
 }
 
 }  // namespace
@@ -99,7 +105,14 @@ void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& tas
   for (const std::string_view word : request.words) sent_bytes += word.size();
   understand(request, one, task, now);
   one.transaction.take(task);
-  if (task.unit.is_transaction) make_transaction(one, task, now);
+  Tracking& tracking = one.session.tracking;
+  const bool was_tracked = tracking.covers_next_read();
+  // This runs the transaction's CLIENT commands.
+  if (task.needs_node) complete_transaction(one, task, now);
+  if (task.unit.is_transaction) add_watched(one, task);
+  task.is_tracked = was_tracked || tracking.covers_next_read();
+  if (tracking.has_caching && !one.transaction.is_open())
+    tracking.has_caching = task.info != nullptr && task.info->name == "client";
   if (task.is(Handling::kExec) || task.is(Handling::kDiscard)) unwatch(conn, one);
   if (task.kind != TaskKind::kLocal) make_unit(one, task, now);
   if (const Words unpacked = std::exchange(task.read, {}); !unpacked.empty()) {
@@ -113,14 +126,13 @@ void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& tas
 }
 
 // The node answers its own commands at once, so the unit has only their replies.
-void Server::make_transaction(Conn& one, Task& task, Now now) {
+void Server::complete_transaction(Conn& one, Task& task, Now now) {
   std::string packed;
   size_t looks = 0;
   int64_t database = one.session.database;
   Unpacker commands(task.unit.commands.view());
-  for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisCommandBytesMax;
+  for (Words words = commands.next(); !words.empty() && packed.size() <= limits::kRedisRequestBytesMax;
        words = commands.next()) {
-    task.word_count += words.size();
     if (const NodeCommand* own = find_node_command(words[0])) {
       std::string reply;
       answer_own(one, *own, words, {reply, one.session.protocol}, false, now);
@@ -134,6 +146,9 @@ void Server::make_transaction(Conn& one, Task& task, Now now) {
     }
   }
   task.unit.commands = Blob(std::move(packed));
+}
+
+void Server::add_watched(Conn& one, Task& task) {
   task.unit.watched = one.watched;
   follow_changes();
   if (!one.is_watch_broken) return;
@@ -162,9 +177,18 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
   task.read = {};
   task.unit.database = static_cast<uint8_t>(one.session.database);
   task.bytes = task.unit.bytes();
-  if (task.unit.commands.size() > limits::kRedisCommandBytesMax ||
-      task.bytes > limits::kRedisCommandBytesMax + limits::kRedisInputEnough) {
+  const size_t own_bytes = task.unit.commands.size();
+  const bool is_logged = task.kind != TaskKind::kRead;
+  const bool may_be_staged = is_logged && !task.blocks() && store.version() >= protocol::kLongWrites;
+  const bool fits_entry = own_bytes <= limits::kRedisCommandBytesMax &&
+                          task.bytes <= limits::kRedisCommandBytesMax + limits::kRedisInputEnough;
+  task.is_staged = may_be_staged && own_bytes > 0 &&
+                   (!fits_entry || UnitPieces::are_needed(own_bytes) ||
+                    (task.kind == TaskKind::kWrite && task.word_count > limits::kRedisWordsAtOnce));
+  if (own_bytes > limits::kRedisRequestBytesMax || task.bytes - own_bytes > limits::kRedisCommandBytesMax) {
     task.fail(too_large());
+  } else if (is_logged && !fits_entry && !task.is_staged) {
+    task.fail(too_large_for_an_entry(task));
   } else if (store.version() >= protocol::kCollections || (task.kind == TaskKind::kRead && !task.blocks())) {
     return;
   } else if (!gateway_.vouches(now)) {
@@ -210,7 +234,8 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
                         gateway_.vouches(now) && !gateway_.is_draining(),
                         now,
                         one,
-                        ask};
+                        ask,
+                        tracker_};
   command.answer({words, one.session, view, out});
 }
 
@@ -236,6 +261,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     unwatch(conn, one);
     end_subscriptions(conn, one, now);
     one.transaction = {};
+    tracker_.reset(one, now);
     log_out(one);
     one.session = {.id = one.session.id};
     out.simple("RESET");

@@ -39,6 +39,8 @@ void Transaction::take(Task& task) {
     task.kind = kind_of(ended.flags_ | kReads);
     task.unit = {.commands = Blob(std::move(ended.commands_)), .is_transaction = true};
     task.selects = ended.database_;
+    task.word_count = ended.word_count_;
+    task.needs_node = ended.needs_node_;
   }
 }
 
@@ -48,14 +50,16 @@ void Transaction::queue(Task& task) {
   if (task.own != nullptr && task.own->answer == nullptr && !task.is(Handling::kUnwatch))
     task.error = "ERR Command not allowed inside a transaction";
   if (task.error.empty() && !is_broken_) pack(commands_, task.read);
-  if (commands_.size() > limits::kRedisCommandBytesMax)
-    task.error = "ERR a transaction has at most " + std::to_string(limits::kRedisCommandBytesMax) + " bytes";
+  if (commands_.size() > limits::kRedisRequestBytesMax)
+    task.error = "ERR a transaction has at most " + std::to_string(limits::kRedisRequestBytesMax) + " bytes";
   if (!task.error.empty()) {
     is_broken_ = true;
     commands_ = {};
     return task.fail(task.error);
   }
   ++queued_;
+  word_count_ += task.read.size();
+  needs_node_ = needs_node_ || task.own != nullptr || task.lists();
   flags_ |= task.info->flags;
   if (const std::optional<int64_t> selected = selected_by(task.read)) database_ = selected;
   reply_with(task, "QUEUED");

@@ -32,6 +32,8 @@ class Transaction {
   bool is_broken_ = false;  // a command was refused
   std::string commands_;    // packed
   int64_t queued_ = 0;
+  size_t word_count_ = 0;
+  bool needs_node_ = false;
   uint8_t flags_ = 0;  // of all of them
   std::optional<int64_t> database_;
 };

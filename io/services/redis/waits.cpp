@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/state/redis/holdings.h"
+#include "io/services/redis/consumers.h"
 #include "io/services/redis/server.h"
 
 namespace patronus::redis {
@@ -59,14 +60,19 @@ void Server::block(ConnId conn, Conn& one, Task&& task, const UnitResult& result
                    result.reply,
                    waiter ? waiter->ticket : ++last_ticket_};
     blocked_.emplace(one.blocked->until, conn);
-    for (const std::string& key : wait.keys) interests_[{ns, key}].blocked.emplace(one.blocked->ticket, conn);
-    // A reader holds nothing, but must learn when this node is cut off.
-    (void)holder_.id(now);
+    if (reads_group(one.blocked->task)) {
+      enlist_consumer(conn, one);
+    } else {
+      for (const std::string& key : wait.keys)
+        interests_[{ns, key}].blocked.emplace(one.blocked->ticket, conn);
+      // A reader holds nothing, but must learn when this node is cut off.
+      (void)holder_.id(now);
+    }
   }
   if (now.mono >= one.blocked->until) return give_up(conn, one);
   // Entries after that of the pop may be applied already.
-  if (!waiter) return;
-  for (const std::string& key : wait.keys) to_offer_.emplace(ns, key);
+  if (!waiter && !one.blocked->group) return;
+  for (const std::string& key : one.blocked->keys) to_offer_.emplace(ns, key);
 }
 
 void Server::unblock(ConnId conn, Conn& one) {
@@ -78,6 +84,12 @@ void Server::unblock(ConnId conn, Conn& one) {
     const auto interest = interests_.find(name);
     if (interest == interests_.end()) continue;  // the command has named the key twice
     interest->second.blocked.erase(one.blocked->ticket);
+    auto& groups = interest->second.groups;
+    if (const auto group = one.blocked->group ? groups.find(*one.blocked->group) : groups.end();
+        group != groups.end()) {
+      group->second.blocked.erase(one.blocked->ticket);
+      if (group->second.blocked.empty()) groups.erase(group);
+    }
     if (interest->second.empty()) interests_.erase(interest);
   }
   one.blocked.reset();
@@ -96,25 +108,26 @@ void Server::give_up(ConnId conn, Conn& one) {
 // again, which the client may have read in between.
 void Server::follow_changes() {
   const StateView& store = gateway_.store();
-  const Index before = std::exchange(followed_, store.applied());
-  if (before == followed_ || interests_.empty()) return;
-  std::set<std::string> spaces;
-  const bool is_known =
-      store.change_log().for_each_changed(before, [&](std::string_view ns) { spaces.emplace(ns); });
-  for (auto at = interests_.begin(); !is_known && at != interests_.end(); ++at) to_offer_.insert(at->first);
-  for (const std::string& ns : spaces) {
+  if (interests_.empty()) followed_.skip(store);
+  if (followed_.seen() == store.applied()) return;
+  const ChangeFollower::Found found = followed_.look(store);
+  for (auto at = interests_.begin(); !found.is_known && at != interests_.end(); ++at)
+    to_offer_.insert(at->first);
+  for (const auto& [ns, before] : found.changed) {
     KeyName name(ns, "");
     auto at = interests_.lower_bound(name);
     if (at == interests_.end() || at->first.first != ns) continue;
     const ChangeList changes = store.change_log().of(ns);
     for (; changes.compacted() > before && at != interests_.end() && at->first.first == ns; ++at) {
-      if (store.get(ns, at->first.second).value_or(KeyView{}).mod_revision > before)
-        to_offer_.insert(at->first);
+      const std::optional<KeyView> key = store.get(ns, at->first.second);
+      if (key ? key->mod_revision > before : !at->second.groups.empty()) to_offer_.insert(at->first);
     }
     for (auto change = changes.after(before); change != changes.end(); ++change) {
       name.second = change->key();
-      const auto interest = change->after ? interests_.find(name) : interests_.end();
+      const auto interest = interests_.find(name);
       if (interest == interests_.end()) continue;
+      if (!interest->second.groups.empty()) to_offer_.insert(name);
+      if (!change->after) continue;
       if (!interest->second.blocked.empty()) to_offer_.insert(name);
       for (const auto& [conn, since] : interest->second.watchers) {
         if (change->revision > since) conns_.at(conn)->is_watch_broken = true;
@@ -136,7 +149,10 @@ void Server::wake_blocked(Now now) {
   for (const auto& [name, stall] : stalls_) {
     if (stall.until <= now.mono) to_offer_.insert(name);
   }
-  for (const KeyName& name : std::exchange(to_offer_, {})) offer(name, now);
+  for (const KeyName& name : std::exchange(to_offer_, {})) {
+    offer(name, now);
+    offer_to_consumers(name, now);
+  }
 }
 
 void Server::offer(const KeyName& name, Now now) {
@@ -174,7 +190,7 @@ void Server::try_again(ConnId conn, bool overtakes, Now now) {
   Conn& one = *conns_.at(conn);
   Task& task = one.group.emplace_back(one.blocked->task);
   if (task.unit.waiter) task.unit.waiter->overtakes = overtakes;
-  task.unit.waiter ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
+  task.kind == TaskKind::kWrite ? begin_writes(conn, one, now) : begin_reads(conn, true, now);
   touch(conn, one);
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "io/contract/sdwan/alarms.h"
+#include "io/contract/sdwan/maintenance_windows.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
@@ -12,6 +13,7 @@
 #include "io/services/sdwan/network_metrics.h"
 #include "io/services/sdwan/probes/alarms.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/routing_alarms.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {
@@ -21,11 +23,14 @@ sdwan::Alarms present_alarms(const SdwanService& node, Now now,
                              const sdwan::AlarmChoice& is_wanted = nullptr) {
   const Tables& tables = node.state.tables();
   if (tables.sites().empty()) return {};
-  node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kCopiedRowWork);
+  node.gateway.meter().add((network_rows(tables) + 4 * tables.pair_count()) * limits::kCopiedRowWork);
+  auto& [version, overlaps] = node.overlaps;
+  if (version != tables.version()) overlaps = sdwan::find_overlaps(tables, node.gateway.meter());
+  version = tables.version();
   const NodeId leader = node.control.leader_id();
   const bool is_cut_off = node.is_cut_off(leader, now);
   return sdwan::find_alarms(tables, node.cluster_stamp(now).wall_ms, is_cut_off ? leader : NodeId(),
-                            is_wanted);
+                            is_wanted, sdwan::routing_alarms(tables, node.cluster_stamp(now), overlaps));
 }
 
 // A site or line that keeps failing has its alarm also while it answers.
@@ -37,7 +42,8 @@ sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
     const bool is_line = event.code == "line_down";
     if (event.flaps == 0 || event.in_maintenance || (!is_line && event.code != "site_down")) continue;
     const Site* site = node.state.tables().site(event.subject.id);
-    if (site == nullptr || site->fields.details.is_in_maintenance(node.cluster_stamp(now).wall_ms)) continue;
+    if (site == nullptr || sdwan::is_in_maintenance(site->fields.details, node.cluster_stamp(now).wall_ms))
+      continue;
     const std::vector<SiteEndpoint>& lines = site->fields.endpoints;
     const auto is_meant = [&](const SiteEndpoint& line) {
       return !is_line || line.address == event.subject.endpoint;
@@ -86,14 +92,24 @@ contract::AlarmView alarm_view(const sdwan::Alarm& alarm) {
   return view;
 }
 
+// With as many alarms as a request may ask for.
+const contract::AlarmList& alarm_list(const SdwanService& node, Now now) {
+  return node.alarms.get(now.mono, network_rows(node.state.tables()), [&] {
+    const sdwan::Alarms alarms = current_alarms(node, now);
+    contract::AlarmList list{.total = alarms.all.size(), .sites_in_maintenance = alarms.sites_in_maintenance};
+    for (size_t i = 0; i < std::min(alarms.all.size(), limits::kListItemsMax); ++i)
+      list.items.push_back(alarm_view(alarms.all[i]));
+    return list;
+  });
+}
+
 Step list_alarms(SdwanService& node, Call& call, Now now) {
   Problem problem;
   const std::optional<PageWanted> page = page_wanted(call.request, problem);
   if (!page) return problem;
-  const sdwan::Alarms alarms = current_alarms(node, now);
-  contract::AlarmList list{.total = alarms.all.size(), .sites_in_maintenance = alarms.sites_in_maintenance};
-  for (size_t i = 0; i < std::min(alarms.all.size(), page->limit); ++i)
-    list.items.push_back(alarm_view(alarms.all[i]));
+  contract::AlarmList list = alarm_list(node, now);
+  node.gateway.meter().add(list.items.size() * limits::kCopiedRowWork);
+  list.items.resize(std::min(list.items.size(), page->limit));
   return respond_with(list);
 }
 
@@ -113,7 +129,7 @@ const Operation kAlarmOperations[] = {
 }  // namespace
 
 std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now) {
-  const std::vector<sdwan::Alarm> alarms = current_alarms(node, now).all;
+  const contract::AlarmList& alarms = alarm_list(node, now);
   std::vector<findings::Finding> found;
   const auto has_result = [](const auto& path) { return path.second.has_value(); };
   if (node.settings.values().probe_interval == Duration{0} &&
@@ -122,13 +138,13 @@ std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now)
                      "probe_interval is 0, so sites and paths show their last results, however old those are",
                      "give it a time such as 1s to measure them again", "", false, "warning"});
   }
-  for (const sdwan::Alarm& alarm : alarms) {
+  for (const contract::AlarmView& alarm : alarms.items) {
     findings::Finding& one = found.emplace_back();
-    one.alarm = alarm.severity();
+    one.alarm = alarm.severity;
     if (found.size() > limits::kAlarmFindingsMax) {
       one.code = "more_alarms";
       one.text =
-          "alarms that are not listed here: " + std::to_string(alarms.size() - limits::kAlarmFindingsMax);
+          "alarms that are not listed here: " + std::to_string(alarms.total - limits::kAlarmFindingsMax);
       one.remedy = "`patronusctl alarm list` shows them";
       break;
     }
@@ -142,7 +158,7 @@ std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now)
 events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds& subjects, Now now) {
   size_t others = 0;
   sdwan::Alarms alarms = present_alarms(node, now, [&](const sdwan::Alarm& alarm) {
-    if (alarm.code == "sites_never_seen") return true;
+    if (alarm.code == "sites_never_seen" || (alarm.site == nullptr && alarm.policies.empty())) return true;
     return subjects.contains(alarm.site != nullptr ? alarm.site->id : alarm.policies.front()->id) ||
            others++ <= limits::kOpenEventsMax;
   });
@@ -168,7 +184,8 @@ events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds&
 const std::string& network_metrics(SdwanService& node, Now now) {
   auto& [text, until] = node.network_metrics;
   if (now.mono < until) return text;
-  until = now.mono + std::chrono::seconds(1);
+  until = now.mono + std::max<Duration>(std::chrono::seconds(1),
+                                        Overview<std::string>::life(network_rows(node.state.tables())));
   text =
       render_network_metrics(node.state.tables(), current_alarms(node, now), node.cluster_stamp(now).wall_ms);
   return text;

@@ -17,7 +17,8 @@ namespace patronus::api {
 [[nodiscard]] events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds& subjects,
                                            Now now);
 
-// The metrics of sites, paths, policies and alarms. Anybody may ask, so they are made at most once a second.
+// The metrics of sites, paths, policies and alarms. Anybody may ask, so they are made at most once a second,
+// and less often for a large network.
 [[nodiscard]] const std::string& network_metrics(SdwanService& node, Now now);
 
 }  // namespace patronus::api

@@ -7,6 +7,7 @@
 #include "io/base/json/json.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
+#include "io/protocols/sheets/xlsx/workbook.h"
 
 namespace patronus::api {
 namespace {
@@ -72,21 +73,28 @@ std::optional<int64_t> SheetErrors::number(const sheets::SheetRow& row, size_t c
 }
 
 void read_file(std::string_view bytes, const FileForm& form, std::vector<json::FieldError>& errors,
-               std::vector<std::string>& notes) {
-  const std::variant<sheets::FileText, sheets::Fault> decoded = sheets::text_of_file(bytes);
-  if (const auto* fault = std::get_if<sheets::Fault>(&decoded))
-    return errors.push_back(error_of_file(*fault));
-  const auto& file = std::get<sheets::FileText>(decoded);
-  const std::string_view text = trimmed(file.text);
-  // A title of a sheet may begin with '[' too.
-  const std::string_view in_list = text.starts_with('[') ? trimmed(text.substr(1)) : text;
-  if (in_list.starts_with('{') || in_list == "]") return read_json_file(file.text, form, errors);
-  std::variant<sheets::Sheet, sheets::Fault> read = sheets::read_sheet(file, form.columns, form.rows_max);
+               std::vector<std::string>& notes, const FileOptions& options) {
+  std::variant<sheets::Sheet, sheets::Fault> read;
+  if (sheets::may_be_workbook(bytes)) {
+    WorkMeter unused;
+    read = sheets::read_workbook(bytes, options.sheet, form.columns, form.rows_max,
+                                 options.meter != nullptr ? *options.meter : unused);
+  } else {
+    const std::variant<sheets::FileText, sheets::Fault> decoded = sheets::text_of_file(bytes);
+    if (const auto* fault = std::get_if<sheets::Fault>(&decoded))
+      return errors.push_back(error_of_file(*fault));
+    const auto& file = std::get<sheets::FileText>(decoded);
+    const std::string_view text = trimmed(file.text);
+    // A title of a sheet may begin with '[' too.
+    const std::string_view in_list = text.starts_with('[') ? trimmed(text.substr(1)) : text;
+    if (in_list.starts_with('{') || in_list == "]") return read_json_file(file.text, form, errors);
+    read = sheets::read_sheet(file, form.columns, form.rows_max);
+  }
   if (const auto* fault = std::get_if<sheets::Fault>(&read)) return errors.push_back(error_of_file(*fault));
   auto& sheet = std::get<sheets::Sheet>(read);
   SheetErrors found(form.columns, errors);
   form.read_rows(sheet, found);
-  notes = std::move(sheet.notes);
+  notes.insert(notes.begin(), sheet.notes.begin(), sheet.notes.end());
 }
 
 }  // namespace patronus::api

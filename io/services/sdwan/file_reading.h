@@ -14,6 +14,7 @@
 #include "io/base/json/fields.h"
 #include "io/protocols/sheets/cells.h"
 #include "io/protocols/sheets/sheet.h"
+#include "io/services/sdwan/table_files.h"
 
 namespace patronus::api {
 
@@ -52,7 +53,7 @@ struct FileForm {
 };
 // Calls read_item() or read_rows().
 void read_file(std::string_view bytes, const FileForm& form, std::vector<json::FieldError>& errors,
-               std::vector<std::string>& notes);
+               std::vector<std::string>& notes, const FileOptions& options);
 
 template <typename Rows>
 [[nodiscard]] auto sorted_by_name(const Rows& rows) {

@@ -3,8 +3,10 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <unordered_map>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "core/base/archive.h"
@@ -12,9 +14,11 @@
 #include "core/state/tables/table_changes.h"
 #include "io/base/unicode.h"
 #include "io/contract/sdwan/files.h"
+#include "io/contract/sdwan/site_texts.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/auth/refresh_token.h"
+#include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
 #include "io/services/sdwan/table_files.h"
@@ -34,7 +38,8 @@ std::vector<std::string> differing(std::initializer_list<std::pair<std::string_v
 }
 
 std::vector<std::string> changed_fields(const SiteContent& a, const SiteContent& b) {
-  return differing({{"endpoints", a.endpoints == b.endpoints},
+  return differing({{"endpoints", a.endpoints == b.endpoints && a.details.exits == b.details.exits},
+                    {"networks", a.details.networks == b.details.networks},
                     {"tags", a.details.tags == b.details.tags},
                     {"coordinates", a.details.coordinates == b.details.coordinates}});
 }
@@ -46,18 +51,34 @@ std::vector<std::string> changed_fields(const PolicyFields& a, const PolicyField
                     {"prefer", a.prefer == b.prefer},
                     {"max_latency_ms", a.max_latency_us == b.max_latency_us},
                     {"max_jitter_ms", a.max_jitter_us == b.max_jitter_us},
-                    {"max_packet_loss_pct", a.max_loss_ppm == b.max_loss_ppm}});
+                    {"max_packet_loss_pct", a.max_loss_ppm == b.max_loss_ppm},
+                    {"source_tag", a.source_tag == b.source_tag},
+                    {"networks", a.networks == b.networks},
+                    {"priority", a.priority == b.priority}});
 }
 
-bool removes_something(const SiteContent& a, const SiteContent& b) {
-  return std::ranges::any_of(a.endpoints, [&](const SiteEndpoint& line) {
-    return std::ranges::count(b.endpoints, line.address, &SiteEndpoint::address) == 0;
-  });
+bool removes_something(const Tables& tables, const SiteContent& a, const SiteContent& b) {
+  const auto loses_line = [&](const SiteEndpoint& line) {
+    const LineExit& had = a.details.exit_of(line.address);
+    const LineExit& has = b.details.exit_of(line.address);
+    return std::ranges::count(b.endpoints, line.address, &SiteEndpoint::address) == 0 ||
+           (!had.gateway.empty() && has.gateway.empty()) || (!had.interface.empty() && has.interface.empty());
+  };
+  const auto loses_network = [&](const Network& one) {
+    return std::ranges::count(b.details.networks, one) == 0;
+  };
+  const auto loses_policy = [&](const std::string& tag) {
+    return std::ranges::count(b.details.tags, tag) == 0 && !tables.index().policies_from(tag).empty();
+  };
+  return std::ranges::any_of(a.endpoints, loses_line) ||
+         std::ranges::any_of(a.details.networks, loses_network) ||
+         std::ranges::any_of(a.details.tags, loses_policy);
 }
 
-bool removes_something(const PolicyFields& a, const PolicyFields& b) {
+bool removes_something(const Tables&, const PolicyFields& a, const PolicyFields& b) {
   return (a.max_latency_us && !b.max_latency_us) || (a.max_jitter_us && !b.max_jitter_us) ||
-         (a.max_loss_ppm && !b.max_loss_ppm);
+         (a.max_loss_ppm && !b.max_loss_ppm) || (!a.networks.empty() && b.networks.empty()) ||
+         (a.priority != 0 && b.priority == 0);
 }
 
 // `report` counts all rows as unchanged.
@@ -123,6 +144,14 @@ std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
           std::to_string(bytes / kImportOpBytesMax + 1) + " parts");
 }
 
+template <typename Op>
+protocol::Version version_needed_by(const Op& op) {
+  std::string bytes;
+  OutputArchive archive{Writer(bytes), protocol::kNewest};
+  archive(op);
+  return archive.needed();
+}
+
 template <typename Op, typename Rows>
 Step import_file(SdwanService& node, const Call& call, const std::string& what, const Rows& present,
                  TableFile<Op> file) {
@@ -130,13 +159,19 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
   const std::optional<bool> is_dry_run = flag(call.request, "dry_run", problem);
   if (!is_dry_run) return problem;
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
-  if (node.state.version() < protocol::kSiteDetails) return upgrade_pending();
+  const protocol::Version version = node.state.version();
+  if (version < protocol::kNewest && version < version_needed_by(file.op)) return upgrade_pending();
   file.op.id = auth::new_id(node.crypto);
   auto plan = node.state.tables().plan(file.op);
+  if (plan.outcome == Outcome::kLimitReached)
+    return limit_problem(plan.limit, node.state.tables().limits_in_force());
   if (plan.outcome != Outcome::kOk) return table_problem(what, refused(plan.outcome));
+  if constexpr (std::is_same_v<Op, ImportPoliciesOp>) {
+    if (std::optional<Problem> overlap = overlap_problem(node, plan)) return std::move(*overlap);
+  }
   note_similar_names(present, plan, file.notes);
-  const auto harmless = std::ranges::stable_partition(plan.steps, [](const auto& step) {
-    return step.before != nullptr && removes_something(step.before->fields, step.fields);
+  const auto harmless = std::ranges::stable_partition(plan.steps, [&](const auto& step) {
+    return step.before != nullptr && removes_something(node.state.tables(), step.before->fields, step.fields);
   });
   contract::TableImport report{.dry_run = *is_dry_run,
                                .unchanged = file.op.rows.size(),
@@ -155,26 +190,55 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
                    });
 }
 
-Step import_sites(SdwanService& node, Call& call, Now) {
-  const Tables& tables = node.state.tables();
-  TableFile<ImportSitesOp> file = read_sites_file(call.request.body);
-  for (ImportedSite& site : file.op.rows) {
-    const Site* before = tables.site_by_name(site.name());
-    for (const json::FieldError& error : fit_to_cluster(site.fields, before, node.state.version()))
-      file.errors.push_back({"site '" + site.name() + "', address:", error.reason});
-    for (const SiteEndpoint& line : site.fields.endpoints) {
-      if (line.has_cost() || !is_free(before, line.address)) continue;
-      if (file.notes.size() < limits::kImportItemsShown)
-        file.notes.push_back("the line " + line.address + " of '" + site.name() +
-                             "' has no cost in the file, and keeps the cost 0");
-    }
+FileOptions file_options(SdwanService& node, const Call& call) {
+  const std::string* sheet = call.request.param("sheet");
+  return {&node.state.meter(), sheet == nullptr ? std::string_view() : *sheet};
+}
+
+// Checks a site of a file against the site that it would change, which may be null.
+void compare_with_state(ImportedSite& site, const Site* before, protocol::Version version,
+                        TableFile<ImportSitesOp>& file) {
+  const std::string place = "site '" + site.name() + "', address:";
+  for (const json::FieldError& error : fit_to_cluster(site, before, version))
+    file.errors.push_back({place, error.reason});
+  if (before == nullptr) return;
+  size_t lines = before->fields.endpoints.size();
+  for (const SiteEndpoint& line : site.fields.endpoints) {
+    if (std::ranges::count(before->fields.endpoints, line.address, &SiteEndpoint::address) == 0) ++lines;
+    if (!line.has_cost() && is_free(before, line.address) && file.notes.size() < limits::kImportItemsShown)
+      file.notes.push_back("the line " + line.address + " of '" + site.name() +
+                           "' has no cost in the file, and keeps the cost 0");
   }
+  if (file.op.adds_lines && lines > limits::kSiteEndpointsMax) {
+    file.errors.push_back({place, "the site would have " + std::to_string(lines) +
+                                      " endpoints, but may have " +
+                                      std::to_string(limits::kSiteEndpointsMax)});
+  }
+}
+
+Step import_sites(SdwanService& node, Call& call, Now) {
+  FileOptions options = file_options(node, call);
+  Problem problem;
+  const std::optional<bool> adds_lines = flag(call.request, "add", problem);
+  if (!adds_lines) return problem;
+  options.adds_lines = *adds_lines;
+  if (const std::string* text = call.request.param("default_port")) {
+    const typed::Read<uint16_t> port = typed::port_in(*text);
+    if (const auto* mistake = std::get_if<typed::Mistake>(&port))
+      return Problem::bad_request("bad_parameter", "default_port: " + mistake->reason);
+    options.default_port = std::get<uint16_t>(port);
+  }
+  const Tables& tables = node.state.tables();
+  TableFile<ImportSitesOp> file = read_sites_file(call.request.body, options);
+  for (ImportedSite& site : file.op.rows)
+    compare_with_state(site, tables.site_by_name(site.name()), node.state.version(), file);
   return import_file(node, call, "site", tables.sites(), std::move(file));
 }
 
 Step import_policies(SdwanService& node, Call& call, Now) {
   const Tables& tables = node.state.tables();
-  return import_file(node, call, "policy", tables.policies(), read_policies_file(call.request.body, tables));
+  return import_file(node, call, "policy", tables.policies(),
+                     read_policies_file(call.request.body, tables, file_options(node, call)));
 }
 
 Step export_response(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
@@ -194,9 +258,14 @@ Step export_response(SdwanService& node, const http::Request& request, const Rea
 }
 
 constexpr Parameter kFileFormat{"format", one_of("json csv"), "By default json."};
+constexpr Parameter kSheetName{"sheet", kText, "Of a workbook. By default the sheet whose header fits best."};
+constexpr Parameter kAddsLines{
+    "add", kFlag, "1: sites keep the lines that the file doesn't name, and empty cells remove nothing."};
+constexpr Parameter kDefaultPort{"default_port", integer(1, UINT16_MAX), "For addresses that have no port."};
 constexpr Content kTableFile{.schema = kAnything, .media_type = "*/*", .is_file = true};
 constexpr std::string_view kAboutImports =
-    "The body is CSV or JSON, as the export writes it or a spreadsheet saves it. Rows are matched by name; "
+    "The body is CSV, JSON or an .xlsx workbook, as the export writes it or a spreadsheet saves it. Rows are "
+    "matched by name; "
     "others stay, and so does what a missing column would say. All rows are imported or none: 422 lists the "
     "errors by row and column.";
 const Operation kSiteImport{.route = contract::kImportSites,
@@ -206,7 +275,7 @@ const Operation kSiteImport{.route = contract::kImportSites,
                             .need = Need::kOperator,
                             .freshness = Freshness::kCaughtUp,
                             .writes = true,
-                            .query = {kDryRun, kRedirect},
+                            .query = {kDryRun, kSheetName, kAddsLines, kDefaultPort, kRedirect},
                             .headers = {kIdempotencyKey},
                             .body = kTableFile,
                             .results = {{200, "What was done."}},
@@ -224,8 +293,19 @@ const Operation kSiteExport{.route = contract::kExportSites,
 const Operation kImportOperations[] = {
     kSiteImport,
     kSiteExport,
-    like(kSiteImport, contract::kImportPolicies, "importPolicies", "Creates and changes policies from a file",
-         import_policies),
+    {.route = contract::kImportPolicies,
+     .id = "importPolicies",
+     .summary = "Creates and changes policies from a file",
+     .description = kAboutImports,
+     .need = Need::kOperator,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .query = {kDryRun, kSheetName, kRedirect},
+     .headers = {kIdempotencyKey},
+     .body = kTableFile,
+     .results = {{200, "What was done."}},
+     .errors = {409, 422},
+     .handler = import_policies},
     like(kSiteExport, contract::kExportPolicies, "exportPolicies", "All policies as a file",
          reading(Consistency::kLinearizable, export_response)),
 };

@@ -7,12 +7,16 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/state/tables/path_selection.h"
+#include "io/contract/sdwan/maintenance_windows.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/reasons.h"
 #include "io/services/sdwan/probes/site_health.h"
 
 namespace patronus {
@@ -58,7 +62,7 @@ class NetworkMetrics {
             static_cast<double>(health.reachable));
       }
       add("patronus_site_in_maintenance", "1 during the site's maintenance window", labels,
-          site.fields.details.is_in_maintenance(now_wall_ms_) ? 1 : 0);
+          sdwan::is_in_maintenance(site.fields.details, now_wall_ms_) ? 1 : 0);
     }
   }
 
@@ -72,27 +76,46 @@ class NetworkMetrics {
   }
 
   void add_policies() {
-    const auto has_problem = [&](const auto& row) {
-      return survey_paths(tables_, row.second).compliance == Compliance::kOutside;
-    };
+    const auto has_problem = [&](const auto& row) { return totals_of(row.second).outside > 0; };
     for (const auto* row : chosen("policies", tables_.policies(), has_problem)) {
       const Labels labels{{"policy", row->second.fields.name}};
-      const Compliance compliance = survey_paths(tables_, row->second).compliance;
-      if (compliance != Compliance::kUnmeasured) {
+      const PolicyTotals totals = totals_of(row->second);
+      if (totals.within + totals.outside > 0) {
         add("patronus_policy_within_limits",
             "1 if the policy has a usable path; missing while it isn't measured", labels,
-            compliance == Compliance::kWithin ? 1 : 0);
+            totals.outside == 0 ? 1 : 0);
       }
-      if (const Selection* selection = tables_.selection(row->first)) {
+      if (totals.switches)
         add("patronus_policy_switches_total", "Changes of the policy's path", labels,
-            static_cast<double>(selection->switch_count));
-      }
+            static_cast<double>(*totals.switches));
+      if (row->second.fields.source_tag.empty()) continue;
+      add("patronus_policy_pairs_outside_limits", "Pairs of a policy from a tag that have no usable path",
+          labels, static_cast<double>(totals.outside));
     }
   }
 
   std::string text() const { return prometheus::TextSerializer().Serialize(families_); }
 
  private:
+  // Of its pairs.
+  struct PolicyTotals {
+    size_t within = 0;
+    size_t outside = 0;
+    std::optional<uint64_t> switches;  // not of a policy from a tag, whose sum falls when a site leaves it
+  };
+
+  PolicyTotals totals_of(const Policy& policy) const {
+    PolicyTotals totals;
+    for (const PolicyPair& pair : tables_.pairs_of(policy)) {
+      const Compliance compliance = sdwan::compliance_of(tables_, pair);
+      if (compliance == Compliance::kWithin) ++totals.within;
+      if (compliance == Compliance::kOutside) ++totals.outside;
+      const Selection* selection = policy.fields.source_tag.empty() ? tables_.selection(pair) : nullptr;
+      if (selection != nullptr) totals.switches = selection->switch_count;
+    }
+    return totals;
+  }
+
   void add(std::string_view name, const char* help, Labels labels, double value) {
     auto family = std::ranges::find(families_, name, &prometheus::MetricFamily::name);
     if (family == families_.end()) {

@@ -1,14 +1,18 @@
 // Paths between the endpoints of sites, what probes have measured on them, and a summary of all tables.
 #include <algorithm>
 #include <array>
+#include <charconv>
+#include <iterator>
 #include <utility>
 
+#include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/contract/sdwan/policies.h"
 #include "io/contract/sdwan/summary.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/services/sdwan/history.h"
+#include "io/services/sdwan/policy_json.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/site_health.h"
 #include "io/services/sdwan/recorder.h"
@@ -17,36 +21,39 @@
 namespace patronus::api {
 namespace {
 
-contract::PathView path_view(const PathKey& key, const std::optional<PathState>& state) {
-  contract::PathView view{path_id(key), key.source_site, key.destination_site, key.source_endpoint,
-                          key.destination_endpoint};
-  if (!state) return view;
-  view.status = sdwan::path_status_text(state->verdict.status);
-  view.latency_ms = state->verdict.latency_us / 1e3;
-  view.jitter_ms = state->verdict.jitter_us / 1e3;
-  view.packet_loss_pct = state->verdict.loss_ppm / 1e4;
-  view.score = state->verdict.score;
-  view.since = {state->since_wall_ms};
-  return view;
+// The engine has an index of the paths that it probes. Any other id takes a search.
+auto path_of(const SdwanService& node, const std::string& id) {
+  const auto& paths = node.state.tables().paths();
+  uint64_t number = 0;
+  std::from_chars(id.data(), id.data() + id.size(), number, 16);
+  if (to_hex(number) != id) return paths.end();
+  if (const PathKey* key = node.samples == nullptr ? nullptr : node.samples->path_numbered(number))
+    return paths.find(*key);
+  node.gateway.meter().add(paths.size() * limits::kRedisFindWork);
+  return std::ranges::find_if(paths, [&](const auto& one) { return path_number(one.first) == number; });
 }
 
-// A path's id doesn't show its position, so search for the cursor. The number of paths is small enough.
 Step paths_response(SdwanService& node, const http::Request& request, const ReadResult& read, Now) {
+  const Tables& tables = node.state.tables();
   const PageWanted wanted = page_in(request);
+  const std::string* source = request.param("source_site");
+  const std::string* destination = request.param("destination_site");
+  const std::string* status = request.param("status");
   Pager<contract::PathView> page(wanted, read);
-  bool is_past_cursor = wanted.after.empty();
-  for (const auto& [key, state] : node.state.tables().paths()) {
-    node.gateway.meter().add(limits::kRedisFindWork);
-    std::string id = path_id(key);
-    if (!is_past_cursor) {
-      is_past_cursor = id == wanted.after;
+  auto at = tables.paths().lower_bound({source == nullptr ? "" : *source, {}, {}, {}});
+  if (!wanted.after.empty()) {
+    const auto last = path_of(node, wanted.after);
+    if (last == tables.paths().end() || at == tables.paths().end()) return page.response();
+    if (last->first >= at->first) at = std::next(last);
+  }
+  for (; at != tables.paths().end() && matches(source, at->first.source_site); ++at) {
+    const auto& [key, state] = *at;
+    node.gateway.meter().add(limits::kLookedKeyWork);
+    if (!matches(destination, key.destination_site) ||
+        !matches(status, state ? sdwan::path_status_text(state->verdict.status) : ""))
       continue;
-    }
-    const bool fits =
-        matches(request.param("source_site"), key.source_site) &&
-        matches(request.param("destination_site"), key.destination_site) &&
-        matches(request.param("status"), state ? sdwan::path_status_text(state->verdict.status) : "");
-    if (fits && !page.add(std::move(id), path_view(key, state))) break;
+    node.gateway.meter().add(limits::kChangedElementWork);
+    if (!page.add(path_id(key), path_view(tables, key, state))) break;
   }
   return page.response();
 }
@@ -58,15 +65,10 @@ Step list_paths(SdwanService& node, Call& call, Now now) {
   return reading(Consistency::kStale, paths_response).run(node, call, now);
 }
 
-auto path_of(const Tables& tables, const std::string& id) {
-  return std::find_if(tables.paths().begin(), tables.paths().end(),
-                      [&](const auto& one) { return path_id(one.first) == id; });
-}
-
 Step get_path(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
-  const auto path = path_of(node.state.tables(), request.segments[3]);
+  const auto path = path_of(node, request.segments[3]);
   if (path == node.state.tables().paths().end()) return no_such("path");
-  return respond_with(path_view(path->first, path->second));
+  return respond_with(path_view(node.state.tables(), path->first, path->second));
 }
 
 constexpr Parameter kMinutes{"minutes", integer(1, limits::kSampleMinutesMax, 10),
@@ -92,7 +94,7 @@ const Object kSamples{"",
 Step samples_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
   const std::string& id = request.segments[3];
   const Tables& tables = node.state.tables();
-  const auto path = path_of(tables, id);
+  const auto path = path_of(node, id);
   if (path == tables.paths().end()) return no_such("path");
   const int64_t since_ms =
       node.cluster_stamp(now).wall_ms - number_in(request, kMinutes).value_or(0) * 60'000;
@@ -110,7 +112,7 @@ Step samples_response(SdwanService& node, const http::Request& request, const Re
 Step get_past_samples(SdwanService& node, const Call& call, Now now) {
   const std::string& id = call.request.segments[3];
   const auto& paths = node.state.tables().paths();
-  const auto path = path_of(node.state.tables(), id);
+  const auto path = path_of(node, id);
   if (path == paths.end()) return no_such("path");
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   std::variant<history::Query, Problem> understood = history_query(call.request, now_ms);
@@ -163,9 +165,9 @@ contract::PathCounts path_counts(const Tables& tables) {
   return paths;
 }
 
-Step summary_response(SdwanService& node, const http::Request&, const ReadResult& read, Now) {
+contract::NetworkSummary summary_of(const SdwanService& node, Index revision) {
   const Tables& tables = node.state.tables();
-  node.gateway.meter().add((tables.sites().size() + tables.paths().size()) * limits::kRedisFindWork);
+  node.gateway.meter().add((network_rows(tables) + 4 * tables.pair_count()) * limits::kRedisFindWork);
   contract::SiteCounts sites{tables.sites().size()};
   contract::LineCounts lines{tables.endpoint_count()};
   for (const auto& [id, site] : tables.sites()) {
@@ -176,8 +178,21 @@ Step summary_response(SdwanService& node, const http::Request&, const ReadResult
        : health.status == "degraded" ? sites.degraded
                                      : sites.inactive);
   }
-  return respond_with(
-      contract::NetworkSummary{sites, lines, path_counts(tables), tables.policies().size(), read.revision});
+  return {sites,
+          lines,
+          path_counts(tables),
+          tables.policies().size(),
+          revision,
+          count_pairs(tables, tables.pairs())};
+}
+
+// A client that says how recent the numbers must be gets the present ones.
+Step summary_response(SdwanService& node, const http::Request& request, const ReadResult& read, Now now) {
+  const bool is_exact =
+      std::ranges::any_of(std::array{kConsistency.name, kMinRevision.name, kMaxStaleness.name},
+                          [&](std::string_view name) { return request.param(name) != nullptr; });
+  return respond_with(node.summary.get(now.mono, is_exact ? 0 : network_rows(node.state.tables()),
+                                       [&] { return summary_of(node, read.revision); }));
 }
 
 const Operation kPathOperations[] = {

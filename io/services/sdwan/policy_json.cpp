@@ -1,17 +1,19 @@
 #include "io/services/sdwan/policy_json.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/state/tables/path_selection.h"
 #include "io/node/operations/tables.h"
+#include "io/protocols/sheets/cells.h"
+#include "io/services/sdwan/probes/reasons.h"
+#include "io/services/sdwan/probes/site_health.h"
+#include "io/services/sdwan/site_json.h"
 
 namespace patronus::api {
 namespace {
-
-constexpr std::array<std::string_view, 4> kComplianceNames{"", "unmeasured", "within", "outside"};
 
 ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double factor, double most) {
   if (!in.has(name)) return std::nullopt;
@@ -38,11 +40,15 @@ std::optional<PathPreference> preference_of(std::string_view text) {
   return static_cast<PathPreference>(known - kPreferenceNames.begin());
 }
 
-ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max) {
+ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max, bool has_tag) {
   ImportedPolicy policy;
   policy.policy_name = in.required_string("name", {.bytes_max = limits::kTableNameBytesMax});
   policy.enabled = in.optional_bool("enabled");
-  policy.source_site = in.required_string("source_site", {.bytes_max = site_bytes_max});
+  policy.source_tag =
+      sheets::cleaned(in.optional_string("source_tag", {.bytes_max = limits::kSiteTagBytesMax}).value_or(""));
+  policy.source_site = has_tag || in.has("source_tag")
+                           ? in.optional_string("source_site", {.bytes_max = site_bytes_max}).value_or("")
+                           : in.required_string("source_site", {.bytes_max = site_bytes_max});
   policy.destination_site = in.required_string("destination_site", {.bytes_max = site_bytes_max});
   if (const std::optional<std::string> text = in.optional_string("prefer")) {
     policy.prefer = preference_of(*text);
@@ -51,6 +57,10 @@ ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max) {
   policy.max_latency_us = read_threshold(in, "max_latency_ms", 1'000, limits::kThresholdUsMax);
   policy.max_jitter_us = read_threshold(in, "max_jitter_ms", 1'000, limits::kThresholdUsMax);
   policy.max_loss_ppm = read_threshold(in, "max_packet_loss_pct", 10'000, 1'000'000);
+  policy.networks = read_networks(in);
+  if (in.has("priority"))
+    policy.priority =
+        static_cast<uint16_t>(in.optional_int("priority", 0, limits::kPolicyPriorityMax).value_or(0));
   return policy;
 }
 
@@ -62,32 +72,71 @@ PolicyFields with_defaults(const ImportedPolicy& policy) {
           policy.prefer.value_or(PathPreference::kScore),
           policy.max_latency_us.value_or(std::nullopt),
           policy.max_jitter_us.value_or(std::nullopt),
-          policy.max_loss_ppm.value_or(std::nullopt)};
+          policy.max_loss_ppm.value_or(std::nullopt),
+          policy.source_tag,
+          policy.networks.value_or(std::vector<Network>{}),
+          policy.priority.value_or(0)};
 }
 
 contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
                                    std::string_view destination) {
-  return {fields.name,
-          fields.enabled,
-          std::string(source),
-          std::string(destination),
-          std::string(preference_text(fields.prefer)),
-          threshold_in(fields.max_latency_us, 1e3),
-          threshold_in(fields.max_jitter_us, 1e3),
-          threshold_in(fields.max_loss_ppm, 1e4)};
+  contract::WantedPolicy body{fields.name,
+                              fields.enabled,
+                              std::string(source),
+                              std::string(destination),
+                              std::string(preference_text(fields.prefer)),
+                              threshold_in(fields.max_latency_us, 1e3),
+                              threshold_in(fields.max_jitter_us, 1e3),
+                              threshold_in(fields.max_loss_ppm, 1e4),
+                              fields.source_tag};
+  if (!fields.networks.empty()) body.networks.emplace();
+  for (const Network& network : fields.networks) body.networks->push_back(network.text());
+  if (fields.priority != 0) body.priority = fields.priority;
+  return body;
 }
 
-contract::PolicyView view_of(const Tables& tables, const Policy& policy) {
-  const PathKey* selected = selected_path(tables, policy);
-  const auto compliance = static_cast<size_t>(survey_paths(tables, policy).compliance);
+contract::PairCounts count_pairs(const Tables& tables, std::span<const PolicyPair> pairs) {
+  contract::PairCounts counts{pairs.size()};
+  for (const PolicyPair& pair : pairs) {
+    const Compliance compliance = sdwan::compliance_of(tables, pair);
+    ++(compliance == Compliance::kWithin    ? counts.within
+       : compliance == Compliance::kOutside ? counts.outside
+                                            : counts.unmeasured);
+  }
+  return counts;
+}
+
+contract::PolicyView view_of(const Tables& tables, const Policy& policy, const contract::PairCounts& counts) {
+  const std::optional<PolicyPair> only =
+      policy.fields.source_tag.empty() ? tables.pair(policy, policy.fields.source_site) : std::nullopt;
+  const PathKey* selected = only ? selected_path(tables, *only) : nullptr;
+  const Compliance compliance = counts.outside > 0  ? Compliance::kOutside
+                                : counts.within > 0 ? Compliance::kWithin
+                                                    : Compliance::kUnmeasured;
   return {.id = policy.id,
           .fields = policy_body(policy.fields, policy.fields.source_site, policy.fields.destination_site),
           .selected_path = selected == nullptr ? "" : path_id(*selected),
-          .compliance = std::string(kComplianceNames.at(compliance)),
+          .compliance = std::string(sdwan::compliance_text(compliance)),
           .created_at = {policy.created_wall_ms},
           .create_revision = policy.create_revision,
           .mod_revision = policy.mod_revision,
-          .version = policy.version};
+          .version = policy.version,
+          .pairs = only ? std::nullopt : std::optional(counts)};
+}
+
+contract::PathView path_view(const Tables& tables, const PathKey& key,
+                             const std::optional<PathState>& state) {
+  contract::PathView view{path_id(key), key.source_site, key.destination_site, key.source_endpoint,
+                          key.destination_endpoint};
+  if (!state) return view;
+  view.status = sdwan::path_status_text(state->verdict.status);
+  view.latency_ms = state->verdict.latency_us / 1e3;
+  view.jitter_ms = state->verdict.jitter_us / 1e3;
+  view.packet_loss_pct = state->verdict.loss_ppm / 1e4;
+  view.score = state->verdict.score;
+  view.since = {state->since_wall_ms};
+  view.reason = sdwan::status_reason(tables, state->verdict);
+  return view;
 }
 
 }  // namespace patronus::api

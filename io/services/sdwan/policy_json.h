@@ -1,7 +1,8 @@
-// The fields of a policy as JSON, for its routes and for files.
+// Policies and their paths as JSON, for routes and for files.
 #pragma once
 
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -15,13 +16,20 @@ namespace patronus::api {
 [[nodiscard]] std::string_view preference_text(PathPreference prefer);
 [[nodiscard]] std::optional<PathPreference> preference_of(std::string_view text);
 
-// The sites are as the text names them, in at most so many bytes.
-[[nodiscard]] ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max);
+// The sites are as the text names them, in at most so many bytes. `has_tag`: the policy is from a tag
+// already, so the text needs no source.
+[[nodiscard]] ImportedPolicy read_policy_fields(json::Fields& in, size_t site_bytes_max,
+                                                bool has_tag = false);
 // With the default value for each field that isn't given.
 [[nodiscard]] PolicyFields with_defaults(const ImportedPolicy& policy);
 
 [[nodiscard]] contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
                                                  std::string_view destination);
-[[nodiscard]] contract::PolicyView view_of(const Tables& tables, const Policy& policy);
+[[nodiscard]] contract::PairCounts count_pairs(const Tables& tables, std::span<const PolicyPair> pairs);
+// `counts`: of its pairs.
+[[nodiscard]] contract::PolicyView view_of(const Tables& tables, const Policy& policy,
+                                           const contract::PairCounts& counts);
+[[nodiscard]] contract::PathView path_view(const Tables& tables, const PathKey& key,
+                                           const std::optional<PathState>& state);
 
 }  // namespace patronus::api

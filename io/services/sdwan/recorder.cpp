@@ -11,6 +11,14 @@ double ms_of(Duration duration) { return std::chrono::duration<double, std::mill
 
 Summary percent(bool holds) { return Summary::of(holds ? 100 : 0); }
 
+bool is_selected(const Tables& tables, const PathKey& path) {
+  return std::ranges::any_of(tables.pairs_of(SiteLink{path.source_site, path.destination_site}),
+                             [&](const PolicyPair& pair) {
+                               const PathKey* selected = selected_path(tables, pair);
+                               return selected != nullptr && *selected == path;
+                             });
+}
+
 }  // namespace
 
 Point point_of(const sdwan::Sample& sample) {
@@ -62,21 +70,32 @@ std::vector<Record> Recorder::take(Now now, const Status& status, const Totals& 
     records.push_back(
         {std::string(kPeerTracks) + node.id, {Point{now.wall.unix_ms / 1'000, {percent(node.healthy)}}}});
   }
+  if (samples != nullptr) add_paths(now.wall, tables, *samples, records);
+  return records;
+}
+
+// Each turn takes the next sixtieth of the paths, in the order of their keys.
+void Recorder::add_paths(WallTime now, const Tables& tables, const sdwan::Samples& samples,
+                         std::vector<Record>& records) {
   turn_ = (turn_ + 1) % recorded_ms_.size();
-  int64_t& recorded_ms = recorded_ms_[turn_];
+  int64_t& recorded_ms = recorded_ms_.at(turn_);
   // After a start or a jump of the clock, only the last minute.
   const int64_t turns_ms = limits::kHistoryPathTurns * 1'000;
-  const bool is_known = recorded_ms > now.wall.unix_ms - 2 * turns_ms && recorded_ms < now.wall.unix_ms;
-  const WallTime from{(is_known ? recorded_ms : now.wall.unix_ms - turns_ms) + 1};
-  recorded_ms = now.wall.unix_ms;
-  size_t at = 0;
-  for (const auto& [path, state] : tables.paths()) {
-    if (samples == nullptr || at++ % recorded_ms_.size() != turn_) continue;
-    Record record{std::string(kPathTracks) + path_id(path), {}};
-    for (const sdwan::Sample& sample : samples->since(path, from)) record.points.push_back(point_of(sample));
+  const bool is_known = recorded_ms > now.unix_ms - 2 * turns_ms && recorded_ms < now.unix_ms;
+  const WallTime from{(is_known ? recorded_ms : now.unix_ms - turns_ms) + 1};
+  recorded_ms = now.unix_ms;
+  const auto& paths = tables.paths();
+  auto at = turn_ == 0 ? paths.begin() : paths.upper_bound(last_path_);
+  const size_t share = (paths.size() + recorded_ms_.size() - 1) / recorded_ms_.size();
+  if (turn_ == 0) last_path_ = {};
+  for (size_t taken = 0; taken < share && at != paths.end(); ++taken, ++at) {
+    last_path_ = at->first;
+    if (paths.size() > limits::kHistorySparePathsMax && !is_selected(tables, at->first)) continue;
+    Record record{std::string(kPathTracks) + path_id(at->first), {}};
+    for (const sdwan::Sample& sample : samples.since(at->first, from))
+      record.points.push_back(point_of(sample));
     if (!record.points.empty()) records.push_back(std::move(record));
   }
-  return records;
 }
 
 }  // namespace patronus::history

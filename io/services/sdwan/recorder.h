@@ -38,6 +38,8 @@ class Recorder {
 
  private:
   Point node_point(Now now, const Status& status, const Totals& totals);
+  void add_paths(WallTime now, const Tables& tables, const sdwan::Samples& samples,
+                 std::vector<Record>& records);
 
   Summary disk_;
   std::optional<Instant> pause_since_;
@@ -45,6 +47,7 @@ class Recorder {
   std::optional<Totals> former_;
   Instant former_at_;
   size_t turn_ = 0;
+  PathKey last_path_;                                             // of the last turn
   std::array<int64_t, limits::kHistoryPathTurns> recorded_ms_{};  // by turn: up to when paths are recorded
 };
 

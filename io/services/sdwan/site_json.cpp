@@ -2,33 +2,158 @@
 
 #include <algorithm>
 #include <cmath>
-#include <optional>
-#include <string>
+#include <cstddef>
+#include <string_view>
 #include <utility>
-#include <vector>
+#include <variant>
 
 #include "core/base/limits.h"
+#include "io/base/time_text.h"
+#include "io/base/time_zones.h"
 #include "io/base/values/address.h"
-#include "io/contract/codec.h"
+#include "io/contract/sdwan/maintenance_windows.h"
 #include "io/node/operations/tables.h"
+#include "io/protocols/sheets/cells.h"
+#include "io/protocols/sheets/limits.h"
 #include "io/services/sdwan/probes/site_health.h"
 
 namespace patronus::api {
 namespace {
 
+constexpr json::StringLimits kTypedText{.bytes_max = limits::kSheetCellBytesMax};
+constexpr json::StringLimits kTypedWord{.bytes_max = 64};
+
+// A mistake becomes an error of the field, and the value is then empty.
+template <typename T>
+T typed_value(json::Fields& in, std::string_view field, typed::Read<T> read) {
+  if (T* value = std::get_if<T>(&read)) return std::move(*value);
+  in.error(field, std::get<typed::Mistake>(std::move(read)).reason);
+  return {};
+}
+
+bool has_text(json::Fields& in, std::string_view field) {
+  const picojson::value* value = in.optional_value(field);
+  return value != nullptr && value->is<std::string>();
+}
+
+// A text, or a list of texts joined by commas.
+std::string typed_list(json::Fields& in, std::string_view field, size_t items_max) {
+  if (has_text(in, field)) return in.optional_string(field, kTypedText).value_or("");
+  std::string text;
+  for (const std::string& item :
+       in.optional_strings(field, items_max, kTypedWord).value_or(std::vector<std::string>{}))
+    text += (text.empty() ? "" : ",") + item;
+  return text;
+}
+
+std::optional<double> read_degrees(json::Fields& in, const char* field, typed::Axis axis) {
+  if (!has_text(in, field)) return in.optional_number(field);
+  return typed_value(in, field, typed::degrees_in(in.optional_string(field, kTypedWord).value_or(""), axis));
+}
+
 void read_coordinates(json::Fields& in, DetailsChange& details) {
-  const std::optional<double> latitude = in.optional_number("latitude");
-  const std::optional<double> longitude = in.optional_number("longitude");
+  const size_t known = in.errors().size();
+  const std::optional<double> latitude = read_degrees(in, "latitude", typed::Axis::kLatitude);
+  const std::optional<double> longitude = read_degrees(in, "longitude", typed::Axis::kLongitude);
   if (!in.has("latitude") && !in.has("longitude")) return;
   details.coordinates.emplace();
-  if (latitude.has_value() != longitude.has_value())
+  if (latitude.has_value() != longitude.has_value() && in.errors().size() == known)
     in.error(latitude ? "longitude" : "latitude", "is needed too; give both coordinates or none");
   // Larger values are refused like 1000.
   const auto micros = [](double degrees) { return std::llround(std::clamp(degrees, -1e3, 1e3) * kMicros); };
   if (latitude && longitude) *details.coordinates = Coordinates{micros(*latitude), micros(*longitude)};
 }
 
+std::optional<double> read_price(json::Fields& in, LinesRead& lines) {
+  if (!has_text(in, "cost_per_gb")) return in.optional_number("cost_per_gb");
+  const std::string text = in.optional_string("cost_per_gb", kTypedWord).value_or("");
+  if (const std::optional<typed::Mistake> mixed = lines.currency.check(text))
+    in.error("cost_per_gb", mixed->reason);
+  return typed_value(in, "cost_per_gb", typed::cost_in(text));
+}
+
+SiteEndpoint read_site_line(json::Fields& in, LinesRead& lines, const Site* before) {
+  SiteEndpoint line{in.required_string("address", {.bytes_max = limits::kEndpointAddressBytesMax}),
+                    lines.type_in(in.required_string("interface_type", kTypedText))};
+  if (lines.default_port)
+    line.address = typed::with_port(line.address, *lines.default_port).value_or(line.address);
+  const std::optional<double> cost = read_price(in, lines);
+  const std::optional<uint64_t> micros =
+      scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
+  if (!micros) in.error("cost_per_gb", "must be 0 to 1000000");
+  // A program may send back what it has read, with a cost of its own.
+  const bool is_unknown = (in.optional_bool("cost_unknown").value_or(false) && micros == 0U) || !cost;
+  const bool stays_free = !in.has("cost_per_gb") && !in.has("cost_unknown") && is_free(before, line.address);
+  line.cost_per_gb_micros = is_unknown && !stays_free ? SiteEndpoint::kUnknownCost : micros.value_or(0);
+  lines.costs.insert(in.has("cost_per_gb"));
+  if (lines.is_file) (void)in.optional_value("reachable");
+  return line;
+}
+
+ExitChange read_line_exit(json::Fields& in, const std::string& address) {
+  ExitChange exit{address};
+  const std::string gateway = in.optional_string("gateway", kTypedWord).value_or("");
+  const std::string interface = in.optional_string("interface", kTypedWord).value_or("");
+  if (in.has("gateway")) exit.gateway = typed_value(in, "gateway", typed::gateway_in(gateway));
+  if (in.has("interface")) exit.interface = typed::interface_in(interface);
+  return exit;
+}
+
+Maintenance read_single_window(json::Fields& in, int64_t now_ms) {
+  const auto time_of = [&](const char* name, const std::optional<std::string>& text) {
+    const std::optional<int64_t> ms = text ? parse_time(*text) : now_ms;
+    if (ms.value_or(-1) < 0 && in.errors().empty()) in.error(name, "is a time such as 2030-01-31T12:00:00Z");
+    return ms.value_or(0);
+  };
+  return {time_of("from", in.optional_string("from", kTypedWord)),
+          time_of("until", in.required_string("until", kTypedWord)),
+          in.optional_string("reason", {.bytes_max = limits::kTableNameBytesMax}).value_or("")};
+}
+
+Recurrence read_recurrence(json::Fields& in) {
+  Recurrence recurrence;
+  const std::string days = typed_list(in, "days", 7);
+  if (!in.is_wrong("days")) recurrence.weekdays = typed_value(in, "days", typed::weekdays_in(days));
+  recurrence.week_of_month =
+      static_cast<uint8_t>(in.optional_int("week", 0, Recurrence::kLastWeek).value_or(0));
+  const std::string start = in.required_string("start", kTypedWord);
+  if (!in.is_wrong("start")) recurrence.start_minute = typed_value(in, "start", typed::time_of_day_in(start));
+  recurrence.minutes = static_cast<uint16_t>(in.required_int("minutes", 1, limits::kRecurrenceMinutesMax));
+  const std::string name = in.required_string("time_zone", {1, limits::kTimeZoneBytesMax});
+  if (const TimeZone* zone = find_time_zone(name)) {
+    recurrence.zone = zone->name();
+  } else if (!name.empty()) {
+    in.error("time_zone", sheets::shown(name) + " " + time_zone_advice(name));
+  }
+  recurrence.reason = in.optional_string("reason", {.bytes_max = limits::kTableNameBytesMax}).value_or("");
+  return recurrence;
+}
+
+void show_maintenance(const SiteDetails& details, int64_t now_ms, contract::SiteView& view) {
+  const auto shown = [](const Maintenance& window) {
+    return contract::MaintenanceView{{window.from_wall_ms}, {window.until_wall_ms}, window.reason};
+  };
+  if (details.maintenance) view.maintenance = shown(*details.maintenance);
+  view.in_maintenance = sdwan::is_in_maintenance(details, now_ms);
+  if (!details.recurrence) return;
+  view.recurring_maintenance = typed::recurrence_view(*details.recurrence);
+  if (const std::optional<Maintenance> next = sdwan::next_recurring_window(details, now_ms)) {
+    view.next_maintenance = shown(*next);
+  } else {
+    view.maintenance_problem =
+        "this node doesn't know the time zone " + details.recurrence->zone +
+        ", so it silences no alarms; install or update the package tzdata, and restart the node";
+  }
+}
+
 }  // namespace
+
+std::string LinesRead::type_in(const std::string& text) {
+  constexpr size_t kRenamedTypesMax = 10;
+  std::string type = typed::interface_type_in(text);
+  if (type != text && renamed_types.size() < kRenamedTypesMax) renamed_types.emplace(text, type);
+  return type;
+}
 
 bool is_free(const Site* site, const std::string& address) {
   return site != nullptr && std::ranges::any_of(site->fields.endpoints, [&](const SiteEndpoint& line) {
@@ -36,44 +161,58 @@ bool is_free(const Site* site, const std::string& address) {
          });
 }
 
-ImportedSite read_site_fields(json::Fields& in, std::set<bool>* costs, const Site* before) {
+std::optional<std::vector<std::string>> read_tags(json::Fields& in, const char* field) {
+  if (!in.has(field)) return std::nullopt;
+  if (has_text(in, field)) return typed::tags_in(in.optional_string(field, kTypedText).value_or(""));
+  return in.optional_strings(field, limits::kSiteTagsMax, {.bytes_max = limits::kSiteTagBytesMax})
+      .value_or(std::vector<std::string>{});
+}
+
+std::optional<std::vector<Network>> read_networks(json::Fields& in) {
+  if (!in.has("networks")) return std::nullopt;
+  return typed_value(in, "networks", typed::networks_in(typed_list(in, "networks", limits::kNetworksMax)));
+}
+
+ImportedSite read_site_fields(json::Fields& in, LinesRead& lines, const Site* before) {
   ImportedSite site{{in.required_string("name", {.bytes_max = limits::kTableNameBytesMax}), {}, 0}};
   in.required_objects("endpoints", limits::kSiteEndpointsMax, [&](json::Fields& one) {
-    contract::WantedLine line;
-    contract::read_fields(one, contract::table_of<contract::WantedLine>(), &line);
-    const std::optional<double> cost = line.cost_per_gb.value_or(std::nullopt);
-    const std::optional<uint64_t> micros =
-        scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
-    if (!micros) one.error("cost_per_gb", "must be 0 to 1000000");
-    // A program may send back what it has read, with a cost of its own.
-    const bool is_unknown = (line.cost_unknown && micros == 0U) || !cost;
-    const bool stays_free =
-        !one.has("cost_per_gb") && !one.has("cost_unknown") && is_free(before, line.address);
-    const uint64_t stored = is_unknown && !stays_free ? SiteEndpoint::kUnknownCost : micros.value_or(0);
-    if (costs != nullptr) {
-      costs->insert(one.has("cost_per_gb"));
-      (void)one.optional_value("reachable");
-    }
-    site.fields.endpoints.push_back({std::move(line.address), std::move(line.interface_type), stored});
+    const SiteEndpoint& line = site.fields.endpoints.emplace_back(read_site_line(one, lines, before));
+    ExitChange exit = read_line_exit(one, line.address);
+    if (exit.gateway || exit.interface) site.details.exits.push_back(std::move(exit));
   });
-  const std::optional<std::vector<std::string>> tags =
-      in.optional_strings("tags", limits::kSiteTagsMax, {.bytes_max = limits::kSiteTagBytesMax});
-  if (in.has("tags")) site.details.tags = tags.value_or(std::vector<std::string>{});
+  site.details.tags = read_tags(in, "tags");
+  site.details.networks = read_networks(in);
   read_coordinates(in, site.details);
   return site;
 }
 
+void read_maintenances(json::Fields& in, int64_t now_wall_ms, DetailsChange& details) {
+  if (in.has("maintenance")) details.maintenance.emplace();
+  in.optional_object("maintenance", [&](json::Fields& window) {
+    *details.maintenance = read_single_window(window, now_wall_ms);
+  });
+  if (in.has("recurring_maintenance")) details.recurrence.emplace();
+  in.optional_object("recurring_maintenance",
+                     [&](json::Fields& window) { *details.recurrence = read_recurrence(window); });
+}
+
 void judge_site(json::Fields& in, const ImportedSite& site) {
-  SiteContent content{site.fields, site.details.applied_to({})};
+  SiteContent content = content_after(site.fields, site.details, nullptr);
   content.key_generation = 1;
   if (const std::optional<FieldFault> fault = fault_of(content)) in.error(fault->field, fault->reason);
 }
 
-std::vector<json::FieldError> fit_to_cluster(SiteFields& site, const Site* before,
+std::vector<json::FieldError> fit_to_cluster(ImportedSite& site, const Site* before,
                                              protocol::Version version) {
+  DetailsChange& details = site.details;
+  if (version < protocol::kSiteRouting &&
+      !content_after(site.fields, details, nullptr).details.needs_site_routing())
+    details = {details.tags, details.coordinates, details.maintenance};
+  if (version < protocol::kSiteDetails && details.exits.empty() && details.applied_to({}) == SiteDetails{})
+    details = {};
   std::vector<json::FieldError> errors;
-  for (size_t i = 0; i < site.endpoints.size(); ++i) {
-    SiteEndpoint& line = site.endpoints[i];
+  for (size_t i = 0; i < site.fields.endpoints.size(); ++i) {
+    SiteEndpoint& line = site.fields.endpoints[i];
     if (version < protocol::kUnknownCosts) line.cost_per_gb_micros = line.cost_or_zero();
     const bool is_new = before == nullptr || std::ranges::count(before->fields.endpoints, line.address,
                                                                 &SiteEndpoint::address) == 0;
@@ -83,7 +222,7 @@ std::vector<json::FieldError> fit_to_cluster(SiteFields& site, const Site* befor
   return errors;
 }
 
-contract::SiteView view_of(const Tables& tables, const Site& site) {
+contract::SiteView view_of(const Tables& tables, const Site& site, int64_t now_wall_ms) {
   const sdwan::SiteHealth health = sdwan::health_of(tables, site);
   const SiteDetails& details = site.fields.details;
   contract::SiteView view{.id = site.id,
@@ -97,8 +236,10 @@ contract::SiteView view_of(const Tables& tables, const Site& site) {
                           .mod_revision = site.mod_revision,
                           .version = site.version};
   for (const SiteEndpoint& line : site.fields.endpoints) {
+    const LineExit& exit = details.exit_of(line.address);
     view.endpoints.push_back({line.address, line.interface_type,
-                              static_cast<double>(line.cost_or_zero()) / kMicros, !line.has_cost()});
+                              static_cast<double>(line.cost_or_zero()) / kMicros, !line.has_cost(),
+                              std::nullopt, exit.gateway, exit.interface});
     if (const EndpointState* state = tables.endpoint(site.id, line.address))
       view.endpoints.back().reachable = state->reachable;
   }
@@ -106,8 +247,8 @@ contract::SiteView view_of(const Tables& tables, const Site& site) {
     view.latitude = static_cast<double>(details.coordinates->latitude) / kMicros;
     view.longitude = static_cast<double>(details.coordinates->longitude) / kMicros;
   }
-  if (const std::optional<Maintenance>& window = details.maintenance)
-    view.maintenance = {{window->from_wall_ms}, {window->until_wall_ms}, window->reason};
+  for (const Network& network : details.networks) view.networks.push_back(network.text());
+  show_maintenance(details, now_wall_ms, view);
   return view;
 }
 

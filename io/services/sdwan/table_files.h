@@ -1,10 +1,14 @@
-// Sites and policies as files, in CSV and JSON. An exported file can be imported, also into another cluster.
+// Sites and policies as files, in CSV and JSON; imports take workbooks too. An exported file can be imported,
+// also into another cluster.
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/work.h"
 #include "core/state/tables/tables.h"
 #include "io/base/json/fields.h"
 
@@ -17,9 +21,18 @@ struct TableFile {
   std::vector<json::FieldError> errors;
   std::vector<std::string> notes;  // what was assumed or ignored
 };
-// The content decides whether it is CSV or JSON.
-[[nodiscard]] TableFile<ImportSitesOp> read_sites_file(std::string_view bytes);
-[[nodiscard]] TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tables& tables);
+struct FileOptions {
+  WorkMeter* meter = nullptr;   // for what a workbook takes beyond the size of its file
+  std::string_view sheet = {};  // of a workbook; empty: the sheet with the fitting columns
+  // Only for sites.
+  std::optional<uint16_t> default_port = {};
+  bool adds_lines = false;
+};
+// The content decides whether it is CSV, JSON or a workbook.
+[[nodiscard]] TableFile<ImportSitesOp> read_sites_file(std::string_view bytes,
+                                                       const FileOptions& options = {});
+[[nodiscard]] TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tables& tables,
+                                                             const FileOptions& options = {});
 
 // Sorted by name.
 [[nodiscard]] std::string sites_file(const Tables& tables, bool as_json);

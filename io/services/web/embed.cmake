@@ -1,11 +1,11 @@
 # Writes the dashboard's files into a C++ source, plain and compressed:
-# cmake -DPAGES=DIR -DCHARTJS=FILE -DESBUILD=PROGRAM -DOUT=FILE -P embed.cmake
+# cmake -DPAGES=DIR -DCHARTJS=FILE -DNODE_PATH=DIR -DESBUILD=PROGRAM -DOUT=FILE -P embed.cmake
 cmake_policy(VERSION 3.25)
 file(GLOB FILES LIST_DIRECTORIES FALSE ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
 list(SORT FILES)
 
 # The document names main.js and all that it imports, so that a browser loads the first page at once. The other pages and the
-# library for charts are loaded on demand.
+# libraries for charts and the map are loaded on demand.
 set(LINKS "")
 set(SEEN "")
 set(DUE main.js)
@@ -44,6 +44,12 @@ file(WRITE ${SCRATCH}/library.mjs "${TEXT}")
 file(WRITE ${SCRATCH}/entry "import { Chart, ${PARTS} } from \"${SCRATCH}/library.mjs\"; Chart.register(${PARTS}); export { Chart };")
 execute_process(COMMAND ${MINIFY} --bundle --format=esm --outfile=${SCRATCH}/chart.min.js INPUT_FILE ${SCRATCH}/entry
   COMMAND_ERROR_IS_FATAL ANY)
+
+# The map imports d3-geo like a module of its own. Its sources have no licence notice that esbuild could keep.
+file(WRITE ${SCRATCH}/entry "/*! d3-geo (BSD-3-Clause) and d3-array (ISC), Copyright 2010-2021 Mike Bostock */
+export { geoInterpolate, geoMercator, geoPath } from \"d3-geo\";")
+execute_process(COMMAND ${CMAKE_COMMAND} -E env NODE_PATH=${NODE_PATH} ${MINIFY} --bundle --format=esm --outfile=${SCRATCH}/d3_geo.js
+  INPUT_FILE ${SCRATCH}/entry WORKING_DIRECTORY ${SCRATCH} COMMAND_ERROR_IS_FATAL ANY)
 file(REMOVE ${SCRATCH}/entry ${SCRATCH}/library.mjs)
 file(GLOB FILES ${SCRATCH}/*)
 

@@ -113,7 +113,8 @@ void EventFinder::add_records(const StateView& store, std::vector<ClusterEvent>&
     const AuditRecord& record = at->second;
     found.push_back(audit_event(record));
     if (std::optional<ClusterEvent> event = public_event(record)) found.push_back(std::move(*event));
-    if (record.action == "state.restore" || record.action.ends_with(".import"))
+    if (record.action == "state.restore" || record.action == "sites.change" ||
+        record.action.ends_with(".import"))
       found.push_back({record.index, record.wall_ms, false, reset_message(record.index, record.wall_ms)});
   }
 }

@@ -1,5 +1,6 @@
 #include "io/services/web/measurements.h"
 
+#include <algorithm>
 #include <optional>
 
 #include "io/base/json/writer.h"
@@ -50,11 +51,16 @@ void Measurements::take(Now now, const Status& status, const Tables& tables, con
   latest_.clear();
   const int64_t wall_ms = now.wall.unix_ms;
   latest_.push_back(cluster_message(status, wall_ms));
-  for (const auto& [key, state] : tables.paths()) {
+  const auto& paths = tables.paths();
+  auto at = paths.size() > limits::kSampledPathsMax ? paths.lower_bound(next_path_) : paths.begin();
+  for (size_t i = 0; i < std::min(paths.size(), limits::kSampledPathsMax); ++i, ++at) {
+    if (at == paths.end()) at = paths.begin();
+    const auto& [key, state] = *at;
     std::optional<sdwan::Sample> sample = samples == nullptr ? std::nullopt : samples->latest(key);
     if (!sample && state) sample = sample_of(state->verdict, wall_ms);
     if (sample) latest_.push_back(path_message(key, *sample));
   }
+  next_path_ = at == paths.end() ? PathKey{} : at->first;
   for (const ConnId conn : readers_) streams.wake(conn);
 }
 

@@ -33,6 +33,7 @@ class Measurements {
   uint64_t number_ = 0;              // of the latest samples
   std::set<ConnId> readers_;
   Instant next_;
+  PathKey next_path_;  // with more than limits::kSampledPathsMax, the paths take turns
 };
 
 class MeasurementReader final : public MessageSource {

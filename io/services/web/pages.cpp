@@ -16,8 +16,6 @@ namespace {
 #include "embedded_pages.inc"
 
 constexpr std::string_view kDocumentName = "index.html";
-// It comes from Debian's package, so a directory with the sources of the pages doesn't have it.
-constexpr std::string_view kChartLibraryName = "chart.min.js";
 // In the document this stands for the version, which is part of the path of everything that it loads.
 constexpr std::string_view kPlaceholder = "@VERSION@";
 constexpr std::string_view kVersionOnDisk = "dev";
@@ -29,6 +27,9 @@ constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; "
     "trusted-types 'none'";
+
+// These come from Debian's packages, so a directory with the sources of the pages doesn't have them.
+bool is_library(std::string_view name) { return name == "chart.min.js" || name == "d3_geo.js"; }
 
 std::string_view type_of(std::string_view name) {
   static constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kTypes{
@@ -98,7 +99,7 @@ std::optional<http::Response> Pages::asset(const http::Request& request) const {
   const File* file = find(name);
   if (!directory_.empty()) {
     std::optional<http::Response> response = from_disk(name);
-    if (response || name != kChartLibraryName || file == nullptr) return response;
+    if (response || !is_library(name) || file == nullptr) return response;
     return embedded(*file, request, "no-cache");
   }
   if (file == nullptr) return std::nullopt;

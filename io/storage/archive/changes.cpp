@@ -28,6 +28,8 @@ std::string command_name(std::string_view typed) {
 }
 
 void describe_redis(const RedisOp& op, const std::vector<std::string>& wanted, const NoteChange& note) {
+  // Its commands are in earlier entries.
+  if (op.staged != 0) return note(redis_database(op.application, op.units.front().database), "large request");
   for (const redis::Unit& unit : op.units) {
     redis::Unpacker commands(unit.commands.view());
     for (redis::Words arguments = commands.next(); !arguments.empty(); arguments = commands.next()) {

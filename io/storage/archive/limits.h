@@ -16,5 +16,6 @@ inline constexpr Duration kBackupSilenceMax = 60s;    // without progress of an 
 inline constexpr Duration kBackupLeftoverAge = 1h;    // an unfinished file without progress has no writer
 inline constexpr size_t kBackupListPagesMax = 1'000;  // of 1,000 names each
 inline constexpr size_t kBackupObjectBytesMax = 1'024 * kMiB;  // a snapshot
+inline constexpr size_t kBackupResponseBytesMax = 16 * kMiB;   // if it is no object
 
 }  // namespace patronus::limits

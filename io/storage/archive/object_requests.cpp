@@ -16,7 +16,6 @@
 #include <thread>
 
 #include "core/base/limits.h"
-#include "io/base/limits.h"
 #include "io/base/small_file.h"
 #include "io/base/text.h"
 #include "io/storage/archive/limits.h"
@@ -128,7 +127,7 @@ Fault ObjectRequests::perform(const ObjectRequest& request, std::string& answer)
   return try_again([&] {
     answer.clear();
     if (request.upload != nullptr) std::rewind(request.upload->file.get());
-    return run(request, limits::kCtlAnswerBytesMax, [&](std::string_view part) {
+    return run(request, limits::kBackupResponseBytesMax, [&](std::string_view part) {
       answer += part;
       return true;
     });

@@ -68,6 +68,8 @@ class Follower {
   int64_t wall_ms() const { return stamp_.wall_ms; }
   uint64_t objects() const { return objects_; }
   const std::optional<Store>& store() const { return store_; }
+  // All changes of a long write belong to the revision of its first entry.
+  void finish_long_writes() { (void)store_->finish_long_writes(); }
   // True if this is the time that with_last_good() names, and no later entry was applied.
   bool is_at_last_good(const Point& point) const {
     return point.at_ms == good_wall_ms_ && at_.index == good_ && !archive_.was_unreachable();
@@ -263,6 +265,7 @@ std::variant<Replayed, std::string> replay(Archive& archive, const Point& point,
     return "the archive ends earlier, at " + moment_text(follower.index(), follower.wall_ms());
   if (!passed_over.empty() && hooks.warn) hooks.warn(passed_over + "; an earlier base was used instead");
 
+  follower.finish_long_writes();
   std::variant<Snapshot, std::string> written = write_snapshot(*follower.store(), write);
   if (auto* failed = std::get_if<std::string>(&written)) return std::move(*failed);
   return Replayed{std::get<Snapshot>(written), follower.store()->hash(), follower.wall_ms(),

@@ -14,6 +14,7 @@ inline constexpr Duration kHistoryFlushInterval = 10s;      // between writes to
 inline constexpr size_t kHistoryPendingMax = 500'000;       // points that wait for the next write
 inline constexpr size_t kHistoryQueriesMax = 64;            // that wait for the thread
 inline constexpr int64_t kHistoryPathTurns = 60;            // each path is recorded once in so many seconds
+inline constexpr size_t kHistorySparePathsMax = 8'192;  // with more paths, only selected ones are recorded
 inline constexpr size_t kHistoryTracksMax = 20'000;
 inline constexpr int64_t kHistoryPointsDefault = 300;  // of a response
 inline constexpr int64_t kHistoryPointsMax = 1'000;

@@ -7,6 +7,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/mutant.h"
 #include "core/state/command.h"
+#include "core/state/kv/element_parts.h"
 #include "core/state/kv/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/quota.h"
@@ -15,6 +16,23 @@
 #include "io/storage/snapshot/limits.h"
 
 namespace patronus {
+namespace {
+
+bool needs_third_version(const Tables& tables) {
+  static_assert(protocol::kUnknownCosts == protocol::kSiteRouting);
+  for (const auto& [id, site] : tables.sites()) {
+    if (site.fields.details.needs_site_routing() ||
+        !std::ranges::all_of(site.fields.endpoints, &SiteEndpoint::has_cost))
+      return true;
+  }
+  for (const auto& [id, policy] : tables.policies()) {
+    if (policy.fields.needs_site_routing()) return true;
+  }
+  return tables.endpoint_count() > limits::kEndpointsMax || tables.policies().size() > limits::kPoliciesMax ||
+         tables.paths().size() > limits::kPathsMax;
+}
+
+}  // namespace
 
 RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max, RestoreTarget target)
     : keep_pieces_(keep_pieces),
@@ -28,18 +46,19 @@ std::optional<std::string> RestoreSource::feed(std::string_view bytes) { return 
 
 std::optional<std::string> RestoreSource::finish() {
   if (auto fault = decoder_.finish()) return fault;
-  for (const auto& [id, site] : tables_.sites()) {
-    if (target_.version < protocol::kUnknownCosts &&
-        !std::ranges::all_of(site.fields.endpoints, &SiteEndpoint::has_cost))
-      return "it has sites that this cluster can store only once all its nodes are upgraded";
-  }
+  if (target_.version < protocol::kSiteRouting && needs_third_version(tables_))
+    return "it has sites or policies that this cluster can store only once all its nodes are upgraded";
   return close_piece();
 }
 
 std::optional<std::string> RestoreSource::add(std::string_view key, std::string_view value) {
   if (key.empty()) return "a row of it has no key";
   if (is_key_row(key)) return add_key(key, value);
-  if (collections_.contains(ElementName::of(key).collection)) return put({kStagedElements, key, {}, value});
+  if (const ElementName element = ElementName::of(key); collections_.contains(element.collection)) {
+    if (target_.version < protocol::kLargeElements && ElementPart::of(element.name))
+      return "it has large elements, which this cluster can store only once all its nodes are upgraded";
+    return put({kStagedElements, key, {}, value});
+  }
   if (!is_whole() || !is_staged_table_row(key)) return std::nullopt;
   if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return fault;
   return put({kStagedTables, key, {}, value});
@@ -96,7 +115,7 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
   if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
     return std::nullopt;
   if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes ||
-      (row->is_collection() && target_.version < protocol::kCollections))
+      !version_has_type(target_.version, row->type))
     return "it has keys that this cluster can store only once all its nodes are upgraded";
   const int64_t ttl_ms =
       row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;

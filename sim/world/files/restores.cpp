@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <utility>
 #include <variant>
 
@@ -12,6 +13,7 @@
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rights/application.h"
+#include "core/state/tables/tables.h"
 #include "io/storage/bootstrap_note.h"
 #include "io/storage/restore.h"
 #include "io/storage/snapshot/format.h"
@@ -49,6 +51,26 @@ std::map<std::string, KeyView, std::less<>> owners_in(const Backup& backup) {
     for (const std::string& ns : namespaces_of_application(row.key, row.value)) owners.emplace(ns, row);
   }
   return owners;
+}
+
+// The name of each pair: the id of its policy, and that of its source if this is chosen by a tag.
+std::set<std::string> pairs_in(const Backup& backup) {
+  std::multimap<std::string, std::string> sites_by_tag;
+  for (const auto& [key, value] : backup.rows) {
+    if (kind_of_row(key) != RowKind::kSite) continue;
+    const Site site = decode_site_row(key, value).value();
+    for (const std::string& tag : site.fields.details.tags) sites_by_tag.emplace(tag, site.id);
+  }
+  std::set<std::string> pairs;
+  for (const auto& [key, value] : backup.rows) {
+    if (kind_of_row(key) != RowKind::kPolicy) continue;
+    const Policy policy = decode_policy_row(key, value).value();
+    if (policy.fields.source_tag.empty()) pairs.insert(policy.id);
+    for (auto [at, end] = sites_by_tag.equal_range(policy.fields.source_tag); at != end; ++at) {
+      if (at->second != policy.fields.destination_site) pairs.insert(policy.id + '\0' + at->second);
+    }
+  }
+  return pairs;
 }
 
 // Keys of an application that was removed after the older backup return private.
@@ -163,9 +185,9 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
   if (tape_.chance(700)) {
     options.file = older.file;
     const auto owned = owners_in(latest);
+    const std::set<std::string> pairs = pairs_in(latest);
     for (const auto& [key, value] : older.rows) {
-      if (kind_of_row(key) == RowKind::kSelection && !rows.contains(row_key(RowKind::kPolicy, key.substr(1))))
-        continue;
+      if (kind_of_row(key) == RowKind::kSelection && !pairs.contains(key.substr(1))) continue;
       // Those of a namespace that has settings or an application in the database are not taken.
       const bool is_settings =
           is_access_row(key) && key_name(key).ns == kSettingsNamespace && !owned.contains(key_name(key).key);

@@ -66,6 +66,10 @@ class Story {
 #ifdef HAS_VERSION_3
     if (version >= 3) overtake_with_allowance();
     if (version >= 3) use_applications();
+    if (version >= 3) write_in_steps();
+    if (version >= 3) consume_in_group();
+    if (version >= 3) store_bits();
+    if (version >= 3) use_site_agents();
 #endif
     apply(EntryKind::kCommand, "\x01 malformed");
   }
@@ -110,6 +114,13 @@ class Story {
     write(TableOp{verdicts()});
 #ifdef HAS_VERSION_2
     if (store.version() >= 2) write(TableOp{ImportSitesOp{"import00000", {{site("three"), details()}}}});
+#endif
+#ifdef HAS_VERSION_3
+    if (store.version() >= 3) {
+      write(TableOp{PutSiteOp{"s1", false, site("one"), {}, routing_details()}});
+      write(TableOp{PutPolicyOp{"p2", true, policy_from_tag(), {}}});
+      write(TableOp{ChangeSitesOp{{"import00000"}, {"added"}, {"tag"}}});
+    }
 #endif
   }
   void keys() {
@@ -204,6 +215,66 @@ class Story {
                                                {},
                                                RedisOp{"app", false, 2, {unit, unit}, 0, 100}}));
   }
+  // The hash after each step pins where the steps end.
+  void write_in_steps() {
+    std::string packed;
+    for (int number = 0; number < 3'000; ++number) redis::pack(packed, {"INCR", "steps"});
+    redis::pack(packed, {"EXISTS", std::string(limits::kRedisCommandBytesMax, 'k')});
+    const NamespaceSettings without_history{.history_bytes = 0};
+    write(BatchOp{std::string(kSettingsNamespace),
+                  {},
+                  {{StepKind::kPut, "long", Blob(serialized(without_history)), ""}},
+                  {}});
+    UnitPieces pieces("long", 1, {0, Blob(std::move(packed)), true});
+    while (!pieces.is_done()) write(pieces.next());
+    RedisOp op{"long"};
+    pieces.name_in(op);
+    write(op);
+    write(StagePieceOp{"long", 2, 9, 0, Blob("piece")});
+    write(PutOp{"long", "held", {}, "", {}});
+    while (!store.long_writes().empty()) write(LongStepOp{store.long_writes().front().revision});
+  }
+  void consume_in_group() {
+    const auto run = [&](std::initializer_list<std::string_view> words,
+                         std::optional<redis::Waiter> waiter = {}) {
+      std::string packed;
+      redis::pack(packed, words);
+      write(RedisOp{"app", false, 2, {{0, Blob(packed), false, {}, waiter}}});
+    };
+    run({"XGROUP", "CREATE", "jobs", "group", "0", "MKSTREAM"});
+    for (const char* id : {"1-1", "2-1", "3-1"}) run({"XADD", "jobs", id, "field", "value"});
+    run({"XREADGROUP", "GROUP", "group", "first", "STREAMS", "jobs", ">"});
+    run({"XACK", "jobs", "group", "1-1"});
+    run({"XAUTOCLAIM", "jobs", "group", "second", "0", "0", "COUNT", "1"});
+    write(RedisHolderOp{10, true});
+    run({"XREADGROUP", "GROUP", "group", "first", "BLOCK", "0", "STREAMS", "jobs", ">"},
+        redis::Waiter{10, 1});
+  }
+  void store_bits() {
+    const auto run = [&](std::initializer_list<std::string_view> words) {
+      std::string packed;
+      redis::pack(packed, words);
+      write(RedisOp{"app", false, 2, {{0, Blob(packed)}}});
+    };
+    run({"SETBIT", "bitmap", "48001", "1"});
+    run({"BITFIELD", "bitmap", "INCRBY", "i13", "3", "-5"});
+    run({"SETBIT", "zeros", "4294967295", "0"});
+    run({"PFADD", "visitors", "a", "an element of many bytes"});
+  }
+  void use_site_agents() {
+    for (const std::string id : {"joined", "revoked"})
+      write(TableOp{PutSiteOp{id, true, {id, {{id + ":1", "dsl", 0}}, 1}, {}}});
+    write(TableOp{PutPolicyOp{
+        "routed", true, {"routed", true, "joined", "revoked", PathPreference::kScore, {}, {}, {}}, {}}});
+    write(SiteAgentOp{InviteSitesOp{"invitation", "hash", {"joined", "revoked"}, 900'000}});
+    write(SiteAgentOp{ClaimSiteOp{"invitation", "joined", "first"}});
+    const Index claim = store.applied();
+    write(SiteAgentOp{ClaimSiteOp{"invitation", "revoked", "second"}});
+    write(SiteAgentOp{
+        AgentReportsOp{{{"joined", claim, {"host", "1", RoutingMode::kOn, "problem"}}},
+                       {{"joined", claim, "routed", "revoked", {RouteState::kFailed, 7, "why"}}}}});
+    write(SiteAgentOp{RevokeAgentOp{"revoked"}});
+  }
   // The second key evicts the first, in another database.
   void use_applications() {
     const Application cache{
@@ -242,6 +313,50 @@ class Story {
   uint64_t sequence_ = 0;
 };
 
+#ifdef HAS_VERSION_3
+// Only the names and sizes of the rows, since their values are large.
+inline void add_element_parts(Lines& lines) {
+  Collection list;
+  list.rows.put("\x81\x01", std::string(2 * limits::kMiB, 'e'));
+  Elements elements;
+  WorkMeter meter;
+  elements.exchange(8, list, meter);
+  for_each_row_of(elements, [&](std::string_view key, const RowValue& value) {
+    lines.push_back("record ElementPart " + hex(key) + " " + std::to_string(value.size()));
+  });
+}
+#endif
+
+#ifdef HAS_VERSION_3
+inline void add_records_of_version_3(const auto& add, Lines& lines) {
+  add("HostToken",
+      ApiToken{"name", UserRole::kMember, {}, 10, 11, "maker", "", "", {}, std::vector<std::string>{"host"}});
+  add("StagedRequest", StagedRequest{"ns", 12, 11, 13});
+  add_element_parts(lines);
+  lines.push_back("record LeaseEndingByEntry " + hex(StoredLease{{4, true}, {}, true}.encoded()));
+  add("UnknownCost", SiteEndpoint{"192.0.2.1:7", "lte", SiteEndpoint::kUnknownCost});
+  add("BackupRecord", BackupRecord{"change", {{"s3://bucket/path", "wrapped"}}});
+  add("StoredBalancer", api::StoredBalancer{"address", "node", {"name"}, "hash", "key"});
+  add("FrontSettings", api::FrontSettings{"host", {"name"}, "address"});
+  add("FrontCertificate", api::FrontCertificate{});
+  add("NotifyAccess", notify::Access{});
+  add("NotifyTarget", notify::Target{});
+  add("NotifyProgress", notify::Progress{});
+  add("NotifyHealth", notify::TargetHealth{});
+  add("NotifyQuietTime", notify::QuietTime{});
+  add("NotifyOutages", notify::Outages{});
+  const contract::ClusterEvent event{.id = "id",
+                                     .code = "code",
+                                     .text = "text",
+                                     .remedy = "remedy",
+                                     .command = "command",
+                                     .began_at = {4},
+                                     .ended_at = {5}};
+  lines.push_back("record Event " + hex(encode(events::StoredEvent{1, 2, std::chrono::seconds(3), event})));
+  lines.push_back("record EventHead " + hex(encode(events::Head{1, Index{2}, {3}})));
+}
+#endif
+
 inline void add_records(int version, Lines& lines) {
   const auto add = [&]<typename T>(const std::string& name, const T& value) {
     lines.push_back("record " + name + " " + hex(serialized(value)));
@@ -276,31 +391,7 @@ inline void add_records(int version, Lines& lines) {
   }
 #endif
 #ifdef HAS_VERSION_3
-  if (version >= 3) {
-    add("HostToken",
-        ApiToken{
-            "name", UserRole::kMember, {}, 10, 11, "maker", "", "", {}, std::vector<std::string>{"host"}});
-    add("UnknownCost", SiteEndpoint{"192.0.2.1:7", "lte", SiteEndpoint::kUnknownCost});
-    add("BackupRecord", BackupRecord{"change", {{"s3://bucket/path", "wrapped"}}});
-    add("StoredBalancer", api::StoredBalancer{"address", "node", {"name"}, "hash", "key"});
-    add("FrontSettings", api::FrontSettings{"host", {"name"}, "address"});
-    add("FrontCertificate", api::FrontCertificate{});
-    add("NotifyAccess", notify::Access{});
-    add("NotifyTarget", notify::Target{});
-    add("NotifyProgress", notify::Progress{});
-    add("NotifyHealth", notify::TargetHealth{});
-    add("NotifyQuietTime", notify::QuietTime{});
-    add("NotifyOutages", notify::Outages{});
-    const contract::ClusterEvent event{.id = "id",
-                                       .code = "code",
-                                       .text = "text",
-                                       .remedy = "remedy",
-                                       .command = "command",
-                                       .began_at = {4},
-                                       .ended_at = {5}};
-    lines.push_back("record Event " + hex(encode(events::StoredEvent{1, 2, std::chrono::seconds(3), event})));
-    lines.push_back("record EventHead " + hex(encode(events::Head{1, Index{2}, {3}})));
-  }
+  if (version >= 3) add_records_of_version_3(add, lines);
 #endif
   lines.push_back("record StoredAuthority " +
                   hex(encode(api::StoredAuthority{"certificate", "key", "roots", "pin", 8})));

@@ -57,6 +57,10 @@ class Layout {
   void last_struct(T& value) {
     if (has(2)) (*this)(value);
   }
+  bool continues(bool /*is_set*/) {
+    add("continues");
+    return true;
+  }
   void check(bool /*holds*/) { add("check"); }
   void needs(int /*version*/) {}
   [[nodiscard]] bool has(int since) const { return version_ >= since; }

@@ -51,6 +51,19 @@ inline DetailsChange details() {
   return {std::vector<std::string>{"tag"}, Coordinates{141, -142}, Maintenance{143, 144, "reason"}};
 }
 #endif
+#ifdef HAS_VERSION_3
+inline Network network() { return {false, {10, 201}, 16}; }
+inline DetailsChange routing_details() {
+  DetailsChange change = details();
+  change.recurrence = Recurrence{3, 2, 202, 203, "Europe/Oslo", "reason"};
+  change.networks = std::vector{network()};
+  change.exits = {{"192.0.2.1:7", "192.0.2.204", "eth0"}};
+  return change;
+}
+inline PolicyFields policy_from_tag() {
+  return {"from tag", true, "", "s2", PathPreference::kLoss, 25, 26, 27, "tag", {network()}, 205};
+}
+#endif
 inline VerdictsOp verdicts() {
   return {{{"s1", "192.0.2.1:7", true, 28}},
           {{{"s1", "192.0.2.1:7", "s2", "192.0.2.1:7"}, PathStatus::kDegraded, 29, 30, 31, 32}}};
@@ -103,6 +116,40 @@ inline void add_operations_of_version_2(Named<WriteOp>& all) {
 }
 #endif
 
+#ifdef HAS_VERSION_3
+inline void add_operations_of_version_3(Named<WriteOp>& all) {
+  all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
+  const redis::Unit timed{.ran = redis::ScriptRun{{153, 154}, 155, 156, Blob("reply"), 189}};
+  all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {timed}});
+  all.emplace_back("BeginRestoreOp",
+                   RestoreOp{BeginRestoreOp{"id", Index{51}, 52, kCluster, 53, {{"from", "to"}}}});
+  const NamedToken token{"id", {"name", UserRole::kOperator, {}, 180, 181, "user", "ns"}};
+  const LoginHost host{"host", {"upstream"}, {{"/path", true, UserRole::kViewer, {"group"}}}};
+  const Application application{true, "etcd", 182, 183, Eviction::kOldest, 184, 85, {host}, 186, "user", 19};
+  all.emplace_back("PutApplicationOp", ApplicationOp{PutApplicationOp{"ns", application, Index{}, token}});
+  all.emplace_back("RotateApplicationOp", ApplicationOp{RotateApplicationOp{"ns", token, {"former"}, 187}});
+  all.emplace_back("RemoveApplicationOp", ApplicationOp{RemoveApplicationOp{"ns", Index{188}}});
+  all.emplace_back("StagePieceOp", StagePieceOp{"ns", 190, 192, 0, Blob("piece")});
+  all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {timed}, 0, 0, 193, 194, 195});
+  all.emplace_back("LongStepOp", LongStepOp{Index{196}});
+  all.emplace_back("PutSiteOp", TableOp{PutSiteOp{"id", true, site("site"), {}, routing_details()}});
+  all.emplace_back("PutPolicyOp", TableOp{PutPolicyOp{"id", false, policy_from_tag(), {}, {}, true, false}});
+  all.emplace_back("ImportSitesOp", TableOp{ImportSitesOp{"id", {{site("site"), {}, true}}, false, true}});
+  const ImportedPolicy from_tag{"policy", "", "two", {}, {}, {}, {}, {}, "tag", std::vector{network()}, 206};
+  all.emplace_back("ImportPoliciesOp", TableOp{ImportPoliciesOp{"id", {from_tag}}});
+  all.emplace_back("ChangeSitesOp",
+                   TableOp{ChangeSitesOp{
+                       {"id"}, {"added"}, {"removed"}, details().maintenance, routing_details().recurrence}});
+  const AgentStatus status{"host", "version", RoutingMode::kDryRun, "problem"};
+  const AgentRoute route{"site", Index{231}, "policy", "peer", {RouteState::kFailed, 232, "message"}};
+  all.emplace_back("InviteSitesOp", SiteAgentOp{InviteSitesOp{"id", "hash", {"site"}, 233}});
+  all.emplace_back("WithdrawInvitationOp", SiteAgentOp{WithdrawInvitationOp{"id"}});
+  all.emplace_back("ClaimSiteOp", SiteAgentOp{ClaimSiteOp{"id", "site", "hash", status}});
+  all.emplace_back("RevokeAgentOp", SiteAgentOp{RevokeAgentOp{"site"}});
+  all.emplace_back("AgentReportsOp", SiteAgentOp{AgentReportsOp{{{"site", Index{234}, status}}, {route}}});
+}
+#endif
+
 inline Named<WriteOp> operations([[maybe_unused]] int version) {
   const Compare compare{"ckey", CompareTarget::kModRevision, CompareRelation::kGreater, 33, Blob("cvalue"),
                         "cend"};
@@ -150,19 +197,7 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
   if (version >= 2) add_operations_of_version_2(all);
 #endif
 #ifdef HAS_VERSION_3
-  if (version >= 3) {
-    all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {}, 0, 162});
-    const redis::Unit timed{.ran = redis::ScriptRun{{153, 154}, 155, 156, Blob("reply"), 189}};
-    all.emplace_back("RedisOp", RedisOp{"ns", false, 2, {timed}});
-    all.emplace_back("BeginRestoreOp",
-                     RestoreOp{BeginRestoreOp{"id", Index{51}, 52, kCluster, 53, {{"from", "to"}}}});
-    const NamedToken token{"id", {"name", UserRole::kOperator, {}, 180, 181, "user", "ns"}};
-    const LoginHost host{"host", {"upstream"}, {{"/path", true, UserRole::kViewer, {"group"}}}};
-    const Application application{true, "etcd", 182, 183, Eviction::kOldest, 184, 85, {host}, 186, "user"};
-    all.emplace_back("PutApplicationOp", ApplicationOp{PutApplicationOp{"ns", application, Index{}, token}});
-    all.emplace_back("RotateApplicationOp", ApplicationOp{RotateApplicationOp{"ns", token, {"former"}, 187}});
-    all.emplace_back("RemoveApplicationOp", ApplicationOp{RemoveApplicationOp{"ns", Index{188}}});
-  }
+  if (version >= 3) add_operations_of_version_3(all);
 #endif
   return all;
 }
@@ -214,6 +249,9 @@ inline Named<MessageBody> messages([[maybe_unused]] int version) {
   if (version >= 2)
     all.emplace_back("LogReport",
                      LogReport{Index{133}, Term{134}, true, false, {{Index{135}, Term{136}, 137}}});
+#endif
+#ifdef HAS_VERSION_3
+  if (version >= 3) all.emplace_back("WritesDelayed", WritesDelayed{{138, 139}});
 #endif
   return all;
 }

@@ -46,6 +46,7 @@ auto fields(const MembersRequest&) { return std::tuple<>(); }
 FIELDS(MembersResponse, configuration_index, members)
 FIELDS(StateReport, hashes)
 FIELDS(LogReport, commit, commit_term, leads, rebuild, terms)
+FIELDS(WritesDelayed, sequences)
 FIELDS(NodeReport, json)
 FIELDS(OfferSnapshot, snapshot)
 FIELDS(FetchPart, snapshot, offset)
@@ -181,6 +182,8 @@ MessageBody body(size_t kind, Term term) {
     case 25:
       return LogReport{
           Index{number()}, Term{number()}, coin(), coin(), {{Index{number()}, Term{number()}, number()}}};
+    case 26:
+      return WritesDelayed{{number(), number()}};
     default:
       return TimeoutNow{*rc::gen::element(LeaderCause::kTransfer, LeaderCause::kDrain, LeaderCause::kForced)};
   }

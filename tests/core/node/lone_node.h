@@ -118,7 +118,9 @@ class LoneNode {
       if (on_effect) on_effect(effect);
       if (const auto* piece = std::get_if<Project>(&effect)) projected = piece->opening;
       if (const auto* persist = std::get_if<Persist>(&effect)) written = persist->id;
-      if (const auto* reply = std::get_if<Reply>(&effect)) answer_ = reply->answer;
+      // The node's own writes, such as the steps of a long one, have no request.
+      if (const auto* reply = std::get_if<Reply>(&effect); reply != nullptr && reply->request.value != 0)
+        answer_ = reply->answer;
       if (const auto* stop = std::get_if<Stop>(&effect)) stopped_ = stop->reason;
     }
     const bool takes = std::any_of(effects.begin(), effects.end(), [](const Effect& effect) {

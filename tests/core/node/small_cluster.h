@@ -58,6 +58,8 @@ class SmallCluster {
     pass(kTick);
     return outcome_;
   }
+  // Of the last write.
+  [[nodiscard]] std::optional<Outcome> outcome() const { return outcome_; }
   // Links the node with all that are connected. It says that it speaks this version.
   void connect(const NodeId& id, std::optional<protocol::Version> speaks = std::nullopt) {
     PeerIdentity identity = nodes_.at(id)->identity();

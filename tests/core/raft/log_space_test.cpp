@@ -95,6 +95,18 @@ TEST_F(FullDisk, AFollowerKeepsAReserveForTermsAndVotes) {
   EXPECT_EQ(follower.log().last_index(), cluster_[leader_].raft->log().last_index());
 }
 
+TEST_F(FullDisk, WhatFreesTheLogMayUseTheMargin) {
+  for (const size_t node : {leader_, other_, third_}) cluster_[node].raft->set_log_space(kReserve.margin - 1);
+  tell();
+  EXPECT_EQ(propose(), Proposed::kFull);
+  cluster_.step(leader_, [&](Raft& raft, RaftOutput& out) {
+    EXPECT_EQ(raft.propose(cluster_.now(), EntryKind::kCommand, Blob("step"), out, false, true),
+              Proposed::kAccepted);
+  });
+  tell();
+  EXPECT_EQ(cluster_[leader_].raft->commit(), cluster_[leader_].raft->log().last_index());
+}
+
 TEST_F(FullDisk, WithoutTheReserveTheEndIsFilled) {
   const MutantGuard mutant(Mutant::kFillTheDisk);
   cluster_[other_].raft->set_log_space(0);

@@ -73,11 +73,28 @@ DetailsChange details_change() {
   if (coin()) change.tags = std::vector<std::string>(few(), "tag");
   if (coin()) change.coordinates = coin() ? std::optional(Coordinates{-1, 2}) : std::nullopt;
   if (coin()) change.maintenance = coin() ? std::optional(Maintenance{3, 4, brief()}) : std::nullopt;
+  if (coin()) return change;
+  if (coin())
+    change.recurrence = coin() ? std::optional(Recurrence{1, 2, 3, 4, brief(), brief()}) : std::nullopt;
+  if (coin()) change.networks = std::vector<Network>(few(), {coin(), {10}, 8});
+  if (coin()) change.exits = {{brief(), brief(), {}}};
   return change;
 }
 
 TableOp table_op() {
-  switch (*rc::gen::inRange(0, 7)) {
+  switch (*rc::gen::inRange(0, 9)) {
+    case 7:
+      return ChangeSitesOp{
+          {brief()}, {brief()}, {}, details_change().maintenance, details_change().recurrence};
+    case 8:
+      return PutPolicyOp{
+          brief(),
+          coin(),
+          {brief(), coin(), "", brief(), PathPreference::kCost, {}, {}, {}, brief(), {{coin(), {10}, 8}}, 7},
+          expected(),
+          {},
+          coin(),
+          coin()};
     case 5:
       return ImportSitesOp{
           brief(), {{{brief(), {{brief(), brief(), number()}}, 0}, details_change()}}, coin()};
@@ -174,6 +191,16 @@ RedisHolderOp redis_holder_op() {
   return op;
 }
 
+SiteAgentOp site_agent_op() {
+  const AgentStatus status{brief(), brief(), static_cast<RoutingMode>(*rc::gen::inRange(1, 4)), brief()};
+  const AppliedRoute applied{static_cast<RouteState>(*rc::gen::inRange(1, 8)), number(), brief()};
+  return *rc::gen::element<SiteAgentOp>(
+      InviteSitesOp{brief(), brief(), std::vector(few(), brief()), *rc::gen::inRange(0, 1'000'000)},
+      WithdrawInvitationOp{brief()}, ClaimSiteOp{brief(), brief(), brief(), status}, RevokeAgentOp{brief()},
+      AgentReportsOp{{{brief(), Index{number()}, status}},
+                     {{brief(), Index{number()}, brief(), brief(), applied}}});
+}
+
 WriteOp write_op() {
   const std::string ns = text().substr(0, limits::kNamespaceBytesMax);
   switch (*rc::gen::inRange(0, 11)) {
@@ -186,7 +213,7 @@ WriteOp write_op() {
     case 7:
       return lease_op();
     case 6:
-      return table_op();
+      return coin() ? WriteOp(table_op()) : site_agent_op();
     case 5:
       return restore_op();
     case 3:
@@ -298,8 +325,9 @@ TEST(CommandCodec, RefusesWhatIsAboveTheLimits) {
   EXPECT_EQ(version_for(BatchOp{std::string(kSettingsNamespace), {}, {}, {}}), 2);
   EXPECT_EQ(version_for(UpdateUserOp{"u", {}, {}, UserRole::kMember, {}, {}, {}}), 2);
   EXPECT_TRUE(taken(BatchOp{"n", {}, std::vector<BatchStep>(limits::kBatchOpsMax), {}}));
-  EXPECT_FALSE(taken(BatchOp{"n", {}, std::vector<BatchStep>(limits::kBatchOpsMax + 1), {}}));
-  EXPECT_FALSE(taken(BatchOp{"n", std::vector<Compare>(limits::kBatchOpsMax + 1), {}, {}}));
+  EXPECT_TRUE(taken(BatchOp{"n", {}, std::vector<BatchStep>(limits::kWideBatchOpsMax), {}}));
+  EXPECT_FALSE(taken(BatchOp{"n", {}, std::vector<BatchStep>(limits::kWideBatchOpsMax + 1), {}}));
+  EXPECT_FALSE(taken(BatchOp{"n", std::vector<Compare>(limits::kWideBatchOpsMax + 1), {}, {}}));
 }
 
 // tests/fixtures pins the limits of sizes and enumerations, but not the conditions on numbers and ids.
@@ -348,13 +376,17 @@ TEST(CommandCodec, RecognizesACorrectionOfTheTime) {
 // The first byte is the protocol version that the operation needs.
 TEST(CommandCodec, BeginsWithTheVersionThatKnowsIt) {
   const Origin origin{Incarnation{1}, 1, 1};
-  const std::pair<WriteOp, protocol::Version> writes[] = {{DeleteOp{"n", "k", {}}, 1},
-                                                          {MemberOp{ReinitNodeOp{"n"}}, 1},
-                                                          {MemberOp{ReinitNodeOp{"n", Incarnation{3}}}, 2},
-                                                          {RedisOp{"r"}, 2},
-                                                          {RedisHolderOp{1}, 2},
-                                                          {RaiseVersionOp{2}, 2},
-                                                          {RaiseVersionOp{9}, 9}};
+  const std::pair<WriteOp, protocol::Version> writes[] = {
+      {DeleteOp{"n", "k", {}}, 1},
+      {MemberOp{ReinitNodeOp{"n"}}, 1},
+      {MemberOp{ReinitNodeOp{"n", Incarnation{3}}}, 2},
+      {RedisOp{"r"}, 2},
+      {RedisHolderOp{1}, 2},
+      {RedisOp{.application = "r", .units = {{}}, .staged = 1}, 3},
+      {StagePieceOp{"r", 1, 1, 0, Blob("x")}, 3},
+      {LongStepOp{}, 3},
+      {RaiseVersionOp{2}, 2},
+      {RaiseVersionOp{9}, 9}};
   for (const auto& [op, version] : writes) {
     std::string bytes = encode_command({origin, std::nullopt, op});
     EXPECT_EQ(protocol_of_command(bytes), version);

@@ -75,6 +75,7 @@ WriteOp some_write(Dice& dice) {
       command(ns, "SADD " + key + " " + value),
       command(ns, "RPUSH " + key + " " + value),
       command(ns, "XADD " + key + " MAXLEN 0 7-7 f v"),
+      command(ns, "SETBIT " + key + " 99999 " + std::to_string(dice.below(2))),
       command(ns, "DEL " + key + "; SADD k1 " + value),
       command(ns, "RENAME " + key + " k0"),
       command("r", (dice.percent(50) ? "MOVE " + key + " 1" : "COPY " + key + " k2 DB 1 REPLACE")),

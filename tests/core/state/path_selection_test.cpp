@@ -38,10 +38,10 @@ class PathSelection : public ::testing::Test {
     apply(VerdictsOp{});
   }
   std::string used() const {
-    const PathKey* key = selected_path(tables_, *tables_.policy("p"));
+    const PathKey* key = selected_path(tables_, tables_.pairs().at(0));
     return key == nullptr ? "none" : key->source_endpoint;
   }
-  const Selection& selection() const { return *tables_.selection("p"); }
+  const Selection& selection() const { return *tables_.selection(tables_.pairs().at(0)); }
   double share(int64_t hours) const { return selection().share_within(hours, stamp_.wall_ms).value_or(-1); }
 
   PolicyFields fields_{"P", true, "a", "b", PathPreference::kLatency, 100'000, {}, {}};
@@ -101,7 +101,7 @@ TEST_F(PathSelection, FollowsAUsersChangeAtOnce) {
   apply(PutSiteOp{"a", false, {"A", {{"a:1", "fiber", 2}}, 1}, {}});
   EXPECT_EQ(used(), "a:1");
   apply(DeletePolicyOp{"p", {}});
-  EXPECT_EQ(tables_.selection("p"), nullptr);
+  EXPECT_EQ(std::get<SelectionTable&>(Tables::tables(tables_)).size(), 0U);
 }
 
 TEST_F(PathSelection, CountsTheTimeWithinTheLimitsButNotWhileDisabled) {

@@ -42,6 +42,9 @@ RowTexts content_of(const Store& store) {
   for (const auto& [ns, space] : store.kv().spaces()) {
     for (const Item& item : space.items) {
       KeyView one = item.view();
+      // The versions mark leases differently.
+      const std::string lease = serialized(StoredLease::of(one.value).lease);
+      if (ns == kLeaseNamespace) one.share_value_of({.key = {}, .value = lease});
       const Tree& elements =
           store.kv().elements().of(CollectionHead::of(std::exchange(one.head, {})).id).rows;
       std::string& text = all[ns + "/" + std::string(one.key)] = encode_key_row(one).text();
@@ -99,7 +102,8 @@ RC_GTEST_PROP(PreparedRestore, HasTheResultOfOneInASingleEntry, (uint64_t seed))
     RC_ASSERT(done.stage == RestoreStage::kDone);
     RC_ASSERT(content_of(states[1].store) == content_of(states[0].store));
     RC_ASSERT(done.counts == states[0].store.staging().last()->counts);
-    RC_ASSERT(states[1].store.bytes() == states[0].store.bytes());
+    const size_t marks = states[1].store.kv().count(kLeaseNamespace);
+    RC_ASSERT(states[1].store.bytes() == states[0].store.bytes() + marks);
     write(RestoreOp{DropStagedOp{done.begun.id, false}});
   }
   states[1].restart();

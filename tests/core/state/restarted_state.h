@@ -63,6 +63,9 @@ class RestartedState {
   }
   WriteResult write(WriteOp op, std::optional<Authority> authority = {},
                     std::optional<IdempotencyKey> key = {}) {
+    return apply(std::move(op), std::move(authority), std::move(key)).result;
+  }
+  Applied apply(WriteOp op, std::optional<Authority> authority = {}, std::optional<IdempotencyKey> key = {}) {
     ++sequence_;
     const Origin origin{kWriter.incarnation, sequence_, sequence_};
     const Command command{origin, std::move(key), std::move(op), std::move(authority), "request"};
@@ -70,7 +73,7 @@ class RestartedState {
     require(applied.origin == origin, "the command is decoded");
     require(applied.result.revision != store.applied() || applied.x_request_id == "request",
             "a command that is executed names its request");
-    return std::move(applied.result);
+    return applied;
   }
   void pass(int64_t ms) {
     now.lease_ms += ms;

@@ -170,6 +170,8 @@ class Life {
                                "RPUSH" + key + element,
                                "ZADD" + key + name("", 3) + " " + element,
                                "XADD" + key + "MAXLEN 2 * f " + element,
+                               "XGROUP CREATE" + key + "g 0 MKSTREAM",
+                               "XREADGROUP GROUP g c BLOCK 0 STREAMS" + key + ">",
                                "RENAME" + key + name("key", 6),
                                "EXPIRE" + key + "9",
                                "BLPOP" + key + "0"};

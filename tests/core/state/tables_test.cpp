@@ -137,6 +137,7 @@ TEST_F(TablesTest, APolicyNamesExistingSites) {
 }
 
 TEST_F(TablesTest, PathsHaveALimit) {
+  tables.follow(2);
   std::vector<std::string> all;
   for (size_t i = 0; i < limits::kSiteEndpointsMax; ++i) all.push_back("h:" + std::to_string(i + 1));
   constexpr size_t kEach = limits::kSiteEndpointsMax * limits::kSiteEndpointsMax;
@@ -225,11 +226,11 @@ TEST_F(TablesTest, ChooseTheBestPathThatKeepsTheLimits) {
   const PathKey first{"a", "a:1", "b", "b:1"};
   const PathKey second{"a", "a:1", "b", "b:2"};
   const PathKey third{"a", "a:2", "b", "b:1"};
-  EXPECT_EQ(selected_path(tables, *tables.policy("p")), nullptr);
+  EXPECT_EQ(selected_path(tables, tables.pair_by_key("p").value()), nullptr);
   judge(first, PathStatus::kUp, 20'000, 95);
   judge(second, PathStatus::kUp, 10'000, 80);
   judge(third, PathStatus::kDown, 1, 99);
-  const auto best = [&] { return *selected_path(tables, *tables.policy("p")); };
+  const auto best = [&] { return *selected_path(tables, tables.pair_by_key("p").value()); };
   EXPECT_EQ(best(), first);
   PolicyFields fields = policy("P", "a", "b");
   fields.prefer = PathPreference::kLatency;
@@ -237,11 +238,11 @@ TEST_F(TablesTest, ChooseTheBestPathThatKeepsTheLimits) {
   EXPECT_EQ(best(), second);
   fields.max_latency_us = 5'000;
   EXPECT_EQ(apply(PutPolicyOp{"p", false, fields, {}}).outcome, Outcome::kOk);
-  EXPECT_EQ(selected_path(tables, *tables.policy("p")), nullptr);
+  EXPECT_EQ(selected_path(tables, tables.pair_by_key("p").value()), nullptr);
   fields.max_latency_us.reset();
   fields.enabled = false;
   EXPECT_EQ(apply(PutPolicyOp{"p", false, fields, {}}).outcome, Outcome::kOk);
-  EXPECT_EQ(selected_path(tables, *tables.policy("p")), nullptr);
+  EXPECT_EQ(selected_path(tables, tables.pair_by_key("p").value()), nullptr);
 }
 
 // Every successful operation is recorded in the audit log with its user.

@@ -99,7 +99,8 @@ class AppCommands(SharedClusterCase):
         self.assertEqual(third.eval(BUSY_SCRIPT, 0), 1)
         self.assertRaisesRegex(redis.ResponseError, "TRYAGAIN", third.get, "key")
         self.assertTrue(self.connect(quiet).set("key", "value"))
-        self.ctl("app set greedy --work-percent none")
+        self.ctl("app set greedy --work-percent none --script-seconds 20")
+        self.assertRegex(self.ctl("app show greedy"), "scripts +at most 20 s each")
         self.assertIsNone(third.get("key"))
 
     def test_with_a_thousand_applications_and_a_node_that_returns(self) -> None:

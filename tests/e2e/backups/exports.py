@@ -67,10 +67,15 @@ def keys_of_api(node: Node, namespaces: Iterable[str], **parameters: Any) -> Row
 
 def tables_of_api(node: Node, namespaces: Iterable[str]) -> dict[str, Rows]:
     tables = {name: listed(node, name, consistency="linearizable") for name in ("sites", "policies", "paths", "audit")}
-    tables["endpoints"] = [{"site_id": site["id"], "position": position, "cost_unknown": False, **endpoint}
+    tables["endpoints"] = [{"site_id": site["id"], "position": position, "cost_unknown": False, "gateway": None, "interface": None,
+                            **endpoint}
                            for site in tables["sites"] for position, endpoint in enumerate(site.pop("endpoints"))]
     for item in tables["sites"] + tables["policies"]:
         del item["maintenance" if "tags" in item else "compliance"]
+        for name in ("networks",) if "tags" in item else ("networks", "source_tag", "priority"):
+            item.setdefault(name, None)
+    for path in tables["paths"]:
+        del path["reason"]
     return {**tables, "users": listed(node, "users"), "keys": keys_of_api(node, namespaces)}
 
 

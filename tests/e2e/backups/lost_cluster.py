@@ -188,7 +188,7 @@ class LostCluster(Case):
             rows.write_for(LAST_WRITES_SECONDS)
             self.lose_everything(cluster)
 
-            # The latest state, by hand, as in deploy/docs/backups.md.
+            # The latest state, by hand, as in deploy/docs/reference/backups.md.
             found = restore(secrets, "--from", target, "--data-dir", str(cluster.nodes[0].data), "--node-id", "n1", "-o", "json")
             self.assertEqual(found.returncode, 0, found.stdout + found.stderr)
             report = json.loads(found.stdout)

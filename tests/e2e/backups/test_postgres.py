@@ -100,13 +100,17 @@ class Export(ExportCase):
 
     def test_so_does_a_table_of_endpoints_without_unknown_costs(self) -> None:
         self.export()
-        self.copy.sql("ALTER TABLE endpoints DROP cost_unknown, OWNER TO postgres; GRANT ALL ON endpoints TO exporter")
-        site = {"name": "ship", "endpoints": [{"address": "127.0.0.1:9", "interface_type": "satellite"}]}
+        self.copy.sql("ALTER TABLE endpoints DROP cost_unknown, DROP gateway, DROP interface, OWNER TO postgres")
+        self.copy.sql("GRANT ALL ON endpoints TO exporter; ALTER TABLE sites DROP networks")
+        line = {"address": "127.0.0.1:9", "interface_type": "satellite", "interface": "sat0"}
+        site = {"name": "ship", "endpoints": [line], "networks": ["10.9.0.0/24"]}
         self.assert_status(self.node.post("/api/v1/sites", site), 201)
         self.assertIn("without cost_unknown", self.export().stderr)
         self.copy.sql("ALTER TABLE endpoints OWNER TO exporter")
         self.export()
         self.assertEqual(self.copy.sql("SELECT interface_type, cost_per_gb FROM endpoints WHERE cost_unknown"), [("satellite", 0)])
+        routed = self.copy.sql("SELECT networks[1], interface FROM sites JOIN endpoints ON site_id = id WHERE name = 'ship'")
+        self.assertEqual(routed, [("10.9.0.0/24", "sat0")])
 
     def test_under_load_every_commit_is_the_cluster_at_one_revision(self) -> None:
         for first in range(0, 2500, 125):  # so the first copy has several pages

@@ -258,15 +258,6 @@ class Restore(Case):
             self.change_much(leader)
             changed = everything(leader)
 
-            # The node that restores dies while it stages: nothing has changed.
-            self.assert_status(self.post(first, snapshot), 202)
-            self.assert_problem(self.post(first, snapshot), 409)
-            wait_for("a part to be staged", lambda: 0 < self.look(first)["rows_done"] < self.look(first)["rows_total"])
-            first.kill()
-            self.assertEqual(self.look(second)["state"], "staging")
-            self.assertEqual(everything(second), changed)
-            first.start()
-
             # Brought to another node, broken off in the middle and gone on with; restored once the first is given up.
             self.assert_status(self.bring(second, snapshot, content), 202)
             self.assert_status(self.bring(second, snapshot, content, PART), 202)
@@ -286,6 +277,15 @@ class Restore(Case):
                 offset += PART
             self.assert_status(answer, 201)
             self.assertEqual([one["id"] for one in second.ask("GET", "/api/v1/snapshots").json()["items"]], [snapshot])
+
+            # The node that restores dies while it stages: nothing has changed.
+            self.assert_status(self.post(first, snapshot), 202)
+            self.assert_problem(self.post(first, snapshot), 409)
+            wait_for("a part to be staged", lambda: 0 < self.look(first)["rows_done"] < self.look(first)["rows_total"])
+            first.kill()
+            self.assertEqual(self.look(second)["state"], "staging")
+            self.assertEqual(everything(second), changed)
+            first.start()
 
             # Who restores shall not lead: the leader is to die on the way.
             if cluster.leader() is second:

@@ -54,9 +54,12 @@ class Replicas(Ctl):
             first = cluster.leader()
             before = first.status()
             with Writers(cluster.balancer) as keyed, Writers(cluster.balancer, keyed=False) as bare:
+                # As with Compose, the name has their addresses before they listen.
+                cluster.names.lead(SERVICE, [replica.host for replica in cluster.replicas])
+                wait_for("HAProxy to find that none listens", lambda: list(cluster.balancer.states("patronus_writes").values()).count(
+                    "DOWN") >= len(cluster.replicas))
                 for replica in cluster.replicas:
                     cluster.add(replica)
-                cluster.names.lead(SERVICE, [replica.host for replica in cluster.replicas])
                 script = cluster.balancer.client(keeps_cookies=False)
                 waiting = {replica.name for replica in cluster.replicas}
 

@@ -13,7 +13,7 @@ from typing import Any
 
 from case import Case, main
 from client import Client
-from cluster import ADMIN, PASSWORD
+from cluster import ADMIN, PASSWORD, ROOT
 from containers import COMPOSE, IMAGE, Compose, Podman
 from haproxy import FrontClient
 from package import assert_no_test_hooks
@@ -36,6 +36,8 @@ esac
 exec docker-compose "${files[@]}" "$@"
 """
 PROCEDURE_SECONDS = 600
+# The reference continues with the cluster that the guide has started.
+PAGES = ("guides/run-with-compose.md", "reference/compose.md")
 
 
 class Containers(Case):
@@ -229,9 +231,11 @@ class Composed(Case):
 
 
     def test_all_commands_of_the_page(self) -> None:
-        page = (COMPOSE / "README.md").read_text()
-        blocks = re.findall(r"^```sh\n(.*?)^```$", page, re.MULTILINE | re.DOTALL)
-        self.assertEqual(page.count("```"), 2 * len(blocks))
+        text = "".join((ROOT / "deploy/docs" / page).read_text() for page in PAGES)
+        fenced = re.findall(r"^```(\w*)\n(.*?)^```$", text, re.MULTILINE | re.DOTALL)
+        self.assertEqual(text.count("```"), 2 * len(fenced))
+        self.assertEqual({language for language, _ in fenced}, {"sh", "text"})  # commands, and their output
+        blocks = [block for language, block in fenced if language == "sh"]
         del self.compose.environment["PATRONUS_HTTPS2"]  # The page names its default.
         with tempfile.TemporaryDirectory() as programs:
             docker = Path(programs) / "docker"

@@ -22,7 +22,8 @@ AS_NOBODY: dict[str, Any] = {"user": NOBODY.pw_uid, "group": NOBODY.pw_gid, "ext
 INSTALLED = ("bin/patronusd", "bin/patronusctl", "share/man/man8/patronusd.8", "share/man/man1/patronusctl.1",
              "share/bash-completion/completions/patronusctl", "share/zsh/site-functions/_patronusctl",
              "share/fish/vendor_completions.d/patronusctl.fish", "share/patronus/haproxy/haproxy.cfg",
-             "share/patronus/prometheus/alerts.yml", "share/doc/patronus/README.md", "lib/systemd/system/patronusd.service")
+             "share/patronus/prometheus/alerts.yml", "share/doc/patronus/README.md", "share/doc/patronus/docs/README.md",
+             "share/doc/patronus/docs/start/three-machines.md", "lib/systemd/system/patronusd.service")
 RUNTIME = re.compile(r"(linux-vdso|ld-linux.*|lib(c|m|gcc_s|stdc\+\+|ssl|crypto))\.so.*")
 NEWER_DEBIAN = "trixie"
 JOBS = str(os.cpu_count())
@@ -75,6 +76,7 @@ class Install(Case):
         run("tar", "-xf", tarball, "-C", self.home)
         prefix = self.home / tarball.name.removesuffix(".tar.gz")
         self.assert_complete(prefix, Path("/usr/local"))
+        self.assertTrue((prefix / "share/doc/patronus/html/index.html").is_file())
         assert_no_test_hooks(prefix / "bin")
         # Each program works without the rest of the tarball.
         programs = (prefix / "bin").rename(self.home / "somewhere else")

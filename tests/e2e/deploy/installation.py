@@ -56,15 +56,15 @@ class Installation(contextlib.ExitStack):
 
     def deploy(self, without: str = "") -> None:
         """`without`: words of the first machine's commands that are left out."""
-        first, = self.manual.section("deploy.md", "The first machine")
+        first, = self.manual.section("start/three-machines.md", "The first machine")
         self.manual.run(first, without=without)
-        join, = self.manual.section("deploy.md", "The other two machines")
+        join, = self.manual.section("start/three-machines.md", "The other two machines")
         for name in NODES[1:]:
             self.manual.run(join, name)
-        self.manual.follow("deploy.md", "Certificate, backups and notifications")
+        self.manual.follow("start/three-machines.md", "Certificate, backups and notifications")
 
     def add_separate_balancers(self, *names: str) -> None:
-        invite, join = self.manual.section("deploy.md", "Separate load balancers")
+        invite, join = self.manual.section("reference/load-balancer.md", "Separate load balancers")
         self.manual.run(invite)
         for name in names:
             self.manual.run(join, name)

@@ -30,10 +30,10 @@ class Block:
 
 
 def read_blocks() -> Iterator[Block]:
-    for page in sorted(PAGES.glob("*.md")):
+    for page in sorted(PAGES.rglob("*.md")):
         text = page.read_text()
         for match in BLOCK.finditer(text):
-            yield Block(page.name, HEADING.findall(text[:match.start()])[-1], match.start(), match[1], match[2])
+            yield Block(str(page.relative_to(PAGES)), HEADING.findall(text[:match.start()])[-1], match.start(), match[1], match[2])
 
 
 class Manual:
@@ -53,7 +53,7 @@ class Manual:
         return found
 
     def runbook(self, heading: str) -> list[Block]:
-        return self.section("troubleshooting.md", heading)
+        return self.section("reference/runbooks.md", heading)
 
     def unused(self) -> list[Block]:
         return [block for block in self._blocks if block not in self._used]

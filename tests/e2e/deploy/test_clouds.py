@@ -12,7 +12,7 @@ from installation import HOST, NODES, VIRTUAL_ADDRESS, Installation
 from machines import OUTSIDE
 from manual import PAGES
 
-PAGE = "clouds.md"
+PAGE = "reference/clouds.md"
 FRONT = "10.77.0.200"
 
 

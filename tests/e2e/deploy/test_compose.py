@@ -48,10 +48,10 @@ class ComposeFiles(Case):
                 expected["environment"]["PATRONUS_FOUNDING_NODES"] = "0"
             self.assertEqual(fourth, expected)
 
-    def test_all_nodes_tell_the_dashboard_the_command_of_the_readme(self) -> None:
+    def test_all_nodes_tell_the_dashboard_the_command_of_the_manual(self) -> None:
         services = self.services("-f", "compose.yml", "-f", "fourth-node.yml", "-f", "replicas.yml")
         (told,) = {one["environment"].get("PATRONUS_CTL_COMMAND") for one in services.values() if one.get("command") == ["patronusd"]}
-        self.assertIn(f"\n{told} status\n", (COMPOSE / "README.md").read_text())
+        self.assertIn(f"\n{told} status\n", (ROOT / "deploy/docs/guides/run-with-compose.md").read_text())
 
     def test_nodes_archive_where_litestream_copies(self) -> None:
         given = {"PATRONUS_BACKUP_TARGETS": "s3://bucket/prefix", "LITESTREAM_SECRET_ACCESS_KEY": "secret"}

@@ -3,6 +3,7 @@ with systemd (tests/deploy/package_test.sh)."""
 
 from __future__ import annotations
 
+import re
 import stat
 import subprocess
 import tempfile
@@ -42,8 +43,13 @@ class Package(Case):
             self.assert_same(DEPLOY / "prometheus" / rules, f"{SHARED}/prometheus/{rules}")
         for file in (path for path in (DEPLOY / "grafana").rglob("*") if path.is_file()):
             self.assert_same(file, f"{SHARED}/{file.relative_to(DEPLOY)}")
-        for page in (DEPLOY / "README.md", *(DEPLOY / "docs").glob("*.md")):
+        for page in (DEPLOY / "README.md", *(DEPLOY / "docs").rglob("*.*")):
             self.assert_same(page, f"usr/share/doc/patronus/{page.relative_to(DEPLOY)}")
+        for file in ("index.html", "start/three-machines.html", "search.html", "search/lunr.js", "search/sections.js"):
+            self.assertTrue((self.content / "usr/share/doc/patronus/html" / file).exists(), file)
+        for unit in (DEPLOY / "systemd").iterdir():
+            for named in re.findall(r"^Documentation=.*file:///(\S+)", unit.read_text(), re.MULTILINE):
+                self.assertTrue((self.content / named).exists(), f"{unit.name} names {named}")
         for manual in ("man1/patronusctl.1.gz", "man8/patronusd.8.gz"):
             self.assertTrue((self.content / "usr/share/man" / manual).exists(), manual)
         for program in ("patronusd", "patronusctl"):

@@ -31,11 +31,11 @@ class Procedures(Case):
                          self.majority_is_down, self.majority_is_lost, self.all_machines_are_lost, self.password_is_lost):
                 step()
                 print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
-        self.assertEqual([block for block in self.manual.unused() if block.page != "clouds.md"], [],
+        self.assertEqual([block for block in self.manual.unused() if block.page != "reference/clouds.md"], [],
                          "each block that names a machine is run, here or by test_clouds.py")
         self.saw("all procedures and runbooks")
 
-    def join(self, name: str, page: str = "deploy.md", heading: str = "Add a node") -> None:
+    def join(self, name: str, page: str = "guides/add-or-remove-a-node.md", heading: str = "Add a node") -> None:
         invite, join = self.manual.section(page, heading)
         self.manual.run(invite)
         self.manual.run(join, name)
@@ -45,8 +45,8 @@ class Procedures(Case):
 
     def deploy(self) -> None:
         self.site.deploy()
-        self.manual.follow("deploy.md", "Keep the authority safe")
-        checklist, = self.manual.section("deploy.md", "Check the result")
+        self.manual.follow("start/three-machines.md", "Keep the authority safe")
+        checklist, = self.manual.section("start/three-machines.md", "Check the result")
         self.manual.check(checklist, codes=(DEGRADED,))
         left = [one["item"] for one in self.site.ctl("doctor --production")["items"] if not one["done"]]
         self.assertEqual(left, ["zones", "second_factor"])
@@ -57,7 +57,9 @@ class Procedures(Case):
 
         listeners = "ss -Hltn 'sport = 6379 or sport = 2379'"
         self.assertEqual(self.manual.sh("dashboard1", listeners), "")
-        self.manual.follow("ports.md", "With the package")
+        early = self.manual.sh("dashboard1", "patronusctl app add early --redis && patronusctl app remove early --yes")
+        self.assertIn(f"@{HOST}:6379", early, "the URL outlives each machine, although the port is still off")
+        self.manual.follow("reference/ports.md", "With the package")
         self.site.wait_for("the load balancers to follow", lambda: access_points()["redis"]["advice"] is None)
         redis, etcd = access_points()["redis"], access_points()["etcd"]
         self.assertEqual((redis["url"], len(etcd["endpoints"])), (f"rediss://{HOST}:6379", 3))
@@ -76,7 +78,7 @@ class Procedures(Case):
         self.join("dashboard4")
         self.assertIn("dashboard4", self.manual.sh("dashboard1", "patronusctl node list"))
         self.site.wait_until_whole(nodes=4)
-        self.manual.follow("operating.md", "Remove a node")
+        self.manual.follow("guides/add-or-remove-a-node.md", "Remove a node")
         for name in NODES:
             self.manual.wait(name, "servers=$(curl -sf 'http://127.0.0.1:8404/stats;csv') && [[ $servers != *dashboard4* ]]")
 
@@ -110,27 +112,27 @@ class Procedures(Case):
     def replace_a_machine(self) -> None:
         self.site.replace("dashboard3")
         self.manual.wait("dashboard1", "patronusctl state put demo greeting hello")
-        self.join("dashboard3", "operating.md", "Replace a machine")
+        self.join("dashboard3", "guides/replace-a-machine.md", "Replace a machine")
 
     def upgrade(self) -> None:
-        self.manual.follow("upgrades.md", "Upgrade")
+        self.manual.follow("guides/upgrade.md", "Upgrade")
 
     def renew_and_revoke(self) -> None:
         show, = self.manual.runbook("All certificates have expired")
         self.assertIn("dashboard2", self.manual.run(show))
         certificate = self.machines["dashboard2"].directory / "etc/patronus/tls/node.crt"
         before = certificate.read_text()
-        self.manual.follow("security.md", "Renew a certificate")
+        self.manual.follow("reference/security.md", "Renew a certificate")
         self.assertNotEqual(certificate.read_text(), before)
-        self.manual.follow("security.md", "Revoke a certificate")
+        self.manual.follow("reference/security.md", "Revoke a certificate")
         revoked = (self.machines["admin"].directory / "root/patronus-authority/ca.crl").read_text()
         self.site.wait_for("HAProxy to have the list",
                            lambda: (self.machines["dashboard2"].directory / "etc/haproxy/certs/ca.crl").read_text() == revoked)
 
     def back_up_and_restore(self) -> None:
-        self.manual.follow("backups.md", "Snapshots")
+        self.manual.follow("reference/backups.md", "Snapshots")
         self.manual.sh("dashboard1", "patronusctl state put demo greeting changed")
-        self.manual.follow("backups.md", "Restore a running cluster")
+        self.manual.follow("reference/backups.md", "Restore a running cluster")
         self.manual.sh("dashboard1", "patronusctl login --email me@example.org")  # The restore has ended the other sessions.
         self.assertEqual(self.manual.sh("dashboard1", GREETING), "hello")
 
@@ -199,7 +201,7 @@ class Procedures(Case):
 
     def rebuild_a_node(self) -> None:
         self.site.make_leader("dashboard1")
-        self.manual.follow("operating.md", "Rebuild a node")
+        self.manual.follow("reference/operating.md", "Rebuild a node")
         self.manual.wait("dashboard2", f"test -d /var/lib/patronus/raft/aside-1 && {READY}")
         self.wait_until_healthy()
 
@@ -220,12 +222,12 @@ class Procedures(Case):
         self.manual.run(remedy)
         self.assertEqual(self.manual.wait("dashboard1", GREETING), "hello")
         self.site.replace("dashboard2")
-        self.join("dashboard2", "operating.md", "Replace a machine")
+        self.join("dashboard2", "guides/replace-a-machine.md", "Replace a machine")
 
     def all_machines_are_lost(self) -> None:
         self.machines["dashboard2"].switch_off()
         self.site.replace("dashboard1")
-        self.manual.follow("troubleshooting.md", "All machines are lost")
+        self.manual.follow("reference/runbooks.md", "All machines are lost")
         self.manual.wait("admin", SERVED)
         self.assertEqual(self.manual.sh("dashboard1", GREETING), "hello")
 

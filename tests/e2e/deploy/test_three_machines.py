@@ -60,11 +60,11 @@ class ThreeMachines(Case):
 
     def deploy(self) -> None:
         self.site.deploy()
-        checklist, = self.manual.section("deploy.md", "Check the result")
+        checklist, = self.manual.section("start/three-machines.md", "Check the result")
         self.manual.check(checklist, "second factor", codes=(DEGRADED,))
         commands = self.manual.commands_run
         self.assertLessEqual(len(commands), COMMANDS_MAX)
-        self.assertIn(f"and {len(commands)} commands", (PAGES / "deploy.md").read_text())
+        self.assertIn(f"and {len(commands)} commands", (PAGES / "start/three-machines.md").read_text())
         self.assertEqual([command for command in commands if CHAINED.search(command)], [])
         items = self.site.ctl("doctor --production")["items"]
         self.assertEqual({one["item"] for one in items if one["done"]}, DONE, items)

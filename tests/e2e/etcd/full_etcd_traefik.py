@@ -26,6 +26,9 @@ class Provider(Case):
             self.etcdctl("txn", stdin=f'\nput traefik/http/routers/{name}/rule "Path(`/{name}`)"\n'
                                       f"put traefik/http/routers/{name}/service noop@internal\n\n\n")
         route("first")
+        # Traefik lists all of its keys in descending order, at its start and after each change.
+        self.cluster.fill(self.token, {b"traefik/http/middlewares/m%d/headers/customRequestHeaders/X-Large" % i: b"v" * 8000
+                                       for i in range(640)})
         endpoints = ",".join(f"127.0.0.1:{port}" for port in self.cluster.node_ports)
         traefik = Program([str(from_conda("traefik") / "traefik"), f"--entrypoints.web.address=127.0.0.1:{front.port}",
                            "--global.checknewversion=false", f"--providers.etcd.endpoints={endpoints}", "--providers.etcd.username=app",
@@ -41,7 +44,7 @@ class Provider(Case):
             node.start()
             self.cluster.wait_ready()
             self.cluster.balancer.wait_all_up()
-        self.saw("a new route after each of three kills, with a token as its password")
+        self.saw("a new route after each of three kills, with a configuration of 5 MB and a token as its password")
 
 
 if __name__ == "__main__":

@@ -1,9 +1,10 @@
 """Random requests over gRPC to the real etcd and to three nodes, with old revisions, compactions and many watches. Apart from what
-deploy/docs/etcd.md lists, they must get the same responses and events. ETCD_REQUESTS and ETCD_SEED choose how many and which."""
+deploy/docs/reference/etcd.md lists, they must get the same responses and events. ETCD_REQUESTS and ETCD_SEED choose how many and which."""
 
 from __future__ import annotations
 
 import collections
+import json
 import os
 import random
 from typing import Any, Callable
@@ -25,6 +26,8 @@ REVISIONS = {"revision", "start_revision", "compact_revision", "create_revision"
              "min_mod_revision", "max_mod_revision", "min_create_revision", "max_create_revision"}
 FUTURE = 10**9
 STREAMS = 3
+TXN_OPS = 3_000
+MANY = 10_500  # more keys than one entry deletes
 
 
 def translated(message: Any, revision: Callable[[int], Any]) -> Any:
@@ -77,6 +80,9 @@ class Grammar:
             return {"txn": self.txn(unwritten, depth + 1)}
         if kind < 3 or not unwritten:
             return {"range": self.range(max(self.revision(), self.compacted))}
+        if kind == 3 and {b"a/1", b"a/2"} <= set(unwritten):
+            unwritten[:] = [key for key in unwritten if not key.startswith(b"a/")]
+            return {"delete": {"key": b"a/", "range_end": b"a0", **self.maybe(0.5, prev_kv=1)}}
         return {"delete": {"key": unwritten.pop(), "prev_kv": 1}} if kind == 3 else {"put": {"key": unwritten.pop(), "value": b"t"}}
 
     def txn(self, unwritten: list[bytes], depth: int = 0) -> Message:
@@ -88,7 +94,7 @@ class Grammar:
             (25, "range", lambda: self.range(FUTURE if self.random.random() < 0.05 else self.revision())),
             (25, "put", lambda: self.put(self.random.choice(KEYS))),
             (5, "delete", lambda: {**self.keys(), **self.maybe(0.5, prev_kv=1)}),
-            (20, "txn", lambda: self.txn(self.random.sample(KEYS, len(KEYS)))),
+            (20, "txn", lambda: self.txn(self.random.sample(KEYS, len(KEYS)))), (8, "txn", lambda: self.txn([])),
             (4, "grant", lambda: {"ID": self.lease(), "TTL": 9000}), (2, "revoke", lambda: {"ID": self.lease()}),
             (2, "renew", lambda: {"ID": self.lease()}), (2, "lease", lambda: {"ID": self.lease(), "keys": 1}),
             (2, "compact", lambda: {"revision": FUTURE if self.random.random() < 0.1 else self.revision()}),
@@ -136,13 +142,17 @@ class LikeEtcd(Case):
     def setUp(self) -> None:
         ports = Ports()
         self.addCleanup(ports.release)
-        etcd = self.enterContext(EtcdCluster())
+        etcd = self.enterContext(EtcdCluster(1, f"--max-txn-ops={TXN_OPS}"))
         cluster = self.enterContext(Cluster())
         node_ports = [ports.take() for _ in cluster.nodes]
         for node, port in zip(cluster.nodes, node_ports):
             node.environment["PATRONUS_ETCD_ADDR"] = f"127.0.0.1:{port}"
         cluster.start()
         token = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"}).json()["token"]
+        setting = json.dumps({"etcd_max_txn_ops": str(TXN_OPS)}).encode(), {"Content-Type": "application/json"}
+        wait_for("the setting", lambda: cluster.nodes[0].ask("PATCH", "/api/v1/cluster/config", *setting).status == 200)
+        for node in cluster.nodes:
+            wait_for("each node to know it", lambda one=node: one.ask("GET", "/api/v1/cluster/config").json()["etcd_max_txn_ops"])
         self.etcd = etcd.members[0]
         self.theirs = GrpcClient(self.etcd.port)
         self.ours = [GrpcClient(port, token) for port in node_ports]
@@ -228,6 +238,55 @@ class LikeEtcd(Case):
         self._compare_watches(streams)
         self.assertTrue(any("compacted" in outcome for outcome in outcomes), outcomes)
         self.saw(f"{sum(outcomes.values())} responses, {len(outcomes) - 1} kinds of errors and {self.events} events are etcd's")
+
+    def _fill(self, prefix: bytes, count: int, value_bytes: int = 0, **more: int) -> None:
+        """Values are different, since etcd's order of equal ones is undefined."""
+        puts = [{"put": {"key": prefix + b"%d" % i, "value": (b"%d" % (i * 7919 % count)).ljust(value_bytes), **more}}
+                for i in range(count)]
+        at_once = min(TXN_OPS, 1_000_000 // (value_bytes + 50))
+        for first in range(0, count, at_once):
+            self.assertNotIn("error", self._ask("txn", {"success": puts[first:first + at_once]}))
+
+    def test_large_lists_and_transactions(self) -> None:
+        """The reads of Traefik and confd, and the commits of JuiceFS."""
+        self._fill(b"/conf/", 300, 16_000)
+        conf = {"key": b"/conf/", "range_end": b"/conf0"}
+        before = self._ask("put", {"key": b"/conf/0", "value": b"new"})["header"]["revision"]
+        self._ask("delete", {"key": b"/conf/1"})
+        for options in ({"sort_order": 2}, {"sort_order": 2, "limit": 280, "revision": before}, {"sort_order": 1, "sort_target": 4},
+                        {"sort_order": 2, "max_mod_revision": before - 1}, {"count_only": 1, "revision": before}):
+            self.assertNotIn("error", self._ask("range", conf | options))
+        reads = [{"range": conf | {"sort_order": 2, "revision": revision}} for revision in (0, before)]
+        self.assertNotIn("error", self._ask("txn", {"compare": [conf | {"result": 1}], "success": reads}))
+        for count in (TXN_OPS, TXN_OPS + 1):
+            keys = [b"\xfdA%d" % i for i in range(count)]
+            response = self._ask("txn", {"compare": [{"key": key, "target": 2, "mod_revision": 0} for key in keys],
+                                         "success": [{"put": {"key": key, "value": b"inode"}} for key in keys]})
+            self.assertEqual("error" in response, count > TXN_OPS)
+        for inner in (TXN_OPS - 1, TXN_OPS + 1):
+            self._ask("txn", {"success": [{"txn": {"success": [{"range": {"key": b"\xfdA1"}}] * inner}}]})
+        self.saw(f"lists of 4.8 MB in all orders, and transactions of {TXN_OPS} operations")
+
+    def test_large_deletions_and_leases(self) -> None:
+        """As Milvus saves and removes by prefix, which includes what Calico, JuiceFS and SeaweedFS send."""
+        self._fill(b"by-dev/meta/", MANY)
+        self._ask("grant", {"ID": 7, "TTL": 600})
+        self._fill(b"session/", TXN_OPS, lease=7)
+        streams = [(Watches(self.theirs.watch()), Watches(self.ours[0].watch()))]
+        for watches in streams[0]:
+            self.addCleanup(watches.stream.close)
+            watches.ask({"create": {"key": b"b", "range_end": b"c"}}, "created")
+        meta = {"key": b"by-dev/meta/", "range_end": b"by-dev/meta0"}
+        steps = [{"put": {"key": b"by-dev/saved"}}, {"delete": {"key": b"by-dev/meta/1", "range_end": b"by-dev/meta/2"}},
+                 {"delete": meta | {"prev_kv": 1}}, {"range": {"key": b"by-dev/", "range_end": b"by-dev0"}}]
+        self.assertNotIn("error", self._ask("txn", {"success": steps}))
+        self._compare_watches(streams)
+        self.assertGreater(self.events, MANY)
+        revoked = self._ask("revoke", {"ID": 7})["header"]["revision"]
+        sessions = {"key": b"session/", "range_end": b"session0", "count_only": 1}
+        counts = [self._ask("range", sessions | {"revision": revision}).get("count", 0) for revision in (revoked - 1, revoked)]
+        self.assertEqual(counts, [TXN_OPS, 0])
+        self.saw(f"a deletion of {MANY} keys with all its events, and the end of a lease with {TXN_OPS}, each at one revision")
 
     def test_locks_and_elections(self) -> None:
         self.assertEqual(self._ask("health", {}), {"status": 1})

@@ -24,8 +24,8 @@ class BalancedCluster(Cluster):
 
     def __init__(self, election_timeout: str = ELECTION_TIMEOUT, heartbeat_interval: str = "100ms", drain_grace: str = "3s",
                  without: Sequence[str] = (), front: Optional[Mapping[str, str]] = None,
-                 spares: int = 0) -> None:
-        super().__init__(3, False, election_timeout, heartbeat_interval, {"PATRONUS_DRAIN_GRACE": drain_grace},
+                 spares: int = 0, proxied: bool = False) -> None:
+        super().__init__(3, proxied, election_timeout, heartbeat_interval, {"PATRONUS_DRAIN_GRACE": drain_grace},
                          tls=True, prefix="dashboard")
         assert self.authority is not None
         self.spares = [self.new_node(f"dashboard{len(self.nodes) + 1 + number}") for number in range(spares)]

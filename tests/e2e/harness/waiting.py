@@ -10,6 +10,8 @@ from client import Unreachable
 T = TypeVar("T")
 
 POLL_SECONDS = 0.02
+# A long wait polls less often, since each look takes processor time from the other tests.
+POLL_SECONDS_MAX = 0.2
 # After this time a test takes it that something will never happen, also with a sanitizer or on a loaded machine. It is
 # shorter than the longest election timeout, so that a test can show that something doesn't wait for that timeout.
 DEADLINE_SECONDS = 50.0
@@ -29,7 +31,7 @@ def wait_for(what: str, condition: Callable[[], Optional[T]], seconds: float = D
             last = error
         if time.monotonic() > began + seconds:
             raise AssertionError(f"waited {time.monotonic() - began:.1f} s for {what}; last seen: {last!r}")
-        time.sleep(POLL_SECONDS)
+        time.sleep(min(POLL_SECONDS + (time.monotonic() - began) / 20, POLL_SECONDS_MAX))
 
 
 def holds_for(what: str, condition: Callable[[], bool], seconds: float) -> int:

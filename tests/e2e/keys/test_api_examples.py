@@ -10,7 +10,7 @@ from balanced import BalancedCluster
 from case import Case, main
 from cluster import ADMIN, PASSWORD, ROOT, clean_environment
 
-PAGE = ROOT / "deploy/docs/http-api.md"
+PAGE = ROOT / "deploy/docs/reference/http-api.md"
 BLOCK = re.compile(r"^```sh\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 # The page has an example of each of these.
 MEANT = {"412": "no longer current"}

@@ -1,4 +1,4 @@
-"""The routes of the replicated state, as deploy/docs/http-api.md promises them, through whichever node is asked."""
+"""The routes of the replicated state, as deploy/docs/reference/http-api.md promises them, through whichever node is asked."""
 
 from __future__ import annotations
 

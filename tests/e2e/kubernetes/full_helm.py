@@ -1,4 +1,4 @@
-"""The Helm chart on the real control plane, with the commands of deploy/kubernetes/README.md and of the chart's notes. For make test-full.
+"""The Helm chart on the real control plane, with the commands of the manual and of the chart's notes. For make test-full.
 
 The pods are real processes, as in full_kubernetes.py. Not tried: what that file leaves out, and Prometheus' operator."""
 

@@ -15,7 +15,7 @@ import yaml
 
 from case import Case, main
 from helm import CHART, REPOSITORY, VERSIONS, Helm, of_release
-from manifests import SOURCE, TAG, Kustomization, Manifest, check, find, provide_kubectl
+from manifests import MANUAL, SOURCE, TAG, Kustomization, Manifest, check, find, provide_kubectl
 from offsite import installed, node_js
 from replica_manifests import use_replicas
 
@@ -183,7 +183,8 @@ class Chart(Case):
     def test_the_chart_has_the_projects_version_and_describes_each_value(self) -> None:
         chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
         self.assertEqual((chart["version"], chart["appVersion"]), (TAG, TAG))
-        described = {name for row in re.findall(r"^\| (`.*?) \|", (CHART / "README.md").read_text(), re.MULTILINE)
+        page = (MANUAL / "reference/helm-chart.md").read_text()
+        described = {name for row in re.findall(r"^\| (`.*?) \|", page, re.MULTILINE)
                      for name in re.findall(r"`(.*?)`", row)}
         self.assertEqual(set(names_of(yaml.safe_load((CHART / "values.yaml").read_text()))), described)
 

@@ -1,4 +1,4 @@
-"""deploy/kubernetes on the real control plane, with the commands of its README.md. For make test-full.
+"""deploy/kubernetes on the real control plane, with the commands of deploy/docs/reference/kubernetes.md. For make test-full.
 
 The pods are real processes with their manifests' commands, variables, volumes, users and probes; kubelets.py stands in for the
 machines. Not tried: images, limits of memory, storage classes, network policies, load balancers and the Ingress's controller."""
@@ -172,7 +172,7 @@ class Placement(KubernetesCase):
         self._wait_for_tolerance(2)
 
     def _shrink(self) -> None:
-        """One node is removed first, as README.md says. The other one is forgotten, and removed when its pod has gone."""
+        """One node is removed first, as the manual says. The other one is forgotten, and removed when its pod has gone."""
         self.exec("dashboard-0", "patronusctl", "--yes", "node", "remove", "dashboard-4")
         removed = self.kubelets.pods()["dashboard-4"].containers[0]
         self.wait_for("the removed node to end each time it is started", lambda: len(removed.exit_codes) >= 2)

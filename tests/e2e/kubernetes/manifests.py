@@ -18,6 +18,7 @@ from offsite import installed, node_js
 from releases import version_of
 
 SOURCE = ROOT / "deploy" / "kubernetes"
+MANUAL = ROOT / "deploy" / "docs"
 TAG = version_of(ROOT)
 LATER_TAG = f"{TAG}-later"
 NODES = [f"dashboard-{number}" for number in range(7)]

@@ -1,9 +1,9 @@
-"""What deploy/kubernetes/README.md has an operator do for replicas."""
+"""What deploy/docs/reference/kubernetes.md has an operator do for replicas."""
 
 from __future__ import annotations
 
 from certificates import run_ctl
-from manifests import NAMES, SOURCE, Kustomization
+from manifests import MANUAL, NAMES, Kustomization
 
 REPLICAS = "dashboard-replicas"  # the Deployment, its autoscaler and its headless service
 REPLICAS_DNS = f"{REPLICAS}.patronus.svc.cluster.local"
@@ -20,7 +20,7 @@ def use_replicas(kustomization: Kustomization, *other_components: str) -> None:
 
 
 def allow_zero(kustomization: Kustomization) -> None:
-    """Replaces the end of the autoscaler's file by the README's."""
+    """Replaces the end of the autoscaler's file by the example in the manual."""
     file = kustomization.directory / AUTOSCALER_FILE
-    ending = (SOURCE / "README.md").read_text().split("```yaml\n  minReplicas")[1].split("```")[0]
+    ending = (MANUAL / "reference/kubernetes.md").read_text().split("```yaml\n  minReplicas")[1].split("```")[0]
     file.write_text(file.read_text().split("  minReplicas")[0] + "  minReplicas" + ending)

@@ -10,7 +10,7 @@ import tempfile
 from pathlib import Path
 
 from case import Case, main
-from manifests import SOURCE, Kustomization, check, find, provide_kubectl, secrets
+from manifests import MANUAL, SOURCE, Kustomization, check, find, provide_kubectl, secrets
 from programs import require_program
 
 
@@ -68,9 +68,10 @@ class Manifests(Case):
                              f"{name} holds the authority's key")
         self.saw(f"{', '.join(sorted(secrets(manifests)))}: without the authority's key")
 
-    def test_prometheus_takes_what_the_readme_says(self) -> None:
+    def test_prometheus_takes_what_the_manual_says(self) -> None:
         configuration = self.directory / "prometheus.yml"
-        configuration.write_text((SOURCE / "README.md").read_text().split("## Prometheus\n")[1].split("```yaml\n")[1].split("```")[0])
+        page = (MANUAL / "reference/kubernetes.md").read_text()
+        configuration.write_text(page.split("## Prometheus\n")[1].split("```yaml\n")[1].split("```")[0])
         done = subprocess.run(["promtool", "check", "config", "--syntax-only", str(configuration)], capture_output=True, text=True,
                               timeout=60)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)

@@ -228,6 +228,22 @@ class Alerts(SharedClusterCase):
             offices.close()
         self.prometheus.wait_firing()
 
+    def test_an_agent_applies_no_route(self) -> None:
+        offices, node = Offices(self.cluster), self.cluster.nodes[0]
+        try:
+            wait_for("a policy to have a path", lambda: node.ask("GET", "/api/v1/policies").json()["items"][0]["selected_path"])
+            site = node.ask("GET", "/api/v1/policies").json()["items"][0]["source_site"]
+            as_json = {"Content-Type": "application/json"}
+            secret = node.ask("POST", "/api/v1/site-invitations", f'{{"sites":["{site}"]}}'.encode(), as_json).json()["secret"]
+            claim = b'{"credential":"%s","status":{"routing":"on"}}' % (b"c" * 32)
+            self.assert_status(node.ask("POST", "/api/v1/site-agent/join", claim, {**as_json, "Authorization": f"Join {secret}"}), 200)
+            self.prometheus.wait_firing("SiteDoesNotFollow")
+            self.saw("SiteDoesNotFollow")
+        finally:
+            offices.remove()
+            offices.close()
+        self.prometheus.wait_firing()
+
     def test_the_leader_reaches_no_site(self) -> None:
         offices = Offices(self.cluster)
         try:

@@ -115,7 +115,7 @@ class Findings(Ctl):
         # It gets its vote only after it has kept up for a while. Frozen before that, it stays without one.
         wait_for("it to be a member", is_learner)
         node.pause()
-        self.assertIn("wait until it has one", seen.wait("no_vote", node)["remedy"])
+        self.assertIn("wait until it has a vote", seen.wait("no_vote", node)["remedy"])
         node.resume()
         seen.wait_gone("no_vote", node)
         self.ok(seen.me.run("node", "remove", node.name))

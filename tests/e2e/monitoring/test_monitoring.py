@@ -17,9 +17,10 @@ from monitoring import SHIPPED, MonitoredCluster, Prometheus
 from waiting import wait_for
 
 DASHBOARD = ROOT / "deploy/grafana/provisioning/dashboards/patronus.json"
-# What the specification promises, without the selector of a node.
+# What the specification promises, without the selector of a node. Its query for "state replication lag" subtracts received from sent
+# heartbeats, which grows for ever on a healthy leader. The dashboard shows the lag in log entries instead.
 PROMISED = {"cluster_nodes_healthy / cluster_nodes_total", "rate(cluster_elections_total[5m])", "rate(cluster_failovers_total[1h])",
-            "cluster_heartbeats_sent_total - cluster_heartbeats_received_total"}
+            "patronus_peer_lag_entries and on (job, instance) cluster_is_leader == 1"}
 COLUMNS = 24
 
 
@@ -37,6 +38,11 @@ def panels() -> list[dict[str, Any]]:
 
 def expressions() -> list[str]:
     return [target["expr"] for panel in panels() for target in panel["targets"]]
+
+
+def heartbeat_query() -> str:
+    panel, = (panel for panel in panels() if panel["title"] == "Nodes without heartbeats")
+    return str(panel["targets"][0]["expr"])
 
 
 class Files(Case):
@@ -87,6 +93,24 @@ class Files(Case):
         self.assertEqual(PROMISED - bare, set())
         self.saw(f"{len(panels())} panels")
 
+    def test_heartbeat_panel_marks_only_a_node_that_is_cut_off(self) -> None:
+        # For each node: heartbeats sent and received per second, the size of its cluster, and what the panel shows.
+        nodes = {"leader": (2, 0, 3, 0), "follower": (0, 1, 3, 0), "cut-off": (0, 0, 3, 1), "single": (0, 0, 1, 0)}
+        series, shown = [], []
+        for name, (sent, received, size, value) in nodes.items():
+            labels = f'{{instance="{name}"}}'
+            series += [{"series": f"cluster_heartbeats_sent_total{labels}", "values": f"2354+{sent}x30"},
+                       {"series": f"cluster_heartbeats_received_total{labels}", "values": f"17+{received}x30"},
+                       {"series": f"cluster_nodes_total{labels}", "values": f"{size}+0x30"}]
+            shown.append({"labels": labels, "value": value})
+        query = {"expr": Scraped.as_grafana_asks(heartbeat_query()), "eval_time": "30s", "exp_samples": shown}
+        with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as place:
+            tests = {"evaluation_interval": "1s", "tests": [{"interval": "1s", "input_series": series, "promql_expr_test": [query]}]}
+            (Path(place) / "panel.yml").write_text(json.dumps(tests))  # JSON is valid YAML.
+            done = promtool("test", "rules", "panel.yml", directory=Path(place))
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.saw(", ".join(nodes))
+
 
 class Scraped(Case):
     def test_every_expression_has_data(self) -> None:
@@ -102,6 +126,9 @@ class Scraped(Case):
                 wait_for(f"data for {expression}", lambda expression=expression: self.has_data(cluster, prometheus, expression, shop))
             jobs = {"patronus", "patronus-haproxy", "patronus-litestream"}
             wait_for("all jobs to be up", lambda: {one["metric"]["job"] for one in prometheus.query("up == 1")} == jobs)
+            silent = self.as_grafana_asks(heartbeat_query())
+            healthy = ["0"] * len(cluster.nodes)
+            wait_for("heartbeats at every node", lambda: [one["value"][1] for one in prometheus.query(silent)] == healthy)
             leads = self.as_grafana_asks(expressions()[0])
             names = wait_for("the leader's name", lambda: {one["metric"]["node"] for one in prometheus.query(leads)})
             self.assertEqual(names, {cluster.leader().name})

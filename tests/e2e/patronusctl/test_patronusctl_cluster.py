@@ -108,7 +108,9 @@ class Commands(Ctl):
     def looks(self, me: Operator, cluster: Cluster) -> None:
         status = self.shown(me.run("status", "-o", "json"))
         self.assertEqual((status["leader"], len(status["nodes"])), (cluster.leader().name, 3))
-        self.assertIn("writes are served, and 1 more node may fail", self.ok(me.run("status")))
+        table = self.ok(me.run("status"))
+        self.assertIn("the cluster is healthy: writes are served, and 1 node may fail", table)
+        self.assertEqual(table.count("writes go on"), 3)
         self.assertIn("CAUSE", self.ok(me.run("history")))
         self.assertEqual(self.shown(me.run("leader", "show", "-o", "json"))["leader"], cluster.leader().name)
         self.assertEqual(len(self.ok(me.run("node", "list")).splitlines()), 4)
@@ -277,7 +279,7 @@ class Commands(Ctl):
             with Cluster(size=1, prefix="other").start() as other:
                 stranger = Operator(other, me.home)
                 self.ok(stranger.run("node", "list", *stranger.flags()), NOT_ALLOWED)
-                self.assertIn("this needs a token", stranger.run("node", "list", *stranger.flags()).stderr)
+                self.assertIn("this needs a login", stranger.run("node", "list", *stranger.flags()).stderr)
             nobody = self.ok(me.run("status", "--endpoint", "http://127.0.0.1:1", "--timeout", "2s"), ERROR)
             self.assertEqual(nobody, "")
             for wrong in (("--endpoint", "http://example.org:80"), ("--endpoint", "ftp://a:1"), ("--timeout", "soon"),

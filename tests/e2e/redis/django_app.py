@@ -1,4 +1,4 @@
-"""A usual web application in Django, with the settings of deploy/docs/redis.md. Its arguments are the URL of what it takes for
+"""A usual web application in Django, with the settings of deploy/docs/reference/redis.md. Its arguments are the URL of what it takes for
 Redis, and its port."""
 
 import re
@@ -11,7 +11,7 @@ from django.core.wsgi import get_wsgi_application
 from django.http import HttpResponse
 from django.urls import path
 
-MANUAL = Path(__file__).parents[3] / "deploy" / "docs" / "redis.md"
+MANUAL = Path(__file__).parents[3] / "deploy" / "docs" / "reference" / "redis.md"
 
 
 def log_in(request, user):

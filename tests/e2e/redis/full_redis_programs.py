@@ -1,12 +1,13 @@
-"""Django, Celery, RQ and clients of Sentinel in their current versions, through the real HAProxy while nodes are killed."""
+"""Django, Celery, RQ, BullMQ and clients of Sentinel in their current versions, through the real HAProxy while nodes are killed."""
 
 from __future__ import annotations
 
 from case import main
 from offsite import from_conda, installed, node_js
-from redis_uses import PROGRAMS, CeleryQueue, Queue, Store, UsesCase
+from redis_uses import PROGRAMS, Bulk, CeleryQueue, PipelinedBulk, Queue, Store, UsesCase
 
 IN_PYTHON = PROGRAMS / "in_python.py"
+BULKS = PROGRAMS / "bulks_in_python.py"
 
 
 class Programs(UsesCase):
@@ -27,6 +28,25 @@ class Programs(UsesCase):
         self.run_through_kills(Store("redis-py", [from_conda("rq", "redis-py") / "python", "-I", IN_PYTHON, "sentinel"]),
                                *(Store(name, [node_js(), PROGRAMS / "in_node.js", name], PACKAGES_HOME=home)
                                  for name in ("ioredis", "nodeRedis")))
+
+
+class LargeRequests(UsesCase):
+    def test_bullmq_adds_5000_jobs(self) -> None:
+        self.run_through_kills(PipelinedBulk("BullMQ", 5000, [node_js(), PROGRAMS / "in_node.js", "bullmqBulk", "queue"],
+                                             PACKAGES_HOME=str(installed("bullmq", "6.9.0", "ioredis@6.2.0"))))
+
+    def test_rq_enqueues_5000_jobs_or_none(self) -> None:
+        self.run_through_kills(Bulk("RQ", 5000, [from_conda("rq", "redis-py") / "python", "-I", BULKS, "rq"]))
+
+    def test_django_sets_2000_keys_or_none(self) -> None:
+        self.run_through_kills(Bulk("Django", 2000, [from_conda("django", "redis-py") / "python", "-I", BULKS, "set_many"]))
+
+    def test_django_caches_a_page_of_2_mb(self) -> None:
+        self.run_through_kills(Bulk("Django", 2000, [from_conda("django", "redis-py") / "python", "-I", BULKS, "cache_page"]))
+
+    def test_celery_has_an_argument_and_a_result_of_2_mb(self) -> None:
+        celery = [from_conda("celery", "redis-py") / "python", "-I", BULKS, "celery"]
+        self.run_through_kills(Bulk("Celery", 2000, [*celery, "work"], [*celery, "submit"]))
 
 
 if __name__ == "__main__":

@@ -5,7 +5,11 @@ from __future__ import annotations
 import random
 import re
 import time
+from functools import partial
 from typing import Callable, Iterator
+
+from redis_grammar_bits import BIT_SIZED, bit_words
+from redis_groups import GROUP_WORDS
 
 # [a] is optional, (a|b) is one of both, {a} is there 1 to 4 times, <a> hundreds of times, and #a is like {a} after its count.
 # $a is a word of Grammar.words; $S, $H, $E, $L, $Z and $X are keys of the six types, $K is any key, and $F is one of the type of
@@ -119,7 +123,7 @@ JUNK = (*b"x 0 -1 -2 1.5x nan 01 +1 ( [ - + 99999999999999999999 nx xx count lim
 NUMBERS = b"1 2 3 1.5 1e2 inf 4294967296 9223372036854775807 -9223372036854775808".split()
 TIMED = frozenset(b"set setex psetex getex expire pexpire expireat pexpireat".split())
 # A huge count would keep Redis busy, or fill its memory.
-SIZED = frozenset(b"setrange srandmember hrandfield zrandmember".split())
+SIZED = frozenset(b"setrange srandmember hrandfield zrandmember".split()) | BIT_SIZED
 BRACKETS = {"[": "]", "(": ")", "{": "}", "<": ">"}
 
 Form = Callable[[], list[bytes]]
@@ -130,7 +134,7 @@ def counted(words: list[bytes]) -> list[bytes]:
 
 
 class Grammar:
-    def __init__(self, seed: int) -> None:
+    def __init__(self, seed: int, forms: str = FORMS) -> None:
         self.random = random.Random(seed)
         self.family = "S"
         self.last_id = 0
@@ -144,6 +148,7 @@ class Grammar:
             return between(0, 5) if between(0, 4) else between(0, 700)
 
         self.words: dict[str, Callable[[], bytes]] = {
+            **bit_words(self.random),
             "member": lambda: pick(MEMBERS),
             "many": lambda: b"m%d" % between(0, 900) + (LONG if between(0, 30) == 0 else b""),
             "value": lambda: pick((*MEMBERS[:-1], *INTEGERS, b"ohmytext", b"mynewtext", b"\x00")),
@@ -168,9 +173,10 @@ class Grammar:
             "new_id": self._new_id,
             "id_bound": lambda: pick((b"-", b"+", self._id(), b"(" + self._id())),
             "script": lambda: pick(SCRIPTS),
+            **{name: partial(pick, choices) for name, choices in GROUP_WORDS.items()},
         }
         self.forms: list[Form] = []
-        for line in FORMS.strip().splitlines():
+        for line in forms.strip().splitlines():
             weight, text = (int(line[0]), line[2:]) if line[0].isdigit() else (1, line)
             self.forms += [self._choice(iter(re.findall(r"h\*->\w|[][(){}<>|#]|[^][(){}<>|#\s]+", text)), "")] * weight
 

@@ -28,6 +28,7 @@ class Use:
     """`sign` is the line that shows that the program works."""
 
     sign = ""
+    steps_after_kill = STEPS
 
     def __init__(self, name: str, *commands: Sequence[object], **environment: str) -> None:
         self.name, self.commands, self.environment = name, commands, environment
@@ -60,6 +61,9 @@ class Use:
         except AssertionError:
             print(self.processes[0].tail())
             raise
+
+    def wait_until_vulnerable(self, leader: Node) -> None:
+        """Returns at the moment at which a kill is most likely to do harm."""
 
     def check(self) -> None:
         raise NotImplementedError
@@ -156,6 +160,45 @@ class CeleryQueue(Queue):
         return super().safe() | {int(number) for number in re.findall(rb'"argsrepr": "\((\d+),', kept)}
 
 
+class Bulk(Use):
+    """`began N` and perhaps `accepted N` around one large write of `size` parts. `found N COUNT` says how many parts were there
+    afterwards. A client may send the write again after a lost connection, so all parts may be there twice."""
+
+    sign = "accepted"
+    steps_after_kill = 1
+
+    def __init__(self, name: str, size: int, *commands: Sequence[object], **environment: str) -> None:
+        super().__init__(name, *commands, BULK_SIZE=str(size), **environment)
+        self.size = size
+
+    def wait_until_vulnerable(self, leader: Node) -> None:
+        """The first entries of the next write are in the log."""
+        began = len(self.numbers("began"))
+        wait_for(f"the next write of {self.name}", lambda: len(self.numbers("began")) > began)
+        index = leader.applied_index()
+        wait_for("its first entries", lambda: leader.applied_index() > index + 1)
+
+    def found(self) -> dict[int, int]:
+        return {int(line[1]): int(line[2]) for line in self.lines() if line[0] == "found"}
+
+    def check_accepted(self) -> None:
+        accepted = self.numbers("accepted")
+        wait_for(f"{self.name} to count its last write", lambda: accepted[-1] in self.found())
+        found = self.found()
+        assert all(found[number] >= self.size for number in accepted), f"{self.name} has lost parts of {accepted}: {found}"
+
+    def check(self) -> None:
+        self.check_accepted()
+        assert all(count % self.size == 0 for count in self.found().values()), f"{self.name} saw a part of a write: {self.found()}"
+
+
+class PipelinedBulk(Bulk):
+    """The write is a pipeline and no transaction. As with Redis, a part of it may take effect if it fails."""
+
+    def check(self) -> None:
+        self.check_accepted()
+
+
 class UsesCase(Case):
     def run_through_kills(self, *uses: Use, loses_majority: bool = False) -> None:
         """Kills the leader and then each other node, so also the one that a program is connected to. With `loses_majority`
@@ -184,6 +227,8 @@ class UsesCase(Case):
         self.saw(f"each node was killed, the leader first: {seen}")
 
     def _kill(self, cluster: RedisCluster, node: Node, uses: Sequence[Use]) -> None:
+        for use in uses:
+            use.wait_until_vulnerable(cluster.leader())
         node.kill()
         cluster.leader(cluster.others(node))
         self._expect_steps(uses)
@@ -218,5 +263,5 @@ class UsesCase(Case):
 
     @staticmethod
     def _expect_steps(uses: Sequence[Use]) -> None:
-        for use, count in [(use, use.steps() + STEPS) for use in uses]:
+        for use, count in [(use, use.steps() + use.steps_after_kill) for use in uses]:
             use.wait_for_steps(count)

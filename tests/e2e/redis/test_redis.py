@@ -108,7 +108,8 @@ class RedisClients(Case):
         began = time.monotonic()
         for command, reply in (("SET greeting hello EX 100", "OK"), ("GET greeting", "hello"),
                                ("APPEND greeting !", "6"), ("SELECT 1", "OK"), ("TYPE greeting", "string"),
-                               ("LPUSH list x", "1"), ("PFADD visitors x", "ERR unknown command 'PFADD': Patronus doesn't support HyperLogLog")):
+                               ("LPUSH list x", "1"),
+                               ("GEOPOS places x", "ERR unknown command 'GEOPOS': Patronus doesn't support geospatial commands")):
             self.assertEqual(self._cli(*command.split()), reply, command)
         left = int(self._cli("TTL", "greeting"))
         self.assertIn(left, range(100 - math.ceil(time.monotonic() - began), 101))

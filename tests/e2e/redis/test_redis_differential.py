@@ -3,10 +3,11 @@ REDIS_COMMANDS says how many are sent in each version of the protocol, and REDIS
 
 from __future__ import annotations
 
+import contextlib
 import math
 import os
 import re
-from typing import Callable, Optional
+from typing import Callable, Iterator, Optional
 
 from case import Case, main
 from cluster import Cluster
@@ -14,6 +15,8 @@ from offsite import Program
 from ports import Ports
 from programs import require_program
 from redis_grammar import Grammar
+from redis_grammar_bits import BIT_FORMS
+from redis_groups import GROUP_FORMS, agree_but_for_times, changes_only_groups, is_promised_for_groups
 from redis_wire import Reply, Wire, Words
 from waiting import wait_for
 
@@ -25,7 +28,7 @@ UNORDERED = frozenset(b"keys smembers sdiff sinter sunion hkeys hvals".split())
 PICKS = frozenset(b"spop srandmember hrandfield zrandmember randomkey".split())
 SCANS = frozenset(b"scan hscan sscan zscan".split())
 SUMS = frozenset(b"incrbyfloat hincrbyfloat".split())
-BLOCKING = frozenset(b"blpop brpop brpoplpush blmove blmpop bzpopmin bzpopmax bzmpop xread".split())
+BLOCKING = frozenset(b"blpop brpop brpoplpush blmove blmpop bzpopmin bzpopmax bzmpop xread xreadgroup".split())
 # The error that is allowed in a time, in its unit: the servers don't run a command at the same moment.
 TIMES = {b"ttl": 60, b"expiretime": 60, b"pttl": 60_000, b"pexpiretime": 60_000}
 CONTENTS = {b"string": b"get", b"hash": b"hgetall", b"set": b"smembers", b"list": b"lrange 0 -1",
@@ -39,7 +42,9 @@ def pairs(flat: list[Reply]) -> list[tuple[Reply, Reply]]:
 def without_tree(reply: Reply) -> Reply:
     if not isinstance(reply.value, list):
         return reply
-    return Reply(reply.kind, [part for pair in pairs(reply.value) if not pair[0].value.startswith(b"radix-tree-") for part in pair])
+    names = [b"", *(part.value if part.kind == "$" else b"" for part in reply.value)]
+    return Reply(reply.kind, [Reply(":", b"0") if name in (b"radix-tree-keys", b"radix-tree-nodes") else part
+                              for name, part in zip(names, reply.value)])
 
 
 def without_negative_zero(reply: Reply) -> Reply:
@@ -48,7 +53,7 @@ def without_negative_zero(reply: Reply) -> Reply:
     return Reply(reply.kind, b"0") if reply.value == b"-0" else reply
 
 
-# The known differences, which deploy/docs/redis.md lists: the commands, and what makes Redis's reply that of Patronus. Besides,
+# The known differences, which the manual's redis-commands.md lists: the commands, and what makes Redis's reply that of Patronus. Besides,
 # sums of fractions may differ in their last places (Pair.add), and the grammar has no DUMP, no trimming with ~, no key that
 # can't be stored, no channel of more than 2,048 bytes and no expiry after ten years.
 KNOWN: tuple[tuple[bytes, Callable[[Reply], Reply]], ...] = (
@@ -71,6 +76,8 @@ def agree(words: Words, ours: Reply, theirs: Reply) -> bool:
         return ours == theirs
     if name in TIMES:
         return min(int(ours.value), int(theirs.value)) >= 0 and abs(int(ours.value) - int(theirs.value)) <= TIMES[name]
+    if name in (b"xinfo", b"xpending"):
+        return agree_but_for_times(ours, theirs)
     if name == b"hgetall":
         return sorted(pairs(ours.value)) == sorted(pairs(theirs.value))
     return name in UNORDERED and sorted(ours.value) == sorted(theirs.value)
@@ -112,11 +119,18 @@ class Pair:
             self.mismatches.append(f"{shown(words)}\n    Patronus: {shown(ours)}\n    Redis:    {shown(theirs)}")
 
     def run(self, *words: bytes) -> None:
-        ours, theirs = self.both(*words)
+        ours, theirs = self.count_on_a_copy(words[1]) if words[0] == b"pfcount" and len(words) == 2 else self.both(*words)
         if "-" not in (ours.kind, theirs.kind) and words[0] in PICKS | SCANS | SUMS:
             (self.pick if words[0] in PICKS else self.scan if words[0] in SCANS else self.add)(words, ours, theirs)
         else:
             self.expect(agree(words, ours, theirs), words, ours, theirs)
+
+    def count_on_a_copy(self, key: bytes) -> tuple[Reply, Reply]:
+        """PFCOUNT of one key writes the count into Redis's value, and doesn't in Patronus."""
+        self.theirs.ask(b"copy", key, b"counted")
+        theirs = self.theirs.ask(b"pfcount", b"counted")
+        self.theirs.ask(b"del", b"counted")
+        return self.ours.ask(b"pfcount", key), theirs
 
     def pick(self, words: Words, ours: Reply, theirs: Reply) -> None:
         """Redis has what Patronus has picked, and then loses the same members."""
@@ -192,7 +206,9 @@ class Pair:
 def is_promised(words: Words, redis: Optional[Wire]) -> bool:
     """False if Redis doesn't say what the reply is. Without `redis` the command is one of several, and its key may have any type."""
     name = words[0]
-    if name in PICKS | SCANS | SUMS and redis is None:
+    if not is_promised_for_groups(words) or (name in PICKS | SCANS | SUMS and redis is None):
+        return False
+    if name == b"pfcount" and len(words) == 2 and redis is None:
         return False
     if name in SCANS:
         cursor = words[1 if name == b"scan" else 2:][:1]
@@ -211,8 +227,10 @@ def is_promised(words: Words, redis: Optional[Wire]) -> bool:
     return not (b"lex" in name or b"bylex" in words) or b"lex" in words
 
 
-class Differential(Case):
-    def test_same_replies_and_data(self) -> None:
+class ComparingCase(Case):
+    @contextlib.contextmanager
+    def servers(self) -> Iterator[Pair]:
+        """Starts a node and Redis."""
         server = require_program("redis-server")
         ports = Ports()
         self.addCleanup(ports.release)
@@ -232,14 +250,35 @@ class Differential(Case):
             if version is None or not version[1].startswith(b"7.0."):
                 self.skipTest("the replies are those of Redis 7.0, and redis-server is another version")
             self.assertEqual(pair.ours.ask(b"auth", b"app", made.json()["token"].encode()), Reply("+", b"OK"))
-            grammar = Grammar(SEED)
+            yield pair
+
+    def compare(self, *parts: Callable[[Pair], None]) -> None:
+        """Each part begins with empty databases, and is a subtest."""
+        with self.servers() as pair:
+            for part in parts:
+                with self.subTest(part.__name__):
+                    pair.mismatches.clear()
+                    pair.run(b"flushall")
+                    part(pair)
+                    if not pair.mismatches:
+                        pair.compare_data()
+                    self.assertFalse(bool(pair.mismatches), "\n" + "\n".join(pair.mismatches[:10]))
+
+
+class Differential(ComparingCase):
+    def test_same_replies_and_data(self) -> None:
+        with self.servers() as pair:
+            grammar, of_groups, of_bits = Grammar(SEED), Grammar(SEED, GROUP_FORMS), Grammar(SEED, BIT_FORMS)
             for protocol in (b"2", b"3"):
                 pair.both(b"hello", protocol)
                 for _ in range(math.ceil(COMMANDS / ROUND)):
                     self._round(grammar, pair)
+                for _ in range(math.ceil(COMMANDS / ROUND / 2)):
+                    self._round(of_groups, pair)
+                    self._round(of_bits, pair)
         self.assertFalse(bool(pair.mismatches), f"with REDIS_SEED={SEED}:\n" + "\n".join(pair.mismatches[:40]))
         self.assertGreater(len(pair.succeeded), 130)
-        self.saw(f"{2 * COMMANDS} random commands of {len(pair.succeeded)} names, with the same replies and data as Redis")
+        self.saw(f"{4 * COMMANDS} random commands of {len(pair.succeeded)} names, with the same replies and data as Redis")
 
     def _round(self, grammar: Grammar, pair: Pair) -> None:
         """Ends at the first mismatch, since the data may differ from then on."""
@@ -260,7 +299,9 @@ class Differential(Case):
             if way < 0.04:
                 if dice.random() < 0.3:
                     pair.run(b"watch", grammar.key("K"), grammar.key("K"))
-                    pair.run(*command(pair.theirs))
+                    words = command(pair.theirs)
+                    if not changes_only_groups(words):
+                        pair.run(*words)
                 pair.transaction([command(None, False) for _ in range(dice.randint(0, 6))], b"exec" if way < 0.037 else b"discard")
             elif way < 0.06:
                 pair.pipeline([command(None) for _ in range(dice.randint(2, 8))])

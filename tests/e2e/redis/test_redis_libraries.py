@@ -6,7 +6,7 @@ import sys
 
 from case import main
 from offsite import installed, node_js
-from redis_uses import PROGRAMS, Broadcast, Limit, Lock, LockedCount, Queue, Store, UsesCase
+from redis_uses import PROGRAMS, Broadcast, Bulk, Limit, Lock, LockedCount, Queue, Store, UsesCase
 
 IN_PYTHON = PROGRAMS / "in_python.py"
 PACKAGES = ("ioredis@6.2.0", "redlock@4.2.0", "rate-limiter-flexible@11.7.1", "socket.io@4.8.4", "socket.io-client@4.8.4",
@@ -26,6 +26,10 @@ class Programs(UsesCase):
                                Limit("rate-limiter-flexible", *[[*node, "limiter", Limit.POINTS]] * 2, PACKAGES_HOME=home),
                                Broadcast("socket.io", [*node, "socketio"], PACKAGES_HOME=home),
                                Queue("BullMQ", [*node, "bullmq", "work"], [*node, "bullmq", "submit"], PACKAGES_HOME=home))
+
+    def test_bullmq_adds_5000_flows_or_none(self) -> None:
+        self.run_through_kills(Bulk("BullMQ", 5000, [node_js(), PROGRAMS / "in_node.js", "bullmqBulk", "flows"],
+                                    PACKAGES_HOME=str(installed("bullmq", "6.9.0", *PACKAGES))))
 
     def test_stores(self) -> None:
         php = ["php", *(word for setting in PHP_SETTINGS for word in ("-d", setting)), PROGRAMS / "in_php.php"]

@@ -13,7 +13,7 @@ import redis
 
 from case import SharedClusterCase, main
 from certificates import Authority, patronusctl
-from cluster import clean_environment, end_with_parent
+from cluster import Cluster, clean_environment, end_with_parent
 from ports import Ports
 from programs import require_program
 from waiting import wait_for
@@ -21,13 +21,18 @@ from waiting import wait_for
 SECRET = "s3cr@t/word"
 LOGIN = ":s3cr%40t%2Fword@"
 MIB = 1 << 20
+HOUR_MS = 3_600_000
 
 
 def content_of(client: Any, key: bytes) -> Any:
     kind = client.type(key).decode()
     if kind == "stream":
         info = client.xinfo_stream(key)
-        return client.xrange(key), [info[name] for name in ("last-generated-id", "entries-added", "max-deleted-entry-id")]
+        groups = [(group, [(one["name"], one["pending"]) for one in client.xinfo_consumers(key, group["name"])],
+                   [(one["message_id"], one["consumer"], one["times_delivered"], one["time_since_delivered"] // HOUR_MS)
+                    for one in client.xpending_range(key, group["name"], min="-", max="+", count=9999)])
+                  for group in client.xinfo_groups(key)]
+        return client.xrange(key), groups, [info[name] for name in ("last-generated-id", "entries-added", "max-deleted-entry-id")]
     return kind, {"string": client.get, "hash": client.hgetall, "set": client.smembers,
                   "list": lambda name: client.lrange(name, 0, -1),
                   "zset": lambda name: client.zrange(name, 0, -1, withscores=True)}[kind](key)
@@ -40,6 +45,9 @@ def contents_of(client: Any) -> dict[bytes, Any]:
 def fill(client: Any) -> None:
     client.mset({f"key:{number}": number for number in range(3000)})
     client.mset({b"\xff\x00\n": b"\x00\xfe", "empty": "", "largest": b"v" * (3 * MIB // 2)})
+    client.pfadd("few visitors", *range(100))
+    client.pfadd("many visitors", *range(5000))
+    client.setbit("bitmap", 100_000, 1)
     client.set("session", "s", ex=3600)
     client.hset("hash", mapping={b"\xff": b"", "": "no name"})
     client.expire("hash", 7200)
@@ -53,6 +61,12 @@ def fill(client: Any) -> None:
         client.xadd("stream", {"n": number}, id=f"{number // 2 + 1}-{number}")
     client.xdel("stream", "1250-2499")
     client.execute_command("XADD", "trimmed", "MAXLEN", "0", "9-9", "a", "b")
+    client.xgroup_create("no entries", "waiting", mkstream=True)
+    for group in ("workers", b"\xff"):
+        client.xgroup_create("stream", group, "0", entries_read=0)
+    client.xreadgroup("workers", "busy", {"stream": ">"}, count=1200)
+    client.xclaim("stream", "workers", "late", 0, ["2-2", "2-3"], idle=2 * HOUR_MS)
+    client.xgroup_createconsumer("stream", "workers", "idle")
 
 
 class Move(SharedClusterCase):
@@ -117,19 +131,41 @@ class Move(SharedClusterCase):
         self.assertEqual(back.ttl("list"), -1)
         self.saw(f"{count} keys are equal after import and export")
 
+    def test_large_values_go_there_and_back(self) -> None:
+        self.source.set("text", b"t" * (2 * MIB))
+        self.source.rpush("list", "small", b"l" * (32 * MIB), "small")
+        self.source.hset("hash", mapping={"small": "1", "large": b"h" * (2 * MIB)})
+        self.source.xadd("stream", {"large": b"x" * (9 * MIB)})
+        self.assertEqual(self.move(0, "import")["verified"], 4)
+        port = self.start_redis()
+        self.assertEqual(self.move(0, "export", port=port)["verified"], 4)
+        self.assertTrue(contents_of(self.client(port)) == contents_of(self.source))
+
+    def test_large_values_wait_for_an_upgrade(self) -> None:
+        self.node = self.enterContext(Cluster(1, settings={"PATRONUS_PROTOCOL_MAX": "2"}).start()).nodes[0]
+        self.source.mset({"fine": "1", "text": b"t" * (2 * MIB)})
+        self.source.rpush("list", "small", b"l" * (2 * MIB))
+        differences = self.move(1, "import")["differences"]
+        self.assertEqual({one["key"]: "upgraded" in one["reason"] for one in differences}, {"text": True, "list": True})
+        self.assertEqual(set(self.node.list_all(self.namespace)), {"fine"})
+
     def test_what_does_not_fit_is_named(self) -> None:
-        self.source.mset({"fine": "1", "": "1", "..": "1", "k" * 5000: "1", "huge": b"v" * (2 * MIB)})
-        self.source.rpush("huge element", "small", b"v" * (2 * MIB))
-        self.source.xgroup_create("jobs", "workers", mkstream=True)
+        self.source.mset({"fine": "1", "": "1", "..": "1", "k" * 5000: "1", "huge": b"v" * (32 * MIB + 1)})
+        self.source.rpush("huge element", "small", b"v" * (32 * MIB + 1))
+        self.source.xgroup_create("jobs", "w" * 400, mkstream=True)
+        self.source.xadd("trimmed", {"n": 1})
+        self.source.xgroup_create("trimmed", "workers", "0")
+        self.source.xreadgroup("workers", "first", {"trimmed": ">"})
+        self.source.xtrim("trimmed", 0, approximate=False)
         self.source.set("century", "1", ex=100 * 365 * 86400)
         self.client(self.port, 17).set("far", "1")
         report = self.move(1, "import")
         found = {one.get("key", one["database"]): one for one in report["differences"]}
         self.assertEqual(set(found), {"", "..", "k" * 5000, "huge", "huge element", "jobs", 17})
         self.assertEqual({one["kind"] for one in found.values()}, {"not_copied"})
-        self.assertIn("workers", found["jobs"]["reason"])
+        self.assertIn("at most 384 bytes", found["jobs"]["reason"])
         self.assertEqual(report["shortened"], 1)
-        self.assertEqual(set(self.node.list_all(self.namespace)), {"fine", "jobs", "century"})
+        self.assertEqual(set(self.node.list_all(self.namespace)), {"fine", "trimmed", "century"})
 
     def test_existing_keys_stay_unless_replaced(self) -> None:
         self.source.set("text", "theirs")
@@ -184,6 +220,26 @@ class Move(SharedClusterCase):
         exported = self.ctl(0, "state", "export", self.namespace, "-")
         self.assertEqual([one["key"] for one in json.loads(exported.stdout)["items"]], ["text"])
         self.assertIn("Redis collections: 1", exported.stderr)
+
+    def test_bitmaps_and_counts_go_on_after_an_import(self) -> None:
+        self.source.pfadd("visitors", *range(5000))
+        self.source.set("bitmap", "b")
+        self.move(0, "import")
+
+        def run(way: str, *commands: str) -> bytes:
+            packed = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+                             for words in map(str.split, commands))
+            path = f"/api/v1/redis/{self.namespace}/{way}"
+            return self.node.ask("POST", path, packed.encode(), {"Content-Type": "application/x-resp"}).body
+
+        run("write", "PFADD visitors a b c d", "SETBIT bitmap 80001 1", "SETRANGE huge 20000000 end")
+        self.source.pfadd("visitors", *"abcd")
+        self.assertEqual(run("read", "PFCOUNT visitors"), b":%d\r\n" % self.source.pfcount("visitors"))
+        self.assertIn("string of 10001 bytes", self.ctl(0, "state", "list", self.namespace).stdout)
+        self.assertTrue(self.ctl(0, "state", "get", self.namespace, "huge").stdout == "\0" * 20_000_000 + "end")
+        exported = self.ctl(0, "state", "export", self.namespace, "-")
+        self.assertEqual(json.loads(exported.stdout)["items"][0]["value"], "b" + "\0" * 9999 + "@")
+        self.assertIn("or changed meanwhile: 1", exported.stderr)
 
 
 if __name__ == "__main__":

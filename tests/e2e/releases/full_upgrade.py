@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Callable, Optional
 
 import redis
+import version_three
 from case import main
 from client import Unreachable
 from cluster import Cluster, Node, clean_environment
@@ -145,6 +146,16 @@ class FromLatestRelease(Ctl):
         node.program = None
         node.start()
 
+    def check_what_needs_version_three(self, old: Node, new: Node, earlier: version_three.Replies) -> None:
+        """Scripts run at the leader, so each program leads once."""
+        for leader in (old, new):
+            wait_for(f"{leader} to lead", lambda: leader.is_leader() or not new.post(
+                "/api/v1/admin/force-election", {"target": leader.name}))
+            self.cluster.wait_ready()
+            self.assertEqual(version_three.replies_of(old, self.clients.token), earlier)
+            version_three.check_refused(new, self.clients.token, earlier)
+        self.wait_compared()
+
     def test_members_change_in_a_mixed_cluster(self) -> None:
         """Nodes of the earlier release believe a new leader, and their own removal, only if other nodes confirm it."""
         first, second, old = self.cluster.nodes
@@ -178,7 +189,11 @@ class FromLatestRelease(Ctl):
             self.clients = Clients(cluster)
             self.addCleanup(self.clients.stop)
             first, second, third = cluster.nodes
+            earlier = version_three.replies_of(second, self.clients.token) if old_version == 2 else None
             self.replace(third, None, kills=False)
+            # Once the upgrade is held, the node with the other program is a canary, and doesn't lead.
+            if earlier:
+                self.check_what_needs_version_three(second, third, earlier)
             self.assertEqual(self.upgrade("hold"), mixed)
             self.replace(first, None, kills=True)
             self.replace(second, self.old, kills=True)
@@ -197,6 +212,8 @@ class FromLatestRelease(Ctl):
                 self.replace(node, None, kills)
             wait_for("all to be upgraded", lambda: self.upgrade("status") == held)
             self.assertEqual(self.upgrade("finish"), (new_version, "done"))
+            for node in cluster.nodes:
+                version_three.check_served(node, self.clients.token)
             self.wait_compared()
             self.old_ctl("user", "list")
 

@@ -66,6 +66,11 @@ def store_more(node: Node, content: dict[str, Any]) -> list[str]:
     return ["/api/v1/state/redis", "/api/v1/state/etcd", f"/api/v1/leases/{lease}", "/api/v1/locks/jobs", "/api/v1/tokens"]
 
 
+def run_commands(node: Node, namespace: str, commands: tuple[str, ...]) -> None:
+    packed = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words) for words in map(str.split, commands))
+    assert node.ask("POST", f"/api/v1/redis/{namespace}/write", packed.encode(), {"Content-Type": "application/x-resp"}).status == 200
+
+
 def store_namespaces(node: Node, content: dict[str, Any]) -> list[str]:
     """What protocol version 1 doesn't have."""
     user = made(node.post("/api/v1/users", {"email": "member@example.org", "name": "Member", "role": "member", "password": PASSWORD}))
@@ -81,8 +86,7 @@ def store_namespaces(node: Node, content: dict[str, Any]) -> list[str]:
     made(node.put("shop", "k" * 4096, b"the longest key"))
     content["tail"][path] = items_of(node, path)
     commands = ("HSET hash field value", "SADD set a b", "RPUSH list a b", "ZADD zset 1.5 a", "XADD stream 1-1 field value")
-    packed = "".join(f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words) for words in map(str.split, commands))
-    assert node.ask("POST", "/api/v1/redis/shop/write", packed.encode(), {"Content-Type": "application/x-resp"}).status == 200
+    run_commands(node, "shop", commands)
     collections = [f"/api/v1/state/shop/{command.split()[1]}" for command in commands]
     return ["/api/v1/state/shop", "/api/v1/namespaces/shop", "/api/v1/groups", "/api/v1/cluster/config", *collections]
 
@@ -92,10 +96,15 @@ def store_applications(node: Node) -> list[str]:
     host = {"host": "wiki.example.org", "upstreams": ["192.0.2.7:3000"],
             "rules": [{"path": "/", "groups": ["team"]}, {"path": "/static", "public": True}, {"path": "/admin", "role": "admin"}]}
     made(node.post("/api/v1/applications", {"name": "wiki", "redis": True, "etcd": True, "quota_bytes": 1 << 20, "eviction": "oldest",
-                                            "history_bytes": 0, "connections_max": 100, "work_percent": 50, "hosts": [host]}))
+                                            "history_bytes": 0, "connections_max": 100, "work_percent": 50, "script_seconds": 20,
+                                            "hosts": [host]}))
     made(node.ask("PUT", "/api/v1/namespaces/wiki-1", b'{"eviction": "none"}', {"Content-Type": "application/json"}))
     made(node.put("wiki-1", "session", b"never evicted"))
-    return ["/api/v1/applications", "/api/v1/state/wiki-1"]
+    run_commands(node, "wiki-1", ("SETBIT bitmap 48001 1", "PFADD visitors a b"))
+    run_commands(node, "wiki", ("XADD jobs 1-1 field value", "XGROUP CREATE jobs workers 1-1", "XCLAIM jobs workers first 0 1-1 FORCE"))
+    push = b"*3\r\n$5\r\nRPUSH\r\n$5\r\nlarge\r\n$%d\r\n%s\r\n" % (2 << 20, b"e" * (2 << 20))
+    assert node.ask("POST", "/api/v1/redis/parts/write", push, {"Content-Type": "application/x-resp"}).body == b":1\r\n"
+    return ["/api/v1/applications", "/api/v1/state/wiki-1", "/api/v1/state/wiki/jobs", "/api/v1/state/parts/large"]
 
 
 def now_text() -> str:

@@ -11,7 +11,7 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[3]
-# The commits of the releases, the oldest first. deploy/docs/upgrades.md has their formats.
+# The commits of the releases, the oldest first. deploy/docs/reference/upgrades.md has their formats.
 RELEASES = ("d320393", "20a673b", "34eabf7e")
 # The releases whose nodes can be replaced one by one.
 UPGRADABLE = RELEASES[1:]

@@ -3,10 +3,12 @@ earlier release itself."""
 
 from __future__ import annotations
 
+import version_three
 from case import main
 from cluster import Cluster, Node
 from load import Writers, check_stored
 from operators import CONFLICT, Ctl, run_at
+from ports import Ports
 from waiting import wait_for
 
 
@@ -50,12 +52,20 @@ class Upgrade(Ctl):
             self.saw(f"{len(writes)} writes, none lost or refused; while it was held:\n{table}")
 
     def test_an_upgrade_can_be_finished_below_the_newest_version(self) -> None:
-        with Cluster(1, settings={"PATRONUS_PROTOCOL_MAX": "1"}).start() as cluster:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        with Cluster(1, settings={"PATRONUS_PROTOCOL_MAX": "1", "PATRONUS_REDIS_ADDR": f"127.0.0.1:{ports.take()}"}).start() as cluster:
             home = self.operator(cluster).home
             self.ok(run_at(cluster.nodes, home, "upgrade", "hold"))
             self.restart(cluster, cluster.nodes[0], "2")
             said = self.shown(run_at(cluster.nodes, home, "upgrade", "finish", "-o", "json"))
             self.assertEqual((said["cluster_version"], said["state"]), (2, "mixed"))
+
+            [node] = cluster.nodes
+            token = node.post("/api/v1/tokens", {"name": "app", "role": "operator"}).json()["token"]
+            version_three.check_refused(node, token)
+            self.restart(cluster, node, "3")
+            version_three.check_served(node, token)
 
     def test_without_a_hold_it_rises_with_the_last_node(self) -> None:
         with Cluster(settings={"PATRONUS_PROTOCOL_MAX": "1"}).start() as cluster:

@@ -64,6 +64,26 @@ class SiteFiles(SiteFilesCase):
         ctl("site", "remove", "Bern")
         self.assertIn("no such site", self.refused(1, "site", "show", "Bern"))
 
+    def test_many_sites_are_found_and_changed_at_once(self):
+        ctl = self.user.ctl
+        shops = "".join(f"Shop {n},127.0.0.{n},DSL,shop\n" for n in (10, 2, 1))
+        (self.home / "shops.csv").write_text("Site,IP Address,Type,Tags\n" + shops)
+        (self.home / "more.csv").write_text("Site,IP Address,Port,Type\nShop 2,127.0.1.2,9,4G/LTE\n")
+        ctl("site", "import", "shops.csv", "--default-port", "9")
+        ctl("site", "import", "more.csv", "--add")
+        ctl("site", "add", "Hub", "--endpoint", "127.0.0.99:9,Dark Fiber,0,15 €,gateway=127.0.0.254", "--networks", "10.1.0.0 255.255.0.0")
+        ctl("site", "set", "--endpoint", "127.0.0.99:9,interface=eth1", "Hub")
+        hub = self.shown("site", "list", "--address", "10.1.2.3")["items"][0]
+        self.assertEqual([hub["endpoints"][0][field] for field in ("interface_type", "cost_per_gb", "gateway", "interface")],
+                         ["Dark-Fiber", 0.15, "127.0.0.254", "eth1"])
+        self.assertEqual([(one["name"], len(one["endpoints"])) for one in self.shown("site", "list", "--find", "SHOP")["items"]],
+                         [("Shop 1", 1), ("Shop 2", 2), ("Shop 10", 1)])
+        always = ("--recurring-maintenance", "daily 02:00-02:00", "--time-zone")
+        self.assertIn("did you mean Asia/Tokyo?", self.refused(1, "site", "set", "--tag", "shop", *always, "Tokyo"))
+        self.assertIn("3 changed", ctl("site", "set", "--tag", "shop", *always, "Asia/Tokyo"))
+        self.assertIn("1 changed, 1 unchanged", ctl("site", "set", "Hub", "Shop 1", "--recurring-maintenance", "off"))
+        self.assertEqual(self.shown("alarm", "list")["sites_in_maintenance"], 2)
+
     def test_a_file_is_imported_whole_or_not_at_all(self):
         (self.home / "sites.json").write_text(json.dumps(many_sites(10_000)))
         self.assertGreater((self.home / "sites.json").stat().st_size, 2_200_000, "more than other requests may have")

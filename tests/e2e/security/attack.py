@@ -23,7 +23,7 @@ FILES_MAX = 1_024  # that a node's process may open, as it is on many machines
 REQUEST_SECONDS = 5.0
 LOGIN_SECONDS = 10.0
 LOGIN_INTERVAL = 3.0
-# deploy/docs/accounts.md: ten failures for a user from one address, then one every 30 s. Each other node may answer one more.
+# deploy/docs/reference/accounts.md: ten failures for a user from one address, then one every 30 s. Each other node may answer one more.
 GUESSES = 10 + 2
 GUESS_SECONDS = 30.0
 PROGRESS_SECONDS = 60.0

@@ -1,21 +1,16 @@
 // Runs in the page: the cluster seems to have 1,000 sites in five regions with two hubs, and a few of them fail. Real ones would
-// need 1,000 responders. The function's argument says whether the sites have tags and coordinates.
-has_details => {
-  const REGIONS = [["europe", 48, 10], ["americas", 35, -95], ["asia", 25, 105], ["africa", 2, 22], ["pacific", -30, 145]];
+// need 1,000 responders. The function's argument says whether the sites have tags. None has coordinates.
+has_tags => {
+  const REGIONS = ["europe", "americas", "asia", "africa", "pacific"];
   const SILENT = [137, 412, 877];
   const DEGRADED = [55, 640];
   const now = new Date().toISOString();
   const sites = Array.from({ length: 1000 }, (_, number) => {
-    const [region, latitude, longitude] = REGIONS[number % 5];
     const status = SILENT.includes(number) ? "inactive" : DEGRADED.includes(number) ? "degraded" : "active";
-    const details = {
-      tags: [region, `district ${(Math.floor(number / 5) % 8) + 1}`],
-      latitude: latitude + ((number * 7) % 23) - 11, longitude: longitude + ((number * 13) % 37) - 18,
-    };
     return {
       id: `site-${number}`, name: number < 2 ? `Hub ${number + 1}` : `Branch ${String(number).padStart(4, "0")}`, status, last_seen: now,
       endpoints: [{ address: `192.0.2.1:${number}`, interface_type: "fiber", cost_per_gb: 0, reachable: status !== "inactive" }],
-      ...(has_details && details),
+      ...(has_tags && { tags: [REGIONS[number % 5], `district ${(Math.floor(number / 5) % 8) + 1}`] }),
     };
   });
   const paths = sites.slice(2).map((site, at) => ({

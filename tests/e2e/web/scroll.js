@@ -1,7 +1,8 @@
 // Runs in the page: scrolls through the list of sites, at least until it has been loaded again.
 async () => {
   const module = name => import(document.querySelector("script").src.replace("start.js", name));
-  const [{ fetch_one }, { all_sites }] = [await module("poll.js"), await module("sites.js")];
+  const [{ fetch_one }, { all_sites }, { reload }] = await Promise.all(["poll.js", "network.js", "lists.js"].map(module));
+  reload("sites");
   let is_loaded = false;
   fetch_one({ ...all_sites, every: 0 }).then(() => { is_loaded = true; });
   const steps = 40;

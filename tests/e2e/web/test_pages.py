@@ -75,6 +75,19 @@ class Pages(PagesCase):
         source = (HERE / "view_test.js").read_text()
         self.assertEqual(page.run(f"import({json.dumps(script)}).then({source.strip()})"), [])
 
+    def test_a_slow_load_does_not_delay_the_next_poll(self) -> None:
+        """The last load took an hour and failed, and the cluster has reported a change since."""
+        page = self.open()
+        loaded = page.run("""(async () => {
+            const module = name => import(document.querySelector('script').src.replace('start.js', name));
+            const [{ app }, { expire, fetch_one }] = await Promise.all([module('state.js'), module('poll.js')]);
+            app.data.slow = { path: 'slow', asked: Date.now() - 3_600_000, took: 3_600_000, problem: { status: 0 } };
+            expire('slow');
+            await fetch_one({ name: 'slow', path: 'slow', every: 1, load: async () => 'loaded' });
+            return app.data.slow.value;
+        })()""")
+        self.assertEqual(loaded, "loaded")
+
     def test_commands_quote_what_users_have_entered(self) -> None:
         page = self.open()
         texts = ["a/b", "a b'; reboot", "$(id) `id` \\", "two\nlines", "\\u{202e}", f"{REVERSED}\u0003'\\"]
@@ -208,7 +221,8 @@ class Pages(PagesCase):
         ports = Ports()
         self.addCleanup(ports.release)
         with ExitStack() as ends:
-            away = ends.enter_context(tempfile.TemporaryDirectory(prefix="patronus-e2e-"))
+            # The nodes go on archiving there, so it is removed with the cluster.
+            away = tempfile.mkdtemp(prefix="away-", dir=first.data.parent)
             for node in (first, second):
                 ends.callback(Beside(node, f"file://{away}/{node}", ports.take()).kill_all)
             self.go(page, "backups")
@@ -347,7 +361,7 @@ class Pages(PagesCase):
         self.assertNotRegex(page.text(), r'(src|href)="(/|http)', "addresses must be relative, for proxies that add a path")
         self.assertNotIn("chart.min.js", page.text(), "only pages with charts load the library")
         self.assertIn("Chart.js Contributors", client.ask("GET", f"/assets/{version}/chart.min.js").text(), "its licence notice")
-        names += ["chart.min.js", "icon.svg"]
+        names += ["chart.min.js", "d3_geo.js", "icon.svg"]
         for name in names:
             plain = self.assert_status(client.ask("GET", f"/assets/{version}/{name}"), 200)
             packed = client.ask("GET", f"/assets/{version}/{name}", headers={"Accept-Encoding": "br, gzip"})

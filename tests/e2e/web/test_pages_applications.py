@@ -187,7 +187,7 @@ class Applications(Case):
 
         def settings(name: str) -> Any:
             one = self.get(f"applications/{name}")
-            fields = ("redis", "etcd", "quota_bytes", "history_bytes", "eviction", "connections_max", "work_percent")
+            fields = ("redis", "etcd", "quota_bytes", "history_bytes", "eviction", "connections_max", "work_percent", "script_seconds")
             return [one[field] for field in fields] + [one["hosts"][0]["rules"], one["hosts"][0]["upstreams"]]
 
         self.assertEqual(settings("wiki"), settings("twin"), "the form and its command differ")
@@ -196,11 +196,11 @@ class Applications(Case):
         self.assertEqual(self.connect("wiki", token, "web").ask(b"GET", b"greeting").value, b"hello")
 
         page.click("main button:text-is('Change limits')")
-        page.fill({"quota_bytes": "16MiB", "connections_max": "50", "work_percent": "20"})
-        self.shell(shown(page, " 20", "dialog").replace(" wiki ", " twin "))
+        page.fill({"quota_bytes": "16MiB", "connections_max": "50", "work_percent": "20", "script_seconds": "12"})
+        self.shell(shown(page, "seconds 12", "dialog").replace(" wiki ", " twin "))
         save(page)
         self.assertEqual(settings("wiki"), settings("twin"), "the form and its command differ")
-        go(page, "applications/wiki?show=settings", "16.0 MiB", "50 at each node")
+        go(page, "applications/wiki?show=settings", "16.0 MiB", "50 at each node", "at most 12 s")
 
         page.click("[aria-label='Edit wiki.example.org']")
         page.click("dialog button:text-is('Add rule')")

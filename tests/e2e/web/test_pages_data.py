@@ -61,6 +61,15 @@ class Data(OneNodeCase):
         page.wait_text("Page 2", "job 99")
         self.assertEqual(why_not(page, "Next"), "This is the last page.")
 
+    def test_a_large_string_is_not_loaded_and_a_bitmap_has_no_editor(self) -> None:
+        commands = ((b"SETRANGE", b"page", b"%d" % (20 * 2**20), b"end"), (b"SETBIT", b"bitmap", b"40000", b"1"))
+        packed = b"".join(b"*4\r\n" + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words) for words in commands)
+        headers = self.node.with_token({"Content-Type": "application/x-resp"})
+        self.assert_status(self.node.ask("POST", "/api/v1/redis/strings/write", packed, headers), 200)
+        go(self.page, "state/strings", "string of 4.9 KiB")
+        go(self.page, "state/strings/page", "String of 20", "state get strings page")
+        self.assertNotIn("Edit", go(self.page, "state/strings/bitmap", "000000  00 00"))
+
     def test_the_editor_checks_json_shows_the_difference_and_overwrites_nobody(self) -> None:
         page, node = self.page, self.node
         self.assert_status(node.put("app", "config", b'{"a":1,"b":2,"c":3}', JSON), 201)

@@ -1,4 +1,4 @@
-"""The dashboard's alarms, map, charts, imports and site form. test_pages_switches.py has the longer tests."""
+"""The dashboard's alarms, charts, imports and site form. test_pages_switches.py has the longer tests."""
 
 from __future__ import annotations
 
@@ -7,14 +7,11 @@ from urllib.parse import parse_qs
 
 from case import main
 from pages_data_case import close_dialog, go
-from pages_network_case import CHARTS_DRAWN, LARGE_NETWORK, LIBRARY_LOADS, NetworkCase
+from pages_network_case import CHARTS_DRAWN, LIBRARY_LOADS, NetworkCase
 from waiting import wait_for
 
 HEBREW, ARABIC = "תל אביב 2", "القاهرة"
 SLIDER = ".plot [role=slider]"
-PLACES = "[...document.querySelectorAll('.place title')].map(one => one.textContent)"
-OVERLAPS = """[...document.querySelectorAll('.place')].map(one => one.getBoundingClientRect()).filter((a, at, all) =>
-    all.slice(0, at).some(b => a.left < b.right && b.left < a.right && a.top < b.bottom && b.top < a.bottom)).length"""
 SLOWER_LAST = """(real => { window.fetch = async (url, options) => {
     const response = await real(url, options);
     if (new URL(url, location).pathname !== "/api/v1/paths") return response;
@@ -34,7 +31,7 @@ class Network(NetworkCase):
         page.wait_text(f"dsl\t down\t127.0.0.1:{self.responders['dsl'].port}", "lte\t reachable", selector="#endpoints")
         page.wait_text("The dsl line of site Lisbon", selector=".alarms")
         page.click("#site-policies a[title=Payments]")
-        page.wait_text("the dsl line of Lisbon is down", selector="#choices")
+        page.wait_text('unusable: the dsl line of site "Lisbon"', "is down", selector="#choices")
 
     def test_the_matrix_has_the_slowest_of_paths_that_are_equally_well(self) -> None:
         self.reload_at("history")
@@ -42,27 +39,6 @@ class Network(NetworkCase):
         self.page.run(SLOWER_LAST)
         go(self.page, "paths", "Worst path")
         self.page.wait_text("213 ms", selector=".matrix")
-
-    def test_the_map_groups_a_thousand_sites_and_opens_by_keyboard(self) -> None:
-        page = self.page
-        self.reload_at("history")
-        self.addCleanup(self.reload_at, "history")
-        page.run(f"({LARGE_NETWORK})(true)")
-        go(page, "map", "1,000 sites", "Branch 0137\n inactive")
-        places = page.run(PLACES)
-        self.assertEqual(places[:2], ["asia: group of 200 sites, 3 inactive", "europe: group of 200 sites, 2 degraded"])
-        self.assertEqual(len(places), 7, "five regions and two hubs")
-        for title, first in (("asia", "district 3: group of 25 sites, 1 inactive"), ("district 3", "Branch 0412: inactive")):
-            page.call("focus", "input[type=search]")
-            while not page.run("document.activeElement.matches('.place')"):
-                page.call("press", "Tab")
-            page.call("press", "Enter")
-            page.wait_text(f"Map: {title}")
-            wait_for("the title to have the focus", lambda: page.run("document.activeElement.matches('h1')"))
-            self.assertEqual(page.run(PLACES)[0], first)
-            self.assertEqual(page.run(OVERLAPS), 0)
-        self.assertEqual(page.run("location.hash"), "#/map?group=asia&group=district+3")
-        self.assert_accessible()
 
     def test_a_chart_is_read_and_zoomed_by_keyboard_and_its_range_is_in_the_address(self) -> None:
         page = self.page

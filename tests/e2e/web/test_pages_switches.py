@@ -26,7 +26,7 @@ class Network(NetworkCase):
     def test_the_switch_and_the_broken_limit_are_one_click_from_the_alarm(self) -> None:
         page = self.page
         go(page, f"policies/{self.policy}?range=10m", "has a path")
-        page.wait_text("fiber → dsl\t used", "fiber → lte\t standby: longer round trip", selector="#choices")
+        page.wait_text("selected: no usable path has a better latency", "standby: its latency", selector="#choices")
         for line in ("dsl", "lte"):
             responder = self.responders[line]
             self.addCleanup(responder.start)
@@ -39,7 +39,7 @@ class Network(NetworkCase):
         wait_for("the policy to lose its path", lambda: not self.get(f"policies/{self.policy}")["selected_path"], 2 * DEADLINE_SECONDS)
         go(page, "overview", "Policy Payments has no path within the limits")
         page.click(".alarms a[title=Payments]")
-        page.wait_text("limit 400 ms", selector="#choices")
+        page.wait_text("above the limit of 400 ms", selector="#choices")
         page.wait_text("no path\tround trip of", "was above the limit", selector="#switches")
         wait_for("the share to fall", lambda: 0 < float(page.text(".shares dd").split()[0]) < 100)
 

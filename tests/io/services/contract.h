@@ -72,6 +72,7 @@ class Contract : public ::testing::Test {
   void check_namespaces();
   void check_etcd();
   void check_tables();
+  void check_site_agents(const std::string& site, const std::string& policy, const std::string& peer);
   void check_users();
   void check_factors();
   void check_provider();

@@ -195,6 +195,7 @@ void Contract::check_application_objects() {
   check(
       "putApplication", "PUT /api/v1/applications/job", 200,
       R"({"etcd":true,"quota_bytes":9000,"history_bytes":0,"eviction":"oldest","connections_max":5,"work_percent":50,)"
+      R"("script_seconds":9,)"
       R"("hosts":[{"host":"job.example.org","upstreams":["192.0.2.1:80"],)"
       R"("rules":[{"path":"/","public":false,"role":"viewer","groups":["staff"]}]}]})");
   ASSERT_EQ(api_.ask("PUT /api/v1/state/job/k", "v").status, 201);
@@ -324,6 +325,28 @@ void Contract::check_users() {
   check("logout", "POST /api/v1/auth/logout", 204);
 }
 
+void Contract::check_site_agents(const std::string& site, const std::string& policy,
+                                 const std::string& peer) {
+  const ApiAnswer invited =
+      check("inviteSites", "POST /api/v1/site-invitations", 201, R"({"all":true,"expires_in_seconds":60})");
+  const std::string credential(40, 'c');
+  check("claimSite", "POST /api/v1/site-agent/join", 200,
+        R"({"site":")" + site + R"(","credential":")" + credential + R"(","status":{"routing":"on"}})",
+        "Authorization: Join " + invited.text("secret") + "\r\n");
+  const std::string agent = "Authorization: Site " + site + "." + credential + "\r\n";
+  check("pollPlan", "POST /api/v1/site-agent/plan", 200, R"({"wait_seconds":0,"status":{"routing":"on"}})",
+        agent);
+  check(
+      "reportRoutes", "POST /api/v1/site-agent/report", 202,
+      R"({"routes":[{"policy":")" + policy + R"(","peer":")" + peer + R"(","applied":{"state":"failed"}}]})",
+      agent);
+  check("siteInvitations", "GET /api/v1/site-invitations", 200);
+  check("siteAgents", "GET /api/v1/site-agents", 200);
+  check("siteAgent", "GET /api/v1/sites/" + site + "/agent", 200);
+  check("revokeSiteAgent", "DELETE /api/v1/sites/" + site + "/agent", 204);
+  check("withdrawSiteInvitation", "DELETE /api/v1/site-invitations/" + invited.text("id"), 204);
+}
+
 void Contract::check_tables() {
   const std::string endpoints = R"(,"endpoints":[{"address":"192.0.2.1:7000","interface_type":"lte"}]})";
   const std::string first =
@@ -335,6 +358,10 @@ void Contract::check_tables() {
   check("changeSite", "PUT /api/v1/sites/" + first, 200,
         R"({"name":"uno","tags":["t"],"latitude":1.5,"longitude":2,"maintenance":{"until":"2100-01-01"})" +
             endpoints);
+  check("changeSites", "POST /api/v1/sites/change", 200,
+        R"({"sites":["uno"],"add_tags":["eu"],
+            "recurring_maintenance":{"days":["sun"],"start":"02:00","minutes":120,"time_zone":"UTC"}})");
+  check("sites", "GET /api/v1/sites?sort=name&tag=eu", 200);
   check("exportSites", "GET /api/v1/sites/export?format=csv", 200);
   check("importSites", "POST /api/v1/sites/import", 200,
         check("exportSites", "GET /api/v1/sites/export", 200).body);
@@ -346,9 +373,12 @@ void Contract::check_tables() {
   check("policy", "GET /api/v1/policies/" + id, 200);
   check("changePolicy", "PUT /api/v1/policies/" + id, 200, policy);
   check("policySwitches", "GET /api/v1/policies/" + id + "/switches", 200);
+  check("policyPairs", "GET /api/v1/policies/" + id + "/pairs?paths=1", 200);
+  check("pairs", "GET /api/v1/pairs", 200);
   check("importPolicies", "POST /api/v1/policies/import", 200,
         check("exportPolicies", "GET /api/v1/policies/export", 200).body);
   check("alarms", "GET /api/v1/alarms", 200);
+  check_site_agents(first, id, second);
   const picojson::value paths = check("paths", "GET /api/v1/paths", 200).json();
   ASSERT_FALSE(paths.get("items").get<picojson::array>().empty());
   const std::string path = paths.get("items").get(0).get("id").to_str();

@@ -117,7 +117,8 @@ TEST(Operations, UnknownParametersAreRefused) {
   list.query = {{"nmae", "x"}};
   EXPECT_EQ(
       parameter_fault(operation, list)->detail,
-      "unknown parameter 'nmae'; known here: consistency, min_revision, max_staleness, limit, cursor, name");
+      "unknown parameter 'nmae'; known here: consistency, min_revision, max_staleness, limit, cursor, name, "
+      "find, tag, status, address, sort");
 }
 
 }  // namespace

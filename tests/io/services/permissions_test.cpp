@@ -130,6 +130,7 @@ class Stage {
           {new_session(), auth::new_id(api.crypto), names_.at("{challenge}"), kLateMs},
           "https://app.example.org/", api.crypto);
     }
+    if (route.starts_with("POST /api/v1/site-agent/")) return secret_of_site(route);
     if (route.starts_with("POST /api/v1/balancer/"))
       return route.ends_with("/enrolment") ? secret_for("POST /api/v1/cluster/join") : enrol_balancer();
     if (route != "POST /api/v1/cluster/join" && route != "POST /api/v1/cluster/renewal") return {};
@@ -163,6 +164,15 @@ class Stage {
       EXPECT_EQ(ask(request_for(route), "Authorization: Bearer " + admin + "\r\n").status, 200);
     names_["{order}"] =
         ask(request_for("POST /api/v1/balancer/acme-lock"), "", kAgentCredential).text("order");
+    return kAgentCredential;
+  }
+  std::string secret_of_site(const std::string& route) {
+    const std::string join = "POST /api/v1/site-agent/join";
+    std::string invitation =
+        ask(request_for("POST /api/v1/site-invitations"), "Authorization: Bearer " + admin + "\r\n")
+            .text("secret");
+    if (route == join) return invitation;
+    EXPECT_EQ(ask(request_for(join), "", invitation).status, 200);
     return kAgentCredential;
   }
   std::string use_passkey() {
@@ -204,6 +214,8 @@ std::string refusal_for(const Request& request, const TestCaller& caller, bool h
   if (request.route == "POST /api/v1/cluster/join" || request.route == "POST /api/v1/balancer/enrolment")
     return "401 invalid_join_token";
   if (request.route.starts_with("POST /api/v1/balancer/")) return "401 unknown_balancer";
+  if (request.route.starts_with("POST /api/v1/site-agent/"))
+    return request.route.ends_with("/join") ? "401 invalid_invitation" : "401 unknown_agent";
   return request.route == "POST /api/v1/cluster/renewal" ? "401 invalid_renewal" : "401 unauthorized";
 }
 

@@ -91,6 +91,7 @@ inline std::map<std::string, Details> details_of_the_rest() {
       {"POST /api/v1/sites", {site}},
       {"PUT /api/v1/sites/{id}", {site}},
       {"POST /api/v1/policies", {policy}},
+      {"POST /api/v1/sites/change", {R"({"sites":["{site}"],"add_tags":["t"]})"}},
       {"POST /api/v1/sites/import", {"[]"}},
       {"POST /api/v1/policies/import", {"[]"}},
       {"PUT /api/v1/policies/{id}", {policy}},
@@ -138,11 +139,24 @@ inline std::map<std::string, Details> details_of_balancers() {
   };
 }
 
+inline std::map<std::string, Details> details_of_site_agents() {
+  const std::string agent = "Authorization: Site {site}.{secret}\r\n";
+  return {
+      {"POST /api/v1/site-invitations", {R"({"all":true,"replace":true})"}},
+      {"POST /api/v1/site-agent/join",
+       {R"({"site":"{site}","credential":")" + std::string(kAgentCredential) + "\"}", "",
+        "Authorization: Join {secret}\r\n"}},
+      {"POST /api/v1/site-agent/plan", {"{}", "", agent}},
+      {"POST /api/v1/site-agent/report", {R"({"routes":[]})", "", agent}},
+  };
+}
+
 inline const std::map<std::string, Details>& details() {
   static const std::map<std::string, Details> kDetails = [] {
     std::map<std::string, Details> all = details_of_accounts();
     all.merge(details_of_the_rest());
     all.merge(details_of_balancers());
+    all.merge(details_of_site_agents());
     return all;
   }();
   return kDetails;

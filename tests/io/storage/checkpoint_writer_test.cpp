@@ -102,12 +102,17 @@ TEST(CheckpointWriter, RebuildsADamagedStore) {
     EXPECT_EQ(done->error, "");
   };
   submit({{{"old", RowValue{"v", {}}}, {"older", RowValue{"v", {}}}}, end_at(1)});
-  // The old pages may contain anything: none of it is used.
+  // The old pages may contain anything: none of it is used. They are overwritten while no writer runs, since
+  // a writer goes on folding after a checkpoint.
+  writer.reset();
+  CheckpointStore damaged = open(directory.checkpoint_store());
   {
     std::fstream file(directory.checkpoint_store(), std::ios::in | std::ios::out | std::ios::binary);
     file.seekp(2 * 4096);
     file << std::string(3 * 4096, '\x5a');
   }
+  writer.emplace(directory.checkpoint_store(), kMapBytes, std::move(damaged), kDirectory, 1ms,
+                 [&] { waker.notify(); });
   submit({{{"new", RowValue{"v", {}}}}, std::nullopt, true});
   submit({{{"newer", RowValue{"v", {}}}}, end_at(2)});
   // Later checkpoints work as usual.

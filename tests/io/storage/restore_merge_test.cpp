@@ -208,11 +208,48 @@ TEST(RestoreMerge, LeavesOutTheSelectedPathOfADeletedPolicy) {
     state.write(TableOp{PutPolicyOp{id, true, fields, {}}});
   }
   state.write(TableOp{formats::verdicts()});
-  ASSERT_NE(state.store.tables().selection("gone"), nullptr);
+  ASSERT_NE(state.store.tables().selection(state.store.tables().pair_by_key("gone").value()), nullptr);
   StateContent snapshot = transfer_copy_of(state.store);
   state.write(TableOp{DeletePolicyOp{"gone", {}}});
   const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
-  EXPECT_NE(build(std::get<StateContent>(merged)).tables().selection("kept"), nullptr);
+  const Store store = build(std::get<StateContent>(merged));
+  EXPECT_NE(store.tables().selection(store.tables().pair_by_key("kept").value()), nullptr);
+}
+
+TEST(RestoreMerge, KeepsNetworksAndLeavesOutTheSelectedPathOfASiteThatHasLostItsTag) {
+  feeder::Feeder state;
+  state.write(RaiseVersionOp{2});
+  state.write(RaiseVersionOp{3});
+  for (const char* id : {"s1", "s2", "s3"})
+    state.write(TableOp{PutSiteOp{id, true, formats::site(id), {}, formats::routing_details()}});
+  state.write(TableOp{PutPolicyOp{"p", true, formats::policy_from_tag(), {}}});
+  StateContent snapshot = transfer_copy_of(state.store);
+  state.write(TableOp{ChangeSitesOp{{"s3"}, {}, {"tag"}}});
+  const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
+  const Store store = build(std::get<StateContent>(merged));
+  EXPECT_EQ(store.tables().sites(), state.store.tables().sites());
+  EXPECT_EQ(store.tables().policies(), state.store.tables().policies());
+  ASSERT_EQ(store.tables().pair_count(), 1U);
+  EXPECT_NE(store.tables().selection(store.tables().pairs().front()), nullptr);
+}
+
+TEST(RestoreMerge, AnAgentThatWasRevokedAfterTheSnapshotDoesNotReturn) {
+  feeder::Feeder state;
+  state.write(RaiseVersionOp{2});
+  state.write(RaiseVersionOp{3});
+  const std::vector<std::string> sites{"deleted", "kept", "revoked"};
+  for (const std::string& id : sites) state.write(TableOp{PutSiteOp{id, true, formats::site(id), {}}});
+  state.write(SiteAgentOp{InviteSitesOp{"i", "hash", sites, 3'600'000}});
+  for (const std::string& id : sites) state.write(SiteAgentOp{ClaimSiteOp{"i", id, "credential"}});
+  ASSERT_EQ(state.store.tables().agents().agents.size(), 3U);
+  StateContent snapshot = transfer_copy_of(state.store);
+  state.write(TableOp{DeleteSiteOp{"deleted", {}}});
+  state.write(SiteAgentOp{RevokeAgentOp{"revoked"}});
+  const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
+  const Store store = build(std::get<StateContent>(merged));
+  EXPECT_NE(store.tables().agents().active("kept"), nullptr);
+  EXPECT_EQ(store.tables().agents().active("revoked"), nullptr);
+  EXPECT_EQ(store.tables().agents().invitations.size(), 0U);
 }
 
 TEST(RestoreMerge, KeysOfARemovedNamespaceReturnWithItsSettings) {

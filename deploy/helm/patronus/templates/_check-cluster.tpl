@@ -87,7 +87,7 @@ only ever refuses: no manifest depends on it.
 {{- $size := $claim.resources.requests.storage }}
 {{- $class := $claim.storageClassName | default "" }}
 {{- if or (ne (include "patronus.gibibytes" $size) (include "patronus.gibibytes" $top.Values.storage.size)) (ne $class $top.Values.storage.className) }}
-  {{- fail (printf "Kubernetes can't change the volumes of a StatefulSet. Keep storage.size=%s and storage.className=%q, or see \"Larger volumes\" in deploy/kubernetes/README.md." $size $class) }}
+  {{- fail (printf "Kubernetes can't change the volumes of a StatefulSet. Keep storage.size=%s and storage.className=%q, or see \"Larger volumes\" in deploy/docs/reference/kubernetes.md." $size $class) }}
 {{- end }}
 {{- end }}
 

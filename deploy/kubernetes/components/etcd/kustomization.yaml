@@ -1,4 +1,4 @@
-# Serves etcd's gRPC clients on port 2379 of the service dashboard, with TLS: see ../../../docs/ports.md
+# Serves etcd's gRPC clients on port 2379 of the service dashboard, with TLS: see ../../../docs/reference/ports.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

@@ -1,4 +1,4 @@
-# Serves Redis clients on port 6379 of the service dashboard, with TLS: see ../../../docs/ports.md
+# Serves Redis clients on port 6379 of the service dashboard, with TLS: see ../../../docs/reference/ports.md
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

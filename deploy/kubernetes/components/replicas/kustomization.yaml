@@ -1,4 +1,5 @@
-# Replicas, which serve clients and never vote, as many as the load needs. They need the Secret dashboard-replica-keys: see ../../README.md
+# Replicas, which serve clients and never vote, as many as the load needs. They need the Secret dashboard-replica-keys:
+# see "Without Helm" in deploy/docs/reference/kubernetes.md
 #
 # Their label app.kubernetes.io/component is `replica`. So all that selects `dashboard` leaves them out: the service dashboard-nodes, the
 # disruption budget, the voters' anti-affinity and update.sh.

@@ -71,14 +71,15 @@ int show_record(Cluster& cluster, const AuditGiven& given) {
 
 void add_audit_commands(const Verb& top) {
   auto& given = top.keep<AuditGiven>();
-  const Verb audit = top.group("audit", "Who did what; for administrators.");
-  audit.add("list", "The latest records first.", {list_records, given},
+  const Verb audit = top.group("audit", "The audit log: who changed what, and when. For administrators.");
+  audit.add("list", "Lists the audit records, the latest first.", {list_records, given},
             {{"--user", given.user, "only what this user did, by email address or id"},
              {"--action", given.action, "only this action, such as site.create"},
-             Option("--limit", given.limit, "at most so many records")
+             Option("--limit", given.limit, "the largest number of records to list")
                  .range(size_t{1}, limits::kAuditKept)
                  .with_default()});
-  audit.add("show", "One record.", {show_record, given}, {{"REVISION", given.revision, "from audit list"}});
+  audit.add("show", "Shows one audit record.", {show_record, given},
+            {{"REVISION", given.revision, "the record's revision, from audit list"}});
 }
 
 }  // namespace patronus::ctl

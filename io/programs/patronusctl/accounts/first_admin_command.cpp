@@ -76,12 +76,13 @@ int make_first_admin(Cluster& cluster, const FirstAdmin& admin) {
 void add_first_admin_command(const Verb& top) {
   auto& given = top.keep<FirstAdmin>();
   top.add("init-admin",
-          "Makes the first administrator of a new cluster and logs in. On a node's machine it needs nothing "
-          "but the email address; the password comes from PATRONUS_PASSWORD or is typed.",
+          "Creates the first administrator of a new cluster and logs in. On a node's machine, only the email "
+          "address is needed. The password is read from PATRONUS_PASSWORD, or you are asked for it.",
           {make_first_admin, given},
-          {Option("--email", given.email, "of the administrator").required(),
-           {"--name", given.name, "[the email address]"},
-           {"--setup-token", given.token, "from a node's log, where the cluster secret is not at hand"},
+          {Option("--email", given.email, "the administrator's email address").required(),
+           {"--name", given.name, "the administrator's name [the email address]"},
+           {"--setup-token", given.token,
+            "the setup token from a node's log; needed if this machine doesn't have the cluster secret"},
            Option("--cluster-secret-file", given.secret_file).with_default()});
 }
 

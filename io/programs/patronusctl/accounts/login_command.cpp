@@ -87,11 +87,13 @@ int log_in(Cluster& cluster, const std::string& email, const std::string& passwo
 void add_login_command(const Verb& top) {
   auto& given = top.keep<LoginGiven>();
   top.add("login",
-          "Begins a session and keeps it for the verbs that follow. Prints a code to confirm in a browser, "
-          "where every kind of login works.",
+          "Logs in, and saves the session for later commands. Prints a code that you confirm in a browser, "
+          "so single sign-on and passkeys work too.",
           {log_in_as, given},
-          {{"--email", given.email, "instead, log in with a password from PATRONUS_PASSWORD, or typed"},
-           Option("--code", given.code, "of an authenticator app, or a recovery code [typed if needed]")
+          {{"--email", given.email,
+            "log in without a browser; the password is read from PATRONUS_PASSWORD, or you are asked for it"},
+           Option("--code", given.code,
+                  "a code from your authenticator app, or a recovery code [asked for if needed]")
                .needs("--email")});
 }
 

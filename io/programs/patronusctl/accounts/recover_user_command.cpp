@@ -51,10 +51,11 @@ void add_recover_user_command(const Verb& top) {
   auto& given = top.keep<RecoverUserGiven>();
   top.group("user").add(
       "recover",
-      "Sets a new password for a user with the cluster secret, if no administrator can log in, and removes "
-      "their second factors. Needs no login. The new password comes from PATRONUS_PASSWORD or is typed.",
+      "Use this if no administrator can log in. Sets a new password for a user and removes their second "
+      "factors. It needs the cluster secret instead of a login. The password is read from PATRONUS_PASSWORD, "
+      "or you are asked for it.",
       {recover_user, given},
-      {{"EMAIL", given.email, "of the user"},
+      {{"EMAIL", given.email, "the user's email address"},
        {"--cluster-secret-file", given.secret_file,
         "the file that patronusctl tls init creates [PATRONUS_CLUSTER_SECRET, or that of this machine's "
         "node]"}});

@@ -63,14 +63,17 @@ int revoke_session(Cluster& cluster, const SessionGiven& given) {
 void add_session_commands(const Verb& top) {
   auto& given = top.keep<SessionGiven>();
   add_login_command(top);
-  top.add("logout", "Ends the session and forgets it.", log_out);
-  const Verb session = top.group("session", "Where one is logged in.");
-  session.add("list", "One's own sessions, or as administrator anyone's.", {list_sessions, given},
+  top.add("logout", "Ends your session, and deletes it from this machine.", log_out);
+  const Verb session = top.group("session", "Login sessions: list them, or end them.");
+  session.add("list", "Lists your sessions. Administrators can list those of any user.",
+              {list_sessions, given},
               {{"--user", given.user, "the email address, or the id from user list"}});
-  session.add("revoke", "Ends a session: one's own, or as administrator anyone's.", {revoke_session, given},
-              {Option("SESSION", given.id, "its id, from session list").required(false),
-               {"--others", given.others, "all of one's own but this one"},
-               {"--user", given.user, "all of this user: the email address, or the id from user list"}});
+  session.add(
+      "revoke", "Ends one of your sessions. Administrators can end any user's session.",
+      {revoke_session, given},
+      {Option("SESSION", given.id, "its id, from session list").required(false),
+       {"--others", given.others, "end all your sessions except the current session"},
+       {"--user", given.user, "end all sessions of this user: the email address, or the id from user list"}});
 }
 
 }  // namespace patronus::ctl

@@ -269,7 +269,7 @@ int remove_sso(Cluster& cluster) {
 
 void add_sso_commands(const Verb& top) {
   auto& given = top.keep<SsoGiven>();
-  const Verb sso = top.group("sso", "Login at an OpenID Connect provider; for administrators.");
+  const Verb sso = top.group("sso", "Single sign-on with an OpenID Connect provider; for administrators.");
   const Verb set =
       sso.add("set", "Sets the provider, or changes the settings that are given.", {set_sso, given});
   std::string names;
@@ -282,7 +282,7 @@ void add_sso_commands(const Verb& top) {
   }
   set.with({{"--no-client-secret", given.has_no_secret, "for a public client"},
             {"--public-url", given.public_url, "where browsers find the dashboard; sets public_url"}});
-  sso.add("unset", "Gives settings their defaults.", {unset_sso, given},
+  sso.add("unset", "Resets settings to their defaults.", {unset_sso, given},
           {Option("NAME", given.unset, "as in sso show").one_of(names).unlisted()});
   sso.add("show", "The settings, and the addresses to register at the provider.", show_sso);
   sso.add("test", "Tries the provider from each node, and says what is wrong.", test_sso);

@@ -82,10 +82,11 @@ int make_token_certificate(Cluster& cluster, const std::string& token, const std
       .field("certificate", files.certificate)
       .field("key", files.key)
       .finish();
-  return tell_rows(cluster, done,
-                   {{"certificate", files.certificate},
-                    {"key", files.key},
-                    {"stands for", "the token " + found.name + " (" + id + "), and ends with it"}});
+  return tell_rows(
+      cluster, done,
+      {{"certificate", files.certificate},
+       {"key", files.key},
+       {"stands for", "the token " + found.name + " (" + id + "); it stops working when that token does"}});
 }
 
 }  // namespace patronus::ctl

@@ -141,7 +141,7 @@ void add_token_commands(const Verb& top) {
   auto& given = top.keep<TokenGiven>();
   contract::NewToken& wanted = given.wanted;
   const Options new_token{
-      {"NAME", wanted.name, "says what it is for"},
+      {"NAME", wanted.name, "a name that says what the token is for"},
       Option("--role", wanted.role, "member, viewer, operator or admin")
           .one_of(contract::kRole.choices)
           .with_default(),
@@ -149,29 +149,29 @@ void add_token_commands(const Verb& top) {
              "permits only keys in this namespace; may be repeated [everything that the role may do]")
           .repeated(),
       Option("--host", given.hosts,
-             "it passes the login of the application at this host; may be repeated [none for the role "
-             "member, otherwise all]"),
+             "the token may open the web application at this host; may be repeated [no host for the role "
+             "member, otherwise all hosts]"),
       Option("--redis", wanted.redis_namespace,
-             "gives it 16 Redis databases of its own, the namespaces NAME and NAME-1 to NAME-15, and permits "
-             "only these and those of --namespace")
+             "gives the token 16 Redis databases of its own: the namespaces NAME and NAME-1 to NAME-15. The "
+             "token may use only these and those of --namespace")
           .type_name("NAME"),
       Option("--etcd", wanted.etcd_namespace,
-             "gives it this namespace for etcd's API instead of the shared one, and permits only that and "
-             "the others that it names")
+             "gives the token this namespace for etcd's API instead of the shared namespace. The token may "
+             "use only the namespaces that it names")
           .type_name("NAME"),
       {"--private", given.is_private, "makes all these namespaces private"},
       {"--expires", wanted.expires_at,
        "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]"}};
   const Verb token = top.group("token", "Tokens with which programs log in; for administrators.");
   token.add("list", "All tokens, without their secrets.", list_tokens);
-  token.add("add", "Makes a token and prints it.", {add_token, given}, new_token);
+  token.add("add", "Creates a token and prints it.", {add_token, given}, new_token);
   token.add("create", "The same as add.", {add_token, given}, new_token);
-  token.add("revoke", "Ends a token on every node.", {revoke_token, given},
+  token.add("revoke", "Revokes a token on every node.", {revoke_token, given},
             {{"ID", given.id, "from token list"}});
   token.add(
       "certificate",
-      "Makes a client certificate that stands for a token in etcd's gRPC API, and ends with it. Its key "
-      "never leaves this machine.",
+      "Creates a client certificate that etcd's gRPC clients can use instead of the token. It is valid only "
+      "while the token is. Its private key never leaves this machine.",
       {certify_token, given},
       {{"NAME", given.id, "the token's name or id"},
        Option("--out", given.out, "writes PATH.crt and PATH.key [the token's name]").type_name("PATH")});

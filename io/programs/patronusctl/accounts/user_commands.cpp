@@ -146,14 +146,16 @@ void add_user_commands(const Verb& top) {
   const auto role = [&](std::string_view name) {
     return Option(name, given.role, "member, viewer, operator or admin").one_of(contract::kRole.choices);
   };
-  const Options new_user{
-      {"EMAIL", given.user}, {"--name", given.name, "[the email address]"}, role("--role").with_default()};
+  const Options new_user{{"EMAIL", given.user},
+                         {"--name", given.name, "the user's name [the email address]"},
+                         role("--role").with_default()};
   const Option who("USER", given.user, "the email address, or the id from user list");
   const Option expires = Option("--expires", given.expires, "how long the link works").with_default();
-  const Verb user = top.group("user", "Who may log in; for administrators.");
+  const Verb user = top.group("user", "User accounts; for administrators.");
   user.add("list", "All users.", list_users);
-  user.add("add", "Makes a user; the password as with login.", {add_user, given}, new_user);
-  user.add("invite", "Makes a user, and prints a link with which they choose a password.",
+  user.add("add", "Creates a user. The password is read from PATRONUS_PASSWORD, or you are asked for it.",
+           {add_user, given}, new_user);
+  user.add("invite", "Creates a user, and prints a link with which they choose a password.",
            {invite_user, given}, new_user)
       .with({expires});
   user.add("reset", "Replaces a user's password or link by a new link, and ends their sessions.",
@@ -161,7 +163,9 @@ void add_user_commands(const Verb& top) {
   user.add("reset-factors",
            "Removes a user's passkeys, authenticator app and recovery codes, and ends their sessions.",
            {reset_factors, given}, {who});
-  user.add("password", "Sets a user's password, typed as with login, and ends their sessions.",
+  user.add("password",
+           "Sets a user's password and ends their sessions. The password is read from PATRONUS_PASSWORD, or "
+           "you are asked for it.",
            {set_password, given}, {who});
   user.add("role", "Gives a user another role, at once and in all sessions.", {set_role, given},
            {who, role("ROLE")});

@@ -246,7 +246,8 @@ void add_setting_options(const Verb& verb, AppGiven& given) {
            .one_of("kubernetes")
            .excludes("--cache"),
        Option("--host", given.hosts,
-              "users log in to it at this host; may be repeated, and replaces the list")
+              "the host name of a web application whose users log in through Patronus; may be repeated, and "
+              "replaces the list")
            .repeated()
            .with_commas(),
        Option("--group", given.groups,
@@ -264,33 +265,37 @@ void add_setting_options(const Verb& verb, AppGiven& given) {
 void add_app_commands(const Verb& top) {
   const Verb app = top.group("app", "Applications: add one, limit it, and see what it does.");
   auto& added = top.keep<AppGiven>();
-  const Verb add =
-      app.add("add", "Adds an application, and prints what it needs to connect.", {add_application, added},
-              {{"NAME", added.name, "also its user name in Redis and etcd"}});
+  const Verb add = app.add(
+      "add", "Adds an application, and prints what it needs to connect.", {add_application, added},
+      {{"NAME", added.name, "the application's name, which is also its user name in Redis and etcd"}});
   add_setting_options(add, added);
-  add.with(
-      {Option("--out", added.out,
-              "writes a client certificate to PATH.crt and PATH.key [with --preset: NAME]")
-           .type_name("PATH"),
-       {"--take-over", added.takes_over, "its namespaces may have keys already, such as from a restore"}});
+  add.with({Option("--out", added.out,
+                   "writes a client certificate to PATH.crt and PATH.key [with --preset: NAME]")
+                .type_name("PATH"),
+            {"--take-over", added.takes_over,
+             "accept namespaces that have keys already, such as after a restore"}});
   add_app_view_commands(app);
   add_app_activity_commands(app);
   auto& given = top.keep<AppGiven>();
   const Option name("NAME", given.name);
   add_setting_options(
-      app.add("set", "Changes the settings that are given, and keeps the others. none removes one.",
+      app.add("set",
+              "Changes the settings that are given, and keeps the others. The value none removes a setting.",
               {set_application, given}, {name}),
       given);
   add_rule_commands(app);
-  app.add("rotate", "Makes a new token. The former one stays valid during the overlap.",
+  app.add("rotate", "Creates a new token. The old token stays valid for the time of --overlap.",
           {rotate_application, given},
           {name,
-           Option("--overlap", given.overlap, "such as 10m or 7d; 0 ends the former token at once")
+           Option("--overlap", given.overlap,
+                  "how long the old token stays valid, such as 10m or 7d; 0 ends it at once")
                .with_default(),
            Option("--out", given.out,
                   "writes a client certificate to PATH.crt and PATH.key [if the former token has one: NAME]")
                .type_name("PATH")});
-  app.add("adopt", "Makes the tokens with this Redis name or etcd namespace an application. No key moves.",
+  app.add("adopt",
+          "Turns the existing tokens with this Redis name or etcd namespace into an application. The keys "
+          "stay where they are.",
           {adopt_application, given}, {name});
   app.add("remove", "Deletes an application with its keys, tokens and login rules.",
           {remove_application, given}, {name, {"--dry-run", given.dry_run, "says what would be deleted"}});

@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "io/base/percent.h"
+#include "io/base/values/address.h"
 #include "io/contract/applications/access_points.h"
+#include "io/contract/cluster/balancers.h"
 #include "io/programs/patronusctl/client/calls.h"
 
 namespace patronus::ctl {
@@ -60,6 +62,15 @@ std::string usual_url(const Cluster& cluster, const std::string& scheme, const s
   return scheme + "://" + host + ":" + port;
 }
 
+// The same for Redis, whose clients take only one address. That of a single node would fail with that node.
+std::string usual_redis_url(Cluster& cluster) {
+  const auto balancers = attempt(cluster, to(contract::kListBalancers));
+  if (!is_success(balancers) || (balancers->host.empty() && balancers->virtual_address.empty()))
+    return usual_url(cluster, "rediss", "6379");
+  const std::string address = balancers->virtual_address.substr(0, balancers->virtual_address.find('/'));
+  return "rediss://" + Address{balancers->host.empty() ? address : balancers->host, 6379}.text();
+}
+
 void note_state(const std::string& protocol, const contract::AccessPoint& point, Credentials& out) {
   if (!point.on && !point.how_to_turn_on.empty())
     out.warnings.push_back("the port for " + protocol + " is off, so its clients can't connect yet. " +
@@ -67,9 +78,9 @@ void note_state(const std::string& protocol, const contract::AccessPoint& point,
   if (!point.advice.empty()) out.warnings.push_back(point.advice);
 }
 
-void add_redis(const Cluster& cluster, const contract::AccessPoint& point, Credentials& out) {
+void add_redis(Cluster& cluster, const contract::AccessPoint& point, Credentials& out) {
   note_state("Redis", point, out);
-  out.redis_url = point.url.empty() ? usual_url(cluster, "rediss", "6379") : point.url;
+  out.redis_url = point.url.empty() ? usual_redis_url(cluster) : point.url;
   out.redis_url.insert(out.redis_url.find("://") + 3, percent_encoded(out.user, "") + ":" + out.token + "@");
   if (!out.redis_url.starts_with("rediss:")) return;
   // Celery refuses a URL that doesn't say whether to check the certificate.

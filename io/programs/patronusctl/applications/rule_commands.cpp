@@ -164,21 +164,22 @@ void add_rule_commands(const Verb& app) {
       Option("--path", given.rule.path, "such as /admin, which also stands for all paths below it")
           .required();
   const Verb rule = app.group("rule", "Who may open which paths of a web application.");
-  rule.add("list", "The rules of an application. For each request, that with the longest path decides.",
+  rule.add("list",
+           "The rules of an application. For each request, the matching rule with the longest path decides.",
            {list_rules, given}, {name, host});
-  rule.add(
-      "add",
-      "Adds a rule, or replaces that for the same path. Rules for shorter paths don't apply there. It counts "
-      "at once.",
-      {add_rule, given},
-      {name, host, path,
-       Option("--role", given.rule.role, "the lowest role that may open it")
-           .one_of("member viewer operator admin")
-           .in_any_case(),
-       Option("--group", given.rule.groups, "users need one of these groups; may be repeated")
-           .repeated()
-           .with_commas(),
-       Option("--public", given.rule.is_public, "it needs no login").excludes("--role --group")});
+  rule.add("add",
+           "Adds a rule, or replaces the rule for the same path. It takes effect at once, and overrides "
+           "rules for shorter paths.",
+           {add_rule, given},
+           {name, host, path,
+            Option("--role", given.rule.role, "the lowest role that may open it")
+                .one_of("member viewer operator admin")
+                .in_any_case(),
+            Option("--group", given.rule.groups, "users need one of these groups; may be repeated")
+                .repeated()
+                .with_commas(),
+            Option("--public", given.rule.is_public, "anybody may open the path, without a login")
+                .excludes("--role --group")});
   rule.add("remove", "Removes a rule. Its paths then follow the rule for the next shorter path.",
            {remove_rule, given},
            {name, host, path, {"--dry-run", given.dry_run, "says what would be removed"}});

@@ -138,6 +138,8 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
     rows.emplace_back("connections", "at most " + shown(application->connections_max) + " at each node");
   if (application->work_percent)
     rows.emplace_back("work", "at most " + shown(application->work_percent) + " % of each node's time");
+  if (application->script_seconds)
+    rows.emplace_back("scripts", "at most " + shown(application->script_seconds) + " s each");
   add_namespace_rows(*application, rows);
   add_login_rows(*application, rows);
   for (const contract::ListedToken& one :

@@ -200,16 +200,16 @@ void add_archive_commands(const Verb& backup) {
   auto& set = backup.keep<SetGiven>();
   backup.add(
       "set",
-      "Tests the targets, and has the cluster archive every change there, encrypted. They replace the stored "
-      "targets. The keys in this environment are stored with them, encrypted: AWS_ACCESS_KEY_ID and "
-      "AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; PATRONUS_GCS_ACCESS_KEY_ID and "
-      "PATRONUS_GCS_SECRET_ACCESS_KEY.",
+      "Turns on continuous, encrypted backups to these targets, after testing them. They replace the earlier "
+      "targets. The cluster also stores, encrypted, the access keys from these environment variables: "
+      "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; PATRONUS_GCS_ACCESS_KEY_ID "
+      "and PATRONUS_GCS_SECRET_ACCESS_KEY.",
       {set_targets, set},
       {{"TARGET", set.targets,
         "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or gcs://bucket/prefix; "
         "retention=24h is how far back it can be restored"},
        {"--machine-role", set.uses_role,
-        "stores no keys: each node uses its environment or its machine's role"}});
+        "stores no access keys: each node uses its environment or its machine's role"}});
   backup.add("unset", "Stops archiving to the targets of backup set. Nothing is deleted there.",
              unset_targets);
   auto& log = backup.keep<LogGiven>();
@@ -220,8 +220,9 @@ void add_archive_commands(const Verb& backup) {
              {{"--namespace", log.ns, "only changes of this namespace"},
               {"--since", log.since,
                "a time such as 2026-03-01T12:00:00Z, or how long ago, such as 2h; default: 10m"},
-              {"--until", log.until, "the same; default: the end of the archive"},
-              {"--target", log.target, "its name; default: the working one that reaches furthest back"}});
+              {"--until", log.until, "a time, as for --since; default: the end of the archive"},
+              {"--target", log.target,
+               "the target's name; default: the working target that reaches furthest back"}});
 }
 
 }  // namespace patronus::ctl

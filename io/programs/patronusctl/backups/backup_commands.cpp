@@ -254,27 +254,28 @@ int verify(const Connection& connection, const BackupGiven& given) {
 
 void add_backup_commands(const Verb& top) {
   auto& given = top.keep<BackupGiven>();
-  const Verb backup =
-      top.group("backup", "The encrypted archive of every change, and Litestream's copies of the database.");
+  const Verb backup = top.group(
+      "backup", "Backups: the encrypted archive of every change, and Litestream's copies of the database.");
   add_archive_commands(backup);
   backup.add("status",
              "For each node and target: what can be restored, and how far behind it is. Exit code 3 if "
              "something is wrong.",
-             {status, given}, {{"--node", given.node, "only this one"}});
-  backup.add("now", "Waits until every target has all that was written by now.", {back_up_now, given},
-             {{"--node", given.node, "only of this one"}});
-  backup.add(
-      "verify",
-      "Has each node replay the archive from base to base and compare the hashes, and restore and check its "
-      "copies of the database. With --from, the archive is verified here; with --db, the copies of one node.",
-      {verify, given},
-      {{"--node", given.node, "only of this one"},
-       {"--db", given.database_here, "of the database at this path, here"},
-       Option("--from", given.source.from, "the archive at this target, here").excludes("--node --db"),
-       cluster_option(given.source),
-       secret_file_option(given.source),
-       targets_option(given),
-       litestream_option(given)});
+             {status, given}, {{"--node", given.node, "only this node"}});
+  backup.add("now", "Waits until every backup target has all writes that were made so far.",
+             {back_up_now, given}, {{"--node", given.node, "only the backups of this node"}});
+  backup.add("verify",
+             "Checks that the backups can be restored. Each node replays the archive and compares the "
+             "hashes, and restores and checks its copies of the database. With --from or --db, the check "
+             "runs on this machine instead.",
+             {verify, given},
+             {{"--node", given.node, "only the backups of this node"},
+              {"--db", given.database_here, "check the copies of the database at this path, on this machine"},
+              Option("--from", given.source.from, "check the archive at this target, on this machine")
+                  .excludes("--node --db"),
+              cluster_option(given.source),
+              secret_file_option(given.source),
+              targets_option(given),
+              litestream_option(given)});
   add_local_backup_commands(backup);
 }
 

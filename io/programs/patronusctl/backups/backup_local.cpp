@@ -122,7 +122,7 @@ int verify_copies(const Connection& connection, const LocalBackup& given) {
 }
 
 Option state_interval_option(LocalBackup& given) {
-  return Option("--state-interval", given.state_interval, "between copies of the whole state")
+  return Option("--state-interval", given.state_interval, "the time between two copies of the whole state")
       .env("PATRONUS_BACKUP_STATE_INTERVAL")
       .with_default();
 }
@@ -146,9 +146,10 @@ int render(const Connection&, const RenderGiven& given) {
 }  // namespace
 
 Option targets_option(LocalBackup& given) {
-  return Option("--targets", given.targets,
-                "where to: file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix, "
-                "gcs://bucket/prefix; several with commas or blanks between [PATRONUS_BACKUP_TARGETS]")
+  return Option(
+             "--targets", given.targets,
+             "the backup targets: file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix, "
+             "gcs://bucket/prefix; separate several with commas or spaces [PATRONUS_BACKUP_TARGETS]")
       .env("PATRONUS_BACKUP_TARGETS");
 }
 Option database_option(LocalBackup& given) {
@@ -163,7 +164,7 @@ Option data_directory_option(LocalBackup& given) {
 }
 Option litestream_option(LocalBackup& given) {
   static const std::string kHelp =
-      "the program, of version " + std::string(backup::kLitestreamVersion) + " [PATRONUS_LITESTREAM]";
+      "the Litestream program, version " + std::string(backup::kLitestreamVersion) + " [PATRONUS_LITESTREAM]";
   return Option("--litestream", given.litestream, kHelp).env("PATRONUS_LITESTREAM").with_default();
 }
 
@@ -209,20 +210,21 @@ void add_local_backup_commands(const Verb& backup) {
   auto& given = backup.keep<RunGiven>();
   backup.add(
       "run",
-      "Runs beside a node for as long as that does: waits until the node knows its cluster, keeps Litestream "
-      "going, puts copies of the whole state beside what it ships, verifies the copies, and tells the node.",
+      "Runs Litestream beside a node, as a service. It waits until the node has joined its cluster. It also "
+      "uploads copies of the whole state, verifies the copies, and reports the results to the node.",
       {run_beside, given},
       {targets_option(given), database_option(given), data_directory_option(given), litestream_option(given),
        Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics")
            .env("PATRONUS_BACKUP_METRICS_ADDR")
            .with_default(),
        state_interval_option(given),
-       Option("--state-kept", given.states_kept, "copies of the state that stay at each target, one an hour")
+       Option("--state-kept", given.states_kept,
+              "how many hourly copies of the state are kept at each target")
            .env("PATRONUS_BACKUP_STATE_KEPT")
            .range(size_t{1}, limits::kBackupStatesKeptMax)
            .with_default(),
        Option("--verify-interval", given.verify_interval,
-              "between two times that copies are verified; 0: never")
+              "the time between two verifications of the copies; 0: never")
            .env("PATRONUS_BACKUP_VERIFY_INTERVAL")
            .with_default()});
 
@@ -252,20 +254,19 @@ void add_local_backup_commands(const Verb& backup) {
 
 void add_render_command(const Verb& top) {
   auto& given = top.keep<RenderGiven>();
-  const Verb render_verb = top.group("render", "Configuration of the programs around the nodes.");
+  const Verb render_verb =
+      top.group("render", "Prints configuration files for HAProxy, Prometheus and Litestream.");
   render_verb.add(
       "litestream",
       "The configuration of Litestream " + std::string(backup::kLitestreamVersion) +
-          " for one node. backup run makes and uses it by itself; this is for who runs "
-          "Litestream otherwise. Without "
-          "--cluster-id or --node-id Litestream is to take them from PATRONUS_CLUSTER_ID and "
-          "PATRONUS_NODE_ID.",
+          " for one node. You need it only if you run Litestream without backup run. Without --cluster-id or "
+          "--node-id, Litestream reads them from PATRONUS_CLUSTER_ID and PATRONUS_NODE_ID.",
       {render, given},
       {targets_option(given),
        database_option(given),
        data_directory_option(given),
-       {"--cluster-id", given.cluster, "of the cluster; patronusctl status shows it"},
-       {"--node-id", given.node, "of the node"},
+       {"--cluster-id", given.cluster, "the cluster's id; patronusctl status shows it"},
+       {"--node-id", given.node, "the node's id"},
        Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics").with_default()});
 }
 

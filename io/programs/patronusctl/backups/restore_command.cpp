@@ -56,7 +56,7 @@ class Restoring {
     look_ahead();
     if (given_.dry_run) return kOk;
     if (!given_.yes && ::isatty(STDIN_FILENO) == 0)
-      throw Stop{kUsage, "nobody is there to ask; say --yes to restore"};
+      throw Stop{kUsage, "there is no terminal to ask for confirmation; add --yes to restore"};
     if (!given_.yes && !person_agrees("restore")) return kUsage;
     const HttpReply begun = ask(post(false));
     if (begun.status != 202) return explain(begun);
@@ -127,7 +127,7 @@ class Restoring {
                std::to_string(content_.snapshot.index.value) + ", its sites and policies the " +
                std::to_string(content_.sites) + " and " + std::to_string(content_.policies) +
                " of then; others are deleted");
-    print_line(given_.keep_sessions ? "sessions stay" : "all sessions end but that of whoever restores");
+    print_line(given_.keep_sessions ? "sessions stay" : "all sessions end except yours");
     tell_left_out();
   }
 
@@ -202,8 +202,8 @@ class Restoring {
   }
 
   void tell_everything(const contract::RestorePlan& body) const {
-    print_line((given_.dry_run ? "would make" : "will make") + std::string(" the cluster's keys, ") +
-               shown(body.keys_now) + " by now, the " + shown(body.keys) + " of revision " +
+    print_line((given_.dry_run ? "would replace" : "will replace") + std::string(" the cluster's ") +
+               shown(body.keys_now) + " keys by the " + shown(body.keys) + " keys of revision " +
                shown(body.revision) + "; what was written since is lost, in one step on every node");
     print_line("so " + shown(body.sites) + " sites and " + shown(body.policies) +
                " policies take the place of " + shown(body.sites_now) + " and " + shown(body.policies_now));

@@ -277,28 +277,28 @@ void add_restore_lost_command(const Verb& backup) {
   auto& given = backup.keep<RestoreLostGiven>();
   const Verb verb = backup.add(
       "restore",
-      "Replays the archive to a time or a revision. With --into-cluster, that state replaces the keys of the "
-      "running "
-      "cluster, or of some namespaces. Otherwise all nodes are lost, and an empty data directory becomes the "
-      "first "
-      "node of a new cluster; a target without an archive then needs Litestream.",
+      "Restores the archive as of a time or a revision. With --into-cluster, it replaces the keys of the "
+      "running cluster, or of some namespaces. Without it, use this after all nodes are lost: an empty data "
+      "directory becomes the first node of a new cluster. That needs Litestream if the target has no "
+      "archive.",
       {restore_backup, given},
-      {{"--from", given.source.from, "the target, or <target>/<cluster id>"},
+      {{"--from", given.source.from, "the backup target to restore from, or <target>/<cluster id>"},
        cluster_option(given.source).needs("--from"),
        secret_file_option(given.source).needs("--from"),
        Option("--at", given.at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
            .with_default(),
        Option("--revision", given.revision, "as of this revision; backup log lists them").excludes("--at"),
-       {"--into-cluster", given.into_cluster, "the cluster that runs; without --from, from its own archive"},
+       {"--into-cluster", given.into_cluster,
+        "restore into the running cluster; without --from, from its own archive"},
        Option("--target", given.target,
-              "the name of that archive; default: the working one that reaches furthest back")
+              "the name of the cluster's target to restore from; default: the working target that reaches "
+              "furthest back")
            .needs("--into-cluster")
            .excludes("--from"),
-       Option("--dry-run", given.restore.dry_run, "says what would be done, and does nothing")
+       Option("--dry-run", given.restore.dry_run, "show what would be done, and change nothing")
            .needs("--into-cluster"),
-       Option("--keep-sessions", given.restore.keep_sessions, "who is logged in stays so")
-           .needs("--into-cluster"),
-       Option("--other-cluster", given.restore.other_cluster, "the archive may be another cluster's")
+       Option("--keep-sessions", given.restore.keep_sessions, "users stay logged in").needs("--into-cluster"),
+       Option("--other-cluster", given.restore.other_cluster, "accept an archive of another cluster")
            .needs("--into-cluster"),
        Option("--snapshot", given.snapshot, "only writes the state to this snapshot file")
            .excludes("--into-cluster"),
@@ -307,7 +307,8 @@ void add_restore_lost_command(const Verb& backup) {
               "GCS without an HMAC key")
            .repeated(),
        data_directory_option(given),
-       Option("--node-id", given.founder, "the id of the node whose data directory it is [PATRONUS_NODE_ID]")
+       Option("--node-id", given.founder,
+              "the id of the node that will use the data directory [PATRONUS_NODE_ID]")
            .env("PATRONUS_NODE_ID"),
        litestream_option(given),
        // patronusd uses this flag for PATRONUS_RESTORE.

@@ -95,7 +95,7 @@ SnapshotSummary download(Cluster& cluster, const std::string& path) {
 // By way of a file, so that nothing is written unless the snapshot is whole and sound.
 int save_to_output(Cluster& cluster) {
   if (::isatty(STDOUT_FILENO) == 1)
-    throw Stop{kUsage, "a snapshot is no text; redirect the output, or name a file"};
+    throw Stop{kUsage, "a snapshot is binary data; redirect the output, or name a file"};
   const Scratch scratch;
   const std::string path = scratch.path() + "/snapshot";
   download(cluster, path);
@@ -169,7 +169,8 @@ int restore(Format format, const SnapshotGiven& given) {
 
 int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
   if (!given.into_cluster) {
-    if (given.directory.empty()) throw Stop{kUsage, "say where to: --into-cluster, or --data-dir DIRECTORY"};
+    if (given.directory.empty())
+      throw Stop{kUsage, "say where to restore: --into-cluster, or --data-dir DIRECTORY"};
     return with_file(given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
   }
   Cluster cluster(connection);
@@ -184,31 +185,31 @@ int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
 
 void add_snapshot_commands(const Verb& top) {
   auto& given = top.keep<SnapshotGiven>();
-  const Verb snapshot = top.group("snapshot", "The whole state in a file, and a cluster out of one.");
+  const Verb snapshot =
+      top.group("snapshot", "Saves the cluster's whole state to a file, or restores it from that file.");
   snapshot.add("save",
-               "Has a node take a snapshot of all that is acknowledged, fetches "
-               "it and checks that it can be restored.",
+               "Saves a snapshot of all acknowledged writes to a file, and checks that it can be restored.",
                {save, given}, {{"FILE", given.file, "where to write it; - for standard output"}});
-  snapshot.add("list", "The snapshots that the node that answers keeps.", list_snapshots);
-  snapshot.add("status", "Reads a snapshot to its end and says what is in it.", {show_snapshot, given},
+  snapshot.add("list", "Lists the snapshots that are kept on the responding node.", list_snapshots);
+  snapshot.add("status", "Checks a snapshot file, and shows what it contains.", {show_snapshot, given},
                {{"FILE", given.file, "the snapshot; - for standard input"}});
-  const Verb restore_verb = snapshot.add(
-      "restore",
-      "Makes the keys of the cluster that runs, or of some of its namespaces, those of the snapshot, in one "
-      "step; or makes an empty data directory the "
-      "first node of a new cluster that has what the snapshot has.",
-      {restore_anywhere, given},
-      {{"FILE", given.file, "the snapshot; - for standard input"},
-       {"--into-cluster", given.into_cluster, "the cluster that runs"},
-       Option("--data-dir", given.directory, "PATRONUS_DATA_DIR of the node; empty")
-           .excludes("--into-cluster"),
-       Option("--other-cluster", given.other_cluster, "the snapshot may be another cluster's")
-           .needs("--into-cluster"),
-       Option("--dry-run", given.dry_run, "says what would be done, and does nothing")
-           .needs("--into-cluster"),
-       {"--keep-sessions", given.keep_sessions,
-        "who is logged in stays so; into an empty directory, also with sessions that were ended after the "
-        "snapshot"}});
+  const Verb restore_verb =
+      snapshot.add("restore",
+                   "Restores a snapshot. With --into-cluster, it replaces the keys of the running cluster, "
+                   "or of some namespaces, in one step. With --data-dir, an empty data directory becomes the "
+                   "first node of a new cluster.",
+                   {restore_anywhere, given},
+                   {{"FILE", given.file, "the snapshot; - for standard input"},
+                    {"--into-cluster", given.into_cluster, "restore into the running cluster"},
+                    Option("--data-dir", given.directory, "the node's PATRONUS_DATA_DIR, which must be empty")
+                        .excludes("--into-cluster"),
+                    Option("--other-cluster", given.other_cluster, "accept a snapshot of another cluster")
+                        .needs("--into-cluster"),
+                    Option("--dry-run", given.dry_run, "show what would be done, and change nothing")
+                        .needs("--into-cluster"),
+                    {"--keep-sessions", given.keep_sessions,
+                     "users stay logged in; with --data-dir, this also brings back sessions that were ended "
+                     "after the snapshot"}});
   add_selection_options(restore_verb, given.selection);
 }
 

@@ -156,14 +156,13 @@ void add_balancer_commands(const Verb& top) {
        {"--as", front.name, "the load balancer's name in the cluster [that of its node, or the host's]"}});
 
   auto& always = top.keep<bool>();
-  verbs.add(
-      "renew",
-      "Gets the present nodes, their ports for Redis and etcd, and the list of revoked certificates from the "
-      "cluster, and another certificate if this one ends within 120 days. Reloads HAProxy if something has "
-      "changed. The agent does the same within seconds; without one, a timer of the package does it every "
-      "day.",
-      {balancer::renew_balancer, always},
-      {{"--now", always, "another certificate however long the present one lasts"}});
+  verbs.add("renew",
+            "Updates this load balancer from the cluster: the list of nodes, their ports for Redis and etcd, "
+            "and the revoked certificates. Renews its certificate if that expires within 120 days. Reloads "
+            "HAProxy if something has changed. The agent does the same within seconds; without an agent, the "
+            "package's systemd timer does it every day.",
+            {balancer::renew_balancer, always},
+            {{"--now", always, "renew the certificate now, even if it doesn't expire soon"}});
 
   verbs.add(
       "run",
@@ -172,9 +171,8 @@ void add_balancer_commands(const Verb& top) {
       {balancer::run_service_verb, balancer::kRunAgent});
   verbs
       .add("drain",
-           "Holds back new connections to the virtual address for five seconds, and ends the present ones. "
-           "The "
-           "service patronus-keepalived runs it when it stops.",
+           "Holds back new connections to the virtual address for five seconds, and closes the open "
+           "connections. The service patronus-keepalived runs it when it stops.",
            {balancer::run_service_verb, balancer::kDrainAddress})
       .hide();
 }

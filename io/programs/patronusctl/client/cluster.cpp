@@ -253,9 +253,13 @@ int explain(const HttpReply& reply) {
   }
   const contract::Problem problem = problem_of(reply);
   const std::string& code = problem.code;
-  std::string line =
-      !problem.detail.empty() ? problem.detail : "the node answers " + std::to_string(reply.status);
+  std::string line = !problem.detail.empty()
+                         ? problem.detail
+                         : "the node responded with HTTP status " + std::to_string(reply.status);
   if (reply.status == 401) line += "; patronusctl login --email ADDRESS begins a session";
+  // The node's text names an HTTP header, which a user of patronusctl doesn't write.
+  if (reply.status == 401 && problem.detail.starts_with("this needs a token: "))
+    line = "this needs a login; run patronusctl login --email ADDRESS, or give a token with --token";
   // The user hasn't seen the request's body, so name only the wrong fields.
   if (!problem.errors.empty()) line.clear();
   for (const auto& [field, reason] : problem.errors)

@@ -71,8 +71,11 @@ void add_setup_commands(const Verb& top);
 void add_recover_user_command(const Verb& top);
 // state export, import. The verb `state` must exist.
 void add_state_file_commands(const Verb& top);
+// site join, agent, leave. The verb `site` must exist.
+void add_site_machine_commands(const Verb& top);
 // site, alarm. The verb `site` must exist.
 void add_site_commands(const Verb& top);
+void add_agent_admin_commands(const Verb& top);
 // backup run and its child processes
 void add_local_backup_commands(const Verb& backup);
 // backup restore

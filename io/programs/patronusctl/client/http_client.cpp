@@ -15,7 +15,7 @@ constexpr std::chrono::seconds kConnectPatience{3};
 
 // Puts the error in words for an operator.
 HttpReply with_plain_error(HttpReply reply) {
-  if (reply.failure == curl::Failure::kBodyRefused) reply.error = "the answer is too long";
+  if (reply.failure == curl::Failure::kBodyRefused) reply.error = "the response is too long";
   if (reply.failure == curl::Failure::kGivenUp)
     reply.error = "the connection timed out after " + std::to_string(kConnectPatience.count()) + " s";
   if (reply.failure == curl::Failure::kUnverified && reply.error.find("revoked") == std::string::npos)
@@ -34,20 +34,23 @@ void send_no_server_name(const SSL* session, int event, int) {
 
 curl::Request HttpClient::with_settings(const std::string& endpoint, const Question& request) const {
   const Duration timeout = std::max(timeout_, request.patience);
-  curl::Request full{.method = request.method,
-                     .url = endpoint + request.path,
-                     .headers = request.headers,
-                     .tls = {.authorities_file = ca_,
-                             .trusts_system = ca_.empty(),
-                             .trusts_anyone = request.trusts_anyone,
-                             .pinned_key = request.pinned_key},
-                     .timeout = request.on_part ? Duration{} : timeout,
-                     .connect_timeout = timeout,
-                     .dial_timeout = kConnectPatience,
-                     .abandons_look_up = true,
-                     .needs_new_connection = !request.is_safe_to_repeat && request.method != "GET",
-                     .on_part = request.on_part,
-                     .reply_bytes_max = limits::kCtlAnswerBytesMax};
+  curl::Request full{
+      .method = request.method,
+      .url = endpoint + request.path,
+      .headers = request.headers,
+      .set_up_socket = request.set_up_socket,
+      .server_address = request.server_address,
+      .tls = {.authorities_file = ca_,
+              .trusts_system = ca_.empty(),
+              .trusts_anyone = request.trusts_anyone,
+              .pinned_key = request.pinned_key},
+      .timeout = request.on_part ? Duration{} : timeout,
+      .connect_timeout = request.connect_timeout > Duration{} ? request.connect_timeout : timeout,
+      .dial_timeout = kConnectPatience,
+      .abandons_look_up = true,
+      .needs_new_connection = !request.is_safe_to_repeat && request.method != "GET",
+      .on_part = request.on_part,
+      .reply_bytes_max = limits::kCtlAnswerBytesMax};
   if (request.body) full.headers.push_back("Content-Type: " + request.content_type);
   full.headers.emplace_back("Expect:");  // send the body without waiting for "100 Continue"
   if (request.body || request.method == "POST")

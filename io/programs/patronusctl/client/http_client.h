@@ -38,6 +38,10 @@ struct Question {
   bool trusts_anyone = false;
   // If set, the server must have this key (CURLOPT_PINNEDPUBLICKEY), also if its certificate isn't verified.
   std::string pinned_key;
+  // For a caller that chooses its way to the server; see curl::Request. Zero: the client's timeout.
+  std::function<bool(int socket)> set_up_socket = nullptr;
+  std::string server_address = {};
+  Duration connect_timeout{};
 };
 
 using HttpReply = curl::Reply;

@@ -170,7 +170,8 @@ void add_balancer_admin_commands(const Verb& top) {
   balancer.add(
       "set", "Sets what all enrolled load balancers share. They follow within seconds.", {set_front, wanted},
       {{"--host", wanted.host,
-        "the name that clients use, such as dashboard.example.org; it also gives public_url"},
+        "the name that clients use, such as dashboard.example.org; it also determines the setting "
+        "public_url"},
        Option("--name", wanted.names, "adds another name or address that clients use; may be repeated")
            .repeated()
            .with_commas(),
@@ -180,9 +181,11 @@ void add_balancer_admin_commands(const Verb& top) {
   auto& unwanted = top.keep<FrontUnsetGiven>();
   balancer.add(
       "unset", "Removes settings that the load balancers share.", {unset_front, unwanted},
-      {{"--host", unwanted.host, "the name that clients use"},
-       Option("--name", unwanted.names, "one of the other names; may be repeated").repeated().with_commas(),
-       {"--virtual-address", unwanted.virtual_address, "no load balancer holds it any more"},
+      {{"--host", unwanted.host, "remove the name that clients use"},
+       Option("--name", unwanted.names, "remove this additional name; may be repeated")
+           .repeated()
+           .with_commas(),
+       {"--virtual-address", unwanted.virtual_address, "remove the virtual address from all load balancers"},
        {"--dry-run", unwanted.dry_run, "says what would be removed"}});
 
   auto& removed = top.keep<BalancerRemovalGiven>();

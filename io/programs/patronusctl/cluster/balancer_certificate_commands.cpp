@@ -199,7 +199,8 @@ int unset_shared_certificate(Cluster& cluster, const bool& dry_run) {
 
 void add_balancer_certificate_commands(const Verb& top) {
   const Verb certificate =
-      top.group("balancer").group("certificate", "The certificate that all enrolled load balancers show.");
+      top.group("balancer")
+          .group("certificate", "The HTTPS certificate that all enrolled load balancers present to clients.");
   constexpr const char* kAboutWait = "how long to wait until the load balancers show it; 0: not at all";
 
   auto& acme = top.keep<AcmeGiven>();
@@ -208,11 +209,11 @@ void add_balancer_certificate_commands(const Verb& top) {
       "Lets the load balancers obtain a certificate for their host names from Let's Encrypt or another "
       "authority, and renew it. The names must lead to their port 80. What you leave out stays as it is.",
       {use_acme, acme},
-      {{"--email", acme.wanted.email, "of the account at the authority; required the first time"},
+      {{"--email", acme.wanted.email, "the email address of the ACME account; required the first time"},
        {"--directory", acme.wanted.directory, "URL of the authority's ACME directory [Let's Encrypt's]"},
-       {"--acme-ca", acme.ca_file, "file of the authority of that server's certificate [the system's]"},
+       {"--acme-ca", acme.ca_file, "the CA file that verifies the ACME server [the system's CAs]"},
        {"--agree-terms", acme.wanted.agree_terms, "you accept the authority's terms of service"},
-       {"--renew", acme.wanted.renew, "another certificate however long the present one lasts"},
+       {"--renew", acme.wanted.renew, "renew the certificate now, even if it doesn't expire soon"},
        Option("--wait", acme.wait, kAboutWait).with_default()});
 
   auto& files = top.keep<ChainGiven>();
@@ -222,15 +223,16 @@ void add_balancer_certificate_commands(const Verb& top) {
                    {"KEY", files.key, "file of its private key, such as privkey.pem"},
                    Option("--wait", files.wait, kAboutWait).with_default()});
 
-  certificate.add_diagnostic("show", "The shared certificate, who shows it, and how it is renewed.",
-                             show_shared_certificate);
+  certificate.add_diagnostic(
+      "show", "Shows the shared certificate, which load balancers use it, and how it is renewed.",
+      show_shared_certificate);
 
   auto& dry_run = top.keep<bool>();
-  certificate.add(
-      "unset",
-      "Deletes the shared certificate and turns ACME off. Each load balancer shows its own again, "
-      "which the cluster signs.",
-      {unset_shared_certificate, dry_run}, {{"--dry-run", dry_run, "says what would be deleted"}});
+  certificate.add("unset",
+                  "Deletes the shared certificate and turns ACME off. Each load balancer then uses its own "
+                  "certificate, which the cluster signs.",
+                  {unset_shared_certificate, dry_run},
+                  {{"--dry-run", dry_run, "says what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

@@ -66,18 +66,18 @@ int bench_disk(const std::string& directory, Format format) {
 }  // namespace
 
 void add_bench_commands(const Verb& top) {
-  const Verb bench = top.group("bench", "Whether a machine is fast enough for a node.");
+  const Verb bench = top.group("bench", "Measures whether a machine is fast enough for a node.");
   auto& directory = top.keep<std::string>();
   directory = ".";
-  bench.add(
-      "disk",
-      "Measures how long a small durable append takes, which every write waits for. Takes at most some ten "
-      "seconds, and slows down a node on the same disk meanwhile. "
-      "Exit code 3 if the disk is too slow for the default timeouts.",
-      {bench_disk, directory},
-      {Option("DIRECTORY", directory, "on the disk, such as a node's PATRONUS_DATA_DIR")
-           .required(false)
-           .with_default()});
+  bench.add("disk",
+            "Measures how long a small durable append takes, which every write waits for. Takes up to about "
+            "ten seconds, and slows down a node on the same disk meanwhile. Exit code 3 if the disk is too "
+            "slow for the default timeouts.",
+            {bench_disk, directory},
+            {Option("DIRECTORY", directory,
+                    "a directory on the disk to measure, such as a node's PATRONUS_DATA_DIR")
+                 .required(false)
+                 .with_default()});
 }
 
 }  // namespace patronus::ctl

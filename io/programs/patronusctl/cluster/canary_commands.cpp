@@ -207,7 +207,7 @@ int check_canary(Cluster& cluster, const CanaryGiven& given) {
 
 void add_canary_commands(const Verb& top) {
   auto& given = top.keep<CanaryGiven>();
-  const Option node("NODE", given.node, "its id");
+  const Option node("NODE", given.node, "the node's id");
   top.group("node").add(
       "weight", "Sets a voter's share of the clients, which HAProxy follows. All nodes begin with 100.",
       {set_node_weight, given},
@@ -215,7 +215,7 @@ void add_canary_commands(const Verb& top) {
   top.group("upgrade").add(
       "check",
       "Compares a node's errors, latency and state with the others'. If it is worse, its weight falls to 0, "
-      "and the exit code is 3. Exit code 1 if too little was seen.",
+      "and the exit code is 3. Exit code 1 if there were too few requests to compare.",
       {check_canary, given},
       {node,
        Option("--for", given.duration, "how long to watch").with_default(),

@@ -31,7 +31,7 @@ ChecklistItem nodes_item(const Installation& all) {
                      voters == 1 ? "patronusctl node invite --count 2" : "patronusctl node invite");
   }
   if (!all.status.healthy || contract::are_degraded(all.status.nodes, all.status.failure_tolerance))
-    return open_item("not all nodes are well", "patronusctl doctor");
+    return open_item("not all nodes are healthy", "patronusctl doctor");
   return done_item(std::to_string(voters) + " nodes vote, and " + shown(all.status.failure_tolerance) +
                    " may fail");
 }
@@ -177,7 +177,7 @@ ChecklistItem authority_item(const Installation& all) {
         "the cluster's authority is on a node; copy it to your own machine, and then delete it here",
         "scp -r " + shell_quoted(here.name + ":" + here.authority) + " .");
   }
-  if (here.is_first_node) return done_item("it is not where patronusctl setup puts it");
+  if (here.is_first_node) return done_item("its directory has been moved away from this node");
   return {"", std::nullopt, "only the first node's machine shows whether it was moved away; run this there",
           "patronusctl doctor --production"};
 }

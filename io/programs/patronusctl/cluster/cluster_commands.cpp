@@ -25,9 +25,10 @@ struct ClusterGiven {
   bool watch = false;
 };
 
+// The column says only whether writes survive the failure. The sentence below the table says how many nodes
+// may fail.
 std::string if_lost(const contract::NodeView& node) {
-  if (node.if_lost == contract::IfLost::kContinues) return "writes go on";
-  return node.if_lost == contract::IfLost::kNoSpare ? "no spare left" : "writes stop";
+  return node.if_lost == contract::IfLost::kStops ? "writes stop" : "writes go on";
 }
 
 void print_nodes(const std::vector<contract::NodeView>& nodes) {
@@ -48,7 +49,7 @@ void print_nodes(const std::vector<contract::NodeView>& nodes) {
         std::string(node.is_canary ? ", canary" : "") +
         (node.weight == contract::kFullWeight ? "" : ", weight " + shown(node.weight));
     rows.push_back({node.id, node.role, node.state, state + remarks, shown(node.lag_entries),
-                    is_expected ? "-" : if_lost(node), node.address, node.version});
+                    is_expected || !node.healthy ? "-" : if_lost(node), node.address, node.version});
     if (has_zones) rows.back().push_back(shown(node.zone));
   }
   std::vector<std::string> names{"NODE", "ROLE",        "MEMBERSHIP", "STATE",
@@ -60,19 +61,23 @@ void print_nodes(const std::vector<contract::NodeView>& nodes) {
 // Explains the status in a sentence.
 std::string verdict(const contract::ClusterStatus& status, int code) {
   if (status.writes == contract::WriteService::kDisksFull)
-    return "every write is refused: the disks of a majority of the nodes are full; make room there";
-  if (code == kNoQuorum) return "nobody can write: there is no leader that a quorum follows";
+    return "every write is refused: the disks of a majority of the nodes are full; free some space there";
+  if (code == kNoQuorum)
+    return "nobody can write: there is no leader that a majority of the nodes follows; see patronusctl "
+           "doctor";
   if (findings::is_quota_full(status.state_bytes.value_or(0), status.state_quota_bytes.value_or(0)))
     return "the quota of the state is full, so writes that need more room are refused; see patronusctl "
            "doctor";
   const std::string spare = shown(status.failure_tolerance);
   if (!status.failure_tolerance)
-    return code == kDegraded ? "writes are served, but not all is well" : "writes are served";
+    return code == kDegraded ? "writes are served, but the cluster is degraded" : "writes are served";
   if (contract::count_voters(status.nodes) == 1)
     return "writes are served by one node; if it fails, nobody can write";
   if (spare == "0") return "writes are served, but the next failure stops them";
-  return "writes are served, and " + spare + " more " + (spare == "1" ? "node" : "nodes") + " may fail" +
-         (code == kDegraded ? "; not every node is well" : "");
+  const std::string nodes = spare == "1" ? " node" : " nodes";
+  if (code == kOk) return "the cluster is healthy: writes are served, and " + spare + nodes + " may fail";
+  return "writes are served, and " + spare + " more" + nodes +
+         " may fail; some nodes are not healthy, see patronusctl doctor";
 }
 
 int code_of(const contract::ClusterStatus& status) {
@@ -85,7 +90,7 @@ int explain_unknown(const Cluster& cluster) {
   print_error(
       cluster.is_refused()
           ? "the token or session was refused, so the nodes are not shown; log in again, or replace the token"
-          : "these nodes say only after a login whether all are well: patronusctl login");
+          : "these nodes show their health only after a login: patronusctl login");
   return kNotAllowed;
 }
 
@@ -158,8 +163,8 @@ int set_draining(Cluster& cluster, const ClusterGiven& given, bool on) {
   const auto request = to(on ? contract::kDrainNode : contract::kUndrainNode).repeatable();
   tell(cluster, successful(cluster.ask_about(id, address, request)),
        "node " + id +
-           (on ? " drains: it serves whoever is there, takes no new clients and does not lead, until "
-                 "it is undrained or restarted"
+           (on ? " drains: it serves its connected clients, takes no new clients and does not lead, until it "
+                 "is undrained or restarted"
                : " takes part again"));
   return print_after(cluster, [&](const contract::ClusterStatus& status) {
     return status.node(id) == nullptr || status.node(id)->draining == on;
@@ -219,8 +224,8 @@ int reinit_node(Cluster& cluster, const ClusterGiven& given) {
     return print_plan(cluster, "have " + node + " set its data directory aside and begin with nothing");
   return tell(cluster, reply,
               node +
-                  " sets its data directory aside and is given everything by the others; `patronusctl node "
-                  "list` shows when it has a vote again");
+                  " sets its data directory aside and gets the whole state from the other nodes; "
+                  "`patronusctl node list` shows when it has a vote again");
 }
 
 int show_leader(Cluster& cluster) {
@@ -249,43 +254,48 @@ int move_leader(Cluster& cluster, const ClusterGiven& given) {
 
 void add_cluster_commands(const Verb& top) {
   auto& given = top.keep<ClusterGiven>();
-  const Option id{"NODE", given.node, "its id"};
-  const Option dry{"--dry-run", given.dry_run, "says what would be done, and does nothing"};
-  top.add_diagnostic(
-      "status", "Who leads, and how the nodes are. Exit code 3 if a node is not well, 4 if nobody can write.",
-      {watch_status, given}, {{"--watch", given.watch, "again each second, until it is interrupted"}});
+  const Option id{"NODE", given.node, "the node's id"};
+  const Option dry{"--dry-run", given.dry_run, "show what would be done, and change nothing"};
+  top.add_diagnostic("status",
+                     "Shows the leader and the health of each node. Exit code 3 if a node is not healthy, 4 "
+                     "if nobody can write.",
+                     {watch_status, given}, {{"--watch", given.watch, "refresh every second, until Ctrl-C"}});
   top.add_diagnostic(
       "history",
       "Changes of leader, the latest first, with the cause of each and how long there was no leader.",
       show_history);
 
   const Verb node = top.group("node", "The nodes of the cluster.");
-  node.add_diagnostic("list", "All nodes.", list_nodes);
-  node.add("add", "Expects a node: it is taken in when it comes with an empty disk.", {add_node, given},
-           {id, Option("--address", given.address, "host:port where its peers reach it").required(), dry});
-  node.add("remove", "Takes a node out for good; its data directory does not come back.",
+  node.add_diagnostic("list", "Lists the nodes, with their roles and health.", list_nodes);
+  node.add(
+      "add", "Announces a new node. It joins when you start it with an empty data directory.",
+      {add_node, given},
+      {id,
+       Option("--address", given.address, "host:port at which the other nodes reach the new node").required(),
+       dry});
+  node.add("remove", "Removes a node permanently. Its data directory can't be used in this cluster again.",
            {remove_node, given},
            {id,
-            {"--force", given.force, "at once, without draining, whoever else is to leave"},
+            {"--force", given.force, "don't wait for the node to drain, or for other nodes that are leaving"},
             {"--revoke", given.revoke,
-             "all nodes refuse its certificates; also for a node that was removed before"},
+             "also revoke the node's certificates; works for a node that was removed earlier too"},
             dry});
-  node.add(
-      "reinit",
-      "Has a node set its data directory aside and begin with nothing, to be given everything by the others.",
-      {reinit_node, given}, {id, dry});
+  node.add("reinit",
+           "Rebuilds a node: it moves its data aside, starts empty, and gets the whole state from the other "
+           "nodes.",
+           {reinit_node, given}, {id, dry});
   node.add("drain",
-           "Takes a node out of service without stopping it: balancers send it no new clients, it hands "
-           "leadership over and takes none.",
+           "Takes a node out of service without stopping it. Load balancers send it no new clients. It gives "
+           "up leadership, and doesn't become leader.",
            {drain_node, given}, {id, dry});
-  node.add("undrain", "Takes a drained node in again.", {undrain_node, given}, {id, dry});
+  node.add("undrain", "Puts a drained node back into service.", {undrain_node, given}, {id, dry});
 
-  const Verb leader = top.group("leader", "Who leads, and who shall.");
-  leader.add("show", "Who leads which term.", show_leader);
+  const Verb leader = top.group("leader", "Shows the leader, or moves leadership to another node.");
+  leader.add("show", "Shows the leader and its term.", show_leader);
   leader.add("transfer", "Hands leadership to another node; no acknowledged write is lost.",
-             {move_leader, given},
-             {{"--to", given.node, "the node that shall lead [the one best suited]"}, dry});
-  leader.add("force-election", "The same, to whoever is best suited.", {move_leader, given}, {dry});
+             {move_leader, given}, {{"--to", given.node, "the new leader [the best suited node]"}, dry});
+  leader.add("force-election", "Hands leadership to the best suited other node, like transfer without --to.",
+             {move_leader, given}, {dry});
 }
 
 }  // namespace patronus::ctl

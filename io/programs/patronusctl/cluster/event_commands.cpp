@@ -92,16 +92,16 @@ int acknowledge_one_event(Cluster& cluster, const EventGiven& given) {
 void add_event_commands(const Verb& top) {
   auto& given = top.keep<EventGiven>();
   const Option id("ID", given.id, "from event list");
-  const Verb event = top.group("event", "What has been wrong, and when.");
+  const Verb event = top.group("event", "The history of problems: what was wrong, and when.");
   event.add_diagnostic(
-      "list", "The latest events first.", {list_events, given},
+      "list", "Lists the events, the latest first.", {list_events, given},
       {{"--open", given.only_open, "only those that have not ended"},
        {"--since", given.since, "only those that were open within a duration such as 2h, or since a time"},
        {"--code", given.code, "only those with this code, such as silent or site_down"},
-       Option("--limit", given.limit, "at most so many events")
+       Option("--limit", given.limit, "the largest number of events to list")
            .range(size_t{1}, limits::kListItemsMax)
            .with_default()});
-  event.add_diagnostic("show", "One event, with what helps.", {show_event, given}, {id});
+  event.add_diagnostic("show", "Shows one event, and how to solve its problem.", {show_event, given}, {id});
   event.add("acknowledge", "Records that you have seen an event.", {acknowledge_one_event, given}, {id});
 }
 

@@ -98,7 +98,7 @@ void add_fork_command(const Verb& top) {
       "Turns copies of data directories into a cluster of their own, with a new id and secret, such as for "
       "staging. Run it on each copy while its node is stopped.",
       {fork_copy, given},
-      {Option("--data-dir", given.directory, "the copy; it is rewritten").required(),
+      {Option("--data-dir", given.directory, "the copied data directory; it is changed in place").required(),
        {"--new-secret-file", given.secret_file,
         "for the first copy: where to write the new cluster's secret"},
        Option("--join", given.join, "for the other copies: the new cluster's id; their data is deleted")

@@ -56,8 +56,9 @@ int invite_machines(Cluster& cluster, const InviteGiven& given) {
   if (!is_success(made)) return explain(made);
   const std::string until = "until " + shown(made->expires_at);
   return tell(cluster, made,
-              (given.count == 1 ? "On the new machine, " + until + " and once"
-                                : "On each of " + shown(given.count) + " new machines, " + until) +
+              (given.count == 1 ? "Run this on the new machine. The token works once, " + until
+                                : "Run this on each of " + shown(given.count) +
+                                      " new machines. The token works " + until) +
                   ":\n\n  patronusctl " + (is_for_balancers ? "balancer " : "") + "setup --join " +
                   shell_quoted(made->token));
 }
@@ -93,17 +94,20 @@ int uninvite_machines(Cluster& cluster, const UninviteGiven& given) {
 void add_invitation_commands(const Verb& top) {
   const Verb node = top.group("node");
   auto& invited = top.keep<InviteGiven>();
-  node.add("invite", "Makes a token with which new machines can join: by default one, within an hour.",
-           {invite_machines, invited},
-           {Option("--kind", invited.kind,
-                   "a node's also admits load balancers; a balancer's never yields the cluster secret")
-                .one_of("node balancer")
-                .in_any_case()
-                .with_default(),
-            Option("--count", invited.count, "how many machines it admits")
-                .range(uint64_t{1}, limits::kJoinCountMax)
-                .with_default(),
-            Option("--expires", invited.expires, "how long it lasts, up to 7d").with_default()});
+  node.add(
+      "invite",
+      "Creates a token with which new machines can join. By default it admits one machine, within an hour.",
+      {invite_machines, invited},
+      {Option("--kind", invited.kind,
+              "node: admits nodes and load balancers; balancer: admits only load balancers, and never "
+              "reveals the cluster secret")
+           .one_of("node balancer")
+           .in_any_case()
+           .with_default(),
+       Option("--count", invited.count, "how many machines it admits")
+           .range(uint64_t{1}, limits::kJoinCountMax)
+           .with_default(),
+       Option("--expires", invited.expires, "how long it lasts, up to 7d").with_default()});
   node.add("invitations", "The invitations that haven't expired, and who has used them.", list_invitations);
   auto& revoked = top.keep<UninviteGiven>();
   node.add("uninvite", "Revokes an invitation. The machines that have used it stay.",

@@ -47,8 +47,10 @@ std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const st
       if (pin_for(one.get()) == pin) return tls::to_pem(one.get());
     }
   }
-  return Stop{kNotAllowed,
-              endpoint + " is not of the cluster that the token is for: its certificates are others"};
+  return Stop{
+      kNotAllowed,
+      endpoint +
+          " is not of the cluster that the token is for: its certificate comes from another authority"};
 }
 
 bool says_node_is_up(const HttpReply& reply) {

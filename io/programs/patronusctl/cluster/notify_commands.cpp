@@ -171,21 +171,22 @@ void add_notify_commands(const Verb& top) {
       "add", "Adds a target. Its URL is stored encrypted, and never shown again.", {notify_add, given},
       {{"NAME", target.name, "your name for the target"},
        Option("URL", target.url, "https://…, or smtp://… for mail; - reads standard input").required(false),
-       Option("--kind", target.kind, "[what the URL shows, else webhook]")
+       Option("--kind", target.kind, "the kind of target [recognised from the URL, else webhook]")
            .one_of(contract::kNotifyKind.choices)
            .in_any_case(),
        {"--test", given.tests, "also send a test"},
        {"--url-file", given.url_file, "file of the URL, instead of the argument"},
        {"--secret-file", given.secret_file,
-        "file of the password for --user, of a webhook's key [a new one], or else of a bearer token; - reads "
-        "standard input"},
-       {"--user", target.user, "for the login at the target"},
+        "a file with the secret: the password for --user, a webhook's signing key [a new key], or else a "
+        "bearer token; - reads standard input"},
+       {"--user", target.user, "the user name for the login at the target"},
        Option("--to", target.to, "recipient of mail; may be repeated").with_commas().repeated(),
        {"--from", target.from, "sender of mail [--user, or the first recipient]"},
-       {"--target-ca", given.authority_file, "file of the target's private authority [the system's]"}});
+       {"--target-ca", given.authority_file, "the CA file that verifies the target [the system's CAs]"}});
   notify.add("list", "The targets, and whether they work.", notify_list);
-  notify.add("test", "Sends a test, and says whether the target has taken it.", {notify_test, given},
-             {Option("NAME", target.name, "[all targets]").required(false),
+  notify.add("test", "Sends a test notification, and says whether the target accepted it.",
+             {notify_test, given},
+             {Option("NAME", target.name, "the target to test [all targets]").required(false),
               {"--node", given.node, "the node that sends it [the one that is asked]"}});
   notify.add("remove", "Removes a target.", {notify_remove, given},
              {{"NAME", target.name}, {"--dry-run", given.dry_run, "says what would be removed"}});

@@ -210,14 +210,14 @@ void add_recover_command(const Verb& top) {
   auto& given = top.keep<RecoverGiven>();
   top.group("node").add(
       "recover",
-      "Where the majority is lost for good: shows what each node that is left holds (name them all by "
-      "--endpoint), and with --yes founds a new cluster from the one that holds the most.",
+      "Use this if a majority of the nodes is lost permanently. Name every remaining node with --endpoint. "
+      "It shows how much data each has. With --yes, it starts a new cluster from the node that has the most.",
       {recover, given},
       {{"--cluster-secret-file", given.secret_file,
         "the file that patronusctl tls init creates [PATRONUS_CLUSTER_SECRET, or that of this machine's "
         "node]"},
-       {"--node", given.node, "go on from this one instead"},
-       {"--skip-unreachable", given.skips_unreachable, "give up the nodes that don't answer"}});
+       {"--node", given.node, "start the new cluster from this node instead"},
+       {"--skip-unreachable", given.skips_unreachable, "continue without the nodes that don't respond"}});
 }
 
 }  // namespace patronus::ctl

@@ -98,8 +98,8 @@ void add_render_cluster_commands(const Verb& top) {
   auto& given = top.keep<PrometheusPeers>();
   const Verb render = top.group("render");
   render.add("haproxy",
-             "The nodes of this cluster for HAProxy, which reads it before the haproxy.cfg of Patronus. "
-             "balancer setup does all of this.",
+             "Prints this cluster's nodes as a file that HAProxy reads before the shipped haproxy.cfg. You "
+             "don't need it if you use balancer setup.",
              render_haproxy);
   render.add(
       "prometheus", "The configuration of Prometheus for this cluster's nodes.", {render_prometheus, given},

@@ -22,14 +22,14 @@ constexpr const char* kAbout =
     "  ca.crl           PATRONUS_TLS_CRL\n"
     "  cluster-secret   PATRONUS_CLUSTER_SECRET_FILE\n\n"
     "Clients check a node against ca.crt too. A running node notices when its files are replaced.\n\n"
-    "Whose key is lost is shut out with patronusctl tls revoke, and ca.crl copied to every node again.";
+    "If a key is lost or stolen, run patronusctl tls revoke, and copy the new ca.crl to every node.";
 
 void add_lifetime(const Verb& verb, Lifetime& lifetime, int64_t days) {
   lifetime.days = days;
-  verb.with(
-      {Option("--days", lifetime.days, "how long it is valid from now").with_default(),
-       {"--not-before", lifetime.not_before, "when it begins, instead of an hour ago (2027-01-31T12:00:00Z)"},
-       {"--not-after", lifetime.not_after, "when it ends, instead of --days"}});
+  verb.with({Option("--days", lifetime.days, "how long it is valid from now").with_default(),
+             {"--not-before", lifetime.not_before,
+              "when the certificate becomes valid, such as 2027-01-31T12:00:00Z [an hour ago]"},
+             {"--not-after", lifetime.not_after, "when the certificate expires, instead of --days"}});
 }
 
 void add_list_options(const Verb& verb, ListOptions& options) {
@@ -41,21 +41,19 @@ void add_list_options(const Verb& verb, ListOptions& options) {
 // Adds the verbs for revocation.
 void add_revocation(const Verb& tls) {
   auto& revoke = tls.keep<ListOptions>();
-  add_list_options(
-      tls.add(
-          "revoke",
-          "Revokes a certificate: signs a new ca.crl that lists it. A node that has the new "
-          "list refuses it, and ends links "
-          "to whoever showed it. What is revoked stays so; issue another with tls renew.",
-          {revoke_certificate, revoke},
-          {{"CERTIFICATE", revoke.certificate,
-            "the id of a node or the name of a host, whose file in --dir is meant; a file, as ./FILE; or a "
-            "serial, as tls show prints it"}}),
-      revoke);
+  add_list_options(tls.add("revoke",
+                           "Revokes a certificate: signs a new ca.crl that lists it. A node that has the new "
+                           "list refuses the certificate, and closes the connections that use it. This can't "
+                           "be undone; issue a new certificate with tls renew.",
+                           {revoke_certificate, revoke},
+                           {{"CERTIFICATE", revoke.certificate,
+                             "a node id or host name that has a certificate in --dir; a file, as ./FILE; or "
+                             "a serial, as tls show prints it"}}),
+                   revoke);
 
   auto& list = tls.keep<ListOptions>();
   add_list_options(
-      tls.add("crl", "Signs ca.crl again, with the same certificates; also makes one where none is.",
+      tls.add("crl", "Signs ca.crl again, with the same certificates; creates the file if it is missing.",
               {renew_list, list}),
       list);
 }
@@ -74,22 +72,22 @@ int issue_given(const IssueGiven& given, Format format) { return issue_certifica
 int renew_given(const IssueGiven& given, Format format) { return renew_certificate(given.wanted(), format); }
 
 void add_issue_options(const Verb& verb, IssueGiven& options) {
-  verb.with(
-      {Option("--dir", options.directory, "the authority's directory, from tls init").required(),
-       {"--node", options.node, "the id of a node: makes ID.key and ID.crt"},
-       Option("--host", options.host,
-              "the host name of what is no node, such as HAProxy: makes NAME.pem with certificate and key")
-           .excludes("--node"),
-       Option("--replicas", options.for_replicas,
-              "for all replicas: makes replicas.key and replicas.crt, with which no node can vote")
-           .excludes("--node"),
-       Option("--name", options.names,
-              "a host name or IP address under which clients reach it; may be repeated. Loopback names "
-              "(localhost, 127.0.0.1) are in it only if they are given")
-           .repeated(),
-       {"--crl-url", options.list_url,
-        "where the certificate says that ca.crl is found, or none [as tls init was told, else "
-        "https://NAME:8443/pki/ca.crl with the first name, for --host without the port]"}});
+  verb.with({Option("--dir", options.directory, "the authority's directory, from tls init").required(),
+             {"--node", options.node, "the id of a node: makes ID.key and ID.crt"},
+             Option("--host", options.host,
+                    "the host name of a server that isn't a node, such as HAProxy: makes NAME.pem with "
+                    "certificate and key")
+                 .excludes("--node"),
+             Option("--replicas", options.for_replicas,
+                    "for all replicas: makes replicas.key and replicas.crt, with which no node can vote")
+                 .excludes("--node"),
+             Option("--name", options.names,
+                    "a host name or IP address under which clients reach it; may be repeated. Loopback names "
+                    "(localhost, 127.0.0.1) are in it only if they are given")
+                 .repeated(),
+             {"--crl-url", options.list_url,
+              "where the certificate says that ca.crl is found, or none [as tls init was told, else "
+              "https://NAME:8443/pki/ca.crl with the first name, for --host without the port]"}});
   add_lifetime(verb, options.lifetime, kLeafDays);
   verb.with({{"--out", options.out, "where the files go, instead of --dir"}});
 }
@@ -106,7 +104,8 @@ void add_tls_commands(const Verb& top) {
               "the cluster's secret: ca.key, ca.crt, ca.crl, "
               "cluster-secret. Nothing is overwritten.",
               {init_authority, init},
-              {Option("--dir", init.directory, "where they go; made if it is not there").required(),
+              {Option("--dir", init.directory, "the directory for the files; it is created if necessary")
+                   .required(),
                {"--name", init.name, "the authority's name [Patronus CA and a random number]"},
                {"--crl-url", init.list_url,
                 "where certificates issued later say that ca.crl is found, such as "
@@ -124,21 +123,23 @@ void add_tls_commands(const Verb& top) {
   auto& renew = top.keep<IssueGiven>();
   add_issue_options(
       tls.add("renew",
-              "Replaces what tls issue made by a new key and certificate with the same names and "
-              "those given; each file in one step, so that a running node can take it up.",
+              "Replaces a key and certificate from tls issue. The new certificate keeps the old names, and "
+              "adds those that you give. Each file is replaced atomically, so a running node can load it.",
               {renew_given, renew}),
       renew);
 
   auto& provided = top.keep<ProvisionOptions>();
   tls.add("provision",
-          "Makes all that a cluster needs, for scripts that start one: an authority and the "
-          "certificates named here. What is there stays, unless it ends within 90 days.",
+          "Makes all that a cluster needs, for scripts that start one: an authority and the certificates "
+          "named here. Existing files are kept, unless they expire within 90 days.",
           {provision, provided},
-          {Option("--dir", provided.directory, "where they go; made if it is not there").required(),
+          {Option("--dir", provided.directory, "the directory for the files; it is created if necessary")
+               .required(),
            {"--out", provided.out,
             "where nodes find their files, instead of --dir; the authority's keys are not copied there"},
            Option("--node", provided.nodes, "ids of nodes, with commas").with_commas(),
-           Option("--host", provided.hosts, "host names of what is no node, with commas").with_commas(),
+           Option("--host", provided.hosts, "host names of servers that aren't nodes, separated by commas")
+               .with_commas(),
            Option("--replicas", provided.replica_names,
                   "names under which replicas are found, with commas: makes their certificate")
                .with_commas(),
@@ -149,11 +150,9 @@ void add_tls_commands(const Verb& top) {
 
   auto& files = top.keep<std::vector<std::string>>();
   tls.add("show",
-          "Says whose certificates these are, by whom, and until when; of a ca.crl, what "
-          "it revokes and when it runs out. "
-          "Exit code 3 if one has expired, is not valid yet, is revoked by a ca.crl among "
-          "the files, or has 14 days or less "
-          "to go.",
+          "Shows the owner, issuer and expiry of certificates. For a ca.crl, shows what it revokes and when "
+          "it expires. Exit code 3 if one has expired, is not valid yet, is revoked by a ca.crl among the "
+          "files, or has 14 days or less to go.",
           {show_certificates, files}, {{"FILE", files, "PEM files"}});
 }
 

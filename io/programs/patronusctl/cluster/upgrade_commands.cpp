@@ -104,10 +104,15 @@ int finish_upgrade(Cluster& cluster) {
 
 void add_upgrade_commands(const Verb& top) {
   const Verb upgrade = top.group("upgrade", "The cluster's version, and whether nodes can be downgraded.");
-  upgrade.add_diagnostic("status", "The cluster's version, and what each node runs.", show_upgrade);
-  upgrade.add("hold", "Keeps the cluster at its version, so that every node can be downgraded.",
-              hold_upgrade);
-  upgrade.add("finish", "Ends the hold and raises the version; that can't be undone.", finish_upgrade);
+  upgrade.add_diagnostic("status", "Shows the cluster version, and the release that each node runs.",
+                         show_upgrade);
+  upgrade.add(
+      "hold",
+      "Keeps the cluster version from rising during an upgrade, so that you can still downgrade the nodes.",
+      hold_upgrade);
+  upgrade.add("finish",
+              "Ends the hold and raises the cluster version. After that, no node can be downgraded.",
+              finish_upgrade);
   add_canary_commands(top);
 }
 

@@ -72,8 +72,8 @@ int judge_import(const ImportReport& report, const std::string& ns) {
                   "; if nobody else uses it, run " + clear + " and import again");
   judge_differences(report.mismatches, "etcd has changed during the copy; stop its clients");
   print_error(
-      "start the clients anew with the cluster's addresses; one that has kept a revision of etcd would miss "
-      "changes");
+      "restart the clients with the cluster's addresses; a client that remembers a revision from etcd would "
+      "miss changes");
   return kOk;
 }
 
@@ -119,15 +119,17 @@ void add_etcd_commands(const Verb& top) {
           from_etcd::kStopClients +
           " Exit code 1 if something can't be copied, 6 if keys exist with other values or etcd has changed.",
       {from_etcd::import_from_etcd, given},
-      {{"ENDPOINT", given.endpoint, "of etcd: host:2379, or https://host:2379 for TLS"},
-       Option("--namespace", given.wish.ns, "where the keys go: the one that the clients' token uses")
+      {{"ENDPOINT", given.endpoint, "the address of etcd: host:2379, or https://host:2379 for TLS"},
+       Option("--namespace", given.wish.ns,
+              "the namespace to copy the keys into; choose the namespace of the clients' token")
            .with_default(),
        {"--prefix", given.wish.prefix, "copies only the keys that begin with it, and their leases"},
        {"--replace", given.wish.replaces, "overwrites keys that exist in the namespace"},
        {"--etcd-user", given.user, "NAME:PASSWORD; the password may also be in ETCDCTL_PASSWORD"},
-       {"--etcd-ca", given.tls.ca, "file of the authority of etcd's certificate [the system's]"},
+       {"--etcd-ca", given.tls.ca, "the CA file that verifies etcd's certificate [the system's CAs]"},
        {"--etcd-cert", given.tls.certificate, "file of a client certificate, if etcd asks for one"},
-       Option("--etcd-key", given.tls.key, "file of its key").needs("--etcd-cert")});
+       Option("--etcd-key", given.tls.key, "file of the client certificate's private key")
+           .needs("--etcd-cert")});
 }
 
 }  // namespace patronus::ctl

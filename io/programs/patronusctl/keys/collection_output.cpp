@@ -1,5 +1,6 @@
 #include "io/programs/patronusctl/keys/collection_output.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -46,6 +47,9 @@ int print_collection(Cluster& cluster, const Question& question, const HttpReply
     page = *call(cluster, next.query("limit", "1000").query("cursor", **page.cursor));
   }
   if (has_changed) print_warning("it has changed while it was read, so elements may be missing or repeated");
+  if (std::ranges::any_of(elements, [](const auto& one) { return one.truncated_from.has_value(); }))
+    print_warning(
+        "only the beginning of elements above 1.5 MiB is shown; a Redis client can read them whole");
   whole.elements = std::move(elements);
   whole.cursor.reset();
   cluster.format() == Format::kJson ? print_line(contract::to_json(whole))

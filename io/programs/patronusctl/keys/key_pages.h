@@ -8,6 +8,7 @@
 
 #include "io/contract/keys/keys.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
 
 namespace patronus::ctl {
@@ -21,6 +22,13 @@ class KeyProgress {
  private:
   ProgressTimer timer_;
 };
+
+[[nodiscard]] auto to_key_named(const auto& route, const std::string& ns, const std::string& key) {
+  auto request = to(route, ns, key);
+  // Spelt out, this word is the path of the namespace's watch.
+  if (key == "watch") request.path.replace(request.path.rfind('w'), 1, "%77");
+  return request;
+}
 
 // Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there.
 void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,

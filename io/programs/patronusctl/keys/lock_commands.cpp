@@ -288,7 +288,7 @@ int list_locks(Cluster& cluster, const LockGiven& g) {
 void add_lock_commands(const Verb& top) {
   auto& given = top.keep<LockGiven>();
   const Verb lock = top.group("lock", "Locks: only one client at a time can hold each.");
-  const Option name("NAME", given.name, "of the lock, or NAMESPACE/NAME [namespace: locks]");
+  const Option name("NAME", given.name, "the lock's name, or NAMESPACE/NAME [namespace: locks]");
   lock.add(
       "run",
       "Runs a command while it holds a lock, so that it runs on one machine only. Returns the command's exit "
@@ -302,8 +302,10 @@ void add_lock_commands(const Verb& top) {
         "how long to wait while another client holds the lock; 0: fail at once [no limit]"}});
   lock.add("list", "The locks of a namespace that are held, and how many clients wait.", {list_locks, given},
            {Option("NAMESPACE", given.ns, "where the locks are [locks]").required(false)});
-  lock.add("release", "Takes a lock away from its holder, whose writes with it are refused from then on.",
-           {release_lock, given}, {name, {"TOKEN", given.token, "from lock list"}});
+  lock.add(
+      "release",
+      "Takes a lock away from its holder. From then on, the holder's writes that name the lock are refused.",
+      {release_lock, given}, {name, {"TOKEN", given.token, "the lock's fencing token, from lock list"}});
 }
 
 }  // namespace patronus::ctl

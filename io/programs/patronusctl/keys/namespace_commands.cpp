@@ -190,7 +190,7 @@ int remove_namespace(Cluster& cluster, const NamespaceGiven& given) {
 
 void add_namespace_commands(const Verb& top) {
   auto& given = top.keep<NamespaceGiven>();
-  const Verb space = top.group("namespace", "Who may use a namespace, and how much it may take.");
+  const Verb space = top.group("namespace", "Namespaces: who may use them, and their quotas.");
   const Option name("NAMESPACE", given.name);
   const Option dry_run("--dry-run", given.dry_run, "says what would be deleted");
   const Options grantee{
@@ -205,7 +205,7 @@ void add_namespace_commands(const Verb& top) {
   space.add("show", "The settings and usage of a namespace; for administrators also its grants.",
             {show_namespace, given}, {name});
   const Verb set = space.add("set", "Changes the settings that are given, and keeps the others.",
-                             {set_namespaces, given}, {{"NAMESPACE", given.names, "one or more"}});
+                             {set_namespaces, given}, {{"NAMESPACE", given.names, "one or more namespaces"}});
   given.fields.add_to(set, contract::table_of<contract::Namespace>());
   set.with({Option("--public", given.is_public, "not private: viewers may read it, and operators write it")
                 .excludes("--private"),
@@ -219,7 +219,7 @@ void add_namespace_commands(const Verb& top) {
       .with({Option("--access", given.grant.access, "read, or write, which includes read")
                  .one_of("read write")
                  .with_default()});
-  space.add("revoke", "Takes a grant back.", {revoke_access, given}, grantee);
+  space.add("revoke", "Revokes a grant.", {revoke_access, given}, grantee);
   space.add("clear", "Deletes all keys of a namespace at once. Its settings and locks stay.",
             {clear_namespace, given}, {name, dry_run});
   space.add("remove", "Deletes the keys, settings and grants of a namespace. It is not private afterwards.",

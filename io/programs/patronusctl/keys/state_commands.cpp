@@ -17,6 +17,7 @@
 #include "io/programs/patronusctl/client/event_stream.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/keys/collection_output.h"
+#include "io/programs/patronusctl/keys/key_pages.h"
 
 namespace patronus::ctl {
 namespace {
@@ -38,12 +39,7 @@ struct KeyGiven {
   bool dry_run = false;
 };
 
-auto to_key(const auto& route, const KeyGiven& g) {
-  auto request = to(route, g.ns, g.key);
-  // Spelt out, this word is the path of the namespace's watch.
-  if (g.key == "watch") request.path.replace(request.path.rfind('w'), 1, "%77");
-  return request;
-}
+auto to_key(const auto& route, const KeyGiven& g) { return to_key_named(route, g.ns, g.key); }
 
 auto as_recent_as(const KeyGiven& g, auto request) {
   if (g.max_staleness.empty()) request.query("consistency", g.stale ? "stale" : "linearizable");
@@ -56,9 +52,9 @@ auto with_conditions(const KeyGiven& g, auto request) {
   return request.once();
 }
 
-// What stands for the value of a collection: "hash of 3".
+// What stands for the value of a collection or a long string: "hash of 3", "string of 5000 bytes".
 std::string shown_collection(const contract::KeyContent& item) {
-  return item.type + (item.size ? " of " + shown(item.size) : "");
+  return item.type + (item.size ? " of " + shown(item.size) + (item.type == "string" ? " bytes" : "") : "");
 }
 
 std::string shown_value(const contract::KeyContent& item) {
@@ -185,11 +181,14 @@ void add_state_commands(const Verb& top) {
   const Verb state = top.group("state", "Keys and their values.");
   const Option ns("NAMESPACE", given.ns);
   const Option key("KEY", given.key);
-  const Option stale("--stale", given.stale, "what the node that is asked has, without a quorum");
-  const Option age("--max-staleness", given.max_staleness, "the same, but not older than this: 2s, 500ms");
-  const Option file("--file", given.file, "a file that holds it; - for standard input");
+  const Option stale(
+      "--stale", given.stale,
+      "read the responding node's own copy, which may be out of date; works without a majority");
+  const Option age("--max-staleness", given.max_staleness,
+                   "like --stale, but at most this much out of date: 2s, 500ms");
+  const Option file("--file", given.file, "read it from this file; - for standard input");
   const Option match("--if-match", given.if_match, "only if the key's revision is still this one");
-  const Option prefix("--prefix", given.prefix, "only keys that begin so");
+  const Option prefix("--prefix", given.prefix, "only keys that begin with this prefix");
 
   state.add("get",
             "Prints a value as it is, or the elements of a collection; with -o json its revisions too.",

@@ -43,15 +43,32 @@ struct FileKey {
 };
 using FileKeys = std::map<std::string, FileKey>;
 
+// A list lacks the bytes of long strings. This makes the item a plain one, unless it is too large for that or
+// has changed since it was listed.
+contract::KeyItem with_long_value(Cluster& cluster, const std::string& ns, contract::KeyItem item) {
+  if (item.type != "string" || item.size > limits::kWideValueBytesMax) return item;
+  const auto read =
+      attempt(cluster, to_key_named(contract::kGetKey, ns, item.key.bytes()).query("meta", "1"));
+  // 400: no URL can name the key.
+  if (read.status != 200 && read.status != 400 && read.status != 404) throw Stop{explain(read)};
+  if (read.status != 200 || read->mod_revision != item.mod_revision) return item;
+  item.type.clear();
+  item.value = read->value;
+  item.content_type = kValueType;
+  return item;
+}
+
 int export_keys(Cluster& cluster, const StateFileGiven& given) {
   std::string revision;
   std::string items;
   size_t count = 0;
   size_t leased = 0;
   size_t collections = 0;
-  read_keys(cluster, given.ns, &revision, [&](const contract::KeyItem& item) {
-    if (!item.lease_text().empty()) return static_cast<void>(++leased);
-    if (!item.type.empty()) return static_cast<void>(++collections);
+  size_t long_strings = 0;
+  read_keys(cluster, given.ns, &revision, [&](const contract::KeyItem& listed) {
+    if (!listed.lease_text().empty()) return static_cast<void>(++leased);
+    const contract::KeyItem item = with_long_value(cluster, given.ns, listed);
+    if (!item.type.empty()) return static_cast<void>(++(item.type == "string" ? long_strings : collections));
     items += count++ == 0 ? "\n" : ",\n";
     const contract::KeyContent content{
         .key = item.key, .value = item.value, .content_type = item.content_type};
@@ -65,6 +82,11 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
   if (collections > 0) {
     print_warning("keys that are left out, since they are Redis collections: " + std::to_string(collections) +
                   "; a snapshot has them, and patronusctl redis export copies them");
+  }
+  if (long_strings > 0) {
+    print_warning(
+        "Redis strings that are left out, since they have more than 1.5 MiB or changed meanwhile: " +
+        std::to_string(long_strings) + "; a snapshot has them, and patronusctl redis export copies them");
   }
   if (std::error_code ignored;
       count == 0 && std::filesystem::is_regular_file(given.file, ignored) &&
@@ -161,9 +183,10 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
   FileKeys keys = keys_of_file(given.file);
   const size_t all = keys.size();
   size_t changed = 0;
-  read_keys(cluster, given.ns, nullptr, [&](const contract::KeyItem& there) {
-    const auto wanted = keys.find(there.key.bytes());
+  read_keys(cluster, given.ns, nullptr, [&](const contract::KeyItem& listed) {
+    const auto wanted = keys.find(listed.key.bytes());
     if (wanted == keys.end()) return;
+    const contract::KeyItem there = with_long_value(cluster, given.ns, listed);
     const FileKey& key = wanted->second;
     const bool is_equal = there.type.empty() && key.value == there.value.bytes() &&
                           key.content_type == there.content_type &&
@@ -195,8 +218,8 @@ void add_state_file_commands(const Verb& top) {
   auto& given = top.keep<StateFileGiven>();
   const Verb state = top.group("state");
   state.add("export",
-            "Writes the keys of a namespace to a JSON file, as they were at one revision. Keys with a lease "
-            "and Redis collections are left out.",
+            "Writes the keys of a namespace to a JSON file, as they were at one revision. Keys with a lease, "
+            "Redis collections and strings above 1.5 MiB are left out.",
             {export_keys, given}, {{"NAMESPACE", given.ns}, {"FILE", given.file, "- for standard output"}});
   state.add("import",
             "Writes the keys of such a file to a namespace. Equal keys and other keys stay. "

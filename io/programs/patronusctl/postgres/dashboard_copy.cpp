@@ -72,10 +72,10 @@ void export_dashboard(Cluster& cluster, Schema& schema) {
               [&](const picojson::value& site) {
                 for (const std::string& row : endpoint_rows_of(site)) endpoints.add(row);
               });
-  schema.replace(schema.endpoints_table(), endpoints);
+  schema.replace(kEndpointsTable, endpoints);
   export_list(cluster, schema, kPoliciesTable, to(contract::kListPolicies).path + query);
   export_list(cluster, schema, kPathsTable, to(contract::kListPaths).path + query);
-  export_list(cluster, schema, schema.users_table(),
+  export_list(cluster, schema, kUsersTable,
               to(contract::kListUsers).path + "?limit=1000");  // always linearizable
 }
 

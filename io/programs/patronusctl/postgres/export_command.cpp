@@ -192,8 +192,8 @@ void add_export_commands(const Verb& top) {
            .env("PATRONUS_EXPORT_URL")
            .required(),
        Option("--follow", given.follows,
-              "go on until stopped, also through failovers. Of several exporters one works, and the others "
-              "wait"),
+              "go on until stopped, also through failovers. If several exporters run, one works and the "
+              "others wait"),
        Option("--namespace", given.namespaces,
               "also copy its keys; may be repeated. The rows of other namespaces are deleted")
            .env("PATRONUS_EXPORT_NAMESPACES"),

@@ -74,9 +74,9 @@ void Schema::create(const std::string& cluster_id) {
 
 // Returns false if the table must stay without them. A user's own column of the same name is never
 // overwritten.
-bool Schema::add_columns(const ExportTable& earlier, const ExportTable& wanted) {
+bool Schema::add_columns(const ExportTable& wanted) {
   const std::string table = qualified(name_, wanted.name);
-  const auto columns = wanted.columns.subspan(earlier.columns.size());
+  const auto columns = wanted.columns.last(wanted.added_columns);
   std::string names;
   std::string additions;
   for (const Column& column : columns) {
@@ -151,11 +151,10 @@ void Schema::claim(const Claim& claim, const std::string& replaced) {
           " SET fencing_token = $1, exporter = $2 WHERE cluster_id = $3 AND fencing_token <= $1",
       {token, machine_name(), claim.cluster_id});
   if (stored.count == 0) throw superseded(state());
-  const auto widened = [&](const ExportTable& earlier, const ExportTable& wanted) {
-    return add_columns(earlier, wanted) ? &wanted : &earlier;
-  };
-  users_table_ = widened(kUsersTableWithoutLogins, kUsersTable);
-  endpoints_table_ = widened(kEndpointsTableWithoutUnknown, kEndpointsTable);
+  narrow_tables_.clear();
+  for (const ExportTable* table : export_tables()) {
+    if (table->added_columns > 0 && !add_columns(*table)) narrow_tables_.insert(table->name);
+  }
 }
 
 ExportState Schema::begin(const Claim& claim) {
@@ -181,8 +180,11 @@ ChangedRows Schema::commit(uint64_t revision, const std::set<std::string>& names
 }
 
 void Schema::upsert(const ExportTable& table, const RowList& rows) {
-  if (!rows.empty())
-    changed_[table.name].written += database_.run(upsert_sql(name_, table), {rows.json()}).count;
+  if (rows.empty()) return;
+  ExportTable stored = table;
+  if (narrow_tables_.contains(table.name))
+    stored.columns = table.columns.first(table.columns.size() - table.added_columns);
+  changed_[table.name].written += database_.run(upsert_sql(name_, stored), {rows.json()}).count;
 }
 
 void Schema::remove(const ExportTable& table, const RowList& rows) {

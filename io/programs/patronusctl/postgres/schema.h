@@ -54,10 +54,6 @@ class Schema {
   [[nodiscard]] ExportState begin(const Claim& claim);
   ChangedRows commit(uint64_t revision, const std::set<std::string>& namespaces);
 
-  // The columns of these tables that the exporter writes. Known after claim().
-  const ExportTable& users_table() const { return *users_table_; }
-  const ExportTable& endpoints_table() const { return *endpoints_table_; }
-
   void upsert(const ExportTable& table, const RowList& rows);
   void remove(const ExportTable& table, const RowList& rows);
   // Makes these the only rows.
@@ -72,14 +68,13 @@ class Schema {
 
  private:
   void create(const std::string& cluster_id);
-  [[nodiscard]] bool add_columns(const ExportTable& earlier, const ExportTable& wanted);
+  [[nodiscard]] bool add_columns(const ExportTable& wanted);
   ExportState read_state(std::string_view locking);
   std::string state_table() const { return qualified(name_, "export_state"); }
 
   Database database_;
   std::string name_;
-  const ExportTable* users_table_ = &kUsersTable;
-  const ExportTable* endpoints_table_ = &kEndpointsTable;
+  std::set<std::string_view> narrow_tables_;  // that must stay without their added columns
   ChangedRows changed_;
   bool has_kept_keys_ = false;
 };

@@ -26,11 +26,12 @@ constexpr Column kSiteColumns[] = {{"id", "text"},
                                    {"created_at", "timestamptz"},
                                    {"create_revision", "bigint"},
                                    {"mod_revision", "bigint"},
-                                   {"version", "bigint"}};
-constexpr Column kEndpointColumns[] = {{"site_id", "text"},        {"address", "text"},
-                                       {"position", "integer"},    {"interface_type", "text"},
-                                       {"cost_per_gb", "float8"},  {"reachable", "boolean"},
-                                       {"cost_unknown", "boolean"}};
+                                   {"version", "bigint"},
+                                   {"networks", "text[]"}};
+constexpr Column kEndpointColumns[] = {
+    {"site_id", "text"},         {"address", "text"},       {"position", "integer"},
+    {"interface_type", "text"},  {"cost_per_gb", "float8"}, {"reachable", "boolean"},
+    {"cost_unknown", "boolean"}, {"gateway", "text"},       {"interface", "text"}};
 constexpr Column kPolicyColumns[] = {{"id", "text"},
                                      {"name", "text"},
                                      {"enabled", "boolean"},
@@ -44,7 +45,10 @@ constexpr Column kPolicyColumns[] = {{"id", "text"},
                                      {"created_at", "timestamptz"},
                                      {"create_revision", "bigint"},
                                      {"mod_revision", "bigint"},
-                                     {"version", "bigint"}};
+                                     {"version", "bigint"},
+                                     {"source_tag", "text"},
+                                     {"networks", "text[]"},
+                                     {"priority", "integer"}};
 constexpr Column kPathColumns[] = {{"id", "text"},
                                    {"source_site", "text"},
                                    {"source_endpoint", "text"},
@@ -68,7 +72,6 @@ constexpr Column kUserColumns[] = {{"id", "text"},
                                    {"provider", "text"},
                                    {"factors", "text[]"},
                                    {"lacks_factor", "boolean"}};
-constexpr size_t kUserColumnsWithoutLogins = 8;
 constexpr Column kAuditColumns[] = {{"revision", "bigint"}, {"at", "timestamptz"}, {"user_id", "text"},
                                     {"action", "text"},     {"object", "text"},    {"detail", "text"}};
 // A key may have 4,096 bytes, and an entry of a B-tree only 2,704. So the primary key has the key's hash.
@@ -170,15 +173,11 @@ std::string same_key(const ExportTable& table) {
 
 }  // namespace
 
-const ExportTable kSitesTable{"sites", 1, kSiteColumns};
-const ExportTable kEndpointsTable{"endpoints", 2, kEndpointColumns};
-const ExportTable kEndpointsTableWithoutUnknown{
-    "endpoints", 2, std::span(kEndpointColumns).first(std::size(kEndpointColumns) - 1)};
-const ExportTable kPoliciesTable{"policies", 1, kPolicyColumns};
+const ExportTable kSitesTable{"sites", 1, kSiteColumns, 1};
+const ExportTable kEndpointsTable{"endpoints", 2, kEndpointColumns, 3};
+const ExportTable kPoliciesTable{"policies", 1, kPolicyColumns, 3};
 const ExportTable kPathsTable{"paths", 1, kPathColumns};
-const ExportTable kUsersTable{"users", 1, kUserColumns};
-const ExportTable kUsersTableWithoutLogins{"users", 1,
-                                           std::span(kUserColumns).first(kUserColumnsWithoutLogins)};
+const ExportTable kUsersTable{"users", 1, kUserColumns, 4};
 const ExportTable kAuditTable{"audit", 1, kAuditColumns};
 const ExportTable kKeysTable{"keys", 2, kKeyColumns};
 

@@ -22,15 +22,14 @@ struct ExportTable {
   std::string_view name;
   size_t key_columns;  // the first columns are the primary key
   std::span<const Column> columns;
+  size_t added_columns = 0;  // the last ones, which a table of release 0.2.0 lacks
 };
 
 extern const ExportTable kSitesTable;
 extern const ExportTable kEndpointsTable;
-extern const ExportTable kEndpointsTableWithoutUnknown;  // as release 0.2.0 creates it
 extern const ExportTable kPoliciesTable;
 extern const ExportTable kPathsTable;
 extern const ExportTable kUsersTable;
-extern const ExportTable kUsersTableWithoutLogins;  // its first columns, as release 0.2.0 creates it
 extern const ExportTable kAuditTable;
 extern const ExportTable kKeysTable;
 [[nodiscard]] std::span<const ExportTable* const> export_tables();

@@ -9,6 +9,7 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
 namespace patronus::ctl::moving {
@@ -54,8 +55,8 @@ class ClusterSide : public Side {
   Replies write(const Commands& commands) override { return exchange(commands, true); }
 
   std::optional<std::string> refusal(std::string_view key, size_t bytes) const override {
-    if (bytes > limits::kWideValueBytesMax)
-      return too_large_text("the value", bytes, limits::kWideValueBytesMax);
+    if (bytes > limits::kRedisValueBytesMax)
+      return too_large_text("the value", bytes, limits::kRedisValueBytesMax);
     return new_key_fault(key);
   }
   int64_t ttl_ms_max() const override { return limits::kKeyTtlSecondsMax * 1'000; }
@@ -66,6 +67,7 @@ class ClusterSide : public Side {
   // A write is repeated only if it is known to have done nothing.
   HttpReply post(std::string body, bool writes) {
     auto question = to(writes ? contract::kWriteByCommands : contract::kReadByCommands, ns_);
+    if (body.size() > limits::kRedisCommandBytesMax) question.patience = limits::kMovePatience;
     question.body = std::move(body);
     question.content_type = "application/x-resp";
     question.is_safe_to_repeat = !writes;
@@ -97,6 +99,23 @@ class ClusterSide : public Side {
     return replies;
   }
 
+  // A single command that is larger than an entry of the log.
+  Reply run_large(std::string body, bool writes) {
+    const size_t bytes = body.size();
+    const auto refuse = [&](size_t bytes_max, const std::string& remedy = "") {
+      return Reply{Reply::Kind::kError, too_large_text("a value or element", bytes, bytes_max) + remedy};
+    };
+    if (!writes) return refuse(limits::kWideValueBytesMax);
+    if (bytes > limits::kHttpLongBodyBytesMax) return refuse(limits::kRedisValueBytesMax);
+    if (!version_) version_ = status_of(cluster_)->cluster_version;
+    // The status may not tell this user the version.
+    if (version_.value_or(protocol::kNewest) < protocol::kLongWrites)
+      return refuse(limits::kWideValueBytesMax, " until all nodes of the cluster are upgraded");
+    const HttpReply reply = post(std::move(body), true);
+    if (reply.status == 413) return {Reply::Kind::kError, problem_of(reply).detail};
+    return std::move(replies_in(reply).front());
+  }
+
   // A node may run only the first commands of a request.
   Replies exchange(const Commands& commands, bool writes) {
     Replies replies;
@@ -111,8 +130,7 @@ class ClusterSide : public Side {
         break;
       }
       if (body.size() > limits::kRedisCommandBytesMax) {
-        replies.push_back(
-            {Reply::Kind::kError, too_large_text("an element", body.size(), limits::kWideValueBytesMax)});
+        replies.push_back(run_large(std::move(body), writes));
         continue;
       }
       for (Reply& reply : replies_in(post(std::move(body), writes))) replies.push_back(std::move(reply));
@@ -123,6 +141,7 @@ class ClusterSide : public Side {
   Cluster& cluster_;
   std::string application_;
   std::string ns_;
+  std::optional<uint64_t> version_;  // of the cluster
   bool has_answered_ = false;
   bool has_warned_ = false;
 };

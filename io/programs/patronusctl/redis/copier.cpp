@@ -160,12 +160,6 @@ class DatabaseCopy {
     if (result.is_stored) known.state = Copied::State::kStored;
     report_.copied += result.is_stored ? 1 : 0;
     report_.shortened += result.is_stored && is_beyond_limit(one.expiry) ? 1U : 0U;
-    if (one.stream.field("groups").number > 0) {
-      std::string names;
-      const Reply groups = from_.read_one({"XINFO", "GROUPS", one.key});
-      for (const Reply& group : groups.items) names += (names.empty() ? "" : ", ") + group.field("name").text;
-      note(Kind::kNotCopied, one.key, "only its entries are copied, not its consumer groups: " + names);
-    }
   }
 
   static std::vector<Reading> read_all(Side& side, std::span<const std::string> keys,

@@ -24,15 +24,6 @@ std::optional<ValueType> type_called(std::string_view name) {
   return std::nullopt;
 }
 
-// Empty after the highest id. Redis before 6.2 has no ranges that leave out their start.
-std::string id_after(const std::string& id) {
-  char* dash = nullptr;
-  const uint64_t ms = std::strtoull(id.c_str(), &dash, 10);
-  const uint64_t sequence = *dash == '-' ? std::strtoull(dash + 1, nullptr, 10) : 0;
-  if (sequence < UINT64_MAX) return std::to_string(ms) + "-" + std::to_string(sequence + 1);
-  return ms < UINT64_MAX ? std::to_string(ms + 1) + "-0" : "";
-}
-
 // Versions of Redis write the same score with different digits.
 std::string usual_score(const std::string& text) {
   const double score = std::strtod(text.c_str(), nullptr);
@@ -116,6 +107,7 @@ bool Reading::read_pieces(Side& side, std::span<Reading> group,
 }
 
 Command Reading::next_command() const {
+  if (reads_groups_) return groups_.next_command(key);
   const size_t count = limits::kMovePieceElements >> halvings_;
   const std::string first = std::to_string(offset_);
   const std::string last = std::to_string(offset_ + count - 1);
@@ -155,10 +147,18 @@ std::vector<Element> Reading::take_reply(Reply&& reply) {
     return {};
   }
   std::vector<Element> piece;
+  if (reads_groups_) {
+    piece = groups_.take_reply(reply);
+    is_complete_ = groups_.is_complete();
+    return piece;
+  }
+  const bool has_groups = stream.field("groups").number > 0;
   for (Element& element : elements_in(std::move(reply))) {
+    if (has_groups) groups_.note_entry(element.front());
     if (add_to_digest(element)) piece.push_back(std::move(element));
   }
   if (is_complete_) seen_ = std::unordered_set<uint64_t>();
+  if (has_groups) reads_groups_ = std::exchange(is_complete_, false);
   return piece;
 }
 
@@ -210,7 +210,7 @@ bool Reading::add_to_digest(const Element& element) {
 }
 
 uint64_t Reading::digest() const {
-  return hash64(stream.field("last-generated-id").text, hash64(type_name(type), digest_));
+  return hash64(stream.field("last-generated-id").text, hash64(type_name(type), digest_ + groups_.digest()));
 }
 
 }  // namespace patronus::ctl::moving

@@ -13,6 +13,7 @@
 
 #include "core/state/kv/item.h"
 #include "io/programs/patronusctl/redis/side.h"
+#include "io/programs/patronusctl/redis/stream_groups.h"
 
 namespace patronus::ctl::moving {
 
@@ -24,9 +25,6 @@ struct Expiry {
   int64_t earliest_ms = 0;
   int64_t latest_ms = 0;
 };
-
-// The words of an element, as the command that adds it takes them.
-using Element = std::vector<std::string>;
 
 // A key, and how far it was read.
 class Reading {
@@ -69,6 +67,8 @@ class Reading {
   std::vector<std::string> fields_;
   std::unordered_set<uint64_t> seen_;
   uint64_t digest_ = 0;
+  GroupReading groups_;
+  bool reads_groups_ = false;  // the stream's entries are complete
 };
 
 }  // namespace patronus::ctl::moving

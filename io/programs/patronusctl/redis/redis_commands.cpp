@@ -101,9 +101,10 @@ void add_redis_commands(const Verb& top) {
          Option("--namespace", given.application, "the namespace of database 0; database N is NAME-N")
              .with_default(),
          {"--replace", given.replaces, "overwrites keys that exist at the destination"},
-         {"--redis-ca", given.tls.ca, "file of the authority of Redis's certificate [the system's]"},
+         {"--redis-ca", given.tls.ca, "the CA file that verifies Redis's certificate [the system's CAs]"},
          {"--redis-cert", given.tls.certificate, "file of a client certificate, if Redis asks for one"},
-         Option("--redis-key", given.tls.key, "file of its key").needs("--redis-cert")});
+         Option("--redis-key", given.tls.key, "file of the client certificate's private key")
+             .needs("--redis-cert")});
   }
 }
 

@@ -26,6 +26,11 @@ class GroupCopy {
     const ValueType type = group_[at].type;
     if (piece.empty()) return;
     if (type == ValueType::kBytes) return set_string(at, std::move(piece.front().front()));
+    if (type == ValueType::kStream && is_of_group(piece.front())) {
+      for (const Element& element : piece)
+        queue(at, group_command(element, draft(at), to_.has_stream_counters()));
+      return keep_draft(at);
+    }
     size_t bytes = 0;  // of the last command
     for (Element& element : piece) {
       size_t own = 0;

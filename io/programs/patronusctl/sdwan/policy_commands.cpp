@@ -2,15 +2,20 @@
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
-#include <map>
+#include <cmath>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <tuple>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "io/base/text.h"
+#include "io/contract/sdwan/site_texts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/sdwan/policy_report.h"
 #include "io/programs/patronusctl/sdwan/tables.h"
 #include "io/protocols/sheets/cells.h"
 
@@ -21,14 +26,20 @@ struct PolicyGiven {
   std::string id;
   std::optional<std::string> name;
   std::optional<std::string> source;
+  std::optional<std::string> source_tag;
   std::optional<std::string> destination;
+  std::optional<std::string> networks;
+  std::optional<std::string> priority;
+  std::optional<std::string> site;
   std::optional<std::string> prefer;
   std::optional<std::string> latency;
   std::optional<std::string> jitter;
   std::optional<std::string> loss;
   bool enables = false;
   bool disables = false;
-  std::string status;  // of a list of paths
+  std::string status;      // of a list of paths
+  std::string compliance;  // of a list of pairs, like the next
+  std::string state;
 };
 
 int list_policies(Cluster& cluster) {
@@ -39,69 +50,49 @@ int list_policies(Cluster& cluster) {
     const auto policy = contract::from_json<contract::PolicyView>(item.json);
     const contract::WantedPolicy& fields = policy.fields;
     rows.push_back({policy.id, fields.name, fields.enabled ? "enabled" : "disabled",
-                    name_in(sites, fields.source_site), name_in(sites, fields.destination_site),
-                    fields.prefer, shown(policy.selected_path)});
+                    policy.pairs ? "tag " + fields.source_tag : name_in(sites, fields.source_site),
+                    name_in(sites, fields.destination_site), fields.prefer,
+                    policy.pairs ? pair_counts_text(*policy.pairs) : shown(policy.selected_path)});
   }
   return print_items(
       cluster, found,
       {"POLICY", "NAME", "STATE", "SOURCE SITE", "DESTINATION SITE", "PREFER", "SELECTED PATH"}, rows);
 }
 
-std::string site_with_name(Cluster& cluster, const std::string& id) {
-  if (cluster.format() == Format::kJson) return id;
-  const auto site = attempt(cluster, to(contract::kGetSite, id));
-  return is_success(site) ? site->name + " (" + id + ")" : id;
-}
-
-std::string reason_text(const contract::SwitchView& change) {
-  static const std::map<std::string, std::string> kTexts{{"usable", "a path became usable"},
-                                                         {"down", "the path was down"},
-                                                         {"latency", "latency, in ms: "},
-                                                         {"jitter", "jitter, in ms: "},
-                                                         {"loss", "loss, in percent: "},
-                                                         {"better", "another path was clearly better"},
-                                                         {"changed", "the policy or a site was changed"}};
-  return name_in(kTexts, change.reason) + (change.value == 0 ? "" : decimal_of(change.value));
-}
-
 int show_policy(Cluster& cluster, const PolicyGiven& given) {
-  constexpr size_t kSwitchesShown = 10;
   const TableItem found = find_entity(cluster, kPolicyKind, given.id);
-  if (cluster.format() == Format::kJson) {
-    print_line(found.json);
-    return kOk;
-  }
   const auto policy = contract::from_json<contract::PolicyView>(found.json);
-  const contract::WantedPolicy& fields = policy.fields;
-  Rows facts{{"id", policy.id},
-             {"name", fields.name},
-             {"enabled", fields.enabled ? "true" : "false"},
-             {"source_site", site_with_name(cluster, fields.source_site)},
-             {"destination_site", site_with_name(cluster, fields.destination_site)},
-             {"prefer", fields.prefer},
-             {"max_latency_ms", decimal_of(fields.max_latency_ms)},
-             {"max_jitter_ms", decimal_of(fields.max_jitter_ms)},
-             {"max_packet_loss_pct", decimal_of(fields.max_packet_loss_pct)},
-             {"selected_path", shown(policy.selected_path)},
-             {"created_at", shown(policy.created_at)},
-             {"mod_revision", shown(policy.mod_revision)}};
-  const auto past = attempt(cluster, to(contract::kGetSwitches, policy.id));
-  if (is_success(past)) {
-    const auto& [day, week, month] = past->within_limits_pct;
-    for (const auto& [period, share] : {std::pair("day", day), {"week", week}, {"month", month}})
-      facts.emplace_back(std::string("within limits, last ") + period,
-                         share ? decimal_of(share) + " %" : "-");
-  }
-  print_rows(facts);
-  Table rows;
-  for (const contract::SwitchView& change : past->items) {
-    if (rows.size() == kSwitchesShown) break;
-    rows.push_back({shown(change.at), shown(change.from), shown(change.to), reason_text(change)});
-  }
-  if (rows.empty()) return kOk;
-  print_line("");
-  print_table({"SWITCHED", "FROM PATH", "TO PATH", "REASON"}, rows);
+  if (given.site) return report_pair(cluster, policy, find_entity(cluster, kSiteKind, *given.site));
+  if (cluster.format() != Format::kJson) return report_policy(cluster, policy);
+  print_line(found.json);
   return kOk;
+}
+
+int list_pairs(Cluster& cluster, const PolicyGiven& given) {
+  auto list = given.id.empty()
+                  ? to(contract::kListPairs)
+                  : to(contract::kListPolicyPairs, find_entity(cluster, kPolicyKind, given.id).id);
+  list.query("compliance", given.compliance).query("state", given.state).query("limit", "1000");
+  if (given.site) list.query("site", find_entity(cluster, kSiteKind, *given.site).id);
+  return print_list(cluster, list, pair_row);
+}
+
+std::vector<std::string> networks_argument(const std::string& text) {
+  const typed::Read<std::vector<Network>> read =
+      typed::networks_in(ascii_lower(sheets::cleaned(text)) == "all" ? "" : text);
+  if (const auto* mistake = std::get_if<typed::Mistake>(&read))
+    throw Stop{kUsage, "--networks: " + mistake->reason};
+  std::vector<std::string> texts;
+  for (const Network& network : std::get<std::vector<Network>>(read)) texts.push_back(network.text());
+  return texts;
+}
+
+uint64_t priority_argument(const std::string& text) {
+  const double priority = number_argument("--priority", text, "", true).value_or(0);
+  if (priority < 0 || priority > limits::kPolicyPriorityMax || priority != std::floor(priority))
+    throw Stop{kUsage,
+               "--priority is a whole number from 1 to " + shown(limits::kPolicyPriorityMax) + ", or none"};
+  return static_cast<uint64_t>(priority);
 }
 
 contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy policy,
@@ -112,25 +103,47 @@ contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy p
   if (given.name) policy.name = sheets::cleaned(*given.name);
   if (given.prefer) policy.prefer = *given.prefer;
   if (given.enables || given.disables) policy.enabled = given.enables;
-  if (given.source) policy.source_site = find_entity(cluster, kSiteKind, *given.source).id;
+  if (given.networks) policy.networks = networks_argument(*given.networks);
+  if (given.priority) policy.priority = priority_argument(*given.priority);
+  if (given.source || given.source_tag) {
+    policy.source_tag = sheets::cleaned(given.source_tag.value_or(""));
+    if (given.source_tag && policy.source_tag.empty()) throw Stop{kUsage, "--source-tag is empty"};
+    policy.source_site = given.source ? find_entity(cluster, kSiteKind, *given.source).id : "";
+  }
   if (given.destination) policy.destination_site = find_entity(cluster, kSiteKind, *given.destination).id;
   return policy;
 }
 
+// A tag that no site has is probably mistyped, although sites may get it later.
+void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, const PolicyGiven& given) {
+  if (!given.source_tag) return;
+  const auto stored =
+      contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, policy.name).json);
+  if (stored.pairs && stored.pairs->total == 0)
+    print_warning("no site besides the destination has the tag '" + policy.source_tag +
+                  "', so the policy does nothing yet");
+}
+
 int add_policy(Cluster& cluster, const PolicyGiven& given) {
+  if (!given.source && !given.source_tag)
+    throw Stop{kUsage, "say where the traffic begins: --source SITE or --source-tag TAG"};
   const contract::WantedPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
-  return put_entity(cluster, kPolicyKind, to(contract::kCreatePolicy).with(policy));
+  put_entity(cluster, kPolicyKind, to(contract::kCreatePolicy).with(policy));
+  warn_of_unused_tag(cluster, policy, given);
+  return kOk;
 }
 
 int set_policy(Cluster& cluster, const PolicyGiven& given) {
   const auto before =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, given.id).json);
   if (!given.name && !given.source && !given.destination && !given.prefer && !given.latency &&
-      !given.jitter && !given.loss && !given.enables && !given.disables)
+      !given.jitter && !given.loss && !given.enables && !given.disables && !given.source_tag &&
+      !given.networks && !given.priority)
     throw Stop{kUsage, "say what to change; patronusctl policy set --help lists the options"};
   const contract::WantedPolicy policy = changed_policy(cluster, before.fields, given);
-  return put_entity(cluster, kPolicyKind, to(contract::kPutPolicy, before.id).with(policy),
-                    before.mod_revision);
+  put_entity(cluster, kPolicyKind, to(contract::kPutPolicy, before.id).with(policy), before.mod_revision);
+  warn_of_unused_tag(cluster, policy, given);
+  return kOk;
 }
 
 int list_paths(Cluster& cluster, const PolicyGiven& given) {
@@ -161,6 +174,7 @@ int show_path(Cluster& cluster, const PolicyGiven& given) {
   return tell_rows(cluster, path,
                    {{"id", path->id},
                     {"status", shown(path->status)},
+                    {"reason", shown(path->reason)},
                     {"since", shown(path->since)},
                     {"source_site", site_with_name(cluster, path->source_site)},
                     {"source_endpoint", path->source_endpoint},
@@ -180,24 +194,47 @@ void add_policy_commands(const Verb& top) {
   const Option source("--source", given.source, "the site where the traffic begins, by name or id");
   const Option destination("--destination", given.destination, "the site where it ends");
   const Options fields{
+      Option("--source-tag", given.source_tag,
+             "instead of --source: every site with this tag, except the destination")
+          .excludes("--source"),
+      {"--networks", given.networks,
+       "the destination's networks that the policy routes, such as 10.2.0.0/16,10.3.0.0/16; or all, the "
+       "default"},
+      {"--priority", given.priority,
+       "1 to 1000, or none: of policies whose networks overlap, the lower number wins"},
       Option("--prefer", given.prefer, "what decides between usable paths: score, latency, loss or cost")
           .one_of(contract::kPreference.choices),
-      {"--max-latency", given.latency, "of a usable path, in ms; or none"},
-      {"--max-jitter", given.jitter, "in ms; or none"},
-      {"--max-loss", given.loss, "in percent; or none"},
-      {"--disable", given.disables, "it selects no path"}};
-  const Verb policy = top.group("policy", "Policies, each of which selects a path between two sites.");
+      {"--max-latency", given.latency, "the highest latency of a usable path, in ms; or none"},
+      {"--max-jitter", given.jitter, "the highest jitter of a usable path, in ms; or none"},
+      {"--max-loss", given.loss, "the highest packet loss of a usable path, in percent; or none"},
+      {"--disable", given.disables, "turn the policy off, so that it selects no path"}};
+  const Verb policy = top.group(
+      "policy",
+      "Policies, each of which selects a path from a site, or from each site with a tag, to another site.");
   policy.add("list", "All policies, by name.", list_policies);
-  policy.add("show", "One policy with its limits and latest switches.", {show_policy, given}, {id});
+  policy.add("show", "One policy: its limits, why it uses or doesn't use each path, and its latest switches.",
+             {show_policy, given},
+             {id, {"--site", given.site, "only the pair of this source site, for a policy from a tag"}});
+  policy.add(
+      "pairs",
+      "Each policy with each of its source sites: the selected path, and what the agents have applied.",
+      {list_pairs, given},
+      {{"--policy", given.id, "only of this policy, by name or id"},
+       {"--site", given.site, "only with this site at either end"},
+       Option("--compliance", given.compliance, "only these: within, outside or unmeasured")
+           .one_of(contract::kCompliance.choices),
+       Option("--state", given.state,
+              "only with this at either end: no_agent, silent, not_routing, applied or differs")
+           .one_of(contract::kEndState.choices)});
   policy
       .add("add", "Creates a policy.", {add_policy, given},
-           {{"NAME", given.id}, source.required(), destination.required()})
+           {{"NAME", given.id}, source, destination.required()})
       .with(fields);
   policy
       .add("set", "Changes a policy. What isn't given stays as it is.", {set_policy, given},
            {id, {"--name", given.name, "a new name"}, source, destination})
       .with(fields)
-      .with({Option("--enable", given.enables, "it selects a path again").excludes("--disable")});
+      .with({Option("--enable", given.enables, "turn the policy on again").excludes("--disable")});
   add_shared_table_verbs(policy, kPolicyKind);
 
   const Verb path = top.group("path", "Measured paths between the sites of policies.");

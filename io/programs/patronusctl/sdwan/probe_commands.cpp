@@ -42,8 +42,8 @@ void add_probe_commands(const Verb& top) {
     return option.with_default().under("A simulated line, for demonstrations");
   };
   top.add("probe-responder",
-          "A site's end of the probes: answers the nodes, and sends on to other sites what is for them. "
-          "Runs until SIGTERM; SIGUSR1 prints what it has counted.",
+          "Responds to probes at a site, and forwards the probes that are meant for other sites. Runs until "
+          "SIGTERM; SIGUSR1 prints its counters.",
           {respond_to_probes, given},
           {Option("--site", given.site,
                   "the site's id, which site probe-key prints; the responder can't look up a name")
@@ -54,18 +54,20 @@ void add_probe_commands(const Verb& top) {
            Option("--listen", given.listen,
                   "where nodes and other sites' responders reach it, such as 0.0.0.0:7700")
                .required(),
-           simulated({"--delay", given.delay, "until what it sends arrives"}),
-           simulated({"--jitter", given.jitter, "at most so much more"}),
+           simulated({"--delay", given.delay, "the simulated delay of each datagram that it sends"}),
+           simulated({"--jitter", given.jitter, "the largest random addition to the delay"}),
            simulated({"--loss", given.loss_pct, "how many of 100 datagrams get lost"}).range(0, 100),
            simulated({"--outage", given.outage, "for how long the line is down each time"}),
            simulated({"--outage-every", given.outage_every, "how often it goes down"})});
 
   auto& key = top.keep<ProbeKeyGiven>();
   top.group("site", "Sites, and what their responders need.")
-      .add("probe-key", "The key that a site's responder needs. Whoever has it can answer for the site.",
+      .add("probe-key",
+           "The key that a site's responder needs. Anybody who has it can respond to probes as that site.",
            {show_key, key},
            {{"ID", key.site, "the site's name or id"},
-            {"--out", key.file, "write it to this file, for its owner alone, rather than show it"}});
+            {"--out", key.file,
+             "write the key to this file, readable only by its owner, instead of printing it"}});
 }
 
 }  // namespace patronus::ctl

@@ -1,12 +1,10 @@
 #include "io/programs/patronusctl/sdwan/probe_responder.h"
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -19,19 +17,16 @@
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/sdwan/responder_socket.h"
 #include "io/programs/patronusctl/sdwan/simulated_line.h"
 #include "io/programs/uv/loop.h"
-#include "io/programs/uv/name_look_up.h"
-#include "io/programs/uv/udp.h"
 #include "io/protocols/auth/secret.h"
-#include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/sdwan/probes/responder.h"
 
 namespace patronus::ctl {
 namespace {
 
-constexpr uint64_t kTurnMs = 50;  // precision of the timeout for forwarded probes
 constexpr Duration kLineTimeMax = std::chrono::hours(1);
 
 using Counts = std::vector<std::pair<const char*, uint64_t>>;
@@ -44,33 +39,28 @@ Counts counts_of(const sdwan::ResponderCounts& counts) {
 }
 
 // Runs the responder with a socket, a timer and signals.
-class Process final : private sdwan::ResponderWorld {
+class Process final {
  public:
   Process(std::string site, std::string key, const Address& where, const LineFaults& faults, Format format)
-      : format_(format),
-        socket_(loop_.get(), [this](const sdwan::UdpAddress& from,
-                                    std::string_view datagram) { responder_.received(from, datagram); }),
-        responder_(options(std::move(site), std::move(key), where), *this) {
-    for (size_t slot = 0; slot < names_.size(); ++slot) {
-      names_[slot] = std::make_unique<uv::NameLookUp>(
-          loop_.get(), [this, slot](NameAnswer&& answer) { responder_.looked_up(slot, answer); });
+      : format_(format), socket_(loop_.get(), std::move(site), std::move(key), where) {
+    if (faults.any()) {
+      line_.emplace(faults, random_word());
+      socket_.send_through([this](const sdwan::UdpAddress& to, std::string_view datagram) {
+        line_->put(monotonic_now(), to, datagram);
+        await_arrival();
+      });
     }
-    if (faults.any()) line_.emplace(faults, random_word());
-    uv_timer_init(loop_.get(), turn_.get());
     uv_timer_init(loop_.get(), arrival_.get());
     arrival_.on([this] { deliver(); });
     for (uv::Handle<uv_signal_t>* handle : {&usr1_, &terminate_, &interrupt_})
       uv_signal_init(loop_.get(), handle->get());
   }
 
-  int run(const std::string& site, const Address& where) {
-    if (const std::optional<std::string> failed = socket_.open(where)) {
+  int run(const std::string& site) {
+    if (const std::optional<std::string> failed = socket_.open("")) {
       print_error("--listen " + *failed);
       return kError;
     }
-    turn_.on([this] { responder_.wake(); });
-    uv_timer_start(
-        turn_.get(), [](uv_timer_t* handle) { uv::Handle<uv_timer_t>::call(handle); }, kTurnMs, kTurnMs);
     const auto on_signal = [](uv::Handle<uv_signal_t>& handle, int number, std::function<void()> act) {
       handle.on(std::move(act));
       uv_signal_start(
@@ -83,37 +73,20 @@ class Process final : private sdwan::ResponderWorld {
     loop_.run();
     tell();
     // The loop would wait for the system's resolver, which can't be cancelled.
-    for (const auto& name : names_) {
-      if (name->is_asking()) std::_Exit(kOk);
-    }
+    if (socket_.is_looking_up()) std::_Exit(kOk);
     return kOk;
   }
 
  private:
-  static sdwan::ResponderOptions options(std::string site, std::string key, const Address& where) {
-    const bool is_v6 = where.host.find(':') != std::string::npos;
-    return {std::move(site), std::move(key), !is_v6 || where.host == "::", is_v6};
-  }
-
-  // Implementation of ResponderWorld.
-  Instant now() override { return Instant{static_cast<int64_t>(uv_hrtime())}; }
-  sdwan::Sent send(const sdwan::UdpAddress& to, std::string_view datagram) override {
-    if (!line_) return socket_.send(to, datagram);
-    line_->put(now(), to, datagram);
-    await_arrival();
-    return sdwan::Sent::kLeft;
-  }
-  void look_up(size_t slot, const Address& name) override { names_[slot]->ask(name); }
-
   void deliver() {
-    while (const std::optional<SimulatedLine::Datagram> one = line_->take(now()))
-      (void)socket_.send(one->to, one->bytes);
+    while (const std::optional<SimulatedLine::Datagram> one = line_->take(monotonic_now()))
+      (void)socket_.send_directly(one->to, one->bytes);
     await_arrival();
   }
 
   void await_arrival() {
     if (line_->next() == Instant::never()) return;
-    const int64_t wait_ms = std::max<int64_t>(in_ms(line_->next() - now()) + 1, 1);
+    const int64_t wait_ms = std::max<int64_t>(in_ms(line_->next() - monotonic_now()) + 1, 1);
     uv_update_time(loop_.get());  // timers count from the loop's time, which may be old
     uv_timer_start(
         arrival_.get(), [](uv_timer_t* handle) { uv::Handle<uv_timer_t>::call(handle); },
@@ -136,10 +109,10 @@ class Process final : private sdwan::ResponderWorld {
     if (format_ == Format::kJson) {
       json::Writer out(text);
       out.begin_object();
-      for (const auto& [name, count] : counts_of(responder_.counts())) out.field(name, count);
+      for (const auto& [name, count] : counts_of(socket_.responder().counts())) out.field(name, count);
       out.finish();
     } else {
-      for (const auto& [name, count] : counts_of(responder_.counts()))
+      for (const auto& [name, count] : counts_of(socket_.responder().counts()))
         text += (text.empty() ? "" : "  ") + std::string(name) + " " + std::to_string(count);
     }
     say(text);
@@ -153,15 +126,12 @@ class Process final : private sdwan::ResponderWorld {
 
   Format format_;
   uv::Loop loop_;
-  uv::UdpSocket socket_;
-  std::array<std::unique_ptr<uv::NameLookUp>, limits::kProbeLookUpsMax> names_;
-  uv::Handle<uv_timer_t> turn_;
+  ResponderSocket socket_;
   std::optional<SimulatedLine> line_;  // nullopt: everything is sent at once
   uv::Handle<uv_timer_t> arrival_;     // of the next datagram on the simulated line
   uv::Handle<uv_signal_t> usr1_;
   uv::Handle<uv_signal_t> terminate_;
   uv::Handle<uv_signal_t> interrupt_;
-  sdwan::Responder responder_;
 };
 
 // Prints an error and returns nullopt if an option is wrong.
@@ -204,7 +174,7 @@ int run_probe_responder(const ProbeResponder& given, Format format) {
     throw Stop{kError, "--key-file " + given.key_file + " holds no key of site " + given.site +
                            "; patronusctl site probe-key " + given.site + " gives it"};
   Process process(given.site, std::move(*key), *where, *faults, format);
-  return process.run(given.site, *where);
+  return process.run(given.site);
 }
 
 }  // namespace patronus::ctl

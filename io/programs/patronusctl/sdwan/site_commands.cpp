@@ -2,7 +2,8 @@
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
-#include <cstdint>
+#include <cstddef>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -10,47 +11,95 @@
 
 #include "io/base/text.h"
 #include "io/base/time_text.h"
-#include "io/base/values/duration.h"
+#include "io/contract/sdwan/site_texts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/sdwan/agent_commands.h"
+#include "io/programs/patronusctl/sdwan/site_options.h"
 #include "io/programs/patronusctl/sdwan/tables.h"
 #include "io/protocols/sheets/cells.h"
 
 namespace patronus::ctl {
 namespace {
 
-struct SiteGiven {
-  std::string site;
-  std::optional<std::string> name;
-  std::string tag;  // of a list
-  std::vector<std::string> endpoints;
-  std::vector<std::string> removed_endpoints;
-  std::optional<std::string> tags;
-  std::optional<std::string> latitude;
-  std::optional<std::string> longitude;
-  std::optional<std::string> maintenance;
-  std::string maintenance_from;
-  std::string reason;
+struct SitesChosen {
+  std::string tag;
+  std::string find;
+  std::string status;
+  std::string address;
 };
 
-std::string line_addresses(const auto& lines) {
-  std::string text;
-  for (const auto& line : lines) text += (text.empty() ? "" : ", ") + line.address;
-  return shown(text);
+struct SiteListGiven {
+  SitesChosen chosen;
+  std::optional<std::string> name;
+  std::string sort = "name";
+};
+
+struct SiteGiven {
+  std::string site;
+  SiteOptions fields;
+  // Of `site set`.
+  std::vector<std::string> sites;
+  SitesChosen chosen;
+  bool all = false;
+  bool dry_run = false;
+};
+
+// Such as "a, b, c and 997 more".
+std::string some_of(std::vector<std::string> names) {
+  constexpr size_t kNamesShown = 20;
+  const size_t more = names.size() - std::min(names.size(), kNamesShown);
+  names.resize(names.size() - more);
+  return shown(names) + (more > 0 ? " and " + shown(more) + " more" : "");
 }
 
-int list_sites(Cluster& cluster, const SiteGiven& given) {
-  std::vector<TableItem> sites;
-  Table rows;
-  for (TableItem& item :
-       items_by_name(cluster, to(contract::kListSites).query("name", given.name.value_or("")))) {
-    const auto site = contract::from_json<contract::SiteView>(item.json);
-    if (given.name == "" || (!given.tag.empty() && std::ranges::count(site.tags, given.tag) == 0)) continue;
-    rows.push_back({site.id, site.name, site.status, line_addresses(site.endpoints), shown(site.last_seen),
-                    shown(site.tags)});
-    sites.push_back(std::move(item));
+// By name. The tag is compared here, since nodes of earlier releases don't know that parameter.
+std::vector<TableItem> chosen_sites(Cluster& cluster, const SitesChosen& chosen,
+                                    const std::string& name = {}) {
+  auto list = to(contract::kListSites).query("name", name).query("find", chosen.find);
+  std::vector<TableItem> items = items_by_name(
+      cluster, list.query("status", ascii_lower(chosen.status)).query("address", chosen.address));
+  const std::string tag = sheets::cleaned(chosen.tag);
+  std::erase_if(items, [&](const TableItem& item) {
+    if (chosen.tag.empty()) return false;
+    const std::vector<std::string> tags = contract::from_json<contract::SiteView>(item.json).tags;
+    return std::ranges::count(tags, chosen.tag) + std::ranges::count(tags, tag) == 0;
+  });
+  return items;
+}
+
+int list_sites(Cluster& cluster, const SiteListGiven& given) {
+  std::vector<std::pair<contract::SiteView, TableItem>> found;
+  for (TableItem& item : chosen_sites(cluster, given.chosen, given.name.value_or(""))) {
+    auto site = contract::from_json<contract::SiteView>(item.json);
+    if (given.name != "") found.emplace_back(std::move(site), std::move(item));
   }
-  return print_items(cluster, sites, {"SITE", "NAME", "STATUS", "ENDPOINTS", "LAST SEEN", "TAGS"}, rows);
+  // What needs attention comes first; the names of the three statuses happen to sort that way backwards.
+  if (given.sort == "status")
+    std::ranges::stable_sort(found, std::greater{}, [](const auto& one) { return one.first.status; });
+  if (given.sort == "last-seen")
+    std::ranges::stable_sort(found, {}, [](const auto& one) { return one.first.last_seen.unix_ms; });
+  std::vector<TableItem> items;
+  Table rows;
+  for (auto& [site, item] : found) {
+    rows.push_back({site.id, site.name, site.status + (site.in_maintenance ? " (maintenance)" : ""),
+                    line_addresses(site.endpoints), shown(site.last_seen), shown(site.tags)});
+    items.push_back(std::move(item));
+  }
+  return print_items(cluster, items, {"SITE", "NAME", "STATUS", "ENDPOINTS", "LAST SEEN", "TAGS"}, rows);
+}
+
+void add_maintenance_rows(const contract::SiteView& site, Rows& facts) {
+  const auto text_of = [](const contract::MaintenanceView& window) {
+    return std::string(
+        trimmed(rfc3339(window.from.unix_ms) + " to " + shown(window.until) + " " + window.reason));
+  };
+  if (site.in_maintenance) facts.emplace_back("in_maintenance", "yes");
+  if (site.maintenance) facts.emplace_back("maintenance", text_of(*site.maintenance));
+  if (site.recurring_maintenance)
+    facts.emplace_back("recurring_maintenance", typed::recurrence_text(*site.recurring_maintenance));
+  if (site.next_maintenance) facts.emplace_back("next_maintenance", text_of(*site.next_maintenance));
+  if (!site.maintenance_problem.empty()) print_warning(site.maintenance_problem);
 }
 
 int show_site(Cluster& cluster, const SiteGiven& given) {
@@ -69,120 +118,103 @@ int show_site(Cluster& cluster, const SiteGiven& given) {
              {"mod_revision", shown(site.mod_revision)},
              {"latitude", decimal_of(site.latitude)},
              {"longitude", decimal_of(site.longitude)},
-             {"tags", shown(site.tags)}};
-  if (const auto& window = site.maintenance)
-    facts.emplace_back("maintenance", trimmed(rfc3339(window->from.unix_ms) + " to " + shown(window->until) +
-                                              " " + window->reason));
+             {"tags", shown(site.tags)},
+             {"networks", shown(site.networks)}};
+  add_maintenance_rows(site, facts);
+  if (std::string agent = agent_line(cluster, site.id); !agent.empty())
+    facts.emplace_back("agent", std::move(agent));
   print_rows(facts);
   Table rows;
   for (const contract::LineView& one : site.endpoints) {
     const char* reachable = one.reachable.value_or(false) ? "true" : "false";
     rows.push_back({one.address, one.interface_type, one.cost_unknown ? "-" : decimal_of(one.cost_per_gb),
-                    one.reachable.has_value() ? reachable : "-"});
+                    one.reachable.has_value() ? reachable : "-", shown(one.gateway), shown(one.interface)});
   }
   if (rows.empty()) return kOk;
   print_line("");
-  print_table({"ENDPOINT", "INTERFACE", "COST PER GB", "REACHABLE"}, rows);
+  print_table({"ENDPOINT", "TYPE", "COST PER GB", "REACHABLE", "GATEWAY", "INTERFACE"}, rows);
   return kOk;
 }
 
-void change_endpoints(const SiteGiven& given, std::vector<contract::WantedLine>& endpoints) {
-  const auto find = [&](const std::string& address) {
-    return std::ranges::find(endpoints, address, &contract::WantedLine::address);
-  };
-  for (const std::string& address : given.removed_endpoints) {
-    if (find(address) == endpoints.end())
-      throw Stop{kUsage, "the site has no endpoint " + address + "; it has " + line_addresses(endpoints)};
-    endpoints.erase(find(address));
-  }
-  for (const std::string& text : given.endpoints) {
-    const size_t first = text.find(',');
-    if (first == std::string::npos)
-      throw Stop{kUsage,
-                 "--endpoint '" + text + "' lacks the kind of line; write for example " + text + ",fiber"};
-    const size_t second = std::min(text.find(',', first + 1), text.size());
-    const std::string address(trimmed(text.substr(0, first)));
-    if (find(address) == endpoints.end()) endpoints.push_back({address});
-    contract::WantedLine& endpoint = *find(address);
-    endpoint.interface_type = sheets::cleaned(text.substr(first + 1, second - first - 1));
-    if (second == text.size()) continue;
-    const std::string cost = text.substr(second + 1);
-    endpoint.cost_per_gb.emplace();
-    if (trimmed(cost) != "unknown")
-      *endpoint.cost_per_gb = number_argument("the cost of --endpoint", cost, "", true, "unknown");
-  }
-}
-
-void change_place(const SiteGiven& given, contract::WantedSite& site) {
-  if (given.tags) {
-    site.tags.emplace();
-    for (size_t at = 0; at < given.tags->size();) {
-      const size_t end = std::min(given.tags->find(',', at), given.tags->size());
-      const std::string tag = sheets::cleaned(given.tags->substr(at, end - at));
-      if (!tag.empty()) site.tags->push_back(tag);
-      at = end + 1;
-    }
-  }
-  if (given.latitude) site.latitude.emplace(number_argument("--latitude", *given.latitude, "\u00B0", false));
-  if (given.longitude)
-    site.longitude.emplace(number_argument("--longitude", *given.longitude, "\u00B0", false));
-}
-
-void change_maintenance(const SiteGiven& given, contract::WantedSite& site) {
-  if (!given.maintenance) return;
-  auto& window = site.maintenance.emplace();
-  if (*given.maintenance == "off") return;
-  const std::optional<int64_t> from =
-      given.maintenance_from.empty() ? wall_now_ms() : parse_time(given.maintenance_from);
-  // A number alone could mean hours as well as seconds.
-  const bool has_unit = given.maintenance->find_first_not_of("0123456789. ") != std::string::npos;
-  const std::optional<Duration> length = has_unit ? parse_duration(*given.maintenance) : std::nullopt;
-  const std::optional<int64_t> until =
-      length ? std::optional(from.value_or(0) + in_ms(*length)) : parse_time(*given.maintenance);
-  if (!from || !until)
-    throw Stop{kUsage,
-               std::string(from ? "--maintenance takes off, a duration such as 2h, or" : "--from takes") +
-                   " a time with its zone, such as 2030-01-31T22:00:00+01:00"};
-  window = contract::WantedMaintenance{.until = {*until}, .reason = given.reason};
-  if (!given.maintenance_from.empty()) window->from = contract::Time{*from};
-}
-
-bool may_take_paths(Cluster& cluster, const std::string& site) {
+bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
   std::vector<std::string> names;
   for (const auto& one :
        items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
-    if (one.fields.source_site == site || one.fields.destination_site == site)
+    if (one.fields.source_site == site.id || one.fields.destination_site == site.id ||
+        std::ranges::count(site.tags, one.fields.source_tag) > 0)
       names.push_back(one.fields.name);
   }
-  return names.empty() || may_go_on(cluster, "take paths from these policies: " + shown(names));
+  return names.empty() || may_go_on(cluster, "take paths from these policies: " + some_of(names));
 }
 
-contract::WantedSite changed_site(const contract::SiteView& before, const SiteGiven& given) {
-  contract::WantedSite site{given.name ? sheets::cleaned(*given.name) : before.name};
-  for (const contract::LineView& line : before.endpoints) {
-    site.endpoints.push_back({line.address, line.interface_type, line.cost_per_gb});
-    if (line.cost_unknown) site.endpoints.back().cost_per_gb.emplace();
+// Asks if sites would lose a tag that is the source of a policy.
+bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) {
+  if (removed.empty()) return true;
+  std::vector<std::string> names;
+  for (const auto& one :
+       items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
+    if (std::ranges::count(removed, one.fields.source_tag) > 0) names.push_back(one.fields.name);
   }
-  change_endpoints(given, site.endpoints);
-  change_place(given, site);
-  change_maintenance(given, site);
-  return site;
+  return names.empty() || may_go_on(cluster, "take sites out of these policies: " + some_of(names));
 }
 
 int add_site(Cluster& cluster, const SiteGiven& given) {
-  const contract::WantedSite site = changed_site({.name = sheets::cleaned(given.site)}, given);
+  const contract::WantedSite site = changed_site({.name = sheets::cleaned(given.site)}, given.fields);
   return put_entity(cluster, kSiteKind, to(contract::kCreateSite).with(site));
 }
 
-int set_site(Cluster& cluster, const SiteGiven& given) {
-  if (!given.name && !given.tags && !given.latitude && !given.maintenance && given.endpoints.empty() &&
-      given.removed_endpoints.empty())
-    throw Stop{kUsage, "say what to change; patronusctl site set --help lists the options"};
-  const auto before =
-      contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, given.site).json);
-  const contract::WantedSite site = changed_site(before, given);
-  if (!given.removed_endpoints.empty() && !may_take_paths(cluster, before.id)) return kUsage;
+int set_one_site(Cluster& cluster, const std::string& name, const SiteGiven& given) {
+  const auto before = contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, name).json);
+  const contract::WantedSite site = changed_site(before, given.fields);
+  if (given.dry_run) return print_plan(cluster, "change site " + before.name);
+  if (!given.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
+  std::vector<std::string> lost = before.tags;
+  std::erase_if(
+      lost, [&](const std::string& tag) { return !site.tags || std::ranges::count(*site.tags, tag) > 0; });
+  if (!may_remove_tags(cluster, lost)) return kUsage;
   return put_entity(cluster, kSiteKind, to(contract::kPutSite, before.id).with(site), before.mod_revision);
+}
+
+int set_many_sites(Cluster& cluster, const SiteGiven& given) {
+  if (given.fields.concerns_one_site()) {
+    throw Stop{
+        kUsage,
+        "of several sites, only --add-tags, --remove-tags and the maintenance can be set at once; name one "
+        "site, or import a file"};
+  }
+  contract::SitesChange change = change_of_many(given.fields);
+  std::vector<std::string> names = change.sites = given.sites;
+  if (given.sites.empty()) {
+    for (const TableItem& site : chosen_sites(cluster, given.chosen)) {
+      change.sites.push_back(site.id);
+      names.push_back(site.name);
+    }
+  }
+  if (names.empty())
+    throw Stop{kError, "no site was found; patronusctl site list shows their names and tags"};
+  if (given.dry_run) return print_plan(cluster, "change " + some_of(names));
+  if (!may_remove_tags(cluster, change.remove_tags)) return kUsage;
+  const auto done = call(cluster, to(contract::kChangeSites).with(change).once());
+  return tell(cluster, done,
+              "sites: " + shown(done->changed) + " changed, " + shown(done->unchanged) + " unchanged");
+}
+
+int set_sites(Cluster& cluster, const SiteGiven& typed_in) {
+  SiteGiven given = typed_in;
+  const bool has_choice =
+      given.all || !given.chosen.tag.empty() || !sheets::cleaned(given.chosen.find).empty();
+  // These options take all arguments that follow them, also the site in "site set --endpoint LINE Bern".
+  for (std::vector<std::string>* list : {&given.fields.endpoints, &given.fields.removed_endpoints}) {
+    if (has_choice || !given.sites.empty() || list->size() < 2) continue;
+    given.sites.push_back(list->back());
+    list->pop_back();
+  }
+  if (has_choice == !given.sites.empty())
+    throw Stop{kUsage, "either name the sites, or choose them with --tag, --find or --all"};
+  if (given.fields.is_empty())
+    throw Stop{kUsage, "say what to change; patronusctl site set --help lists the options"};
+  return given.sites.size() == 1 ? set_one_site(cluster, given.sites.front(), given)
+                                 : set_many_sites(cluster, given);
 }
 
 int list_alarms(Cluster& cluster) {
@@ -200,32 +232,43 @@ int list_alarms(Cluster& cluster) {
 
 void add_site_commands(const Verb& top) {
   auto& given = top.keep<SiteGiven>();
-  const Option id("ID", given.site, "its name or id");
-  const Options fields{
-      Option("--endpoint", given.endpoints,
-             "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
-             "unknown. May be repeated. One with the same address is changed"),
-      {"--tags", given.tags, "with commas, such as europe,hub; '' removes them"},
-      Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
-      Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
-      {"--maintenance", given.maintenance,
-       "silences its alarms for a duration such as 2h, or until a time; or off"},
-      Option("--from", given.maintenance_from, "when the maintenance begins [now]").needs("--maintenance"),
-      Option("--reason", given.reason, "of the maintenance").needs("--maintenance")};
+  auto& list = top.keep<SiteListGiven>();
   const Verb site = top.group("site");
-  site.add("list", "All sites, by name.", {list_sites, given},
-           {{"--name", given.name, "only the site with this name"},
-            {"--tag", given.tag, "only sites with this tag"}});
-  site.add("show", "One site with its endpoints.", {show_site, given}, {id});
-  site.add("add", "Creates a site.", {add_site, given}, {{"NAME", given.site}}).with(fields);
-  site.add("set", "Changes a site. What isn't given stays as it is.", {set_site, given},
-           {id, {"--name", given.name, "a new name"}})
-      .with(fields)
-      .with({Option("--remove-endpoint", given.removed_endpoints, "by its address; may be repeated")});
+  site.add("list", "Lists all sites, or those that match the options.", {list_sites, list},
+           {{"--find", list.chosen.find, "only sites with this text in their name, in any case"},
+            {"--name", list.name, "only the site with this name"},
+            {"--tag", list.chosen.tag, "only sites with this tag"},
+            Option("--status", list.chosen.status, "only sites with this status")
+                .one_of(contract::kSiteStatusFilter.choices)
+                .in_any_case(),
+            {"--address", list.chosen.address,
+             "only sites with a line or a network at this address or in this network"},
+            Option("--sort", list.sort, "by status or last-seen, those that need attention come first")
+                .one_of("name status last-seen")
+                .with_default()});
+  site.add("show", "One site with its endpoints.", {show_site, given},
+           {{"ID", given.site, "its name or id"}});
+  add_site_options(site.add("add", "Creates a site.", {add_site, given}, {{"NAME", given.site}}),
+                   given.fields);
+  const Verb set = site.add(
+      "set", "Changes a site, or the tags and the maintenance of many. What isn't given stays as it is.",
+      {set_sites, given},
+      {Option("ID", given.sites, "its name or id; or several").required(false),
+       {"--tag", given.chosen.tag, "instead of ID: all sites with this tag"},
+       {"--find", given.chosen.find, "instead of ID: all sites with this text in their name"},
+       Option("--all", given.all, "instead of ID: all sites").excludes("--tag --find"),
+       {"--dry-run", given.dry_run, "says which sites would be changed"},
+       {"--name", given.fields.name, "a new name"},
+       {"--add-tags", given.fields.added_tags, "tags to add, separated by commas; the other tags stay"},
+       {"--remove-tags", given.fields.removed_tags, "tags to remove, separated by commas"},
+       {"--remove-endpoint", given.fields.removed_endpoints,
+        "the address of an endpoint to remove; may be repeated"}});
+  add_site_options(set, given.fields);
   add_shared_table_verbs(site, kSiteKind);
 
   top.group("alarm", "What is wrong with sites, lines and policies.")
-      .add_diagnostic("list", "The most serious first, one for each cause.", list_alarms);
+      .add_diagnostic("list", "Lists the alarms, the most serious first. Each cause has one alarm.",
+                      list_alarms);
 }
 
 }  // namespace patronus::ctl

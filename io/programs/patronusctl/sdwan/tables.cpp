@@ -24,21 +24,28 @@ struct TableFileGiven {
   std::string file;
   std::string format;
   bool dry_run = false;
+  std::string sheet;
+  std::string default_port;
+  bool adds_lines = false;
 };
 
 std::string titled(const TableKind& kind, const std::string& name) {
   return kind.noun + " " + shell_quoted(name);
 }
 
-int remove_entity(Cluster& cluster, const TableFileGiven& given) {
-  const TableItem entity = find_entity(cluster, given.kind, given.entity);
+void stop_if_in_use(Cluster& cluster, const std::string& site) {
   for (const TableItem& item :
        items_by_name(cluster, to(contract::kListPolicies).query("consistency", "linearizable"))) {
     const auto policy = contract::from_json<contract::PolicyView>(item.json).fields;
-    if (policy.source_site != entity.id && policy.destination_site != entity.id) continue;
+    if (policy.source_site != site && policy.destination_site != site) continue;
     throw Stop{kConflict,
                titled(kPolicyKind, policy.name) + " uses this site; change or remove such policies first"};
   }
+}
+
+int remove_entity(Cluster& cluster, const TableFileGiven& given) {
+  const TableItem entity = find_entity(cluster, given.kind, given.entity);
+  if (given.kind.noun == "site") stop_if_in_use(cluster, entity.id);
   const std::string title = titled(given.kind, entity.name);
   if (given.dry_run) return print_plan(cluster, "remove " + title);
   if (!may_go_on(cluster, "remove " + title)) return kError;
@@ -76,6 +83,9 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
 
 int import_table(Cluster& cluster, const TableFileGiven& given) {
   auto request = to(given.kind.import_file).query("dry_run", given.dry_run ? "1" : "");
+  request.query("sheet", given.sheet)
+      .query("default_port", given.default_port)
+      .query("add", given.adds_lines ? "1" : "");
   request.body = content_of(read_input(given.file, limits::kHttpFileBytesMax));
   request.content_type = "application/octet-stream";
   if (!given.dry_run && !cluster.yes()) {
@@ -117,20 +127,25 @@ std::vector<TableItem> items_by_name(Cluster& cluster, Question list) {
   std::vector<TableItem> items;
   for (contract::Json& item : items_of(cluster, request.query("limit", "1000")))
     items.emplace_back(std::move(item.text));
-  std::ranges::stable_sort(items, {}, [](const TableItem& item) { return ascii_lower(item.name); });
+  std::ranges::stable_sort(items, {}, &TableItem::order);
   return items;
 }
 
 TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string& text) {
   // Other texts would lead to other routes.
-  if (!text.empty() && is_alphanumeric(text, "-_") && text != "import" && text != "export") {
+  if (!text.empty() && is_alphanumeric(text, "-_") && text != "import" && text != "export" &&
+      text != "change") {
     const HttpReply reply = cluster.ask(to(kind.get, text));
     if (reply.status != 404) return TableItem(json_of(successful(reply)).serialize());
   }
   // The name as it was typed, then without stray spaces and in another form of Unicode.
   for (const std::string& name : {text, sheets::cleaned(text)}) {
     auto list = to(kind.list).query("consistency", "linearizable");
-    for (TableItem& item : items_by_name(cluster, list.query("name", kind.noun == "site" ? name : ""))) {
+    auto named = list;
+    named.query("name", name);
+    // Nodes of earlier releases find only sites by their names.
+    const bool is_refused = kind.noun != "site" && cluster.ask(named).status == 400;
+    for (TableItem& item : items_by_name(cluster, is_refused ? list : named)) {
       if (item.name == name) return std::move(item);
     }
   }
@@ -177,9 +192,7 @@ std::string decimal_of(std::optional<double> value) {
 std::optional<double> number_argument(const std::string& option, const std::string& text,
                                       std::string_view unit, bool has_thousands, std::string_view none) {
   if (text == none) return std::nullopt;
-  const sheets::Sheet sheet{',', {true}, {{1, {text}}}, {}};
-  const std::variant<double, std::string> read =
-      sheets::NumberColumn(sheet, 0, unit, has_thousands).read(text);
+  const std::variant<double, std::string> read = sheets::NumberColumn(unit, has_thousands).read(text);
   if (const double* number = std::get_if<double>(&read)) return *number;
   throw Stop{kUsage, option + ": " + std::get<std::string>(read)};
 }
@@ -199,13 +212,21 @@ void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
   group.add(
       "remove", "Removes a " + kind.noun + ".", {remove_entity, given},
       {{"ID", given.entity, "its name or id"}, {"--dry-run", given.dry_run, "says what would be removed"}});
-  group.add("import",
-            "Creates and changes " + kind.plural +
-                " from a file, by their names: all or none. Others stay. `" + kind.noun +
-                " export -` shows the columns.",
-            {import_table, given},
-            {{"FILE", given.file, "CSV or JSON; - for standard input"},
-             {"--dry-run", given.dry_run, "says what would change"}});
+  const Verb importing =
+      group.add("import",
+                "Creates and changes " + kind.plural +
+                    " from a file, matched by name. If one row is wrong, nothing changes. Those that aren't "
+                    "in the file stay. `" +
+                    kind.noun + " export -` shows the columns.",
+                {import_table, given},
+                {{"FILE", given.file, "CSV, JSON or .xlsx; - for standard input"},
+                 {"--dry-run", given.dry_run, "says what would change"},
+                 {"--sheet", given.sheet, "the sheet of an .xlsx file [the sheet whose header fits best]"}});
+  if (kind.noun == "site") {
+    importing.with({{"--add", given.adds_lines,
+                     "sites keep the lines that the file doesn't name, and empty cells remove nothing"},
+                    {"--default-port", given.default_port, "the port for addresses that have none"}});
+  }
   group.add("export", "Writes all " + kind.plural + " to a file.", {export_table, given},
             {{"FILE", given.file, "ending in .csv or .json; - for standard output"},
              Option("--format", given.format, "csv or json, whatever the ending").one_of("csv json")});

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/base/natural_order.h"
 #include "io/contract/sdwan/alarms.h"
 #include "io/contract/sdwan/files.h"
 #include "io/contract/sdwan/policies.h"
@@ -45,8 +46,11 @@ inline const TableKind kPolicyKind{"policy",
 // A site, policy or path, with all fields that the node has sent.
 struct TableItem : contract::NamedEntity {
   explicit TableItem(std::string text)
-      : NamedEntity(contract::from_json<NamedEntity>(text)), json(std::move(text)) {}
+      : NamedEntity(contract::from_json<NamedEntity>(text)),
+        json(std::move(text)),
+        order(natural_key(name)) {}
   std::string json;
+  std::string order;
 };
 
 // By its id, or else by its name.

@@ -256,14 +256,15 @@ void add_cluster_config_commands(const Verb& top) {
   config.add("get", "The cluster's settings. With a NAME only its value, for scripts.", {get_settings, given},
              {name.required(false)});
   config.add("set",
-             "Changes settings on all nodes while they run. A value that is set on a node wins "
-             "there. A higher quota is refused unless every node has enough memory.",
+             "Changes settings on all nodes while they run. A node's own setting overrides the cluster's "
+             "value on that node. A higher quota is refused unless every node has enough memory.",
              {set_settings, given},
              {name,
-              {"VALUE", given.value, "as for the variable of a node; for quota_bytes, 16MiB to 8GiB"},
+              {"VALUE", given.value,
+               "in the same form as for the node's PATRONUS_ variable; for quota_bytes, 16MiB to 8GiB"},
               Option("MORE", given.more, "further pairs of NAME and VALUE; all are changed together, or none")
                   .required(false)});
-  config.add("unset", "Gives settings of the cluster their defaults.", {unset_settings, given},
+  config.add("unset", "Resets settings of the cluster to their defaults.", {unset_settings, given},
              {name, Option("MORE", given.more, "further names").required(false)});
   config.add("history", "The latest changes of the cluster's settings.", show_settings_history);
   config.add(
@@ -271,7 +272,7 @@ void add_cluster_config_commands(const Verb& top) {
       {roll_back_settings, given},
       {Option("VERSION", given.version, "from config history; 0: nothing is set [the one before the last]")
            .required(false),
-       {"--dry-run", given.dry_run, "says what would be done, and does nothing"}});
+       {"--dry-run", given.dry_run, "show what would be done, and change nothing"}});
   add_secret_commands(top);
 }
 

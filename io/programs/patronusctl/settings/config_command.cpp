@@ -52,14 +52,15 @@ int validate_settings(const Connection& connection, const std::string& file) {
 void add_config_commands(const Verb& top) {
   auto& file = top.keep<std::string>();
   const Verb config = top.group("config", "The settings of the cluster, and of a node.");
-  config.add("validate",
-             "Checks a node's settings as patronusd does when it starts, with the certificates and secrets "
-             "that they name. Prints them as they are understood, and starts nothing. Run it as the node's "
-             "user, who must be able to read those files. Exit code 1 if a node would not start.",
-             {validate_settings, file},
-             {Option("FILE", file,
-                     "of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]")
-                  .required(false)});
+  config.add(
+      "validate",
+      "Checks a node's settings as patronusd does when it starts, with the certificates and secrets "
+      "that they name. Prints them as they are understood, and starts nothing. Run it as the node's "
+      "user, who must be able to read those files. Exit code 1 if a node would not start.",
+      {validate_settings, file},
+      {Option("FILE", file,
+              "a file of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]")
+           .required(false)});
 }
 
 }  // namespace patronus::ctl

@@ -157,14 +157,14 @@ void add_secret_commands(const Verb& top) {
   secret.add("status", "Which secrets the nodes have, and the next step.", show_secrets);
   secret.add(
       "switch",
-      "Makes everything new with the new secret. The old one is still accepted, so nobody is logged out.",
+      "Switches the cluster to the new secret. The old secret is still accepted, so nobody is logged out.",
       {switch_to_new_secret, given},
       {Option("FINGERPRINT", given.fingerprint, "from secret status [the only new one]").required(false)});
   secret.add("retire",
              "Stops accepting the previous secret. Users who have not been active since the "
              "switch must log in again; tokens and probe keys keep working.",
              {retire_previous_secret, given},
-             {{"--dry-run", given.dry_run, "says what would be done, and does nothing"}});
+             {{"--dry-run", given.dry_run, "show what would be done, and change nothing"}});
 }
 
 }  // namespace patronus::ctl

@@ -41,10 +41,9 @@ namespace patronus::ctl {
 namespace {
 
 constexpr const char* kAboutSetup =
-    "Makes this machine a node: the first of a new cluster, or with --join one more of a cluster.\n"
+    "Makes this machine the first node of a new cluster, or with --join a node of an existing cluster.\n"
     "Writes certificates and configuration. --start also starts the node, and --balancer a load balancer "
-    "beside "
-    "it.\n\n"
+    "beside it.\n\n"
     "  patronusctl setup                   on the first machine\n"
     "  patronusctl node invite             there, once the node runs: prints a token\n"
     "  patronusctl setup --join TOKEN      on the next machine";
@@ -276,8 +275,10 @@ void start_services(const SetupGiven& given, const Connection& connection, Rows&
   } catch (const Stop& stop) {
     report(written, connection.format);
     flush_output();
-    throw Stop{stop.code, stop.message + "\nThe node's files are written. When that is mended, go on with: " +
-                              completing_command(given)};
+    throw Stop{stop.code,
+               stop.message +
+                   "\nThe node's files are written. When you have solved this problem, continue with: " +
+                   completing_command(given)};
   }
 }
 
@@ -347,30 +348,32 @@ void add_setup_commands(const Verb& top) {
               "set --name adds one for all load balancers")
            .repeated(),
        {"--proxy", given.spot.proxies,
-        "addresses of load balancers in front, with commas between them: nodes believe what these say of "
-        "a client's address; machines that join take them over"},
-       Option("--port", given.spot.api_port, "of HTTPS").with_default(),
-       Option("--peer-port", given.spot.peer_port, "for the other nodes").with_default(),
-       Option("--config-dir", given.place.configuration, "for settings and certificates").with_default(),
-       Option("--data", given.place.data, "for the node's data").with_default(),
+        "the addresses of your load balancers, separated by commas. Nodes trust the client addresses that "
+        "these report. Machines that join inherit the list"},
+       Option("--port", given.spot.api_port, "the port for HTTPS").with_default(),
+       Option("--peer-port", given.spot.peer_port, "the port at which the other nodes connect")
+           .with_default(),
+       Option("--config-dir", given.place.configuration, "the directory for settings and certificates")
+           .with_default(),
+       Option("--data", given.place.data, "the directory for the node's data").with_default(),
        Option("--then-run", given.program,
-              "become this program once the machine is set up, at once if it was before: patronusd, in a "
-              "container")
+              "run this program after the setup, or at once if the machine is set up already; for patronusd "
+              "in a container")
            .excludes("--start --balancer"),
-       Option("--authority", given.authority,
-              "of a new cluster: where its authority is, or is made if it is not there")
+       Option(
+           "--authority", given.authority,
+           "for a new cluster: the directory of its certificate authority, which is created if it is missing")
            .with_default()});
 
   auto& renewed = top.keep<RenewOptions>();
   renewed.config_file = NodePlace().config_file();
-  top.group("node").add("renew",
-                        "Gets this machine's node another certificate from its "
-                        "cluster, if the present one ends within 120 days. A "
-                        "timer of the package does it. With --endpoint it asks "
-                        "another node, if this one's certificate has expired.",
-                        {renew_node, renewed},
-                        {Option("--config", renewed.config_file, "the node's settings").with_default(),
-                         {"--now", renewed.always, "however long the present one lasts"}});
+  top.group("node").add(
+      "renew",
+      "Renews the certificate of this machine's node, if it expires within 120 days. The package's systemd "
+      "timer runs this. If the certificate has expired already, name another node with --endpoint.",
+      {renew_node, renewed},
+      {Option("--config", renewed.config_file, "the node's configuration file").with_default(),
+       {"--now", renewed.always, "renew the certificate now, even if it doesn't expire soon"}});
 }
 
 }  // namespace patronus::ctl

@@ -4,23 +4,36 @@
 #include <array>
 #include <map>
 #include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
 #include "core/state/tables/path_selection.h"
+#include "io/contract/sdwan/maintenance_windows.h"
+#include "io/services/sdwan/probes/reasons.h"
 
 namespace patronus::sdwan {
 namespace {
 
 std::string quoted_name(const auto& entity) { return "\"" + entity.fields.name + "\""; }
 
-std::string policies_text(const std::vector<const Policy*>& policies) {
-  if (policies.size() == 1) return "policy " + quoted_name(*policies.front()) + " has";
-  return std::to_string(policies.size()) + " policies have";
+std::string policies_text(const Alarm& alarm) {
+  const std::string policies = alarm.policies.size() == 1
+                                   ? "policy " + quoted_name(*alarm.policies.front())
+                                   : std::to_string(alarm.policies.size()) + " policies";
+  if (alarm.pairs > alarm.policies.size())
+    return std::to_string(alarm.pairs) + " pairs of " + policies + " have";
+  return policies + (alarm.policies.size() == 1 ? " has" : " have");
 }
 
-struct FailingPolicy {
-  const Policy* policy;
+// The pairs of a policy come one after the other.
+void add_pair(Alarm& alarm, const Policy* policy) {
+  if (alarm.policies.empty() || alarm.policies.back() != policy) alarm.policies.push_back(policy);
+  ++alarm.pairs;
+}
+
+struct FailingPair {
+  PolicyPair pair;
   bool is_any_up;  // of its paths
   std::array<const Site*, 2> ends;
 };
@@ -29,21 +42,24 @@ class AlarmSearch {
  public:
   AlarmSearch(const Tables& tables, int64_t now_wall_ms) : tables_(tables), now_wall_ms_(now_wall_ms) {}
 
-  Alarms run(const AlarmChoice& is_wanted) && {
+  Alarms run(const AlarmChoice& is_wanted, std::vector<Alarm> others) && {
     for (const auto& [id, site] : tables_.sites()) look_at(site);
-    std::vector<FailingPolicy> unexplained;
-    for (const auto& [id, policy] : tables_.policies()) {
-      const std::optional<FailingPolicy> failing = failure_of(policy);
+    std::vector<FailingPair> unexplained;
+    for (const PolicyPair& pair : tables_.pairs()) {
+      const std::optional<FailingPair> failing = failure_of(pair);
       if (failing && !blame(*failing, "site_down") && !blame(*failing, "sites_never_seen") &&
           !blame(*failing, "line_down"))
         unexplained.push_back(*failing);
     }
     group(unexplained);
+    for (Alarm& alarm : others) found_.all.push_back(std::move(alarm));
     if (is_wanted) choose(is_wanted);
-    for (Alarm& alarm : found_.all) describe(alarm);
+    for (Alarm& alarm : found_.all) {
+      if (alarm.text.empty()) describe(alarm);
+    }
     std::ranges::stable_sort(found_.all, [](const Alarm& a, const Alarm& b) {
-      return std::tuple(b.is_critical, b.policies.size(), std::string_view(a.text)) <
-             std::tuple(a.is_critical, a.policies.size(), std::string_view(b.text));
+      return std::tuple(b.is_critical, b.pairs, std::string_view(a.text)) <
+             std::tuple(a.is_critical, a.pairs, std::string_view(b.text));
     });
     return std::move(found_);
   }
@@ -66,7 +82,8 @@ class AlarmSearch {
   }
 
   void look_at(const Site& site) {
-    if (site.fields.details.is_in_maintenance(now_wall_ms_)) {
+    if (is_in_maintenance(site.fields.details, now_wall_ms_)) {
+      silenced_.insert(&site);
       ++found_.sites_in_maintenance;
       return;
     }
@@ -93,44 +110,38 @@ class AlarmSearch {
     }
   }
 
-  std::optional<FailingPolicy> failure_of(const Policy& policy) const {
-    const PathSurvey survey = survey_paths(tables_, policy);
-    const std::array ends{tables_.site(policy.fields.source_site),
-                          tables_.site(policy.fields.destination_site)};
-    const auto is_silenced = [&](const Site* site) {
-      return site->fields.details.is_in_maintenance(now_wall_ms_);
-    };
-    if (survey.compliance != Compliance::kOutside || std::ranges::any_of(ends, is_silenced))
+  std::optional<FailingPair> failure_of(const PolicyPair& pair) const {
+    if (compliance_of(tables_, pair) != Compliance::kOutside || silenced_.contains(pair.source) ||
+        silenced_.contains(pair.destination))
       return std::nullopt;
-    return FailingPolicy{&policy, survey.is_any_up, ends};
+    return FailingPair{pair, survey_paths(tables_, pair).is_any_up, {pair.source, pair.destination}};
   }
 
-  // Adds the policy to the alarms with this code at its ends. False if there is none.
-  bool blame(const FailingPolicy& failing, std::string_view code) {
-    bool is_explained = false;
+  // Adds the pair to the alarms with this code at its ends. False if there is none.
+  bool blame(const FailingPair& failing, std::string_view code) {
+    const Alarm* blamed = nullptr;
     for (const Site* site : failing.ends) {
       for (auto [at, end] = causes_.equal_range(site); at != end; ++at) {
         Alarm& alarm = found_.all[at->second];
-        if (alarm.code != code) continue;
-        if (alarm.policies.empty() || alarm.policies.back() != failing.policy)
-          alarm.policies.push_back(failing.policy);
+        if (alarm.code != code || &alarm == blamed) continue;
+        add_pair(alarm, failing.pair.policy);
         alarm.is_critical = alarm.is_critical || code == "line_down";
-        is_explained = true;
+        blamed = &alarm;
       }
     }
-    return is_explained;
+    return blamed != nullptr;
   }
 
   // Policies that fail alike and share a site probably share a bad line there.
-  void group(const std::vector<FailingPolicy>& policies) {
+  void group(const std::vector<FailingPair>& policies) {
     using Key = std::pair<bool, const Site*>;
     std::map<Key, size_t> counts;
-    for (const FailingPolicy& one : policies) {
+    for (const FailingPair& one : policies) {
       for (const Site* site : one.ends) ++counts[{one.is_any_up, site}];
     }
     std::map<Key, size_t> places;
     const size_t first = found_.all.size();
-    for (const FailingPolicy& one : policies) {
+    for (const FailingPair& one : policies) {
       const Key from{one.is_any_up, one.ends[0]};
       const Key to{one.is_any_up, one.ends[1]};
       const Key key = counts[to] > counts[from] ? to : from;
@@ -139,19 +150,20 @@ class AlarmSearch {
         found_.all.push_back(
             {one.is_any_up ? "policy_outside_limits" : "policy_no_path", !one.is_any_up, key.second});
       Alarm& alarm = found_.all[place->second];
-      alarm.policies.push_back(one.policy);
-      if (const Selection* selection = tables_.selection(one.policy->id))
+      add_pair(alarm, one.pair.policy);
+      if (const Selection* selection = tables_.selection(one.pair))
         alarm.since_wall_ms = std::max(alarm.since_wall_ms, selection->since_wall_ms);
     }
     for (size_t i = first; i < found_.all.size(); ++i) {
-      if (found_.all[i].policies.size() == 1) found_.all[i].site = nullptr;
+      // A policy from a tag needs the site to say which pair is meant.
+      Alarm& alarm = found_.all[i];
+      if (alarm.pairs == 1 && alarm.policies.front()->fields.source_tag.empty()) alarm.site = nullptr;
     }
   }
 
   void describe(Alarm& alarm) const {
     const std::string site = alarm.site == nullptr ? "" : "site " + quoted_name(*alarm.site);
-    const std::string effect =
-        alarm.policies.empty() ? "" : "; " + policies_text(alarm.policies) + " no usable path";
+    const std::string effect = alarm.policies.empty() ? "" : "; " + policies_text(alarm) + " no usable path";
     if (alarm.code == "site_down") {
       alarm.text = site + " is down" + effect;
       alarm.remedy =
@@ -165,25 +177,26 @@ class AlarmSearch {
       alarm.text = (never_seen_ == 1 ? site + " has" : std::to_string(never_seen_) + " sites have") +
                    " never answered" + effect;
       alarm.remedy =
-          "start a probe responder at each endpoint, and let UDP reach it; the site's page has the "
-          "command";
+          "let the site's machine join (`patronusctl site invite`) or start a probe responder at each "
+          "endpoint, and let UDP reach it; the site's page has the commands";
       if (never_seen_ > 1) alarm.site = nullptr;
     } else {
       const std::string through = site.empty() ? "" : " through " + site;
       const bool is_dead = alarm.code == "policy_no_path";
-      alarm.text = policies_text(alarm.policies) +
-                   (is_dead ? " no working path" : " no path within the limits") + through;
+      alarm.text =
+          policies_text(alarm) + (is_dead ? " no working path" : " no path within the limits") + through;
       alarm.remedy = is_dead
                          ? "the nodes reach the sites, so check that these have endpoints, and the routes "
                            "and firewalls between them"
-                         : "a line is slow or loses packets; the policy's page shows which limit each path "
-                           "breaks";
+                         : "a line is slow or loses packets; the policy's page and `patronusctl policy show` "
+                           "say which limit each path breaks";
     }
   }
 
   const Tables& tables_;
   int64_t now_wall_ms_;
   Alarms found_;
+  std::set<const Site*> silenced_;
   std::multimap<const Site*, size_t> causes_;  // places in found_.all
   size_t never_seen_ = 0;
   size_t never_seen_at_ = 0;
@@ -192,8 +205,8 @@ class AlarmSearch {
 }  // namespace
 
 Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader,
-                   const AlarmChoice& is_wanted) {
-  Alarms found = AlarmSearch(tables, now_wall_ms).run(is_wanted);
+                   const AlarmChoice& is_wanted, std::vector<Alarm> others) {
+  Alarms found = AlarmSearch(tables, now_wall_ms).run(is_wanted, std::move(others));
   if (cut_off_leader.empty() || found.sites_in_maintenance == tables.sites().size()) return found;
   found.all.insert(
       found.all.begin(),

@@ -22,11 +22,12 @@ struct Alarm {
   int64_t since_wall_ms = 0;                 // 0: unknown
   std::string text = {};
   std::string remedy = {};
+  size_t pairs = 0;  // of those policies; with route_differs, those that differ
 
   [[nodiscard]] std::string_view severity() const { return is_critical ? "critical" : "warning"; }
   // The policy that it is about, if it isn't about a site.
   [[nodiscard]] const Policy* policy() const {
-    return site == nullptr && code.starts_with("policy") ? policies.front() : nullptr;
+    return site == nullptr && code.starts_with("policy") && !policies.empty() ? policies.front() : nullptr;
   }
 };
 
@@ -40,7 +41,8 @@ using AlarmChoice = std::function<bool(const Alarm&)>;
 
 // A site in maintenance raises no alarm, nor does a policy that begins or ends there. `cut_off_leader` names
 // the leader if it hears no site. `is_wanted` is asked for the critical alarms first, before they have texts.
+// `others` are added as they are.
 [[nodiscard]] Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view cut_off_leader,
-                                 const AlarmChoice& is_wanted = nullptr);
+                                 const AlarmChoice& is_wanted = nullptr, std::vector<Alarm> others = {});
 
 }  // namespace patronus::sdwan

@@ -34,13 +34,17 @@ Engine::Engine(EngineOptions options, auth::Crypto& crypto, World& world)
     : options_(options),
       crypto_(crypto),
       world_(world),
-      names_(limits::kEndpointsMax, options.v4, options.v6,
+      names_(limits::kWideEndpointsMax, options.v4, options.v6,
              [this](size_t slot, const Address& name) { world_.look_up(slot, name); }),
-      targets_(crypto) {}
+      targets_(crypto),
+      pace_(options.rate),
+      quick_pace_(options.rate / 2) {}
 
 // Silence at the former pace says nothing about this node's lines.
 void Engine::set_options(EngineOptions options) {
   options_ = options;
+  pace_ = Pace(options.rate);
+  quick_pace_ = Pace(options.rate / 2);
   names_.set_families(options.v4, options.v6);
   next_probe_ = world_.now().mono;
   last_heard_ = next_probe_;
@@ -68,11 +72,15 @@ void Engine::wake() {
                     [&](SentProbe& probe) { missed(probe.target, probe.sent, probe.is_forged, now); });
   look_for_cut_off(now.mono);
   if (has_turned_) propose_verdicts(now);
+  if (now.mono >= next_second_) targets_.begin_sweep(world_.tables());
+  if (targets_.is_sweeping()) sweep();
   if (now.mono >= next_second_) {
     next_second_ = now.mono + std::chrono::seconds(1);
     each_second(now);
   }
+  ask_witnesses(now.mono);
   send_quick(now.mono);
+  send_follow_ups(now.mono);
   send_due(now);
   wanted_ = next_turn(world_.now().mono);
   world_.wake_at(wanted_);
@@ -82,52 +90,31 @@ void Engine::looked_up(size_t slot, const NameAnswer& answer) {
   names_.answered(slot, answer, world_.now().mono);
 }
 
-Duration Engine::interval() const {
-  const auto targets = static_cast<int64_t>(targets_.size());
-  const Duration shortest = targets * (Duration(std::chrono::seconds(1)) / limits::kProbesPerSecond);
-  return std::max(options_.interval, shortest);
-}
-
-void Engine::send_due(Now now) {
-  if (options_.interval == Duration{0} || targets_.size() == 0) {
-    next_probe_ = now.mono;
-    return;
+void Engine::sweep() {
+  const Tables& tables = world_.tables();
+  const Targets::Swept swept = targets_.sweep(tables);
+  for (const std::shared_ptr<Target>& target : swept.added) {
+    const bool has_verdict = target->is_path
+                                 ? tables.paths().at(target->path).has_value()
+                                 : tables.endpoint(target->place.first, target->place.second) != nullptr;
+    if (!has_verdict && is_stretched()) follow_new(target);
   }
-  // Don't send a burst for probes that could not be sent in time.
-  if (now.mono - next_probe_ > interval()) next_probe_ = now.mono;
-  const Duration spacing = interval() / static_cast<int64_t>(targets_.size());
-  for (size_t i = 0; i < limits::kProbesPerTurn && next_probe_ <= now.mono && pace_.allows(now.mono); ++i) {
-    cursor_ = cursor_ >= targets_.size() ? 0 : cursor_;
-    probe(targets_.at(cursor_++), world_.now());
-    next_probe_ = next_probe_ + spacing;
-  }
-}
-
-// Quick probes use at most half of the rate, so that the other targets are still probed if many fail at once.
-void Engine::send_quick(Instant now) {
-  for (size_t i = 0; i < limits::kProbesPerTurn && !quick_.empty() && quick_.front().next <= now &&
-                     quick_pace_.allows(now) && pace_.allows(now);
-       ++i) {
-    QuickProbes due = std::move(quick_.front());
-    quick_.pop_front();
-    if (due.target->reachability().missed_in_a_row() < limits::kProbesToSuspect) continue;
-    quick_pace_.sent(now);
-    probe(due.target, world_.now());
-    due.next = now + limits::kQuickProbeSpacing;
-    if (--due.left > 0) quick_.push_back(std::move(due));
-  }
+  if (!swept.has_removed) return;
+  follow_ups_.drop_removed();
+  for (auto* queue : {&changed_, &witnesses_})
+    std::erase_if(*queue, [](const auto& target) { return target->is_removed; });
 }
 
 void Engine::probe(const std::shared_ptr<Target>& target, Now now) {
-  const Names::Found where = names_.find(target->place.second, now.mono);
+  const Names::Found where = names_.find(target->receiver().place.second, now.mono);
   if (!where.address) {
     if (where.failed) missed(target, now.mono, false, now);
     return;
   }
   SentProbe probe;
   probe.target = target;
-  probe.key = target->key;
-  probe.far_key = target->far_key;
+  probe.key = target->receiver().key;
+  if (target->is_path) probe.far_key = target->destination->key;
   const std::string datagram = datagram_of(*target, probe);
   // Read the clock again, so that the measurement doesn't include the work above.
   probe.sent = world_.now().mono;
@@ -152,25 +139,17 @@ std::string Engine::datagram_of(const Target& target, SentProbe& sent) {
   const std::string chance = crypto_.random(2 * probe::kNonceBytes);
   sent.nonce = nonce_of(chance);
   probe::Head head;
-  head.site = target.place.first;
+  head.site = target.receiver().place.first;
   head.nonce = sent.nonce;
   head.sequence = under_way_.next();
-  if (!target.is_path) return probe::make_probe(head, target.key->bytes, hmac_);
+  if (!target.is_path) return probe::make_probe(head, sent.key->bytes, hmac_);
   sent.inner_nonce = nonce_of(std::string_view(chance).substr(probe::kNonceBytes));
   probe::Head inner = head;
   inner.site = target.path.destination_site;
   inner.nonce = sent.inner_nonce;
   return probe::make_path_probe(
-      head, {target.path.destination_endpoint, probe::make_probe(inner, target.far_key->bytes, hmac_)},
-      target.key->bytes, hmac_);
-}
-
-Instant Engine::next_turn(Instant now) {
-  const bool probes = options_.interval > Duration{0} && targets_.size() > 0;
-  const Instant quick = quick_.empty() ? Instant::never() : quick_.front().next;
-  const Instant work = std::min({probes ? next_probe_ : Instant::never(), quick, under_way_.deadline()});
-  // Limit the number of wake-ups; everything that is due by then is done together.
-  return std::min(next_second_, std::max(work, now + limits::kProbeTurn));
+      head, {target.path.destination_endpoint, probe::make_probe(inner, sent.far_key->bytes, hmac_)},
+      sent.key->bytes, hmac_);
 }
 
 std::optional<Sample> Engine::latest(const EndpointKey& endpoint) const {
@@ -182,6 +161,10 @@ std::vector<Sample> Engine::since(const EndpointKey& endpoint, WallTime from) co
 }
 std::vector<Sample> Engine::since(const PathKey& path, WallTime from) const {
   return since_of(targets_.find(path), from);
+}
+const PathKey* Engine::path_numbered(uint64_t number) const {
+  const Target* target = targets_.find(number);
+  return target == nullptr ? nullptr : &target->path;
 }
 
 }  // namespace patronus::sdwan

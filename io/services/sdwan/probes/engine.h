@@ -17,6 +17,7 @@
 #include "io/node/metrics/probe_figures.h"
 #include "io/protocols/auth/crypto.h"
 #include "io/protocols/auth/hmac.h"
+#include "io/services/sdwan/probes/follow_ups.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/names.h"
 #include "io/services/sdwan/probes/pace.h"
@@ -52,6 +53,7 @@ struct EngineOptions {
   Duration interval{};  // 0: no probes
   bool v4 = true;       // whether IPv4 and IPv6 addresses can be reached
   bool v6 = true;
+  size_t rate = limits::kProbesPerSecond;
 };
 
 class Engine final : public Samples {
@@ -74,6 +76,7 @@ class Engine final : public Samples {
   std::optional<Sample> latest(const PathKey& path) const override;
   std::vector<Sample> since(const EndpointKey& endpoint, WallTime from) const override;
   std::vector<Sample> since(const PathKey& path, WallTime from) const override;
+  const PathKey* path_numbered(uint64_t number) const override;
 
  private:
   // Quick probes of a target that may be down, kQuickProbeSpacing apart.
@@ -83,12 +86,31 @@ class Engine final : public Samples {
     size_t left = limits::kQuickProbes;
   };
 
+  // One pass over the targets.
+  struct Round {
+    size_t probes = 0;
+    size_t spare_every = 1;  // a path that no policy selects is probed in one of so many rounds
+    Duration duration{};
+  };
+
   // engine.cpp
-  Duration interval() const;
-  void send_due(Now now);
-  void send_quick(Instant now);
+  void sweep();
   void probe(const std::shared_ptr<Target>& target, Now now);
   std::string datagram_of(const Target& target, SentProbe& sent);
+
+  // engine_rounds.cpp
+  Duration time_to_send(size_t probes) const;
+  bool is_stretched() const;
+  Round round() const;
+  bool is_spare(const Target& target) const;
+  void send_due(Now now);
+  void send_quick(Instant now);
+  bool sends_follow_ups() const;
+  void send_follow_ups(Instant now);
+  void ask_witnesses(Instant now);
+  void follow_new(const std::shared_ptr<Target>& target);
+  void follow_up(const std::shared_ptr<Target>& target, bool answered, bool is_quality_unexpected);
+  void reconsider_paths(const Target& endpoint);
   Instant next_turn(Instant now);
 
   // engine_outcomes.cpp
@@ -101,13 +123,15 @@ class Engine final : public Samples {
   bool is_of_far_site(const SentProbe& probe, std::string_view answer);
   void judge(const std::shared_ptr<Target>& target, bool answered, Instant sent);
   void keep_sample(Target& target, Now now);
-  void heard(Now now);
+  void heard(const std::shared_ptr<Target>& endpoint, Now now);
   void look_for_cut_off(Instant now);
 
   // engine_verdicts.cpp
   void each_second(Now now);
   void propose_verdicts(Now now);
-  std::optional<PathFinding> finding_of(const Target& path) const;
+  void note_change(const std::shared_ptr<Target>& target);
+  const PathVerdict* follow_verdict(Target& path);
+  std::optional<PathFinding> finding_of(Target& path);
   void count();
   std::string remark() const;
 
@@ -120,12 +144,17 @@ class Engine final : public Samples {
   ProbesUnderWay under_way_;
   VerdictKeeper keeper_;
   Figures figures_;
-  Pace pace_{limits::kProbesPerSecond};
-  Pace quick_pace_{limits::kQuickProbesPerSecond};
+  Pace pace_;
+  Pace quick_pace_;
   std::deque<QuickProbes> quick_;  // ordered by time
-  bool has_turned_ = false;        // an endpoint or path changed since verdicts were last considered
-  size_t cursor_ = 0;              // the next target to probe
-  size_t scan_cursor_ = 0;         // the next target to check for verdicts
+  FollowUps follow_ups_;
+  std::deque<std::shared_ptr<Target>> witnesses_;  // the endpoints that were heard last
+  Instant witnesses_asked_;
+  std::deque<std::shared_ptr<Target>> changed_;  // these are checked for verdicts before the others
+  bool has_turned_ = false;  // an endpoint or path changed since verdicts were last considered
+  size_t cursor_ = 0;        // the next target to probe
+  size_t rounds_ = 0;
+  size_t scan_cursor_ = 0;  // the next target to check for verdicts
   Instant next_probe_;
   Instant next_second_;
   Instant wanted_;       // the wake-up time that was requested

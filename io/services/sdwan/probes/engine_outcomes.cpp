@@ -14,6 +14,14 @@ constexpr size_t kUnheardIsLost = 3;
 
 constexpr Duration kSampleSpacing = std::chrono::seconds(1);
 
+PathBounds bounds_of(const Tables& tables, const PathKey& path) {
+  PathBounds bounds;
+  for (const PolicyPair& pair : tables.pairs_of(SiteLink{path.source_site, path.destination_site})) {
+    if (pair.policy->fields.enabled) bounds.tighten(pair.policy->fields);
+  }
+  return bounds;
+}
+
 }  // namespace
 
 void Engine::received(std::string_view datagram) {
@@ -25,7 +33,8 @@ void Engine::received(std::string_view datagram) {
   }
   SentProbe* probe = under_way_.find(head->sequence);
   const bool is_of_it =
-      probe != nullptr && probe->nonce == head->nonce && probe->target->place.first == head->site &&
+      probe != nullptr && probe->nonce == head->nonce &&
+      probe->target->receiver().place.first == head->site &&
       head->kind == (probe->target->is_path ? probe::Kind::kPathAnswer : probe::Kind::kAnswer);
   if (!is_of_it) return on_stray(*head, datagram);
   if (!probe::is_authentic(datagram, probe->key->bytes, hmac_)) {
@@ -61,7 +70,7 @@ void Engine::on_answer(SentProbe& probe, std::string_view datagram, Now now) {
   if (probe.target->is_path) return on_path_answer(probe, datagram, now);
   probe.state = ProbeState::kAnswered;
   ++figures_.answers;
-  heard(now);
+  heard(probe.target, now);
   Target& target = *probe.target;
   target.window.answered(static_cast<uint64_t>((now.mono - probe.sent).count() / 1'000));
   target.seen_wall_ms = now.wall.unix_ms;
@@ -76,7 +85,7 @@ void Engine::on_path_answer(SentProbe& probe, std::string_view datagram, Now now
     ++figures_.malformed;
     return;
   }
-  heard(now);
+  heard(target.source, now);
   target.unheard = 0;
   const bool is_answered = answer->outcome == probe::PathOutcome::kAnswered;
   if (is_answered && !is_of_far_site(probe, answer->answer)) {
@@ -90,6 +99,7 @@ void Engine::on_path_answer(SentProbe& probe, std::string_view datagram, Now now
   if (answer->outcome == probe::PathOutcome::kNoRoom) return;
   if (is_answered) {
     target.window.answered(answer->rtt_us);
+    target.answered_at = std::max(target.answered_at, probe.sent);
   } else {
     ++figures_.lost;
     target.window.lost();
@@ -114,35 +124,46 @@ void Engine::missed(const std::shared_ptr<Target>& target, Instant sent, bool is
 }
 
 void Engine::judge(const std::shared_ptr<Target>& judged, bool answered, Instant sent) {
-  if (is_cut_off_ || sent < judged_from_) return;
+  if (is_cut_off_ || sent < judged_from_ || judged->is_removed) return;
   Target& target = *judged;
-  const Tables& tables = world_.tables();
+  bool is_quality_unexpected = false;
   if (target.is_path) {
-    const auto held = tables.paths().find(target.path);
-    const bool is_held = held != tables.paths().end() && held->second;
-    target.path_judged.follow(is_held ? std::optional(held->second->verdict.status) : std::nullopt);
-    target.path_judged.note(answered, target.figures(), target.bounds);
+    const PathVerdict* held = follow_verdict(target);
+    PathFigures figures = target.figures();
+    if (!target.bounds) target.bounds = bounds_of(world_.tables(), target.path);
+    target.path_judged.note(answered, figures, *target.bounds);
+    // The smoothed latency would show a change only after several rounds.
+    figures.latency_us = target.window.latest_us();
+    is_quality_unexpected =
+        target.path_judged.is_contradicted() || (held != nullptr && is_large_change(*held, figures));
   } else {
-    const EndpointState* held = tables.endpoint(target.place.first, target.place.second);
+    const EndpointState* held = world_.tables().endpoint(target.place.first, target.place.second);
     target.judged.follow(held != nullptr ? std::optional(held->reachable) : std::nullopt);
     target.judged.note(answered);
+    if (target.judged.missed_in_a_row() == 1) target.silent_since = sent;
   }
+  targets_.recount(target);
+  if (is_stretched()) follow_up(judged, answered, is_quality_unexpected);
   const Reachability& reachability = target.reachability();
   if (reachability.has_turned()) {
     // Older measurements don't describe the line as it is now.
     target.window.keep_latest(limits::kProbesJudged);
     has_turned_ = true;
+    note_change(judged);
+    reconsider_paths(target);
   } else if (!answered && reachability.is_suspect()) {
     quick_.push_back({judged, world_.now().mono + limits::kQuickProbeSpacing});
   }
 }
 
 void Engine::keep_sample(Target& target, Now now) {
-  target.sample(now, std::max(interval(), kSampleSpacing), targets_.samples_kept());
+  target.sample(now, std::max(options_.interval, kSampleSpacing), targets_.samples_kept());
 }
 
-void Engine::heard(Now now) {
+void Engine::heard(const std::shared_ptr<Target>& endpoint, Now now) {
   last_heard_ = now.mono;
+  if (!endpoint->is_removed && std::ranges::count(witnesses_, endpoint) == 0) witnesses_.push_back(endpoint);
+  if (witnesses_.size() > limits::kProbeEndpointsForCutOff) witnesses_.pop_front();
   if (!is_cut_off_) return;
   // Probes sent while this node was cut off say nothing about their targets.
   is_cut_off_ = false;
@@ -161,11 +182,12 @@ void Engine::look_for_cut_off(Instant now) {
     is_cut_off_ = false;
     return;
   }
-  if (is_cut_off_ || now - last_heard_ <= limits::kProbeTimeout + 2 * interval()) return;
+  if (is_cut_off_ || now - last_heard_ <= limits::kProbeTimeout + 2 * options_.interval) return;
   is_cut_off_ = true;
   for (size_t i = 0; i < targets_.size(); ++i) {
     targets_.at(i)->judged.forget();
     targets_.at(i)->path_judged.forget();
+    targets_.recount(*targets_.at(i));
   }
 }
 

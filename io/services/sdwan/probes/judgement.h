@@ -76,6 +76,8 @@ class PathJudgement {
   std::optional<PathStatus> status() const;
   bool is_ready() const { return reachability_.is_ready(); }
   const Reachability& reachability() const { return reachability_; }
+  // The latest values speak against what the cluster's state says about its quality.
+  bool is_contradicted() const { return against_ > 0; }
 
  private:
   Reachability reachability_;

@@ -17,6 +17,8 @@ size_t bytes_of(Kind kind) {
   switch (kind) {
     case Kind::kProbe:
     case Kind::kAnswer:
+    case Kind::kPeerProbe:
+    case Kind::kPeerAnswer:
       return kProbeBytes;
     case Kind::kPathProbe:
       return kPathProbeBytes;
@@ -36,6 +38,10 @@ std::string_view label_of(Kind kind) {
       return "patronus probe 1 of a path, from node to site";
     case Kind::kPathAnswer:
       return "patronus probe 1 of a path, from site to node";
+    case Kind::kPeerProbe:
+      return "patronus probe 1 from agent to site";
+    case Kind::kPeerAnswer:
+      return "patronus probe 1 from site to agent";
   }
   return "";
 }
@@ -84,7 +90,7 @@ std::optional<Head> read_head(std::string_view datagram) {
   Reader in(datagram);
   if (in.raw(kMagic.size()) != kMagic || in.u8() != kVersion) return std::nullopt;
   const uint8_t kind = in.u8();
-  if (kind < 1 || kind > 4) return std::nullopt;
+  if (kind < 1 || kind > static_cast<uint8_t>(Kind::kPeerAnswer)) return std::nullopt;
   Head head;
   head.kind = static_cast<Kind>(kind);
   const uint8_t length = in.u8();
@@ -146,6 +152,16 @@ std::string make_probe(Head head, std::string_view key, auth::HmacSha256& hmac) 
 
 std::string make_answer(Head head, std::string_view key, auth::HmacSha256& hmac) {
   head.kind = Kind::kAnswer;
+  return sealed(head_bytes(head), head.kind, key, hmac);
+}
+
+std::string make_peer_probe(Head head, std::string_view key, auth::HmacSha256& hmac) {
+  head.kind = Kind::kPeerProbe;
+  return sealed(head_bytes(head), head.kind, key, hmac);
+}
+
+std::string make_peer_answer(Head head, std::string_view key, auth::HmacSha256& hmac) {
+  head.kind = Kind::kPeerAnswer;
   return sealed(head_bytes(head), head.kind, key, hmac);
 }
 

@@ -10,6 +10,9 @@
 //               address of the second site 128, padded with zeros | a probe for that site; only this probe
 //               is forwarded
 //   path answer 181 bytes, back: outcome 1 | microseconds 4 | the second site's answer, or zeros
+//   peer probe   88 bytes, from a site's agent to another site. It has the id of the site that asks, and is
+//               made with peer_key() in place of a site's key
+//   peer answer  88 bytes, back: repeats the probe's fields
 //
 // The code is the first half of an HMAC-SHA256 with the site's key, over a label for the kind and all bytes
 // before the code. So a probe can't be sent back as an answer, and an answer of one site can't pass for
@@ -41,14 +44,21 @@ inline constexpr size_t kPathAnswerBytes = kHeadBytes + 5 + kProbeBytes + kCodeB
 static_assert(kPathAnswerBytes <= kPathProbeBytes, "no amplification");
 static_assert(kProbeBytes == 88 && kPathProbeBytes == 305 && kPathAnswerBytes == 181);
 
-enum class Kind : uint8_t { kProbe = 1, kAnswer = 2, kPathProbe = 3, kPathAnswer = 4 };
+enum class Kind : uint8_t {
+  kProbe = 1,
+  kAnswer = 2,
+  kPathProbe = 3,
+  kPathAnswer = 4,
+  kPeerProbe = 5,
+  kPeerAnswer = 6
+};
 
 using Nonce = std::array<char, kNonceBytes>;
 
 // The start of every datagram. An answer repeats its probe's, except for the kind.
 struct Head {
   Kind kind = Kind::kProbe;
-  std::string site;  // the site whose key was used
+  std::string site;  // the site whose key was used; in peer probes and their answers, the site that asks
   Nonce nonce{};
   uint64_t sequence = 0;
   uint64_t stamp = 0;  // set by the sender; has no meaning for others
@@ -73,7 +83,7 @@ struct PathAnswer {
   std::string answer;   // the second site's, unchecked; empty unless answered
 };
 
-// nullopt unless the datagram's layout and size match one of the four kinds. Doesn't check who made it.
+// nullopt unless the datagram's layout and size match one of the kinds. Doesn't check who made it.
 [[nodiscard]] std::optional<Head> read_head(std::string_view datagram);
 
 // Whether the code is right for this kind and key. `datagram` must have passed read_head().
@@ -86,6 +96,8 @@ struct PathAnswer {
 // These set `head.kind`. Addresses and answers must fit; the caller checks that.
 [[nodiscard]] std::string make_probe(Head head, std::string_view key, auth::HmacSha256& hmac);
 [[nodiscard]] std::string make_answer(Head head, std::string_view key, auth::HmacSha256& hmac);
+[[nodiscard]] std::string make_peer_probe(Head head, std::string_view key, auth::HmacSha256& hmac);
+[[nodiscard]] std::string make_peer_answer(Head head, std::string_view key, auth::HmacSha256& hmac);
 [[nodiscard]] std::string make_path_probe(Head head, const PathProbe& path, std::string_view key,
                                           auth::HmacSha256& hmac);
 [[nodiscard]] std::string make_path_answer(Head head, const PathAnswer& answer, std::string_view key,

@@ -29,6 +29,12 @@ std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& 
   return crypto.mac(auth::kProbeLabel, probe_key_input(site, generation)).substr(0, probe::kKeyBytes);
 }
 
+std::string peer_key(std::string_view answering_probe_key, std::string_view asking_site,
+                     auth::HmacSha256& hmac) {
+  const auto code = hmac.code(answering_probe_key, "patronus peer key 1", asking_site);
+  return {code.data(), probe::kKeyBytes};
+}
+
 std::string probe_key_answer(const Site& site, auth::Crypto& crypto) {
   const std::string key = json::base64url_encode(probe_key(site.id, site.fields.key_generation, crypto));
   return contract::to_json(contract::ProbeKey{site.id, site.fields.key_generation, key});

@@ -9,6 +9,7 @@
 
 #include "core/state/tables/tables.h"
 #include "io/protocols/auth/crypto.h"
+#include "io/protocols/auth/hmac.h"
 
 namespace patronus::sdwan {
 
@@ -17,6 +18,11 @@ namespace patronus::sdwan {
 
 // 32 bytes. Wipe it after use if it isn't kept.
 [[nodiscard]] std::string probe_key(std::string_view site, uint32_t generation, auth::Crypto& crypto);
+
+// The key with which the agent of `asking_site` probes the site that has `answering_probe_key`: 32 bytes. The
+// answering site derives it for each probe, and the asking site can't derive the probe key from it.
+[[nodiscard]] std::string peer_key(std::string_view answering_probe_key, std::string_view asking_site,
+                                   auth::HmacSha256& hmac);
 
 // {"site","key_generation","key"} with the key in base64url: the answer to GET /sites/{id}/probe-key, for
 // administrators.

@@ -6,6 +6,7 @@
 
 #include "io/protocols/auth/secret.h"
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/probe_key.h"
 
 namespace patronus::sdwan {
 
@@ -37,7 +38,8 @@ void Responder::received(const UdpAddress& from, std::string_view datagram) {
     return;
   }
   if (head->kind == Kind::kAnswer) return on_answer(*head, datagram);
-  if (head->kind == Kind::kPathAnswer || head->site != options_.site ||
+  if (head->kind == Kind::kPeerProbe) return on_peer_probe(from, *head, datagram);
+  if (head->kind == Kind::kPathAnswer || head->kind == Kind::kPeerAnswer || head->site != options_.site ||
       !probe::is_authentic(datagram, options_.key, hmac_)) {
     ++counts_.forged;
     return;
@@ -59,6 +61,18 @@ bool Responder::is_replayed(const probe::Nonce& nonce) {
     seen_order_.pop_front();
   }
   return false;
+}
+
+// Their nonces aren't remembered: the probes of a hub's many peers would displace those of the nodes.
+void Responder::on_peer_probe(const UdpAddress& from, const probe::Head& head, std::string_view datagram) {
+  std::string key = peer_key(options_.key, head.site, hmac_);
+  if (probe::is_authentic(datagram, key, hmac_)) {
+    ++counts_.probes;
+    send(from, probe::make_peer_answer(head, key, hmac_));
+  } else {
+    ++counts_.forged;
+  }
+  auth::wipe(key);
 }
 
 void Responder::on_path_probe(const UdpAddress& from, const probe::Head& head, std::string_view datagram) {

@@ -66,6 +66,9 @@ class Responder {
   // When wake() must be called.
   Instant deadline() const { return order_.empty() ? Instant::never() : order_.front().first; }
 
+  // Another site's address, in a family that this responder can reach.
+  [[nodiscard]] Names::Found find(const std::string& address) { return names_.find(address, world_.now()); }
+
   const ResponderCounts& counts() const { return counts_; }
   // Forwarded probes without an answer or a timeout yet.
   size_t waiting() const { return unanswered_; }
@@ -82,6 +85,7 @@ class Responder {
   };
   using Forwards = std::map<probe::Nonce, Forward>;  // by the inner probe's nonce
 
+  void on_peer_probe(const UdpAddress& from, const probe::Head& head, std::string_view datagram);
   void on_path_probe(const UdpAddress& from, const probe::Head& head, std::string_view datagram);
   void on_answer(const probe::Head& head, std::string_view datagram);
   // Forwards the probe if its address is known.

@@ -47,6 +47,8 @@ class Samples {
   // Samples from `from` on, the oldest first.
   virtual std::vector<Sample> since(const EndpointKey& endpoint, WallTime from) const = 0;
   virtual std::vector<Sample> since(const PathKey& path, WallTime from) const = 0;
+  // By its path_number(); null if this node doesn't probe it. The tables may no longer have it.
+  virtual const PathKey* path_numbered(uint64_t number) const = 0;
 };
 
 }  // namespace patronus::sdwan

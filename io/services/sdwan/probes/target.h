@@ -1,10 +1,12 @@
 // A target of probes: a site's endpoint, or the path between two endpoints; with all results of its probes.
 #pragma once
 
-#include <algorithm>
-#include <deque>
+#include <cstddef>
+#include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/state/tables/tables.h"
@@ -22,23 +24,49 @@ struct SiteKey {
   std::string bytes;
 };
 
+// How a target counts in this node's metrics. The values of paths are those of PathStatus.
+enum class Tally : uint8_t { kNone, kPathUp, kPathDegraded, kPathDown, kEndpointReachable };
+
 struct Target {
   bool is_path = false;
-  EndpointKey place;                       // where its probes are sent
-  PathKey path;                            // for paths only, like the following members
-  std::shared_ptr<const SiteKey> key;      // of the place's site
-  std::shared_ptr<const SiteKey> far_key;  // of the site where the path ends
-  PathBounds bounds;
-  PathJudgement path_judged;
-  size_t unheard = 0;  // probes in a row without any answer from the first site's responder
+  bool is_removed = false;      // from the tables; queues may still hold it
+  bool is_followed = false;     // it is in FollowUps
+  bool awaits_verdict = false;  // it is in the engine's queue of changes
+  bool is_first_line = false;   // of its site; for a path: at both ends
+  Tally tally = Tally::kNone;
+  size_t follow_ups = 0;  // probes that FollowUps still owes it
 
-  Reachability judged;  // for endpoints only
+  // For endpoints only.
+  EndpointKey place;
+  std::shared_ptr<const SiteKey> key;
+  std::vector<std::weak_ptr<Target>> paths;  // that begin or end here
+  Reachability judged;
   int64_t seen_wall_ms = 0;
+  Instant silent_since;  // when the first of the latest missed probes was sent
+
+  // For paths only.
+  PathKey path;
+  std::shared_ptr<Target> source;
+  std::shared_ptr<Target> destination;
+  std::optional<PathBounds> bounds;  // nullopt: its policies may have changed
+  PathJudgement path_judged;
+  size_t unheard = 0;   // probes in a row without any answer from the first site's responder
+  Instant answered_at;  // when the latest answered probe was sent
+
   ProbeWindow window;
-  std::deque<Sample> samples;  // the oldest first
+  std::vector<Sample> samples;  // the oldest first
   Instant sampled;
 
+  // The endpoint to which its probes are sent.
+  const Target& receiver() const { return is_path ? *source : *this; }
   const Reachability& reachability() const { return is_path ? path_judged.reachability() : judged; }
+  bool is_dead_endpoint() const { return judged.is_ready() && judged.state() == false; }
+  // True for a path that needs no probes of its own to count as down: its source is down, or its destination
+  // is, and the path hasn't answered since.
+  bool has_dead_end() const {
+    return is_path && (source->is_dead_endpoint() ||
+                       (destination->is_dead_endpoint() && answered_at < destination->silent_since));
+  }
   // With few results the values are mostly chance: after a node has started to probe, or after a line has
   // come back.
   bool is_settled() const { return window.was_full() && window.size() >= limits::kFirstVerdictProbes; }
@@ -59,7 +87,7 @@ struct Target {
     sampled = now.mono;
     samples.push_back({now.wall, figures_now.latency_us, figures_now.jitter_us, figures_now.loss_ppm,
                        figures_now.score, window.answers() > 0});
-    while (samples.size() > kept) samples.pop_front();
+    if (samples.size() > kept) samples.erase(samples.begin(), samples.end() - static_cast<ptrdiff_t>(kept));
   }
 };
 

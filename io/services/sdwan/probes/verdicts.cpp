@@ -34,13 +34,6 @@ bool is_settled(const Tables& tables, const PathVerdict& verdict) {
 
 uint32_t difference(uint32_t a, uint32_t b) { return std::max(a, b) - std::min(a, b); }
 
-// The score shows losses well, but it hardly shows latency until that is high. So check latency separately.
-bool is_large_change(const PathVerdict& held, const PathFigures& now) {
-  const uint32_t latency = difference(held.latency_us, now.latency_us);
-  return difference(held.score, now.score) >= limits::kScoreChange ||
-         (latency >= limits::kLatencyChangeUs && latency >= held.latency_us / 2);
-}
-
 bool is_change_to_follow(const PathVerdict& held, const PathFigures& now) {
   const uint32_t latency = difference(held.latency_us, now.latency_us);
   return difference(held.score, now.score) >= limits::kScoreChangeFollowed ||
@@ -50,9 +43,19 @@ bool is_change_to_follow(const PathVerdict& held, const PathFigures& now) {
 
 }  // namespace
 
+// The score shows losses well, but it hardly shows latency until that is high. So check latency separately.
+bool is_large_change(const PathVerdict& held, const PathFigures& now) {
+  const uint32_t latency = difference(held.latency_us, now.latency_us);
+  return difference(held.score, now.score) >= limits::kScoreChange ||
+         (latency >= limits::kLatencyChangeUs && latency >= held.latency_us / 2);
+}
+
 bool VerdictKeeper::may_propose(const Tables& tables, Instant now) const {
   if (!proposed_at_) return true;
-  if (now - *proposed_at_ < limits::kVerdictInterval) return false;
+  const bool has_backlog =
+      2 * (proposed_.endpoints.size() + proposed_.paths.size()) >= limits::kVerdictsPerEntryMax;
+  if (now - *proposed_at_ < (has_backlog ? limits::kVerdictBacklogInterval : limits::kVerdictInterval))
+    return false;
   if (now - *proposed_at_ >= limits::kVerdictRetry) return true;
   const auto settled = [&](const auto& verdict) { return is_settled(tables, verdict); };
   return std::all_of(proposed_.endpoints.begin(), proposed_.endpoints.end(), settled) &&
@@ -98,7 +101,8 @@ bool VerdictKeeper::is_worth_it(const Tables& tables, const EndpointFinding& fou
   if (!is_there(tables, found.key->first, found.key->second)) return false;
   const EndpointState* held = tables.endpoint(found.key->first, found.key->second);
   if (held == nullptr || held->reachable != found.reachable) return true;
-  return found.reachable && found.seen_wall_ms - held->seen_wall_ms >= kSeenMs;
+  const auto paced_ms = static_cast<int64_t>(tables.endpoint_count() * 1'000 / limits::kSeenTimesPerSecond);
+  return found.reachable && found.seen_wall_ms - held->seen_wall_ms >= std::max(kSeenMs, paced_ms);
 }
 
 // A large change is written at once, and for a while small ones too. After that, a small change must last.

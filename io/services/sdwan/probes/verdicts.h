@@ -1,5 +1,6 @@
 // Selects what the leader proposes about endpoints and paths: results of its probes that differ from the
-// cluster's state. At most one entry of limited size per second, and none while the last one is pending.
+// cluster's state. At most one entry of limited size per second, or four while they are large, and none
+// while the last one is pending.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,9 @@ struct PathFinding {
   PathFigures figures;
   bool is_settled = false;  // there are enough results for meaningful values
 };
+
+// Such a change is written at once.
+[[nodiscard]] bool is_large_change(const PathVerdict& held, const PathFigures& now);
 
 class VerdictKeeper {
  public:

@@ -33,6 +33,8 @@ class ProbeWindow {
 
   // As in RFC 6298, section 2: a new time has a weight of 1/8. 0 if no probe in the window was answered.
   uint32_t smoothed_us() const { return answers_ == 0 ? 0 : static_cast<uint32_t>(smoothed_x8_ / 8); }
+  // The time of the latest answer.
+  uint32_t latest_us() const { return last_us_; }
   // As in RFC 3550, section 6.4.1, with round-trip times instead of transit times: the difference between
   // consecutive answers has a weight of 1/16.
   uint32_t jitter_us() const { return answers_ == 0 ? 0 : static_cast<uint32_t>(jitter_x16_ / 16); }

@@ -1,7 +1,7 @@
 // What is wrong with sites, lines and policies, with links to the cause.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
-import { link } from "./network.js";
+import { link, pair_link } from "./network.js";
 import { card, count, icon, isolated, sentence, since } from "./ui.js";
 
 /**
@@ -20,28 +20,41 @@ export function known_alarms() {
   return value && problem?.status !== 404 ? value.items : null;
 }
 
-/** The alarm's text, in which the names of its site and policy are links. @param {Alarm} alarm */
+/** With the alarm's site, a policy from a tag shows the pair that fails. @type {(alarm: Alarm, policy: Named) => object} */
+const policy_link = ({ site }, policy) => (site ? pair_link(policy, site.id) : link("policies", policy));
+
+/** The alarm's text, in which the names of its site and its only policy are links. @param {Alarm} alarm */
 function linked_text(alarm) {
+  const text = sentence(alarm.text);
+  const names = [alarm.site, alarm.policy_count === 1 && alarm.policies[0]]
+    .flatMap(entity => (entity ? { entity, at: text.indexOf(`"${entity.name}"`) } : []))
+    .sort((a, b) => a.at - b.at);
   const parts = [];
-  let rest = sentence(alarm.text);
-  for (const [page, entity] of /** @type {[string, Named?][]} */ ([["sites", alarm.site], ["policies", alarm.policies[0]]])) {
-    // The text has the site first, and a policy's name only if there is no other policy.
-    const at = entity && (page === "sites" || alarm.policy_count === 1) ? rest.indexOf(`"${entity.name}"`) : -1;
-    if (!entity || at < 0) continue;
-    parts.push(isolated(rest.slice(0, at)), link(page, entity));
-    rest = rest.slice(at + entity.name.length + 2);
+  let end = 0;
+  for (const { entity, at } of names) {
+    if (at < end) continue;
+    parts.push(isolated(text.slice(end, at)), entity === alarm.site ? link("sites", entity) : policy_link(alarm, entity));
+    end = at + entity.name.length + 2;
   }
-  return [parts, isolated(rest)];
+  return [parts, isolated(text.slice(end))];
 }
 
+/** Where an alarm leads that is about many sites. @type {Record<string, string[]>} */
+const OVERVIEWS = {
+  probes_cut_off: ["nodes", "Nodes"],
+  sites_never_seen: ["sites?state=never_seen", "Sites"],
+  route_differs: ["policies", "Policies"],
+  agent_silent: ["sites?state=agent_silent", "Sites"],
+};
+
 /** @param {Alarm} alarm */
-function further_links({ code, site, policies, policy_count }) {
-  if (code === "probes_cut_off") return h("a", { href: "#/nodes" }, "Nodes");
-  if (code === "sites_never_seen" && !site) return h("a", { href: "#/sites" }, "Sites");
-  if (policy_count < 2) return null;
+function further_links(alarm) {
+  const { code, text, site, policies, policy_count } = alarm;
+  if (!site && OVERVIEWS[code]) return h("a", { href: `#/${OVERVIEWS[code][0]}` }, OVERVIEWS[code][1]);
+  if (policies.length === 0 || (policy_count === 1 && text.includes(`"${policies[0].name}"`))) return null;
   return [
-    "Policies: ",
-    policies.slice(0, POLICIES_SHOWN).map((policy, at) => [at > 0 && " · ", link("policies", policy)]),
+    policy_count === 1 ? "Policy: " : "Policies: ",
+    policies.slice(0, POLICIES_SHOWN).map((policy, at) => [at > 0 && " · ", policy_link(alarm, policy)]),
     policy_count > POLICIES_SHOWN && [" and ", h("a", { href: "#/policies" }, `${policy_count - POLICIES_SHOWN} more`)],
   ];
 }
@@ -91,13 +104,20 @@ export function site_alarms(id, policies) {
   return alarm_card([...all.filter(is_own), ...all.filter(alarm => !is_own(alarm) && alarm.policies.some(one => ids.has(one.id)))]);
 }
 
-/** Those that list the policy, and failures at its sites. @param {import("./network.js").Policy} policy */
-export const policy_alarms = policy =>
+/**
+ * Those that list the policy, and failures at its sites. With a source site, only that pair counts.
+ * @param {import("./network.js").Policy} policy
+ * @param {string[]} astray the ids of the pair's sites that don't route as selected
+ */
+export const policy_alarms = (policy, astray = []) =>
   alarm_card(
-    known_alarms()?.filter(
-      ({ code, site, policies, policy_count }) =>
-        policies.some(one => one.id === policy.id) ||
-        ((site?.id === policy.source_site || site?.id === policy.destination_site) &&
-          (code.endsWith("_down") || (policy_count > policies.length && !policy.selected_path))),
-    ),
+    known_alarms()?.filter(({ code, text, site, policies, policy_count }) => {
+      const is_listed = policies.some(one => one.id === policy.id);
+      const is_at_end = site?.id === policy.source_site || site?.id === policy.destination_site;
+      if (code === "route_differs") return astray.includes(site?.id ?? "");
+      if (is_at_end && (code.endsWith("_down") || code === "agent_silent")) return true;
+      if (code === "policy_overlap") return text.includes(`policy "${policy.name}"`);
+      if (!policy.source_site) return is_listed;
+      return !policy.selected_path && (is_listed ? is_at_end || !site : is_at_end && policy_count > policies.length);
+    }),
   );

@@ -22,7 +22,7 @@ function redis_of({ url, tls }, user, token) {
   return { user, host, tls, port: port || "6379", url: `${protocol}//${encodeURIComponent(user)}:${token}@${host}:${port || 6379}` };
 }
 
-// These are the settings of deploy/docs/redis.md, with which the tests kill nodes.
+// These are the settings of deploy/docs/reference/redis.md, with which the tests kill nodes.
 /** @type {Record<string, (redis: Redis) => string>} */
 const REDIS_SNIPPETS = {
   "redis-cli": ({ url, tls }) => `redis-cli -u ${quoted(url)}${tls ? " --cacert ca.crt" : ""} PING`,

@@ -106,6 +106,7 @@ const edit = one =>
       { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
       { name: "connections_max", label: "Connections at each node", type: "number", min: 1, class: "half", value: one.connections_max },
       { name: "work_percent", label: "Percent of a node's time", type: "number", min: 1, max: 100, class: "half", value: one.work_percent },
+      { name: "script_seconds", label: "Seconds for a script", type: "number", min: 1, max: 30, value: one.script_seconds, hint: "Empty: 5." },
     ],
     command: values =>
       line(
@@ -113,6 +114,7 @@ const edit = one =>
         one.name,
         `--quota ${word(values.quota_bytes)} --eviction ${values.eviction} --history ${word(values.history_bytes)}`,
         `--connections-max ${word(`${values.connections_max}`)} --work-percent ${word(`${values.work_percent}`)}`,
+        `--script-seconds ${word(`${values.script_seconds}`)}`,
       ),
     run: async (/** @type {Values} */ values) => {
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);

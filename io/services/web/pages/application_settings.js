@@ -26,6 +26,7 @@ const limit_card = one =>
             ["History", one.history_bytes == null ? "a shared budget" : one.history_bytes ? `${bytes(one.history_bytes)} for each namespace` : "none"],
             ["Connections", one.connections_max ? `${number(one.connections_max)} at each node` : "only the node's limit"],
             ["Share of a node's time", one.work_percent ? `at most ${one.work_percent} %` : "all that the others leave"],
+            ["Time for a script", one.redis && `at most ${one.script_seconds ?? 5} s`],
             ["Added", one.created_at && ago(one.created_at)],
           ])
         : h("p", {}, "It consists of tokens only. Adopt it to give it one quota, limits and login rules. No key moves, and no token changes."),

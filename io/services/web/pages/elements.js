@@ -1,6 +1,6 @@
 // A page of the elements of a hash, set, list, sorted set or stream. They can only be read here.
 import { h, visible } from "./view.js";
-import { count, table } from "./ui.js";
+import { bytes, count, table } from "./ui.js";
 
 const TEXT_MAX = 1000;
 /** @type {Record<string, [string, string, string, string[]]>} */
@@ -21,6 +21,7 @@ export const line_of = (text, base64) =>
 
 /** @type {(item: { type: string, size?: number }) => string} */
 export function summary({ type, size }) {
+  if (type === "string") return `string of ${bytes(size ?? 0)}`;
   const [name, one, many] = KINDS[type];
   return size == null ? name : `${name} with ${count(size, one, many)}`;
 }

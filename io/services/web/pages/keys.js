@@ -9,7 +9,7 @@ import { list_folder } from "./folders.js";
 import { ask_live, invalid } from "./forms.js";
 import { namespace_list, namespace_list_needs, namespace_needs, namespace_summary } from "./namespaces.js";
 import { expire, wake } from "./poll.js";
-import { button, bytes, card, count, duration, empty, facts, pending, quoted, sentence, table, title, under } from "./ui.js";
+import { button, bytes, card, command, count, duration, empty, facts, pending, quoted, sentence, table, title, under } from "./ui.js";
 
 const COMMAND_VALUE_MAX = 200;
 const TYPES = [
@@ -59,7 +59,7 @@ function line_ends(value) {
   if (!value.includes("\r")) return "\n";
   return /\r(?!\n)|(?<!\r)\n/.test(value) ? null : "\r\n";
 }
-const may_edit = item => item.value != null && line_ends(item.value) !== null;
+const may_edit = item => !item.type && item.value != null && line_ends(item.value) !== null;
 
 // A key that is changed keeps its lease, or the time that it has left.
 function life(item, ttl, since) {
@@ -281,9 +281,14 @@ function key_view(namespace, key) {
       may_edit(item) && button("Edit", () => change({ draft: { item, text: item.value.replaceAll("\r\n", "\n") } })),
       button("Delete", () => remove(namespace, item)),
     ),
-    item.type && pager(item.cursor),
-    item.type
-      ? card(sentence(summary(item)), elements_table(item))
+    item.elements && pager(item.cursor),
+    item.type && (item.value ?? item.value_base64) == null
+      ? card(
+          sentence(summary(item)),
+          item.elements
+            ? elements_table(item)
+            : h("div", { class: "body" }, command(`patronusctl state get ${words(namespace, key)}`)),
+        )
       : card(
           "Value",
           h(

@@ -2,12 +2,15 @@
 // the pages poll less. Without them everything works, only slower.
 import { app, update } from "./state.js";
 import { base, contact, refresh } from "./api.js";
+import { mark_changed } from "./lists.js";
+import { policies_of } from "./network.js";
 import { expire } from "./poll.js";
 
 const RETRY_MS = 1000;
 const RETRY_MS_MAX = 30_000;
 const SILENT_MS = 3500; // measurements come every second
 const SAMPLES_KEPT = 60;
+const PATHS_MAX = 2000; // each costs the node and the browser a message every second
 const OPEN = 1; // readyState of a WebSocket and of an EventSource
 
 // What may have changed, by the type of the event.
@@ -26,7 +29,24 @@ const rounds = new Map(); // by path
 // Round trips of the last minute in ms, the latest last; null without an answer.
 export const latest = path_id => rounds.get(path_id)?.values ?? [];
 
-function heard_event({ type }) {
+const mark_all_changed = () => ["sites", "paths", "policies"].forEach(name => mark_changed(name));
+
+// Tells the long lists what to load again.
+function mark_lists(type, data) {
+  if (type === "reset") mark_all_changed();
+  if (type === "path") {
+    mark_changed("paths", data.id);
+    for (const { id } of policies_of(data)) mark_changed("policies", id);
+  }
+  if (type !== "site" && type !== "policy") return;
+  if (data.action === "join" || data.action === "revoke") mark_changed("site-agents");
+  else if (!data.action.endsWith("invite")) mark_changed(type === "site" ? "sites" : "policies", data.id);
+  // No event names the paths that begin or end with a policy, a line or a tag.
+  if (["create", "update", "delete"].includes(data.action)) mark_changed("paths");
+}
+
+function heard_event({ type, data }) {
+  mark_lists(type, data);
   expire(...(type === "reset" ? REPORTED : (CHANGES[type] ?? [])));
 }
 
@@ -38,6 +58,7 @@ function heard_measurement({ type, path_id, metrics }) {
     round.values.push(metrics.latency_ms);
     if (round.values.length > SAMPLES_KEPT) round.values.shift();
     rounds.set(path_id, round);
+    if (rounds.size > PATHS_MAX) give_up_measurements();
     return;
   }
   if (type !== "cluster") return;
@@ -58,6 +79,15 @@ const events = feed("ws/events", heard_event);
 const measurements = feed("ws/metrics", heard_measurement);
 const feeds = [events, measurements];
 
+// Until the dashboard is loaded again. The pages then have no sparklines, and the status is polled.
+function give_up_measurements() {
+  close(measurements);
+  feeds.pop();
+  rounds.clear();
+  REPORTED.delete("status");
+  note();
+}
+
 function open(one) {
   const url = new URL(one.path, base);
   url.protocol = url.protocol.replace("http", "ws");
@@ -73,6 +103,7 @@ function open(one) {
     if (one !== events || one.socket !== socket) return;
     one.wait = RETRY_MS;
     // Nobody knows what happened before.
+    mark_all_changed();
     expire(...REPORTED);
   };
   socket.onmessage = ({ data }) => {

@@ -1,35 +1,49 @@
-// The map of sites and the paths between them. Opened groups are part of the address: ?group=europe&group=shops.
+// The Map page: problems, the geographic map, and a diagram of the sites without coordinates. The chosen tag and the diagram's
+// opened groups are part of the address: ?tag=shops&group=europe.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
+import { age_note } from "./list_parts.js";
+import { LONG_LIST, memoized } from "./lists.js";
+import { earth_model, earth_view, is_located, look } from "./map_earth.js";
 import { lay_out } from "./map_layout.js";
-import { map_model } from "./map_model.js";
-import { all_paths, all_policies, all_sites, link, named, policies_of, policy_condition, rank, site_condition } from "./network.js";
-import { card, count, empty, icon, matches, pending, search, state, title } from "./ui.js";
+import { legend, links_view, place_view, shortened, word_of, worst_first } from "./map_marks.js";
+import { diagram_model, routes_of } from "./map_model.js";
+import { all_paths, all_policies, all_sites, link, named, policy_condition, rank, site_condition } from "./network.js";
+import { card, compare, count, empty, filter_of, matches, pending, search, state, title } from "./ui.js";
 
 /**
  * @typedef {import("./network.js").Site} Site
  * @typedef {import("./network.js").Policy} Policy
- * @typedef {import("./map_model.js").Place} Place
- * @typedef {import("./map_model.js").Link} Link
  */
 
-const NAME_LENGTH_MAX = 15;
 const PROBLEMS_SHOWN = 10;
-const LINKS_CROWDED = 20; // of more links, the healthy ones are paler
-const AGE_MS = 5000; // states also change with time, when a maintenance window ends
-/** @type {Record<string, string>} */
-const LINK_WORDS = { ok: "up", warning: "impaired", critical: "down", advice: "maintenance", unknown: "not measured" };
+const AGE_MS = { short: 5000, long: 30_000 }; // states also change with time, when a maintenance window ends
 
-/** @param {string[]} keys */
-const address_of = keys => `#/map${keys.length ? "?" : ""}${new URLSearchParams(keys.map(key => ["group", key]))}`;
+const chosen_tag = () => app.query.get("tag") ?? "";
+/** @type {(groups: string[], tag?: string) => string} */
+function address_of(groups, tag = chosen_tag()) {
+  const query = String(new URLSearchParams([...(tag ? [["tag", tag]] : []), ...groups.map(key => ["group", key])]));
+  return query ? `#/map?${query}` : "#/map";
+}
 
-/** The style sheet's width of the drawing, so that its text has the size of other text. */
-const map_width = () => Math.min(innerWidth, 1280) - (innerWidth > 1080 ? 366 : innerWidth > 700 ? 50 : 26);
+/** Of the drawings, in px. It is known once their column is in the document. */
+let width = 0;
+/** @param {HTMLElement} column */
+function measure(column) {
+  const inside_borders = column.clientWidth - 2;
+  if (inside_borders <= 0 || inside_borders === width) return;
+  width = inside_borders;
+  update();
+}
 
-/** The sites and policies that need attention, the worst first. @type {(sites: Site[], inside: Set<string>) => any[]} */
-function problems_of(sites, inside) {
+/** The sites and policies that need attention, the worst first. @type {(sites: Site[]) => any[]} */
+function problems_of(sites) {
+  const inside = new Set(sites.map(site => site.id));
+  const tags = new Set(sites.flatMap(site => site.tags ?? []));
   /** @type {Policy[]} */
-  const policies = app.data.policies.value.filter((/** @type {Policy} */ one) => inside.has(one.source_site) || inside.has(one.destination_site));
+  const policies = app.data.policies.value.filter(
+    (/** @type {Policy} */ one) => inside.has(one.source_site) || inside.has(one.destination_site) || tags.has(one.source_tag),
+  );
   const silent = new Set(app.data.sites.value.flatMap((/** @type {Site} */ site) => (site.status === "inactive" ? site.id : [])));
   return [
     ...sites.map(entity => ({ page: "sites", entity, condition: site_condition(entity) })),
@@ -42,92 +56,77 @@ function problems_of(sites, inside) {
     .sort((a, b) => rank(a.condition[0]) - rank(b.condition[0]));
 }
 
-function build() {
-  const sites = app.data.sites.value.filter((/** @type {Site} */ site) => matches("map", `${site.name} ${site.tags?.join(" ") ?? ""}`));
-  const model = map_model(sites, app.data.paths.value, app.query.getAll("group"));
-  const width = map_width();
-  return { ...model, width, ...lay_out(model.places, model.links, width), problems: problems_of(model.sites, model.inside) };
+/** @type {(sites: Site[], routes: import("./map_model.js").Route[]) => ReturnType<typeof diagram_model> & {height: number}} */
+function diagram_of(sites, routes) {
+  const model = diagram_model(sites, routes, app.query.getAll("group"));
+  return { ...model, height: lay_out(model.places, model.links, width) };
 }
 
-/** @type {{inputs: any[], model?: ReturnType<typeof build>}} */
-const cache = { inputs: [] };
-/** The page is drawn far more often than its data change. */
+/** @param {Site[]} all @param {import("./map_model.js").Route[]} routes */
+function build(all, routes) {
+  const tag = chosen_tag();
+  const matching = all.filter(site => (!tag || site.tags?.includes(tag)) && matches("map", `${site.name} ${site.tags?.join(" ") ?? ""}`));
+  const [located, others] = [matching.filter(is_located), matching.filter(site => !is_located(site))];
+  const diagram = width && others.length ? diagram_of(others, routes) : null;
+  // An opened group has the page for itself.
+  const sites = diagram?.trail.length ? diagram.sites : matching;
+  return {
+    sites,
+    tags: [...new Set([tag, ...all.flatMap(site => site.tags ?? [])])].filter(Boolean).sort(compare),
+    earth: width && located.length && sites === matching ? earth_model(located, routes, width) : null,
+    diagram,
+    problems: problems_of(sites),
+  };
+}
+
+// The page is drawn far more often than its data change. Arguments that these functions don't read only tell them of a change.
+/** @type {(paths: any[], ...others: unknown[]) => ReturnType<typeof routes_of>} */
+const cached_routes = memoized(routes_of);
+/** @type {(all: Site[], routes: ReturnType<typeof routes_of>, ...others: unknown[]) => ReturnType<typeof build>} */
+const cached_model = memoized(build);
+/** What a new filter finds may be out of sight. @type {(...choice: string[]) => void} */
+const show_all_after_change = memoized(() => look(null));
+
 function current_model() {
-  const { sites, paths, policies } = app.data;
-  const inputs = [sites.value, paths.value, policies.value, app.query, app.tables.map?.filter, innerWidth, Math.floor(Date.now() / AGE_MS)];
-  if (!cache.model || inputs.some((input, at) => input !== cache.inputs[at])) Object.assign(cache, { inputs, model: build() });
-  return /** @type {ReturnType<typeof build>} */ (cache.model);
+  const [sites, paths, policies] = ["sites", "paths", "policies"].map(name => app.data[name].value);
+  const age = Math.floor(Date.now() / AGE_MS[sites.length > LONG_LIST ? "long" : "short"]);
+  show_all_after_change(chosen_tag(), filter_of("map"));
+  return cached_model(sites, cached_routes(paths, sites, policies, age), app.query, filter_of("map"), width);
 }
 
-/** @type {(kind: string, x: number, y: number, size: number) => object} */
-function icon_at(kind, x, y, size) {
-  const { props, children } = icon(kind);
-  return h("svg", { ...props, class: kind, x: x - size / 2, y: y - size / 2, width: size, height: size }, children);
-}
-
-/** @param {?string} id of the place whose links stand out */
-const highlight = id => () => {
-  app.highlighted = id;
-  update();
-};
-
-/** @type {(place: Place, opened: string[]) => object} */
-function place_view(place, opened) {
-  const { id, name, x, y, kind, is_group } = place;
-  const letters = [...name];
-  const size = place.sites.length.toLocaleString("en");
-  const label = `${name}: ${is_group ? `group of ${count(place.sites.length, "site")}, ` : ""}${place.text}${place.is_outside ? ", not in this group" : ""}`;
-  const half = 21 + size.length * 4;
+/** @type {(diagram: ReturnType<typeof diagram_of>, has_legend: boolean) => object} */
+function diagram_view({ sites, trail, places, links, height }, has_legend) {
+  const opened = trail.map(group => group.id);
   return h(
-    "a",
-    {
-      key: `${is_group} ${id}`,
-      class: `place ${place.is_outside ? "outside" : ""}`,
-      href: is_group ? address_of([...opened, id]) : `#/sites/${id}`,
-      onpointerenter: highlight(id),
-      onpointerleave: highlight(null),
-      onfocus: highlight(id),
-      onblur: highlight(null),
-    },
-    h("title", {}, label),
-    is_group
-      ? [
-          h("rect", { class: kind, x: x - half, y: y - 14, width: half * 2, height: 28, rx: 7 }),
-          icon_at(kind, x - half + 15, y, 18),
-          h("text", { x: x + 11, y: y + 4.5, class: "name" }, size),
-        ]
-      : [h("circle", { cx: x, cy: y, r: 14 }), icon_at(kind, x, y, kind === "ok" ? 18 : 24)],
-    h("text", { x, y: y + 28, class: "name" }, letters.length > NAME_LENGTH_MAX ? `${letters.slice(0, 8).join("")}…${letters.slice(-6).join("")}` : name),
-    kind !== "ok" && h("text", { x, y: y + 42, class: kind }, place.text.split(",")[0]),
-  );
-}
-
-/** The keyboard reaches a link's policies through its sites. @type {(link: Link, highlighted?: Place) => object} */
-function link_view({ ends: [from, to], kind, routes, down, path, via }, highlighted) {
-  const d = `M${from.x} ${from.y}Q${via} ${to.x} ${to.y}`;
-  const policy = policies_of(path)[0];
-  return h(
-    "g",
-    {
-      key: `${from.id} ${to.id}`,
-      class: `link ${kind} ${highlighted && highlighted !== from && highlighted !== to ? "faint" : ""}`,
-      onclick: () => (location.hash = policy ? `#/policies/${policy.id}` : `#/paths/${path.id}`),
-    },
-    h("title", {}, `${LINK_WORDS[kind]}${routes > 1 ? `: ${down} of ${routes} connections are down` : ""}\n${policy?.name ?? ""}`),
-    h("path", { d }),
-    h("path", { d, class: "target" }),
-  );
-}
-
-/** @param {boolean} is_geographic */
-const legend = is_geographic =>
-  h(
-    "p",
-    { class: "legend small soft" },
-    ["ok", "warning", "critical", "unknown"].map(kind =>
-      h("span", {}, h("svg", { class: `swatch link ${kind}`, viewBox: "0 0 22 8", "aria-hidden": "true" }, h("path", { d: "M0 4h22" })), LINK_WORDS[kind]),
+    "section",
+    { class: "card", key: "diagram" },
+    h(
+      "div",
+      { class: "head" },
+      h("h2", { class: "grow" }, `${count(sites.length, "site")} without coordinates`),
+      h("span", { class: "soft" }, "Give a site a latitude and a longitude to put it on the map."),
     ),
-    h("span", { class: "grow right middle" }, is_geographic ? "Placed by coordinates, not to scale" : "Sites with coordinates are placed by them"),
+    h(
+      "svg",
+      { class: "map", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Sites and groups, the worst first" },
+      links_view(links, places, ({ ends: [from, to], via }) => `M${from.x} ${from.y}Q${via} ${to.x} ${to.y}`),
+      // The worst places come first, for the Tab key.
+      worst_first(places).map(place =>
+        place_view(place, { name: shortened(place.name), word: word_of(place), x: 0, y: 16 }, { href: address_of([...opened, place.id]) }),
+      ),
+    ),
+    has_legend && legend(null),
+  );
+}
+
+/** @param {string[]} tags */
+const tag_choice = tags =>
+  tags.length > 0 &&
+  h(
+    "select",
+    { key: "tag", class: "search", "aria-label": "Tag", value: chosen_tag(), onchange: (/** @type {any} */ event) => (location.hash = address_of([], event.target.value)) },
+    h("option", { value: "" }, "All tags"),
+    tags.map(tag => h("option", { key: tag, value: tag }, tag)),
   );
 
 /** @param {any[]} problems */
@@ -145,7 +144,7 @@ const problem_list = problems =>
         h(
           "li",
           { class: "soft" },
-          `${problems.length - PROBLEMS_SHOWN} more: open a group, or see all `,
+          `${problems.length - PROBLEMS_SHOWN} more: use the filter, or see all `,
           h("a", { href: "#/sites" }, "sites"),
           " and ",
           h("a", { href: "#/policies" }, "policies"),
@@ -165,37 +164,35 @@ export const map = {
         title("Map"),
         h("section", { class: "card", key: "none" }, empty("No sites yet", "The map shows sites and the paths between them.", h("a", { href: "#/sites" }, "Add or import sites"))),
       ];
-    const { sites, trail, places, links, width, height, is_geographic, problems } = current_model();
+    const { sites, tags, earth, diagram, problems } = current_model();
+    const trail = diagram?.trail ?? [];
     const opened = trail.map(group => group.id);
-    const highlighted = places.find(place => place.id === app.highlighted);
     return [
       trail.length > 0 &&
         h(
           "p",
           { key: "up" },
-          h("a", { href: "#/map" }, "All sites"),
+          h("a", { href: address_of([]) }, "All sites"),
           trail.slice(0, -1).map((group, at) => [" / ", h("a", { href: address_of(opened.slice(0, at + 1)) }, named(group.name))]),
         ),
-      title(["Map", trail.slice(-1).map(group => [": ", named(group.name)])], h("span", { class: "soft" }, count(sites.length, "site")), search("map", "by name or tag")),
+      title(
+        ["Map", trail.slice(-1).map(group => [": ", named(group.name)])],
+        h("span", { class: "soft" }, count(sites.length, "site"), earth && diagram && `, ${diagram.sites.length.toLocaleString("en")} below the map`),
+        h("div", { class: "map-filters" }, tag_choice(tags), search("map", "by name or tag")),
+      ),
       h(
         "div",
         { class: "topology", key: "map" },
         problem_list(problems),
         h(
-          "section",
-          { class: "card", "aria-label": "Map" },
-          places.length === 0
-            ? h("p", { class: "empty soft" }, "Nothing matches the filter.")
-            : h(
-                "svg",
-                { class: `map ${links.length > LINKS_CROWDED ? "crowded" : ""}`, viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Sites and groups, the worst first" },
-                // The worst links are drawn last, on top. The worst places come first, for the Tab key.
-                h("g", { "aria-hidden": "true" }, [...links].sort((a, b) => rank(b.kind) - rank(a.kind)).map(one => link_view(one, highlighted))),
-                [...places].sort((a, b) => rank(a.kind) - rank(b.kind)).map(place => place_view(place, opened)),
-              ),
-          legend(is_geographic),
+          "div",
+          { updated: measure },
+          sites.length === 0 && h("section", { class: "card", key: "nothing" }, h("p", { class: "empty soft" }, "Nothing matches the filter.")),
+          earth && earth_view(earth),
+          diagram && diagram_view(diagram, !earth),
         ),
       ),
+      age_note("sites", "paths", "policies"),
     ];
   },
 };

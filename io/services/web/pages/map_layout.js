@@ -1,5 +1,5 @@
-// Where the map puts its sites and groups. Each gets a cell of a grid, so that no name covers another. States play no part:
-// nothing moves when a line fails.
+// Where the diagram puts the sites without coordinates, and their groups. Each gets a cell of a grid, so that no name covers
+// another. States play no part: nothing moves when a line fails.
 
 /**
  * @typedef {import("./map_model.js").Place} Place
@@ -17,24 +17,6 @@ const HUB_LINKS_MIN = 3;
 
 /** @param {number[]} values */
 const mean = values => values.reduce((sum, value) => sum + value, 0) / values.length;
-
-/** From 0 to 1, half by value and half by rank: crowded regions get more space, and the order stays. @param {number[]} values */
-function spread(values) {
-  const sorted = [...new Set(values)].sort((a, b) => a - b);
-  const [least, last] = [sorted[0], sorted.length - 1];
-  return values.map(value => (last ? ((value - least) / (sorted[last] - least) + sorted.indexOf(value) / last) / 2 : 0.5));
-}
-
-/** @param {Place} place */
-const located = place => place.sites.filter(site => site.latitude != null);
-
-/** Places without coordinates go to the bottom. @type {(places: Place[]) => Wishes} */
-function by_coordinates(places) {
-  const known = places.filter(place => located(place).length);
-  const xs = spread(known.map(place => mean(located(place).map(site => Number(site.longitude)))));
-  const ys = spread(known.map(place => mean(located(place).map(site => -Number(site.latitude)))));
-  return new Map(places.map(place => [place, known.includes(place) ? [xs[known.indexOf(place)], ys[known.indexOf(place)]] : [0.5, 1]]));
-}
 
 /** Hubs in the middle, and around them the others, each on the side of its hub. @type {(places: Place[], neighbours: Map<Place, Place[]>) => Wishes} */
 function by_links(places, neighbours) {
@@ -74,18 +56,17 @@ function control_point({ ends: [from, to] }, places, height, width) {
   return points[costs.indexOf(Math.min(...costs))];
 }
 
-/** Sets `x` and `y` of each place and `via` of each link, in px. @type {(all: Place[], links: Link[], width: number) => {height: number, is_geographic: boolean}} */
+/** Sets `x` and `y` of each place and `via` of each link, in px, and returns the height. @type {(all: Place[], links: Link[], width: number) => number} */
 export function lay_out(all, links, width) {
   /** @type {Map<Place, Place[]>} */
   const neighbours = new Map(all.map(place => [place, []]));
   for (const { ends } of links) ends.forEach((end, at) => neighbours.get(end)?.push(ends[1 - at]));
   // Those with the most links choose their cells first.
   const places = [...all].sort((a, b) => Number(neighbours.get(b)?.length) - Number(neighbours.get(a)?.length));
-  const is_geographic = places.filter(place => located(place).length).length > places.length / 2;
-  const wishes = is_geographic ? by_coordinates(places) : by_links(places, neighbours);
+  const wishes = by_links(places, neighbours);
   const columns = Math.max(2, Math.floor(width / CELL_PX.width));
-  const rows = Math.max(Math.min(ROWS_MIN, places.length), Math.ceil((places.length * CELLS_PER_PLACE) / columns));
-  const [cell_width, height] = [width / columns, rows * CELL_PX.height + 16];
+  const rows = Math.max(Math.min(ROWS_MIN, Math.ceil(places.length / 2)), Math.ceil((places.length * CELLS_PER_PLACE) / columns));
+  const cell_width = width / columns;
   // Every other row is shifted, so that few links run through a third place.
   const free = Array.from({ length: rows }, (_, row) =>
     Array.from({ length: columns - (row % 2) }, (_, column) => ({ x: (column + (row % 2 ? 1 : 0.5)) * cell_width, y: row * CELL_PX.height + 32 })),
@@ -96,6 +77,7 @@ export function lay_out(all, links, width) {
     const distances = free.map(cell => Math.hypot(cell.x - x, cell.y - y));
     Object.assign(place, free.splice(distances.indexOf(Math.min(...distances)), 1)[0]);
   }
+  const height = Math.max(...places.map(place => place.y)) + CELL_PX.height - 16;
   for (const link of links) link.via = control_point(link, places, height, width);
-  return { height, is_geographic };
+  return height;
 }

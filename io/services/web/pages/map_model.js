@@ -1,20 +1,93 @@
-// What the map shows: which sites stand alone and which in groups, and the links between them.
+// What the map shows: places, which are sites or groups of sites, and the links between them.
 import { grouped, is_silenced, policies_of, policy_condition, rank, route_key, site_condition, site_of } from "./network.js";
+import { fault_of } from "./reasons.js";
 
 /**
  * @typedef {import("./network.js").Site} Site
  * @typedef {import("./network.js").Path} Path
- * A site, or a group of sites. `id` is the site's id or the group's key.
+ * A site, or a group of sites. `x` and `y` are in px. `is_outside`: it is shown only because of its links.
  * @typedef {{id: string, name: string, sites: Site[], is_group: boolean, is_outside?: boolean, kind: string, text: string,
  *   x: number, y: number}} Place
- * A route is a pair of sites with paths. `path` is one of the worst route's. `via` is the control point of the curve.
+ * A route is a pair of sites with paths. `ends` are the sites' ids.
+ * @typedef {{ends: string[], kind: string, path: Path}} Route
+ * All routes between two places. `path` is one of the worst route's. `via` is the control point of a curve in the diagram.
  * @typedef {{ends: Place[], kind: string, routes: number, down: number, path: Path, via?: number[]}} Link
  */
 
 const SINGLES_MAX = 40; // more sites are grouped
 const GROUPS_MAX = 30;
 const HUBS_MAX = 6;
-const HUB_ROUTES_MIN = 8;
+/** A site with this many routes is a hub. */
+export const HUB_ROUTES_MIN = 8;
+
+/** @type {(site: Site, is_outside?: boolean) => Place} */
+export function site_place(site, is_outside) {
+  const [kind, text] = site_condition(site);
+  return { id: site.id, name: site.name, sites: [site], is_group: false, is_outside, kind, text, x: 0, y: 0 };
+}
+
+/** A group has the state of its worst site. @type {(id: string, name: string, members: Place[]) => Place} */
+export function group_place(id, name, members) {
+  const { kind, text } = members.reduce((worst, member) => (rank(member.kind) < rank(worst.kind) ? member : worst));
+  const number = members.filter(member => member.text === text).length;
+  const share = number < members.length ? number.toLocaleString("en") : "all";
+  return { id, name, sites: members.map(member => member.sites[0]), is_group: true, kind, text: `${share} ${text}`, x: 0, y: 0 };
+}
+
+/** Critical if nothing gets through; a warning if a path is not up, or a policy has none. @param {Path[]} paths of one route */
+function route_kind(paths) {
+  if (paths.every(path => !path.status)) return "unknown";
+  // The condition of a policy from a tag is that of its worst pair, so this pair is judged by its own paths.
+  const has_limits_broken = policies_of(paths[0]).some(policy =>
+    policy.source_tag ? policy.enabled && paths.every(path => fault_of(policy, path)) : policy_condition(policy)[0] === "warning",
+  );
+  if (!has_limits_broken && paths.every(path => path.status === "up" || !path.status)) return "ok";
+  if (is_silenced(paths[0])) return "advice";
+  // Sites that have never answered have not failed.
+  if ([paths[0].source_site, paths[0].destination_site].some(id => !site_of(id)?.last_seen)) return "unknown";
+  return paths.every(path => path.status === "down") ? "critical" : "warning";
+}
+
+/** @type {(paths: Path[]) => Route[]} */
+export const routes_of = paths =>
+  Array.from(grouped(paths, route_key).values(), all => ({ ends: [all[0].source_site, all[0].destination_site], kind: route_kind(all), path: all[0] }));
+
+/**
+ * The routes of these sites, how many of them each site has, and the sites at their ends, the busiest first.
+ * @type {(sites: Site[], all: Route[]) => {inside: Set<string>, routes: Route[], uses: Map<string, number>, busiest: Site[]}}
+ */
+export function surroundings(sites, all) {
+  const inside = new Set(sites.map(site => site.id));
+  const routes = all.filter(({ ends }) => inside.has(ends[0]) || inside.has(ends[1]));
+  const uses = new Map();
+  for (const { ends } of routes) for (const id of ends) uses.set(id, (uses.get(id) ?? 0) + 1);
+  return { inside, routes, uses, busiest: [...uses].sort((a, b) => b[1] - a[1]).flatMap(([id]) => site_of(id) ?? []) };
+}
+
+/** The first few of these sites, which are shown since others depend on them. @type {(sites: Site[], inside: Set<string>) => Place[]} */
+export const hub_places = (sites, inside) => sites.slice(0, HUBS_MAX).map(site => site_place(site, !inside.has(site.id)));
+
+/** A site that is in two places belongs to the later. @type {(places: Place[], routes: Route[]) => Link[]} */
+export function links_between(places, routes) {
+  const place_of = new Map();
+  places.forEach((place, at) => place.sites.forEach(site => place_of.set(site.id, at)));
+  /** @type {Map<number, Link>} */
+  const links = new Map();
+  for (const { ends, kind, path } of routes) {
+    const [one, other] = ends.map(id => place_of.get(id) ?? -1);
+    const [from, to] = [Math.min(one, other), Math.max(one, other)];
+    if (from < 0 || from === to) continue;
+    const key = from * places.length + to;
+    const link = links.get(key) ?? { ends: [places[from], places[to]], routes: 0, down: 0, kind, path };
+    if (rank(kind) < rank(link.kind)) Object.assign(link, { kind, path });
+    ++link.routes;
+    if (kind === "critical") ++link.down;
+    links.set(key, link);
+  }
+  // The link to a group is down only if none of its sites gets through.
+  for (const link of links.values()) if (link.down > 0 && link.down < link.routes) link.kind = "warning";
+  return [...links.values()];
+}
 
 /**
  * Each site goes to its most common tag that not all sites have. If tags don't divide the sites, the alphabet does.
@@ -30,39 +103,13 @@ function groups_of(sites) {
   return [...grouped(sites, (_, at) => `#${Math.floor(at / size) + 1}`)].map(([id, members]) => ({ id, name: `${members[0].name} …`, sites: members }));
 }
 
-/** @type {(site: Site, is_outside?: boolean) => Place} */
-function site_place(site, is_outside) {
-  const [kind, text] = site_condition(site);
-  return { id: site.id, name: site.name, sites: [site], is_group: false, is_outside, kind, text, x: 0, y: 0 };
-}
-
-/** A group has the state of its worst site. @type {(group: {id: string, name: string, sites: Site[]}) => Place} */
-function group_place(group) {
-  const conditions = group.sites.map(site_condition).sort((a, b) => rank(a[0]) - rank(b[0]));
-  const [kind, word] = conditions[0];
-  const number = conditions.filter(([, text]) => text === word).length;
-  return { ...group, is_group: true, kind, text: `${number < conditions.length ? number : "all"} ${word}`, x: 0, y: 0 };
-}
-
-/** Critical if nothing gets through; a warning if a path is not up, or a policy has none. @param {Path[]} paths of one route */
-function route_kind(paths) {
-  if (paths.every(path => !path.status)) return "unknown";
-  const has_limits_broken = policies_of(paths[0]).some(policy => policy_condition(policy)[0] === "warning");
-  if (!has_limits_broken && paths.every(path => path.status === "up" || !path.status)) return "ok";
-  if (is_silenced(paths[0])) return "advice";
-  // Sites that have never answered have not failed.
-  if ([paths[0].source_site, paths[0].destination_site].some(id => !site_of(id)?.last_seen)) return "unknown";
-  return paths.every(path => path.status === "down") ? "critical" : "warning";
-}
-
 /**
+ * The diagram of the sites that have no coordinates.
  * @param {Site[]} all sorted by name
- * @param {Path[]} paths
+ * @param {Route[]} all_routes
  * @param {string[]} opened the keys of the groups that the user has opened, the outermost first
  */
-export function map_model(all, paths, opened) {
-  const routes = [...grouped(paths, route_key).values()];
-  const ends_of = (/** @type {Path[]} */ [path]) => [path.source_site, path.destination_site];
+export function diagram_model(all, all_routes, opened) {
   let sites = all;
   const trail = [];
   for (const key of opened) {
@@ -71,33 +118,13 @@ export function map_model(all, paths, opened) {
     trail.push(group);
     ({ sites } = group);
   }
-  const inside = new Set(sites.map(site => site.id));
-  const touching = routes.filter(route => ends_of(route).some(id => inside.has(id)));
-  const busiest = [...grouped(touching.flatMap(ends_of), id => id)].sort((a, b) => b[1].length - a[1].length);
+  const { inside, routes, uses, busiest } = surroundings(sites, all_routes);
   const is_grouped = sites.length > SINGLES_MAX;
+  const singles = (/** @type {Site[]} */ members) => members.map(site => site_place(site));
   // Hubs stand beside their groups, and so do the sites elsewhere that these sites depend on most.
-  const hubs = busiest
-    .filter(([id, uses]) => (is_grouped ? uses.length >= HUB_ROUTES_MIN : !inside.has(id)))
-    .slice(0, HUBS_MAX)
-    .flatMap(([id]) => site_of(id) ?? []);
   const places = [
-    ...(is_grouped ? groups_of(sites).map(group_place) : sites.map(site => site_place(site))),
-    ...hubs.map(site => site_place(site, !inside.has(site.id))),
+    ...(is_grouped ? groups_of(sites).map(group => group_place(group.id, group.name, singles(group.sites))) : singles(sites)),
+    ...hub_places(busiest.filter(({ id }) => (is_grouped ? Number(uses.get(id)) >= HUB_ROUTES_MIN : !inside.has(id))), inside),
   ];
-  const place_of = new Map(places.flatMap((place, at) => place.sites.map(site => [site.id, at])));
-  /** @type {Map<string, Link>} */
-  const links = new Map();
-  for (const route of touching) {
-    const [from, to] = ends_of(route).map(id => place_of.get(id) ?? -1).sort((a, b) => a - b);
-    if (from < 0 || from === to) continue;
-    const found = { kind: route_kind(route), path: route[0] };
-    const link = links.get(`${from} ${to}`) ?? { ends: [places[from], places[to]], routes: 0, down: 0, ...found };
-    if (rank(found.kind) < rank(link.kind)) Object.assign(link, found);
-    ++link.routes;
-    if (found.kind === "critical") ++link.down;
-    links.set(`${from} ${to}`, link);
-  }
-  // The link to a group is down only if none of its sites gets through.
-  for (const link of links.values()) if (link.down > 0 && link.down < link.routes) link.kind = "warning";
-  return { sites, inside, trail, places, links: [...links.values()] };
+  return { sites, trail, places, links: links_between(places, routes) };
 }

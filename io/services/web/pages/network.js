@@ -1,15 +1,20 @@
 // Sites, paths and policies as all pages load, find, name and judge them.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { contact, read_all } from "./api.js";
-import { state } from "./ui.js";
+import { contact } from "./api.js";
+import { whole_list } from "./lists.js";
+import { compare, count } from "./ui.js";
 
 /**
- * @typedef {{address: string, interface_type: string, cost_per_gb: number, cost_unknown?: boolean, reachable?: ?boolean}} Endpoint
+ * @typedef {{address: string, interface_type: string, cost_per_gb: number, cost_unknown?: boolean, reachable?: ?boolean,
+ *   gateway?: string, interface?: string}} Endpoint
  * @typedef {{from: string, until: string, reason: string}} Maintenance
- * Nodes of release 20a673b send no tags, coordinates or maintenance.
+ * @typedef {{days: string[], week: number, start: string, minutes: number, time_zone: string, reason: string}} Recurrence
+ * Nodes of release 20a673b send no tags, coordinates or maintenance. The page adds `read_at` to the sites of the list.
  * @typedef {{id: string, name: string, status: string, endpoints: Endpoint[], last_seen: string, created_at: string,
- *   mod_revision: number, tags?: string[], latitude?: ?number, longitude?: ?number, maintenance?: ?Maintenance}} Site
+ *   mod_revision: number, tags?: string[], latitude?: ?number, longitude?: ?number, maintenance?: ?Maintenance,
+ *   networks?: string[], recurring_maintenance?: Recurrence, next_maintenance?: Maintenance, maintenance_problem?: string,
+ *   read_at?: number}} Site
  * @typedef {{id: string, source_site: string, destination_site: string, source_endpoint: string,
  *   destination_endpoint: string, status: ?string, since: ?string} & Record<string, any>} Path
  * @typedef {{id: string, name: string, enabled: boolean, source_site: string, destination_site: string, prefer: string,
@@ -18,17 +23,9 @@ import { state } from "./ui.js";
  * @typedef {[kind: string, text: string]} Condition
  */
 
-/** Long lists are polled less often. @type {(name: string, seconds: number, arrange?: (all: any[]) => any[]) => object} */
-const whole_list = (name, seconds, arrange = all => all) => ({
-  name,
-  get every() {
-    return app.data[name]?.value?.length > 1000 ? 20 : seconds;
-  },
-  load: async () => arrange(await read_all(name)),
-});
 export const all_sites = whole_list("sites", 3, all => {
-  for (const site of all) site.sort_name = site.name.toLowerCase();
-  return all.sort((a, b) => (a.sort_name < b.sort_name ? -1 : 1));
+  for (const site of all) site.read_at ??= cluster_now();
+  return all.sort((a, b) => compare(a.name, b.name));
 });
 export const all_paths = whole_list("paths", 2);
 export const all_policies = whole_list("policies", 3);
@@ -67,14 +64,18 @@ const sites_by_id = finder("sites", site => site.id);
 const paths_by_id = finder("paths", path => path.id);
 const paths_by_route = finder("paths", route_key);
 const policies_by_route = finder("policies", route_key);
+const policies_by_tag = finder("policies", policy => `${policy.source_tag ?? ""} ${policy.destination_site}`);
 /** @type {(id: string) => Site | undefined} */
 export const site_of = id => sites_by_id(id)[0];
 /** @type {(id: string) => Path | undefined} */
 export const path_of = id => paths_by_id(id)[0];
 /** @type {(route: Route) => Path[]} */
 export const paths_of = route => paths_by_route(route_key(route));
-/** @type {(route: Route) => Policy[]} */
-export const policies_of = route => policies_by_route(route_key(route));
+/** Also those from a tag of the source site. @type {(route: Route) => Policy[]} */
+export const policies_of = route => [
+  ...policies_by_route(route_key(route)),
+  ...(site_of(route.source_site)?.tags ?? []).flatMap(tag => policies_by_tag(`${tag} ${route.destination_site}`)),
+];
 
 // Names. Each is isolated: two names in a right-to-left script would otherwise change places around their arrow.
 
@@ -83,14 +84,23 @@ export const named = text => h("bdi", {}, text);
 /** @type {(page: string, entity: {id: string, name: string}) => object} */
 export const link = (page, { id, name }) =>
   h("a", { href: `#/${page}/${encodeURIComponent(id)}`, title: name }, named(name));
+/** To the policy as it applies to one site. @type {(policy: {id: string, name: string}, site: string, text?: string) => object} */
+export const pair_link = ({ id, name }, site, text = name) =>
+  h("a", { href: `#/policies/${encodeURIComponent(id)}/${encodeURIComponent(site)}`, title: text }, named(text));
 /** @param {string[]} ends */
 export const arrow = ([from, to]) => [named(from), " → ", named(to)];
-/** @param {Route} route */
-export const site_names = route => [route.source_site, route.destination_site].map(id => site_of(id)?.name ?? id);
-/** @param {Route} route */
+/** @param {Route & {source_tag?: string}} route */
+export const site_names = ({ source_site, source_tag, destination_site }) => [
+  source_tag ? `tag ${source_tag}` : (site_of(source_site)?.name ?? source_site),
+  site_of(destination_site)?.name ?? destination_site,
+];
+/** @param {Route & {source_tag?: string}} route */
 export function site_links(route) {
   const [from, to] = site_names(route);
-  return [link("sites", { id: route.source_site, name: from }), " → ", link("sites", { id: route.destination_site, name: to })];
+  const source = route.source_tag
+    ? h("a", { href: `#/sites?tag=${encodeURIComponent(route.source_tag)}` }, named(from))
+    : link("sites", { id: route.source_site, name: from });
+  return [source, " → ", link("sites", { id: route.destination_site, name: to })];
 }
 /** @type {(site: string, address: string) => string} */
 export function line_name(site, address) {
@@ -126,17 +136,17 @@ const KINDS = { active: "ok", up: "ok", degraded: "warning", inactive: "critical
 // site at all, so it doesn't know which of them answer.
 const SEEN_MS = 150_000;
 /** @param {Site} site */
-export const is_measured = site => site.status === "inactive" || cluster_now() - Date.parse(site.last_seen) < SEEN_MS;
+export const is_measured = site => site.status === "inactive" || (site.read_at ?? cluster_now()) - Date.parse(site.last_seen) < SEEN_MS;
 // The Date header has whole seconds, so the cluster's clock may be this far ahead of cluster_now().
 const CLOCK_MS = 2000;
 /** The site's window, unless it has ended. @param {Site} site */
 export const maintenance_of = ({ maintenance }) =>
   maintenance && Date.parse(maintenance.until) > cluster_now() ? maintenance : null;
+/** @param {?Maintenance} [window] */
+export const lasts_now = window =>
+  Boolean(window && Date.parse(window.from) < cluster_now() + CLOCK_MS && Date.parse(window.until) > cluster_now());
 /** @param {Site | undefined} site */
-export function is_in_maintenance(site) {
-  const window = site && maintenance_of(site);
-  return Boolean(window && Date.parse(window.from) < cluster_now() + CLOCK_MS);
-}
+export const is_in_maintenance = site => lasts_now(site?.maintenance) || lasts_now(site?.next_maintenance);
 
 /** @type {(site: Site) => Condition} */
 export function site_condition(site) {
@@ -152,13 +162,20 @@ export const path_condition = path => [KINDS[path.status ?? ""] ?? "unknown", pa
 export const is_broken = policy => policy.enabled && !policy.selected_path && policy.compliance !== "unmeasured";
 /** @param {Route} route */
 export const is_silenced = route => [route.source_site, route.destination_site].some(id => is_in_maintenance(site_of(id)));
-/** @type {(policy: Policy) => Condition} */
-export function policy_condition(policy) {
+/** @type {(pairs: Record<string, number>) => Condition} */
+function pairs_condition({ total, within, outside }) {
+  if (outside > 0) return ["critical", `no path: ${outside.toLocaleString("en")} of ${total.toLocaleString("en")}`];
+  if (within > 0) return ["ok", `${count(within, "has", "have")} a path`];
+  return ["unknown", total ? "not measured yet" : "no site has its tag"];
+}
+/** @type {(policy: Policy, paths?: Path[]) => Condition} */
+export function policy_condition(policy, paths = paths_of(policy)) {
   if (!policy.enabled) return ["unknown", "disabled"];
+  if (policy.pairs) return pairs_condition(policy.pairs);
   if (policy.selected_path) return ["ok", "has a path"];
-  const paths = paths_of(policy);
   if (!is_broken(policy) || (paths.length > 0 && paths.every(path => !path.status))) return ["unknown", "not measured yet"];
   if (is_silenced(policy)) return ["advice", "no path, maintenance"];
+  if (paths.length === 0) return ["critical", "no path"];
   return paths.every(path => path.status === "down") ? ["critical", "no working path"] : ["warning", "outside its limits"];
 }
 
@@ -167,21 +184,3 @@ export const LIMITS = [
   { limit: "max_packet_loss_pct", member: "packet_loss_pct", reason: "loss", what: "packet loss", unit: "%" },
   { limit: "max_jitter_ms", member: "jitter_ms", reason: "jitter", what: "jitter", unit: "ms" },
 ];
-/** Which line at the path's ends is down, in words; null if both answer. @param {Path} path */
-export function dead_line(path) {
-  for (const [id, address] of [[path.source_site, path.source_endpoint], [path.destination_site, path.destination_endpoint]]) {
-    const site = site_of(id);
-    if (site?.endpoints.some(one => one.address === address && one.reachable === false))
-      return ["the ", line_name(id, address), " line of ", named(site.name), " is down"];
-  }
-  return null;
-}
-/** What is wrong with a path for this policy; null if nothing is. @type {(policy: Policy, path: Path) => ?object} */
-export function fault_of(policy, path) {
-  if (!path.status) return state("unknown", "not measured yet");
-  if (path.status === "down") return state("critical", dead_line(path) ?? "down");
-  const broken = LIMITS.filter(({ limit, member }) => policy[limit] != null && path[member] > policy[limit]).map(
-    ({ limit, member, what, unit }) => `${what} ${figure(path[member], unit)}, limit ${policy[limit]} ${unit}`,
-  );
-  return broken.length ? state("warning", broken.join("; ")) : null;
-}

@@ -7,6 +7,7 @@ import { icon, title } from "./ui.js";
 /** @typedef {{title: () => string, needs: () => any[], view: () => unknown}} Page */
 
 const TIMEOUT_MS = 4000; // the balancer needs up to three seconds to notice a node that hangs
+const PATIENCE_MAX = 8; // each attempt waits longer, since a slow line needs more time for the map's land
 const RETRY_MS = 1000;
 const RELOAD_AFTER_MS = 3000; // since the document was loaded, so that reloads can't follow each other at once
 const IMPORTS = /\bfrom\s*"\.\/(\w+\.js)"/g;
@@ -23,18 +24,18 @@ const arrived = new Set(Array.from(document.querySelectorAll("link"), link => li
 /**
  * Brings a module and what it imports into the browser's cache. import() alone would not do: a browser never repeats an import
  * that has failed, and a module of another release would bring a second copy of the state, without the login.
- * @type {(file: string, seen: Set<string>) => Promise<void>}
+ * @type {(file: string, seen: Set<string>, timeout_ms: number) => Promise<void>}
  */
-async function download(file, seen) {
+async function download(file, seen, timeout_ms) {
   if (arrived.has(file) || seen.has(file)) return;
   seen.add(file);
-  const response = await fetch(new URL(file, import.meta.url), { signal: AbortSignal.timeout(TIMEOUT_MS) });
+  const response = await fetch(new URL(file, import.meta.url), { signal: AbortSignal.timeout(timeout_ms) });
   if (response.redirected || response.status === 404) throw new OtherRelease();
   if (!response.ok) throw new Error(`the response for ${file} was ${response.status}`);
-  await Promise.all(Array.from((await response.text()).matchAll(IMPORTS), ([, name]) => download(name, seen)));
+  await Promise.all(Array.from((await response.text()).matchAll(IMPORTS), ([, name]) => download(name, seen, timeout_ms)));
 }
 
-/** By module. `next` is the time of the next attempt. @type {Map<string, {page?: Page, next: number, trouble?: keyof TEXTS}>} */
+/** By module. `next` is the time of the next attempt. @type {Map<string, {page?: Page, next: number, attempts?: number, trouble?: keyof TEXTS}>} */
 const modules = new Map();
 
 /** @type {(name: string) => Promise<void>} */
@@ -42,8 +43,9 @@ async function load(name) {
   const known = modules.get(name);
   modules.set(name, { ...known, next: Infinity });
   const seen = new Set();
+  const attempts = (known?.attempts ?? 0) + 1;
   try {
-    await download(`${name}.js`, seen);
+    await download(`${name}.js`, seen, TIMEOUT_MS * Math.min(attempts, PATIENCE_MAX));
     // If the node has died between the download and the import, only a new document helps.
     const module = await import(`./${name}.js`).catch(error => {
       console.log(error);
@@ -53,7 +55,7 @@ async function load(name) {
     modules.set(name, { page: module[name], next: Infinity });
     wake();
   } catch (error) {
-    modules.set(name, { next: Date.now() + RETRY_MS, trouble: error instanceof OtherRelease ? "outdated" : "unreachable" });
+    modules.set(name, { next: Date.now() + RETRY_MS, attempts, trouble: error instanceof OtherRelease ? "outdated" : "unreachable" });
   }
   update();
 }

@@ -24,7 +24,7 @@ export const overview = {
     disks,
     ...list_needs(15),
     { name: "worst", every: 5, load: worst_path },
-    app.data.summary?.value?.policies > 0 && { ...all_policies, every: 10 },
+    app.data.summary?.value?.policies > 0 && !app.data.summary.value.pairs && { ...all_policies, every: 10 },
     is_rest_shown() && who_answers().length > 0 && past(`requests ${who_answers()}`, requests),
     { name: "drill", every: 30, load: last_drill },
   ].filter(Boolean),
@@ -76,14 +76,24 @@ const current_alarms = () =>
     .map(finding => ({ ...finding, severity: finding.alarm, policies: [], policy_count: 0 }));
 const alarms = () => alarm_card(current_alarms(), known_alarms() ? app.data.alarms.value.total : undefined, h("a", { href: "#/map" }, "Map"));
 
+// Of the pairs of sites that policies name. Nodes of older releases don't count them, and have one pair for each policy.
+function pair_counts() {
+  const { pairs, policies: number } = app.data.summary?.value ?? {};
+  if (pairs) return { ...pairs, is_per_policy: pairs.total === number };
+  const enabled = app.data.policies?.value?.filter(one => one.enabled) ?? [];
+  return { within: enabled.filter(one => one.selected_path).length, outside: enabled.filter(is_broken).length, is_per_policy: true };
+}
+
 // What is wrong without an alarm: nodes of an older release raise none, and neither do a degraded path or a site in
 // maintenance.
 function network_trouble() {
   const { sites, paths } = app.data.summary?.value ?? {};
   if (!sites) return [];
+  const { outside, is_per_policy } = pair_counts();
+  const [pair, pairs] = is_per_policy ? ["policy", "policies"] : ["pair of sites", "pairs of sites"];
   return [
     [sites.inactive + sites.degraded, "site has a line that is down", "sites have a line that is down", "sites"],
-    [app.data.policies?.value?.filter(is_broken).length, "policy has no usable path", "policies have no usable path", "policies"],
+    [outside, `${pair} has no usable path`, `${pairs} have no usable path`, "policies"],
     [paths.down + paths.degraded, "path is down or degraded", "paths are down or degraded", "paths"],
   ]
     .filter(([number]) => number > 0)
@@ -105,8 +115,8 @@ function tiles() {
   const backup = app.data.backup?.value;
   const worst = app.data.worst?.value;
   const last = app.data.drill?.value;
-  const policies = app.data.policies?.value?.filter(one => one.enabled);
-  const broken = policies?.filter(is_broken).length;
+  const { within, outside, is_per_policy } = pair_counts();
+  const pairs = number => (is_per_policy ? number : count(number, "pair of sites", "pairs of sites"));
   const tile = (name, target, ...text) =>
     h("a", { key: name, href: `#/${target}` }, h("b", {}, name), h("span", {}, ...text));
   const parts = items => items.filter(Boolean).map((item, at) => [at ? " · " : "", item]);
@@ -138,14 +148,14 @@ function tiles() {
               counts.paths.unknown > 0 && state("unknown", `${counts.paths.unknown} not measured yet`),
             ]),
       ),
-    policies?.length > 0 &&
+    within + outside > 0 &&
       counts?.paths.unknown < counts?.paths.total &&
       tile(
         "Policies",
         "policies",
-        broken > 0
-          ? state("critical", `${broken} of ${policies.length} without a usable path`)
-          : state("ok", `${policies.filter(one => one.selected_path).length} with a path`),
+        outside > 0
+          ? state("critical", `${outside} of ${pairs(within + outside)} without a usable path`)
+          : state("ok", `${pairs(within)} with a path`),
       ),
     worst?.id && tile("Worst path", `paths/${encodeURIComponent(worst.id)}`, worst_state(worst)),
     backup && tile("Backups", "backups", backup_state(backup)),

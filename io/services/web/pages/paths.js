@@ -2,13 +2,17 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { latest } from "./live.js";
-import { LIMITS, all_paths, all_policies, all_sites, arrow, figure, line_names, link, measured, named } from "./network.js";
-import { dead_line, path_condition, path_of, policies_of, site_links, site_names, site_of } from "./network.js";
+import { LIMITS, all_paths, all_policies, all_sites, arrow, figure, line_names, measured, named } from "./network.js";
+import { pair_link, path_condition, policies_of, site_links, site_names, site_of } from "./network.js";
+import { age_note } from "./list_parts.js";
+import { memoized } from "./lists.js";
+import { dead_line, definitions } from "./reasons.js";
 import { chart, charts, past, range_buttons } from "./past.js";
-import { card, count, empty, facts, line, pending, search, sentence, since, state, table, title, under } from "./ui.js";
+import { card, count, empty, facts, isolated, line, pending, search, sentence, since, state, table, title, under } from "./ui.js";
 
 const MATRIX_MAX = 30;
-const path_state = path => state(...path_condition(path));
+const path_state = path => state(...path_condition(path), path.reason);
+const no_words = () => ""; // "Branch 12" must not find a round trip of 12 ms
 const name_of = id => site_of(id)?.name ?? id;
 
 export const path_table = (id, rows) =>
@@ -30,6 +34,7 @@ export const path_table = (id, rows) =>
         name: "State",
         width: "15%",
         value: path => ["down", "degraded", null, "up"].indexOf(path.status),
+        words: path => path_condition(path)[1],
         view: path_state,
       },
       {
@@ -37,6 +42,7 @@ export const path_table = (id, rows) =>
         class: "middle end",
         width: "16%",
         value: path => path.latency_ms,
+        words: no_words,
         view: path => [
           path.status && latest(path.id).length > 1 && line(latest(path.id), "Round trips of the last minute"),
           h("span", { class: "figure" }, measured(path, "latency_ms", "ms")),
@@ -46,10 +52,11 @@ export const path_table = (id, rows) =>
         name: "Loss",
         class: "middle end",
         value: path => path.packet_loss_pct,
+        words: no_words,
         view: path => figure(path.packet_loss_pct, "%"),
       },
-      { name: "Score", class: "wide end", value: path => path.score },
-      { name: "In this state", class: "wide end", value: path => path.since ?? "", view: path => since(path.since) },
+      { name: "Score", class: "wide end", value: path => path.score, words: no_words },
+      { name: "In this state", class: "wide end", value: path => path.since ?? "", words: no_words, view: path => since(path.since) },
     ],
     path => path.id,
     "State",
@@ -60,16 +67,16 @@ export const paths = {
   needs: () =>
     app.id
       ? [
-          all_paths,
+          { name: "path", path: `paths/${encodeURIComponent(app.id)}`, every: 2, of: app.id },
           all_sites,
           all_policies,
           past(`paths/${encodeURIComponent(app.id)}/metrics`),
         ]
       : [all_paths, all_sites],
   view() {
+    if (app.id) return path_view();
     const all = app.data.paths?.value;
     if (!all || !app.data.sites?.value) return [title("Paths"), pending(all ? "sites" : "paths")];
-    if (app.id) return path_view(path_of(app.id));
     if (all.length === 0)
       return [
         title("Paths"),
@@ -85,7 +92,9 @@ export const paths = {
       ];
     return [
       title("Paths", search("paths", "paths")),
-      matrix(all),
+      age_note("paths"),
+      definitions(),
+      known_matrix(all, app.data.sites.value),
       h("section", { class: "card", key: "paths" }, path_table("paths", all)),
     ];
   },
@@ -104,8 +113,10 @@ function matrix(all) {
     const other = worst.get(cell);
     if (!other || (rank(path) - rank(other) || path.latency_ms - other.latency_ms) > 0) worst.set(cell, path);
   }
-  const sources = used.filter(id => all.some(path => path.source_site === id));
-  const targets = used.filter(id => all.some(path => path.destination_site === id));
+  const [sources, targets] = ["source_site", "destination_site"].map(end => {
+    const ids = new Set(all.map(path => path[end]));
+    return used.filter(id => ids.has(id));
+  });
   return card(
     `Worst path from site to site${known.length > MATRIX_MAX ? `: ${MATRIX_MAX} of ${count(known.length, "site")}, the worst first` : ""}`,
     h(
@@ -159,13 +170,18 @@ function matrix(all) {
   );
 }
 
-function path_view(path) {
-  if (!path)
+const known_matrix = memoized(matrix);
+
+function path_view() {
+  if (app.data.path?.problem?.status === 404)
     return empty(
       "There is no such path",
       "Its policy or an endpoint may have been deleted.",
       h("a", { href: "#/paths" }, "All paths"),
     );
+  const waiting = pending("path") ?? pending("sites");
+  if (waiting) return [title("Paths"), waiting];
+  const path = app.data.path.value;
   const policies = policies_of(path);
   // Of several policies, the strictest.
   const limit_of = name => policies.map(policy => policy[name]).filter(limit => limit != null).sort((a, b) => a - b)[0];
@@ -179,18 +195,19 @@ function path_view(path) {
         { class: "body" },
         facts([
           ["State", [path_state(path), path.since && [" for ", since(path.since)]]],
-          ["Cause", path.status === "down" && dead_line(path)],
+          ["Cause", path.reason ? isolated(path.reason) : path.status === "down" ? isolated(dead_line(path)) : null],
           ["Sites", site_links(path)],
           ["Lines", arrow(line_names(path))],
           ["Addresses", h("code", {}, `${path.source_endpoint} → ${path.destination_endpoint}`)],
           [
             "Policies",
-            policies.map((policy, at) => [at > 0 && ", ", link("policies", policy), policy.selected_path === path.id && " (uses it)"]),
+            policies.map((policy, at) => [at > 0 && ", ", pair_link(policy, path.source_site), policy.selected_path === path.id && " (uses it)"]),
           ],
           ["Score", path.score ?? "–"],
         ]),
       ),
     ),
+    definitions(),
     range_buttons(),
     charts(() => [
       LIMITS.map(({ limit, member, what, unit }) => chart(sentence(what), member, unit, undefined, { limit: limit_of(limit) })),

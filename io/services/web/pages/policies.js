@@ -1,19 +1,24 @@
 // Policies, each of which selects a path between two sites.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { all_paths, all_policies, all_sites, arrow, fault_of, figure, is_broken, line_names, link } from "./network.js";
+import { all_paths, all_policies, all_sites, arrow, figure, is_broken, line_names, link } from "./network.js";
 import { path_link, path_of, paths_of, policy_condition, rank, site_names } from "./network.js";
-import { policy_needs, policy_view, shown_policy } from "./policy.js";
+import { age_note } from "./list_parts.js";
+import { routing_need, routing_note } from "./pairs.js";
+import { policy_needs, policy_view } from "./policy.js";
 import { edit_policy } from "./policy_forms.js";
+import { fault_of } from "./reasons.js";
 import { export_button, import_button } from "./table_files.js";
-import { button, count, empty, pending, search, state, table, title, under } from "./ui.js";
+import { button, count, empty, isolated, pending, search, state, table, title, under } from "./ui.js";
 
 // The path in use, or what is wrong with the best one.
 function choice(policy) {
+  if (policy.pairs) return h("span", { class: "soft" }, `one for each of ${count(policy.pairs.total, "site")}`);
   const used = path_of(policy.selected_path);
   if (used) return [path_link(used), h("span", { class: "soft" }, ` · ${figure(used.latency_ms, "ms")}, ${figure(used.packet_loss_pct, "% loss")}`)];
   const [best] = paths_of(policy).toSorted((a, b) => (a.status === "down") - (b.status === "down") || b.score - a.score);
-  return (is_broken(policy) && best && fault_of(policy, best)) || "–";
+  const fault = is_broken(policy) && best && fault_of(policy, best);
+  return fault ? state(best.status === "down" ? "critical" : "warning", isolated(fault)) : "–";
 }
 
 export const policy_table = (id, rows) =>
@@ -32,6 +37,7 @@ export const policy_table = (id, rows) =>
         name: "State",
         width: "17%",
         value: policy => `${rank(policy_condition(policy)[0])} ${policy_condition(policy)[1]} ${policy.name}`,
+        words: policy => policy_condition(policy)[1],
         view: policy => state(...policy_condition(policy)),
       },
       {
@@ -47,12 +53,12 @@ export const policy_table = (id, rows) =>
   );
 
 export const policies = {
-  title: () => shown_policy()?.name ?? "Policies",
-  needs: () => [all_policies, all_paths, all_sites, ...(app.id ? policy_needs() : [])],
+  title: () => app.data.policy?.value?.name ?? "Policies",
+  needs: () => (app.id ? policy_needs() : [all_policies, all_paths, all_sites, routing_need("pairs")]),
   view() {
+    if (app.id) return policy_view();
     const waiting = pending("policies") ?? pending("sites") ?? pending("paths");
     if (waiting) return [title("Policies"), waiting];
-    if (app.id) return policy_view();
     const all = app.data.policies.value;
     const add = button("Add policy", () => edit_policy());
     if (all.length === 0)
@@ -83,6 +89,8 @@ export const policies = {
         export_button("policies"),
         add,
       ),
+      routing_note("these policies"),
+      age_note("policies", "paths"),
       h("section", { class: "card", key: "policies" }, policy_table("policies", all)),
     ];
   },

@@ -1,75 +1,122 @@
-// The page of one policy: which path it uses and why, its switches, and how long it was within its limits.
+// The page of one policy: which path it uses and why, what the agents have applied, its switches, and how long it was within its
+// limits. A policy from a tag lists its pairs instead, and each of them has such a page: #/policies/POLICY/SITE.
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { all_alarms, policy_alarms } from "./alarms.js";
-import { LIMITS, arrow, fault_of, figure, line_names, measured, named, path_link, path_of, paths_of } from "./network.js";
-import { policy_condition, site_links } from "./network.js";
+import { card_search } from "./list_parts.js";
+import { LIMITS, all_sites, arrow, figure, line_names, link, measured, named, path_condition, path_link } from "./network.js";
+import { policy_condition, site_links, site_names, site_of } from "./network.js";
+import { end_condition, pair_need, pairs_route, routing_need, routing_note, tag_pair_table, tag_pairs_need, unrouted_note } from "./pairs.js";
 import { SERIES_MAX, chart_of, charts, past_of_paths, range_buttons } from "./past.js";
 import { edit_policy, preference, remove_policy } from "./policy_forms.js";
-import { button, card, empty, facts, moment, pending, sentence, state, table, time_of, title, under } from "./ui.js";
+import { definitions } from "./reasons.js";
+import { button, card, compare, count, empty, facts, isolated, moment, pending, sentence, state, table, time_of, title, under } from "./ui.js";
 
 /**
  * @typedef {import("./network.js").Policy} Policy
  * @typedef {import("./network.js").Path} Path
+ * @typedef {import("./pairs.js").Pair} Pair
+ * @typedef {import("./pairs.js").End} End
+ * @typedef {import("./pairs.js").PathChoice} PathChoice
  * @typedef {{at: string, from: ?string, to: ?string, reason: string, value: ?number, number: number}} Switch
  */
 
-/** @returns {Policy | undefined} */
-export const shown_policy = () => app.data.policies?.value?.find((/** @type {Policy} */ one) => one.id === app.id);
+/** The source of the pair that the page shows; empty if it shows all pairs. Alarms also link with the hub. @param {Policy} policy */
+function source_of(policy) {
+  const [, site = ""] = app.id.split("/");
+  return policy.source_site || (site === policy.destination_site ? "" : site);
+}
+/** @returns {PathChoice[]} */
+const choices = () => app.data.pair?.value?.pair?.paths ?? [];
 
-/** The path in use is among them, and each keeps its colour after a switch. @param {Policy} policy */
-function charted_paths(policy) {
-  const all = paths_of(policy);
-  const used = all.filter(path => path.id === policy.selected_path);
-  const chosen = [...new Set([...used, ...all])].slice(0, SERIES_MAX);
-  return all.filter(path => chosen.includes(path));
+/** The path in use is among them, and each keeps its colour after a switch. */
+function charted_paths() {
+  const all = choices();
+  const chosen = [...new Set([...all.filter(({ use }) => use === "selected"), ...all])].slice(0, SERIES_MAX);
+  return chosen.map(({ path }) => path).sort((a, b) => compare(String(line_names(a)), String(line_names(b))));
 }
 
 export function policy_needs() {
-  const policy = shown_policy();
+  const route = `policies/${encodeURIComponent(app.id.split("/")[0])}`;
+  const needs = [{ name: "policy", path: `${route}?consistency=stale`, every: 2, of: app.id }, all_sites, all_alarms];
+  const policy = app.data.policy?.value;
+  if (!policy) return needs;
+  const source = source_of(policy);
+  if (!source) return [...needs, tag_pairs_need(policy), routing_need(pairs_route(policy.id))];
   return [
-    all_alarms,
-    { name: "switches", path: `policies/${encodeURIComponent(app.id)}/switches`, every: 5, of: app.id },
-    ...(policy ? [past_of_paths(charted_paths(policy))] : []),
+    ...needs,
+    pair_need(policy, source),
+    { name: "switches", path: `${route}/switches${policy.source_tag ? `?site=${encodeURIComponent(source)}` : ""}`, every: 5, of: app.id },
+    ...(app.data.pair?.value && app.data.sites?.value ? [past_of_paths(charted_paths())] : []),
   ];
 }
 
-/** @type {(policy: Policy, path: Path) => object} */
-function usage(policy, path) {
-  if (path.id === policy.selected_path) return state("ok", "used");
-  return fault_of(policy, path) ?? state("unknown", policy.enabled ? `standby: ${preference(policy)[1]}` : "not used");
+/** In the order of the table. @type {Record<string, string>} */
+const USES = { selected: "selected", standby: "standby", unusable: "unusable", unmeasured: "not measured yet", disabled: "not used" };
+
+/** @param {PathChoice} choice */
+function usage({ path, use, why }) {
+  const kind = { selected: "ok", unusable: path.status === "down" ? "critical" : "warning" }[use] ?? "unknown";
+  const is_explained = why && use !== "unmeasured";
+  return h("span", { class: "line" }, state(kind, USES[use] ?? use), is_explained && [": ", isolated(why)]);
 }
 
-/** @param {Policy} policy */
-const path_choices = policy =>
-  table(
-    "choices",
-    paths_of(policy),
+/** A path can be degraded by the limit of another policy. @param {PathChoice} choice */
+const degradation = ({ path, use }) =>
+  path.status === "degraded" &&
+  use !== "unusable" &&
+  h("span", { class: "line small" }, state(...path_condition(path)), path.reason && [": ", isolated(path.reason)]);
+
+/** @type {{name: string, value: (one: PathChoice) => any, view?: (one: PathChoice) => any, class?: string, width?: string}[]} */
+const CHOICE_COLUMNS = [
+  {
+    name: "Lines",
+    width: "18%",
+    class: "wrap",
+    value: ({ path }) => line_names(path).join(" "),
+    view: ({ path }) => [path_link(path), path.status !== "down" && under(measured(path, "latency_ms", "ms"))],
+  },
+  { name: "Use", class: "wrap", value: ({ use }) => Object.keys(USES).indexOf(use), view: one => [usage(one), degradation(one)] },
+  ...LIMITS.map(({ member, what, unit }) => ({
+    name: sentence(what),
+    class: "middle end",
+    width: "10%",
+    value: (/** @type {PathChoice} */ { path }) => path[member],
+    view: (/** @type {PathChoice} */ { path }) => measured(path, member, unit),
+  })),
+  { name: "Score", class: "wide end", width: "8%", value: ({ path }) => path.score },
+];
+
+/** @param {End} end */
+const end_link = ({ site }) => link("sites", site_of(site) ?? { id: site, name: site });
+
+/** @param {Pair} pair */
+function applied_card(pair) {
+  /** @param {?string} [id] */
+  const lines = id => {
+    const path = choices().find(one => one.path.id === id)?.path;
+    return path && path_link(path);
+  };
+  /** @param {End} end */
+  const applied = end => [
+    ["At ", end_link(end)],
     [
-      {
-        name: "Lines",
-        width: "22%",
-        class: "wrap",
-        value: (/** @type {Path} */ path) => line_names(path).join(" "),
-        view: (/** @type {Path} */ path) => [path_link(path), path.status !== "down" && under(measured(path, "latency_ms", "ms"))],
-      },
-      {
-        name: "Use",
-        class: "wrap",
-        value: (/** @type {Path} */ path) => (path.id === policy.selected_path ? 0 : fault_of(policy, path) ? 2 : 1),
-        view: (/** @type {Path} */ path) => usage(policy, path),
-      },
-      ...LIMITS.map(({ member, what, unit }) => ({
-        name: sentence(what),
-        class: "middle end",
-        width: "12%",
-        value: (/** @type {Path} */ path) => path[member],
-        view: (/** @type {Path} */ path) => measured(path, member, unit),
-      })),
+      state(...end_condition(end)),
+      lines(end.applied_path) && [" · ", lines(end.applied_path)],
+      end.state !== "applied" && end.state !== "no_agent" && h("span", { class: "line soft small" }, isolated(sentence(end.text))),
     ],
-    undefined,
-    "Use",
-  );
+  ];
+  const selected = lines(pair.selected_path) ?? ["no path", pair.why && h("span", { class: "line soft small" }, isolated(sentence(pair.why)))];
+  return card("Selected and applied", h("div", { class: "body" }, facts([["Selected", selected], applied(pair.source), applied(pair.destination)])));
+}
+
+/** @type {(policy: Policy, pair: Pair) => any} */
+function pair_note(policy, { source, destination }) {
+  const idle = [source, destination].filter(end => end.state === "no_agent" || end.state === "not_routing");
+  if (!policy.enabled || idle.length === 0) return null;
+  const causes = idle.map(end => [end_link(end), end.state === "no_agent" ? " has no agent. " : [" sets no route (", isolated(end.text), "). "]]);
+  return unrouted_note(idle.length === 2 ? "this selection" : "this selection at one end", causes);
+}
 
 /** @type {Record<string, string>} */
 const REASONS = {
@@ -86,7 +133,7 @@ function reason_of({ reason, value }) {
 }
 /** @param {?string} id */
 function switch_end(id) {
-  const path = id && path_of(id);
+  const path = choices().find(one => one.path.id === id)?.path;
   return path ? path_link(path) : id ? h("span", { class: "soft" }, "a removed path") : h("span", { class: "soft" }, "no path");
 }
 
@@ -137,48 +184,99 @@ const history = (policy, switches) =>
     );
   });
 
-export function policy_view() {
-  const policy = shown_policy();
-  if (!policy) return empty("There is no such policy", "It may have been deleted.", h("a", { href: "#/policies" }, "All policies"));
+/** @type {(policy: Policy, condition: import("./network.js").Condition) => object} */
+function state_card(policy, condition) {
+  const limits = LIMITS.filter(({ limit }) => policy[limit] != null).map(({ limit, what, unit }) => `${what} ${policy[limit]} ${unit}`);
+  const all_networks = site_of(policy.destination_site)?.networks;
+  const networks = policy.networks?.join(", ") || (all_networks ? `all of the destination: ${all_networks.join(", ")}` : "none: the destination has none");
+  return card(
+    "State",
+    h(
+      "div",
+      { class: "body" },
+      facts([
+        ["State", state(...condition)],
+        ["Sites", site_links(policy)],
+        ["Networks", networks],
+        ["Priority", policy.priority || null],
+        ["Prefers", preference(policy)],
+        ["Limits", limits.join(", ") || "none"],
+      ]),
+    ),
+  );
+}
+
+/** @param {Switch[]} switches */
+function switch_card(switches) {
+  const total = app.data.switches?.value?.total;
+  if (total === undefined) return card("Switches", no_switches());
+  if (switches.length === 0) return card("Switches", h("p", { class: "body soft" }, "The policy has not changed its path."));
+  return card(
+    "Switches",
+    table("switches", switches, SWITCH_COLUMNS, (/** @type {Switch} */ one) => one.number),
+    h("span", { class: "soft small" }, total > switches.length && `The latest ${switches.length} of ${total}. `, "The charts mark them by number."),
+  );
+}
+
+/** @type {(policy: Policy, pair: Pair) => any[]} */
+function pair_view(policy, pair) {
   const known = app.data.switches?.value;
   /** @type {Switch[]} */
   const switches = known?.items.map((/** @type {Switch} */ one, /** @type {number} */ at) => ({ ...one, number: known.total - at })) ?? [];
-  const limits = LIMITS.filter(({ limit }) => policy[limit] != null).map(({ limit, what, unit }) => `${what} ${policy[limit]} ${unit}`);
-  const path_count = paths_of(policy).length;
+  const { selected_path, compliance } = pair;
+  const own = { ...policy, source_site: pair.source.site, source_tag: "", pairs: null, selected_path, compliance };
+  const paths = choices().map(({ path }) => path);
   return [
-    h("p", { key: "up" }, h("a", { href: "#/policies" }, "Policies")),
-    title(named(policy.name), button("Edit", () => edit_policy(policy)), button("Delete", () => remove_policy(policy))),
+    policy_alarms(own, [pair.source, pair.destination].flatMap(end => (end.state === "differs" ? end.site : []))),
+    pair_note(policy, pair),
+    card("Paths", table("choices", choices(), CHOICE_COLUMNS, (/** @type {PathChoice} */ one) => one.path.id, "Use")),
+    definitions(),
+    h("div", { class: "columns even", key: "facts" }, state_card(own, policy_condition(own, paths)), applied_card(pair)),
+    card("Time within its limits", shares()),
+    paths.length > 0 && [range_buttons(), history(policy, switches)],
+    paths.length > SERIES_MAX && h("p", { class: "soft small", key: "more" }, `The charts show ${SERIES_MAX} of ${paths.length} paths.`),
+    switch_card(switches),
+  ];
+}
+
+/** @param {Policy} policy */
+function tag_view(policy) {
+  const { items = [], is_complete = true } = app.data.pairs?.value ?? {};
+  return [
     policy_alarms(policy),
-    card("Paths", path_choices(policy)),
-    h(
-      "div",
-      { class: "columns even", key: "facts" },
-      card(
-        "State",
-        h(
-          "div",
-          { class: "body" },
-          facts([
-            ["State", state(...policy_condition(policy))],
-            ["Sites", site_links(policy)],
-            ["Prefers", preference(policy)[0]],
-            ["Limits", limits.join(", ") || "none"],
-          ]),
-        ),
-      ),
-      card("Time within its limits", shares()),
-    ),
-    path_count > 0 && [range_buttons(), history(policy, switches)],
-    path_count > SERIES_MAX && h("p", { class: "soft small", key: "more" }, `The charts show ${SERIES_MAX} of ${path_count} paths.`),
+    policy.enabled && policy.pairs.total > 0 && routing_note("this policy"),
+    state_card(policy, policy_condition(policy)),
     card(
-      "Switches",
-      !known
-        ? no_switches()
-        : switches.length
-          ? table("switches", switches, SWITCH_COLUMNS, (/** @type {Switch} */ one) => one.number)
-          : h("p", { class: "body soft" }, "The policy has not changed its path."),
-      switches.length > 0 &&
-        h("span", { class: "soft small" }, known.total > switches.length && `The latest ${switches.length} of ${known.total}. `, "The charts mark them by number."),
+      "Pairs of sites",
+      app.data.pairs?.value ? tag_pair_table(items) : h("div", { class: "body" }, pending("pairs")),
+      h(
+        "span",
+        { class: "soft small" },
+        is_complete ? count(policy.pairs.total, "pair") : `${items.length} of ${count(policy.pairs.total, "pair")}, those that fail first. The filter finds any site.`,
+      ),
+      card_search("pairs", "sites", items),
     ),
+  ];
+}
+
+export function policy_view() {
+  if (app.data.policy?.problem?.status === 404)
+    return empty("There is no such policy", "It may have been deleted.", h("a", { href: "#/policies" }, "All policies"));
+  const waiting = pending("policy") ?? pending("sites");
+  if (waiting) return [title("Policies"), waiting];
+  /** @type {Policy} */
+  const policy = app.data.policy.value;
+  const source = source_of(policy);
+  const is_one_of_many = Boolean(source && policy.source_tag);
+  const pair = app.data.pair?.value?.pair;
+  const no_pair = () => pending("pair") ?? empty("The policy doesn't apply to this site", "The site may have lost the policy's tag.");
+  return [
+    h("p", { key: "up" }, h("a", { href: "#/policies" }, "Policies"), is_one_of_many && [" / ", link("policies", policy)]),
+    title(
+      is_one_of_many ? arrow(site_names({ source_site: source, destination_site: policy.destination_site })) : named(policy.name),
+      button(is_one_of_many ? "Edit policy" : "Edit", () => edit_policy(policy)),
+      !is_one_of_many && button("Delete", () => remove_policy(policy)),
+    ),
+    !source ? tag_view(policy) : pair ? pair_view(policy, pair) : no_pair(),
   ];
 }

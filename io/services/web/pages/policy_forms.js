@@ -2,51 +2,97 @@
 import { app } from "./state.js";
 import { write } from "./api.js";
 import { ask } from "./dialog.js";
-import { LIMITS } from "./network.js";
+import { invalid, needs_version_3 } from "./forms.js";
+import { mark_changed } from "./lists.js";
+import { LIMITS, grouped } from "./network.js";
+import { Picker } from "./picker.js";
 import { expire } from "./poll.js";
+import { compare, count } from "./ui.js";
 
-/** @typedef {import("./network.js").Policy} Policy */
+/**
+ * @typedef {import("./network.js").Policy} Policy
+ * @typedef {import("./network.js").Site} Site
+ */
 
-/** What the best path has, and why another one isn't used. @type {Record<string, string[]>} */
-const PREFERENCES = {
-  score: ["the highest score", "lower score"],
-  latency: ["the shortest round trip", "longer round trip"],
-  loss: ["the least packet loss", "more packet loss"],
-  cost: ["the lowest cost", "more expensive"],
-};
+/** What the best path has. @type {Record<string, string>} */
+const PREFERENCES = { score: "the highest score", latency: "the shortest round trip", loss: "the least packet loss", cost: "the lowest cost" };
 /** A node of a later version may know others. @param {Policy} policy */
-export const preference = ({ prefer }) => PREFERENCES[prefer] ?? [prefer, "another path is better"];
+export const preference = ({ prefer }) => PREFERENCES[prefer] ?? prefer;
+
+/** The fields for both ends. Each gives the members of the policy that it stands for. @param {Policy} [policy] */
+function ends(policy) {
+  /** @type {Site[]} */
+  const sites = app.data.sites.value;
+  const uses = grouped(needs_version_3() ? [] : sites.flatMap(site => site.tags ?? []), tag => tag);
+  if (policy?.source_tag && !uses.has(policy.source_tag)) uses.set(policy.source_tag, []);
+  const tags = [...uses]
+    .map(([name, { length }]) => ({ name, detail: `tag of ${count(length, "site")}`, value: { source_tag: name } }))
+    .sort((a, b) => compare(a.name, b.name));
+  const options = (/** @type {string} */ member) =>
+    sites.map(({ id, name, tags: own }) => ({ name, detail: own?.length ? `site, tagged ${own.join(", ")}` : "site", value: { [member]: id } }));
+  const [sources, destinations] = [options("source_site"), options("destination_site")];
+  const [source, destination] = [policy?.source_site, policy?.destination_site].map(id => sites.findIndex(site => site.id === id));
+  const noun = tags.length ? "site or tag" : "site";
+  const chosen = tags.find(({ name }) => name === policy?.source_tag) ?? sources[source];
+  return [
+    new Picker({ name: "source", label: "Source", noun, hint: `Type to find a ${noun}.`, options: [...tags, ...sources], chosen }),
+    new Picker({ name: "destination", label: "Destination", noun: "site", hint: "A site, such as a hub.", options: destinations, chosen: destinations[destination] }),
+  ];
+}
+
+/** They come last, so that a refusal because of an overlap appears right below them. @param {Policy} [policy] */
+function routing_fields(policy) {
+  const too_old = needs_version_3();
+  const disabled = Boolean(too_old);
+  return [
+    { name: "networks", label: "Networks", value: policy?.networks?.join(", "), disabled, hint: too_old || "Such as 10.2.0.0/16. Empty: all networks of the destination." },
+    {
+      name: "priority",
+      label: "Priority",
+      type: "number",
+      min: 0,
+      max: 1000,
+      value: policy?.priority || null,
+      disabled,
+      hint: "Policies that route the same networks at a site need different ones, from 1 to 1,000. The lower number wins.",
+    },
+  ];
+}
 
 /** Without a policy, it adds one. @param {Policy} [policy] */
 export function edit_policy(policy) {
-  const options = app.data.sites.value.map((/** @type {import("./network.js").Site} */ site) => [site.id, site.name]);
+  const has_routing = !needs_version_3();
   ask({
     title: policy ? `Edit ${policy.name}` : "Add a policy",
     label: policy ? "Save" : "Add policy",
+    text: "It selects the best of the paths that keep its limits. From a tag, it does so for each site with that tag.",
     fields: [
       { name: "name", label: "Name", value: policy?.name, required: true, dir: "auto" },
-      { name: "source_site", label: "From", options, value: policy?.source_site ?? options[0]?.[0], class: "half" },
-      { name: "destination_site", label: "To", options, value: policy?.destination_site ?? options[1]?.[0], class: "half" },
-      {
-        name: "prefer",
-        label: "Prefer the path with",
-        options: Object.entries(PREFERENCES).map(([id, [best]]) => [id, best]),
-        value: policy?.prefer ?? "score",
-      },
-      ...LIMITS.map(({ limit, what, unit }, at) => ({
+      ...ends(policy),
+      { name: "prefer", label: "Prefer the path with", options: Object.entries(PREFERENCES), value: policy?.prefer ?? "score", class: "half" },
+      ...LIMITS.map(({ limit, what, unit }) => ({
         name: limit,
-        label: `Limit of the ${what} (${unit})`,
+        label: `Max. ${what} (${unit})`,
         type: "number",
         min: 0,
         value: policy?.[limit],
-        hint: at === 0 ? "Paths above a limit are not used. Empty: no limit." : null,
+        placeholder: "none",
+        class: "half",
       })),
       { name: "enabled", label: "Enabled", type: "checkbox", value: policy?.enabled ?? true },
+      ...routing_fields(policy),
     ],
-    run: async (/** @type {object} */ body) => {
-      if (policy) await write("PUT", `policies/${policy.id}`, body, { headers: { "If-Match": `"${policy.mod_revision}"` } });
-      else await write("POST", "policies", body);
-      expire("policies", "paths", "alarms");
+    run: async (/** @type {Record<string, any>} */ { source, destination, networks, priority, ...rest }) => {
+      const routing = { networks: networks.split(/[,;]/).filter((/** @type {string} */ one) => one.trim()), priority: priority ?? 0 };
+      const body = { ...rest, ...source, ...destination, ...(has_routing && routing) };
+      const written = policy
+        ? write("PUT", `policies/${policy.id}`, body, { headers: { "If-Match": `"${policy.mod_revision}"` } })
+        : write("POST", "policies", body);
+      const { id } = await written.catch(problem => {
+        throw problem.code === "policy_overlap" ? invalid("priority", `must settle an overlap: ${problem.message}`) : problem;
+      });
+      mark_changed("policies", id);
+      expire("policy", "pair", "pairs", "paths", "alarms");
     },
   });
 }
@@ -62,7 +108,8 @@ export const remove_policy = policy =>
     text: "Nothing selects a path for this traffic afterwards. Paths that no other policy needs are no longer measured.",
     run: async () => {
       await write("DELETE", `policies/${policy.id}`);
-      expire("policies", "paths");
+      mark_changed("policies", policy.id);
+      expire("paths");
       location.hash = "#/policies";
     },
   });

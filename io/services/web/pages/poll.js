@@ -5,7 +5,7 @@ import { read } from "./api.js";
 export const POLL_MS = 1000;
 const RETRY_MISSING_S = 60; // what a node doesn't have yet, it may have after an upgrade
 const GATHER_MS = 100; // changes within this time are loaded together
-const LOAD_SHARE = 5; // a list that takes long to load isn't loaded again for five times as long
+const LOAD_SHARE = 5; // a change loads a list early only after five times as long as its last load took
 const SLOWER = 3; // for what the cluster reports by itself
 
 // Ends all pauses, when there is something new to ask for. A loop that is busy then compares `wakes`.
@@ -37,9 +37,10 @@ export function expire(...names) {
   }, GATHER_MS);
 }
 
+// A change only makes a load earlier. Otherwise one request that ran into its timeout would stop the polling for long.
 function is_due(name, { asked, took, problem }, every) {
   const age = Date.now() - asked;
-  if (changed.get(name) >= asked) return age > took * LOAD_SHARE;
+  if (changed.get(name) >= asked && age > took * LOAD_SHARE) return true;
   const wait = problem?.status === 404 ? RETRY_MISSING_S : problem || !app.reported.has(name) ? every : every * SLOWER;
   return age >= wait * 1000 - POLL_MS / 4;
 }

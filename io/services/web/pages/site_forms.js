@@ -1,42 +1,98 @@
-// The dialogs that change a site, and the one with its responder's command.
+// The dialogs that change sites, and the one with a responder's command. The node reads the fields as they were typed.
 import { h } from "./view.js";
-import { update } from "./state.js";
+import { notify, update } from "./state.js";
 import { read, write } from "./api.js";
 import { ask, field } from "./dialog.js";
-import { invalid, needs_version_2 } from "./forms.js";
-import { cluster_now, maintenance_of, named } from "./network.js";
+import { invalid, needs_version_2, needs_version_3 } from "./forms.js";
+import { mark_changed, reload } from "./lists.js";
+import { grouped, named } from "./network.js";
 import { expire } from "./poll.js";
-import { local_text, typed_time } from "./range.js";
-import { button, command } from "./ui.js";
+import { button, command, compare, count } from "./ui.js";
 
 /** @typedef {import("./network.js").Site} Site */
 
 const ENDPOINTS_MAX = 8;
-const UNITS_MS = { m: 60_000, h: 3_600_000, d: 86_400_000 };
+const USUAL_PORT = 7700;
+const TAGS_NAMED = 12;
 
 /** As they are written, where an unknown cost is null. @type {(site: Site) => any[]} */
 const endpoints_of = site =>
-  site.endpoints.map(({ address, interface_type, ...more }) => ({ address, interface_type, cost_per_gb: more.cost_unknown ? null : more.cost_per_gb }));
+  site.endpoints.map(line => ({
+    address: line.address,
+    interface_type: line.interface_type,
+    cost_per_gb: line.cost_unknown ? null : line.cost_per_gb,
+    gateway: line.gateway,
+    interface: line.interface,
+  }));
+
+/** Completes a host such as 192.0.2.1, 192.0.2.1/30 or 2001:db8::1. The node judges the result. @param {string} text */
+function with_port(text) {
+  const host = text.trim().replace(/\/\d+$/, "");
+  if (/^[^:]+$|\]$/.test(host)) return `${host}:${USUAL_PORT}`;
+  return /^[^[]*:.*:/.test(host) ? `[${host}]:${USUAL_PORT}` : host;
+}
+
+/** Nodes of older releases take only numbers. */
+const number_type = () => (needs_version_3() ? "number" : "text");
+/** @param {HTMLInputElement} input */
+const number_in = ({ type, value }) => (value.trim() === "" ? null : type === "number" ? Number(value) : value);
 
 /** A site is replaced as a whole, unless somebody has changed it meanwhile. @type {(site: Site, changes: object) => Promise<void>} */
 async function change(site, changes) {
   const endpoints = endpoints_of(site);
   const headers = { "If-Match": `"${site.mod_revision}"` };
   await write("PUT", `sites/${site.id}`, { name: site.name, endpoints, ...changes }, { headers });
-  expire("sites", "site", "paths", "alarms");
+  mark_changed("sites", site.id);
+  expire("site", "own_paths", "pairs", "paths", "alarms");
+}
+
+/** @param {Site[]} sites */
+export const subject = sites => (sites.length === 1 ? sites[0].name : count(sites.length, "site"));
+/** Nothing for many sites, whose ids nobody wants to read. @type {(sites: Site[], options: string) => string} */
+export const set_command = (sites, options) => (sites.length === 1 ? `patronusctl site set ${sites[0].id} ${options}` : "");
+
+/** Changes tags or maintenance, of all these sites or of none. @type {(sites: Site[], changes: object) => Promise<void>} */
+export async function change_sites(sites, changes) {
+  if (needs_version_3()) return change(sites[0], changes);
+  const { changed, unchanged } = await write("POST", "sites/change", { sites: sites.map(site => site.id), ...changes });
+  expire("site", "alarms");
+  if (sites.length === 1) return mark_changed("sites", sites[0].id);
+  reload("sites", "policies");
+  notify("ok", `${count(changed, "site was", "sites were")} changed.${unchanged ? ` ${count(unchanged, "site was", "sites were")} already so.` : ""}`);
+}
+
+/** @param {Site[]} sites */
+export function change_tags(sites) {
+  const uses = [...grouped(sites.flatMap(site => site.tags ?? []), tag => tag)].sort((a, b) => b[1].length - a[1].length || compare(a[0], b[0]));
+  const present = uses.slice(0, TAGS_NAMED).map(([tag, { length }]) => `${tag} (${length.toLocaleString("en")})`);
+  ask({
+    title: `Tags of ${subject(sites)}`,
+    label: "Change tags",
+    text: "Other tags stay. A policy from a tag begins or ceases to apply to these sites at once.",
+    fields: [
+      { name: "add_tags", label: "Add", hint: "With commas, such as europe, shop." },
+      { name: "remove_tags", label: "Remove", hint: present.length ? `They have: ${present.join(", ")}.` : "They have no tags." },
+    ],
+    run: async (/** @type {Record<string, string>} */ typed) => {
+      const changes = Object.entries(typed).filter(([, text]) => text.trim());
+      if (changes.length === 0) throw invalid("add_tags", "or remove_tags must name a tag");
+      await change_sites(sites, Object.fromEntries(changes));
+    },
+  });
 }
 
 /** A field of a dialog, with a row for each endpoint. @param {Partial<import("./network.js").Endpoint>[]} endpoints */
 function endpoint_rows(endpoints) {
   let rows = endpoints.map((endpoint, key) => ({ ...endpoint, key }));
   let next_key = rows.length;
+  const has_routes = !needs_version_3();
   const add = () => {
     rows.push({ key: next_key++ });
     update();
   };
   /** @type {(row: typeof rows[0], at: number, errors: {field: string}[]) => object} */
   const row_view = (row, at, errors) => {
-    /** @type {(member: "address" | "interface_type" | "cost_per_gb", label: string, more: object) => object} */
+    /** @type {(member: "address" | "interface_type" | "cost_per_gb" | "gateway" | "interface", label: string, more: object) => object} */
     const input = (member, label, more) =>
       field(/** @type {any} */ ({
         name: `${member}_${row.key}`,
@@ -57,7 +113,9 @@ function endpoint_rows(endpoints) {
       { key: row.key },
       input("address", "Address", { required: true, placeholder: "198.51.100.7:7700", mounted }),
       input("interface_type", "Type", { required: true, placeholder: "fiber" }),
-      input("cost_per_gb", "Cost per GB", { type: "number", min: 0, placeholder: "unknown" }),
+      input("cost_per_gb", "Cost per GB", { type: number_type(), placeholder: "unknown" }),
+      has_routes && input("gateway", "Gateway", { placeholder: "optional" }),
+      has_routes && input("interface", "Interface", { placeholder: "optional" }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove line ${at + 1}` }, "Remove"),
     );
   };
@@ -66,17 +124,19 @@ function endpoint_rows(endpoints) {
     view: (/** @type {any} */ problem) =>
       h(
         "fieldset",
-        { class: "endpoints", key: "endpoints" },
+        { class: has_routes ? "endpoints lines" : "endpoints", key: "endpoints" },
         h("legend", {}, "Endpoints"),
-        h("p", { class: "hint" }, "One for each internet connection, with the address and UDP port of its responder."),
+        h("p", { class: "hint" }, `One for each internet connection, with the address and UDP port at which it answers probes (${USUAL_PORT} if you give none).`, has_routes && " The agent routes over its gateway or interface."),
         rows.map((row, at) => row_view(row, at, problem?.errors ?? [])),
         button("Add endpoint", add, { role: "", why_not: rows.length < ENDPOINTS_MAX ? "" : `A site has at most ${ENDPOINTS_MAX} endpoints.` }),
       ),
     read: (/** @type {HTMLFormElement} */ form) =>
       rows.map(({ key }) => ({
-        address: form[`address_${key}`].value.trim(),
+        address: with_port(form[`address_${key}`].value),
         interface_type: form[`interface_type_${key}`].value.trim(),
-        cost_per_gb: form[`cost_per_gb_${key}`].value === "" ? null : Number(form[`cost_per_gb_${key}`].value),
+        cost_per_gb: number_in(form[`cost_per_gb_${key}`]),
+        gateway: form[`gateway_${key}`]?.value,
+        interface: form[`interface_${key}`]?.value,
       })),
   };
 }
@@ -86,64 +146,37 @@ export function edit_site(site) {
   const too_old = needs_version_2();
   const disabled = Boolean(too_old);
   const tags_text = site?.tags?.join(", ") ?? "";
-  /** @type {(name: "latitude" | "longitude", label: string, max: number) => object} */
-  const degrees = (name, label, max) => ({ name, label, type: "number", min: -max, max, value: site?.[name], disabled, class: "half" });
+  /** @type {(name: "latitude" | "longitude", label: string) => object} */
+  const degrees = (name, label) => ({ name, label, type: number_type(), value: site?.[name], disabled, class: "half" });
+  const no_networks = needs_version_3();
   ask({
     title: site ? `Edit ${site.name}` : "Add a site",
     label: site ? "Save" : "Add site",
     fields: [
       { name: "name", label: "Name", value: site?.name, required: true, dir: "auto" },
       endpoint_rows(site ? endpoints_of(site) : [{}]),
-      { name: "tags", label: "Tags", value: tags_text, disabled, hint: too_old || "With commas, such as europe, hub. The map groups sites by them." },
-      degrees("latitude", "Latitude", 90),
-      degrees("longitude", "Longitude", 180),
+      {
+        name: "networks",
+        label: "Networks",
+        value: site?.networks?.join(", "),
+        disabled: Boolean(no_networks),
+        hint: no_networks || "Behind the site, such as 10.1.0.0/24. Agents of other sites route them over the selected path.",
+      },
+      { name: "tags", label: "Tags", value: tags_text, disabled, hint: too_old || "With commas, such as europe, hub. A policy can apply to all sites with a tag." },
+      degrees("latitude", "Latitude"),
+      degrees("longitude", "Longitude"),
     ],
-    run: async (/** @type {Record<string, any>} */ { name, endpoints, tags, latitude, longitude }) => {
+    run: async (/** @type {Record<string, any>} */ { name, endpoints, networks, tags, latitude, longitude }) => {
       const details = { tags: tags.split(",").map((/** @type {string} */ tag) => tag.trim()).filter(Boolean), latitude, longitude };
       // Older nodes refuse fields that they don't know.
-      const body = { name, endpoints, ...(!too_old && details) };
+      const body = { name, endpoints, ...(!too_old && details), ...(!no_networks && { networks, tags }) };
       if (site) return change(site, body);
       const { id } = await write("POST", "sites", body);
-      expire("sites");
+      mark_changed("sites", id);
       location.hash = `#/sites/${id}`;
     },
   });
 }
-
-/** @param {Site} site */
-export function plan_maintenance(site) {
-  const window = maintenance_of(site);
-  const [from, until] = window ? [window.from, window.until].map(iso => local_text(Date.parse(iso))) : ["", "2h"];
-  ask({
-    title: `Maintenance of ${site.name}`,
-    label: "Set maintenance",
-    text: "During this time the site and its policies raise no alarms. Measurements and path selection continue.",
-    fields: [
-      { name: "from", label: "Begin", value: from, placeholder: "now", hint: "Empty, or a time such as 2030-01-31 22:00, in this browser's time zone." },
-      { name: "until", label: "Duration or end", value: until, required: true, hint: "Such as 30m, 2h, 1d, or a time." },
-      { name: "reason", label: "Reason", value: window?.reason, dir: "auto" },
-    ],
-    command: `patronusctl site set ${site.id} --maintenance 2h`,
-    run: async (/** @type {Record<string, string>} */ typed) => {
-      const begin = typed.from.trim() ? typed_time("from", typed.from) : null;
-      const [, number, unit] = typed.until.trim().match(/^(\d{1,4}) *(m|h|d)(?:in|ours?|ays?)?$/) ?? [];
-      const end = unit ? (begin ?? cluster_now()) + Number(number) * UNITS_MS[/** @type {"m"} */ (unit)] : typed_time("until", typed.until);
-      if (end <= Math.max(begin ?? 0, cluster_now())) throw invalid("until", "must be in the future, and after the beginning");
-      const maintenance = { from: begin === null ? undefined : new Date(begin), until: new Date(end), reason: typed.reason.trim() || undefined };
-      await change(site, { maintenance });
-    },
-  });
-}
-
-/** @param {Site} site */
-export const end_maintenance = site =>
-  ask({
-    title: `End the maintenance of ${site.name}`,
-    label: "End maintenance",
-    text: "Failures of the site and its policies raise alarms again.",
-    command: `patronusctl site set ${site.id} --maintenance off`,
-    run: () => change(site, { maintenance: null }),
-  });
 
 /** @param {Site} site */
 export const remove_site = site =>
@@ -156,7 +189,7 @@ export const remove_site = site =>
     command: `patronusctl site remove ${site.id}`,
     run: async () => {
       await write("DELETE", `sites/${site.id}`);
-      expire("sites");
+      mark_changed("sites", site.id);
       location.hash = "#/sites";
     },
   });
@@ -165,7 +198,7 @@ export const remove_site = site =>
 export const show_responder = site =>
   ask({
     title: `Responder of ${site.name}`,
-    text: "Run this at each endpoint of the site. The key proves to the nodes that the answers come from there. Keep it secret.",
+    text: "A site without an agent runs this at each endpoint. The key proves to the nodes that the answers come from there. Keep it secret.",
     label: "Show with the key",
     run: async () => {
       const { key } = await read(`sites/${site.id}/probe-key`);

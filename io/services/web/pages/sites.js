@@ -1,37 +1,20 @@
 // Sites and their endpoints.
 import { h } from "./view.js";
 import { app } from "./state.js";
-import { all_sites, is_in_maintenance, link, maintenance_of, rank, site_condition, tag_badges } from "./network.js";
-import { last_answer, site_needs, site_view } from "./site.js";
+import { needs_version_3 } from "./forms.js";
+import { age_note } from "./list_parts.js";
+import { all_sites } from "./network.js";
+import { site_needs, site_view } from "./site.js";
+import { all_agents } from "./site_agents.js";
 import { edit_site } from "./site_forms.js";
+import { invitation_needs, open_invitations } from "./site_invitations.js";
+import { site_list } from "./site_list.js";
 import { export_button, import_button } from "./table_files.js";
-import { button, count, empty, pending, search, state, table, time_of, title } from "./ui.js";
-
-function site_state(site) {
-  const window = maintenance_of(site);
-  return [
-    state(...site_condition(site), window && `Maintenance from ${time_of(window.from)} until ${time_of(window.until)}`),
-    window && !is_in_maintenance(site) && h("span", { class: "soft" }, " · maintenance planned"),
-  ];
-}
-
-const COLUMNS = [
-  { name: "Site", value: site => site.name, view: site => link("sites", site), width: "26%" },
-  { name: "State", value: site => rank(site_condition(site)[0]), view: site_state },
-  {
-    name: "Endpoints",
-    class: "middle",
-    width: "15%",
-    value: site => site.endpoints.map(one => one.interface_type).join(", "),
-    view: site => `${site.endpoints.filter(one => one.reachable).length} of ${site.endpoints.length} reachable`,
-  },
-  { name: "Tags", class: "middle", value: site => site.tags?.join(" ") || null, view: tag_badges },
-  { name: "Last answer", class: "wide", width: "12%", value: site => site.last_seen ?? "", view: last_answer },
-];
+import { button, count, empty, pending, title } from "./ui.js";
 
 export const sites = {
   title: () => app.data.site?.value?.name ?? "Sites",
-  needs: () => (app.id ? site_needs() : [all_sites]),
+  needs: () => (app.id ? site_needs() : needs_version_3() ? [all_sites] : [all_sites, all_agents, ...invitation_needs()]),
   view() {
     if (app.id) return site_view();
     const all = app.data.sites?.value;
@@ -54,12 +37,13 @@ export const sites = {
       title(
         "Sites",
         h("span", { class: "soft" }, count(all.length, "site")),
-        search("sites", "sites"),
         import_button("sites"),
         export_button("sites"),
         add,
       ),
-      h("section", { class: "card", key: "sites" }, table("sites", all, COLUMNS, site => site.id, "State")),
+      open_invitations(),
+      age_note("sites", "site-agents"),
+      site_list(all),
     ];
   },
 };

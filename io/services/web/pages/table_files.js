@@ -3,8 +3,9 @@ import { h } from "./view.js";
 import { update } from "./state.js";
 import { explain, request, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { needs_version_2 } from "./forms.js";
+import { needs_version_2, needs_version_3 } from "./forms.js";
 import { file_command } from "./installation.js";
+import { reload } from "./lists.js";
 import { named } from "./network.js";
 import { expire } from "./poll.js";
 import { button, count, isolated, sentence, state } from "./ui.js";
@@ -16,17 +17,18 @@ import { button, count, isolated, sentence, state } from "./ui.js";
  */
 
 const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
+const TYPING_MS = 300; // the file is sent when the options have stayed the same for so long
 const NOUNS = { sites: "site", policies: "policy" };
 const COLUMNS = {
-  sites: "name, address, interface_type; optional: cost_per_gb, tags, latitude, longitude. One row for each line of a site; its other lines are removed.",
-  policies: "name, source_site, destination_site; optional: prefer, enabled, max_latency_ms, max_jitter_ms, max_packet_loss_pct.",
+  sites: "name; for each line of a site a row with address and interface_type; optional: port, cost_per_gb, gateway, interface, networks, tags, latitude, longitude.",
+  policies: "name, source_site or source_tag, destination_site; optional: prefer, enabled, networks, priority, max_latency_ms, max_jitter_ms, max_packet_loss_pct.",
 };
 
-/** The node finds out the encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, is_dry: boolean) => Promise<ImportReport>} */
-const send = (table, bytes, is_dry) =>
-  write("POST", `${table}/import${is_dry ? "?dry_run=1" : ""}`, bytes, {
+/** The node finds out format and encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, query: Record<string, string>) => Promise<ImportReport>} */
+const send = (table, bytes, query) =>
+  write("POST", `${table}/import?${new URLSearchParams(Object.entries(query).filter(([, value]) => value))}`, bytes, {
     headers: { "Content-Type": "application/octet-stream" },
-    keyed: !is_dry,
+    keyed: !query.dry_run,
     timeout_ms: TIMEOUT_MS,
   });
 
@@ -69,20 +71,38 @@ const refusal = problem => [
   listing("Errors", ["Where", "Error"], (problem.errors ?? []).map(({ field, reason }) => [isolated(field.replace(/:$/, "")), isolated(reason)])),
 ];
 
+/** Each is a parameter of the import. @type {(table: Table) => object[]} */
+const import_options = table =>
+  needs_version_3()
+    ? []
+    : [
+        { name: "sheet", label: "Sheet of the workbook", placeholder: "the first", class: "half" },
+        ...(table === "sites"
+          ? [
+              { name: "default_port", label: "Port for addresses without one", inputmode: "numeric", class: "half" },
+              { name: "add", label: "Add the file's lines, and keep a site's other lines", type: "checkbox" },
+            ]
+          : []),
+      ];
+
 /** @param {Table} table */
 function import_file(table) {
-  /** @type {{bytes: ?ArrayBuffer, shown: any, why_not: string}} */
-  let chosen = { bytes: null, shown: null, why_not: "Choose a file first." };
-  /** @param {{target: HTMLInputElement}} event */
-  async function choose({ target }) {
-    const file = target.files?.[0];
+  const NOTHING = { file: undefined, bytes: null, shown: null, why_not: "Choose a file first." };
+  /** @type {{file?: File, bytes: ?ArrayBuffer, shown: any, why_not: string}} */
+  let chosen = NOTHING;
+  /** @type {Record<string, string>} */
+  const query = {};
+  /** @param {File} [file] */
+  async function check(file) {
     if (!file) return;
     /** @type {typeof chosen} */
-    const own = (chosen = { bytes: null, shown: h("p", { class: "soft" }, "Checking the file…"), why_not: "The file is being checked." });
+    const own = (chosen = { file, bytes: null, shown: h("p", { class: "soft" }, "Checking the file…"), why_not: "The file is being checked." });
     update();
     try {
+      await new Promise(resolve => setTimeout(resolve, TYPING_MS));
+      if (own !== chosen) return;
       own.bytes = await file.arrayBuffer();
-      const report = await send(table, own.bytes, true);
+      const report = await send(table, own.bytes, { ...query, dry_run: "1" });
       Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file changes nothing." });
     } catch (problem) {
       Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Correct the file, and choose it again." });
@@ -92,22 +112,31 @@ function import_file(table) {
   /** Otherwise the browser reports no change when the same file is chosen again. @param {{target: HTMLInputElement}} event */
   function forget({ target }) {
     target.value = "";
-    chosen = { bytes: null, shown: null, why_not: "Choose a file first." };
+    chosen = NOTHING;
     update();
   }
+  /** The preview always shows what the options would do. @param {{target: HTMLInputElement}} event */
+  function oninput({ target }) {
+    query[target.name] = target.type === "checkbox" ? String(target.checked || "") : target.value.trim();
+    check(chosen.file);
+  }
+  const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => check(target.files?.[0]);
+  const label = needs_version_3() ? "CSV or JSON file" : "Excel workbook (.xlsx), CSV or JSON file";
   ask({
     title: `Import ${table}`,
     label: "Import",
     text: `Rows are matched by name. Other ${table} stay as they are. All rows are imported, or none.`,
     fields: [
-      { name: "file", label: "CSV or JSON file", type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange: choose, onclick: forget },
+      { name: "file", label, type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
+      ...import_options(table).map(option => ({ ...option, oninput })),
       { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.shown) },
     ],
     why_not: () => chosen.why_not,
     command: file_command(`${NOUNS[table]} import`, "<", `${table}.csv`),
     run: async () => {
-      const report = await send(table, chosen.bytes, false);
-      expire("sites", "policies", "paths", "alarms");
+      const report = await send(table, chosen.bytes, query);
+      reload("sites", "policies", "paths");
+      expire("alarms");
       return h("p", {}, state("ok", `Imported: ${totals(table, report)}`));
     },
   });

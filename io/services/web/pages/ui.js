@@ -194,19 +194,17 @@ const ROWS_OUT_OF_SIGHT = 6; // of a long table, above and below the window
 const words = new WeakMap();
 const sorted = new WeakMap();
 
+// A text without case and accents, as filters compare it. Unicode doesn't decompose the letters of PLAIN_LETTERS.
+const PLAIN_LETTERS = { ß: "ss", æ: "ae", œ: "oe", ø: "o", ł: "l", đ: "d", ı: "i", ς: "σ", "’": "'" };
+export const folded = text =>
+  text.normalize("NFKD").toLowerCase().replace(/[\u0300-\u036f]|[ßæœøłđıς’]/g, letter => PLAIN_LETTERS[letter] ?? "");
+
 function text_of(row, columns) {
-  if (!words.has(row))
-    words.set(
-      row,
-      columns
-        .map(column => column.value(row) ?? "")
-        .join(" ")
-        .toLowerCase(),
-    );
+  if (!words.has(row)) words.set(row, folded(columns.map(column => (column.words ?? column.value)(row) ?? "").join(" ")));
   return words.get(row);
 }
 
-const compare = new Intl.Collator("en", { numeric: true }).compare;
+export const compare = new Intl.Collator("en", { numeric: true }).compare;
 const order = (a, b) =>
   typeof a === "number" && typeof b === "number" ? a - b : (a == null) - (b == null) || compare(a, b);
 
@@ -214,7 +212,7 @@ function arrange(rows, columns, { by, down, filter }) {
   const wanted = `${by} ${down} ${filter}`;
   const known = sorted.get(rows);
   if (known?.wanted === wanted) return known.rows;
-  const parts = filter.toLowerCase().split(/\s+/).filter(Boolean);
+  const parts = folded(filter).split(/\s+/).filter(Boolean);
   const found = parts.length
     ? rows.filter(row => parts.every(part => text_of(row, columns).includes(part)))
     : [...rows];
@@ -250,7 +248,10 @@ export const search = (id, what) =>
 
 // Whether a text contains all words of the filter with this id.
 export const matches = (id, text) =>
-  table_state(id).filter.toLowerCase().split(/\s+/).every(part => text.toLowerCase().includes(part));
+  !filter_of(id) || folded(filter_of(id)).split(/\s+/).every(part => folded(text).includes(part));
+export const filter_of = id => table_state(id).filter;
+// The rows that match the filter, in the order in which the table was last drawn.
+export const shown_rows = id => table_state(id).shown ?? [];
 
 let elements_made = 0;
 // The keys of the elements for these rows of a long table. A row keeps its element. After a jump, new rows take the elements of
@@ -268,10 +269,11 @@ function element_keys(id, row_keys) {
 }
 
 // Columns: {name, value(row) for sorting and filtering, view(row), class, width, starts_down: the largest value comes first}.
+// A column may have words(row), which the filter searches instead of the value, and head(), which replaces the button that sorts.
 export function table(id, rows, columns, key = row => row.id, by = "") {
   const order = table_state(id);
   order.by ??= by;
-  const shown = arrange(rows, columns, order);
+  const shown = (order.shown = arrange(rows, columns, order));
   let [first, last] = [0, shown.length];
   if (shown.length > 150) {
     const top = document.getElementById(id)?.getBoundingClientRect().top ?? 300;
@@ -319,12 +321,13 @@ export function table(id, rows, columns, key = row => row.id, by = "") {
                 style: column.width ? { width: column.width } : null,
                 "aria-sort": order.by === column.name ? (order.down ? "descending" : "ascending") : null,
               },
-              h(
-                "button",
-                { type: "button", onclick: sort(column) },
-                column.name,
-                order.by === column.name ? (order.down ? " ↓" : " ↑") : "",
-              ),
+              column.head?.() ??
+                h(
+                  "button",
+                  { type: "button", onclick: sort(column) },
+                  column.name,
+                  order.by === column.name ? (order.down ? " ↓" : " ↑") : "",
+                ),
             ),
           ),
         ),

@@ -156,6 +156,23 @@ TEST(Tree, OrdersKeysThatBeginAlike) {
   }
 }
 
+TEST(Tree, NeverCopiesALargeEntryForAnotherOne) {
+  Random random(1);
+  Both now;
+  std::map<std::string, const void*> places;
+  for (int i = 0; i < 3'000; ++i) {
+    change(now, random, 70);
+    if (i % 100 == 0) {
+      const std::string key = std::to_string(random.below(3'000)) + " large";
+      now.put(key, std::string(10'000, 'v'));
+      places[key] = now.tree.find(key)->data();
+    }
+    std::erase_if(places, [&](const auto& one) { return !now.map.contains(one.first); });
+    for (const auto& [key, place] : places) ASSERT_EQ(now.tree.find(key)->data(), place) << i;
+  }
+  expect_equal(now, random);
+}
+
 TEST(Tree, IsFreedInStepsWhileItsCopyStays) {
   Random random(1);
   Both kept;

@@ -33,6 +33,10 @@ const storeAndRead = (client, key) =>
   });
 const sentinels = String(process.env.SENTINEL_PORTS).split(' ').map((port) => ({ host: '127.0.0.1', port: Number(port) }));
 const login = { username: 'app', password: process.env.REDIS_PASSWORD };
+const connection = { host: '127.0.0.1', port: Number(process.env.REDIS_PORT), ...login };
+
+/** @type {(ask: () => Promise<unknown>) => Promise<unknown>} */
+const untilDone = (ask) => ask().catch((error) => sleep(100, failed(error)).then(() => untilDone(ask)));
 
 /** @type {Record<string, (argument: string) => unknown>} */
 const programs = {
@@ -41,6 +45,20 @@ const programs = {
     const client = load('redis').createSentinel({ name: 'mymaster', sentinelRootNodes: sentinels, nodeClientOptions: login });
     await client.on('error', failed).connect();
     return storeAndRead(client, 'node-redis');
+  },
+  // ../test_redis_tracking.py has the meaning of its lines.
+  async nodeRedisCache() {
+    const client = load('redis').createClient({ url: process.env.REDIS_URL, RESP: 3, clientSideCache: {} });
+    await client.on('error', failed).connect();
+    const writer = connect();
+    return againAndAgain(async (number) => {
+      await writer.set('cached', number);
+      while (Number(await client.get('cached')) !== number) await sleep(10);
+      const hits = client.clientSideCache.stats().hitCount;
+      await client.get('cached');
+      if (client.clientSideCache.stats().hitCount > hits) say('hit');
+      say('fresh', number);
+    });
   },
   redlock() {
     const Redlock = load('redlock');
@@ -85,12 +103,27 @@ const programs = {
 
   bullmq(role) {
     const { Queue, Worker } = load('bullmq');
-    const { hostname: host, port, username, password } = new URL(String(process.env.REDIS_URL));
-    const connection = { host, port: Number(port), username, password };
     const run = async (/** @type {any} */ job) => say('ran', job.data.number);
     if (role === 'work') return new Worker('jobs', run, { connection }).on('error', failed);
     const queue = new Queue('jobs', { connection }).on('error', failed);
     return againAndAgain((number) => queue.add('job', { number }).then(() => say('accepted', number)));
+  },
+
+  // A queue sends its bulk as a pipeline of scripts, and a producer of flows as one transaction.
+  bullmqBulk(sender) {
+    const { FlowProducer, Queue } = load('bullmq');
+    const client = connect();
+    const flows = new FlowProducer({ connection }).on('error', failed);
+    return againAndAgain(async (number) => {
+      const queue = new Queue(`bulk-${number}`, { connection }).on('error', failed);
+      const jobs = Array.from({ length: Number(process.env.BULK_SIZE) }, (_, user) => (
+        { name: 'mail', queueName: queue.name, data: { to: `user-${user}@example.org`, text: 'Welcome! '.repeat(20) } }));
+      say('began', number);
+      await (sender === 'flows' ? flows : queue).addBulk(jobs).then(() => say('accepted', number), failed);
+      say('found', number, await untilDone(() => client.llen(queue.toKey('wait'))));
+      await queue.close();
+      await client.flushdb();
+    });
   },
 };
 

@@ -262,7 +262,7 @@ TEST(Findings, HowManyFailuresAreBorne) {
   EXPECT_TRUE(
       finds(find({node("n1", member("n1"))}), Severity::kOk, "only one node has a vote", "add two nodes"));
   EXPECT_TRUE(finds(find({node("n1", kThree + "," + member("n4"))}), Severity::kOk,
-                    "4 nodes with a vote bear no more", ""));
+                    "4 nodes with a vote survive no more", ""));
 }
 
 // ---- Programs rely on the codes, so each problem must give exactly these findings.
@@ -389,7 +389,7 @@ TEST(Findings, AdviseOnWhatApplicationsShare) {
   Examined one = node("n1", kThree, R"(,"overlapping_names":["a-1 is also"],"tokens_without_hosts":["bot"])");
   one.report.scripts_unconfined = true;
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "another name"));
-  EXPECT_TRUE(finds(find({one}), Severity::kOk, "the token bot passes", "--host"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "the token bot can open every", "--host"));
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "seccomp", "redis_scripts off"));
 }
 

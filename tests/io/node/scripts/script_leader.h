@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -11,8 +12,10 @@
 #include <variant>
 #include <vector>
 
+#include "core/node/scripts/key_copies.h"
 #include "core/node/scripts/messages.h"
 #include "core/state/redis/run.h"
+#include "core/state/redis/scans.h"
 #include "sim/world/script_process.h"
 
 namespace patronus::scripts {
@@ -25,12 +28,14 @@ class ScriptLeader {
   std::vector<std::string> run_job(std::vector<JobUnit> units) {
     Job job{caller,      application, {1'000, 2'000},  std::exchange(forgets, false),
             application, {},          std::move(units)};
+    job.version = version;
     for (const std::string& key : known) {
       const redis::Value value = keys_.find(application, key);
       job.keys.push_back(
           {key, value ? value.item.expires_lease_ms() : 0, value ? redis::dump_value(value) : ""});
     }
-    questions = 0;
+    questions = heads = values = 0;
+    most_work = 0;
     tell(ToProcess{job});
     std::vector<std::string> replies;
     replies.reserve(job.units.size());
@@ -48,10 +53,14 @@ class ScriptLeader {
 
   std::string caller = "token";
   std::string application = "app";
+  protocol::Version version = protocol::kCollections;
   uint8_t protocol = 2;
   bool forgets = false;
   std::vector<std::string> known;  // keys that go with a job
   size_t questions = 0;            // of the last job
+  size_t heads = 0;                // that its answers have brought
+  size_t values = 0;
+  uint64_t most_work = 0;  // of the calls in one of its messages
   bool was_void = false;
 
  private:
@@ -65,12 +74,18 @@ class ScriptLeader {
     uint64_t hash = 0;
     redis::Call call(keys_, {application, std::nullopt, unit.protocol, job.now, 0, true}, reply);
     const auto repeat = [&](std::string_view packed) {
+      const uint64_t work_before = call.work();
       redis::Unpacker calls(packed);
       for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
+        std::string placed;
+        size_t looks = 0;
+        redis::pack_with_place(placed, words, cursors_, application, state_, history_, looks);
         reply.clear();
-        call.execute(words);
+        call.execute(redis::Unpacker(placed).next());
+        if (call.scanned) cursors_.remember(*std::exchange(call.scanned, std::nullopt));
         hash = redis::with_reply(hash, reply);
       }
+      most_work = std::max(most_work, call.work() - work_before);
     };
     while (true) {
       const FromProcess message = said_.at(0);
@@ -78,7 +93,9 @@ class ScriptLeader {
       if (const auto* question = std::get_if<Question>(&message.body)) {
         ++questions;
         repeat(question->calls);
-        tell(ToProcess{Answer{reply}});
+        Answer answer{reply, copy_wanted_keys(keys_, application, *question)};
+        for (const KnownKey& one : answer.keys) ++(one.is_head ? heads : values);
+        tell(ToProcess{std::move(answer)});
         continue;
       }
       const Done& done = std::get<Done>(message.body);
@@ -91,6 +108,8 @@ class ScriptLeader {
   }
 
   Keys state_;
+  ChangeLog history_;
+  redis::ScanCursors cursors_;
   redis::Overlay keys_{&state_};
   sim::ScriptProcess process_;
   std::vector<FromProcess> said_;

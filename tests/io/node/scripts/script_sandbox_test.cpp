@@ -53,8 +53,8 @@ TEST(ScriptSandbox, NothingIsDoneBeyondALimit) {
   for (const std::string& rest :
        {"pcall(" + bomb + ")", "coroutine.resume(coroutine.create(" + bomb + "))",
         large + "while true do xpcall(function() redis.call('echo', s) end, type) end",
-        large + "local t = {} for i = 1, 99 do t[i] = s end pcall(cmsgpack.pack, t)", large + "return {s, s}",
-        std::string("local t = {} t[1] = t t[2] = t return t")}) {
+        large + "local t = {} for i = 1, 199 do t[i] = s end pcall(cmsgpack.pack, t)",
+        large + "return {s, s}", std::string("local t = {} t[1] = t t[2] = t return t")}) {
     const std::string script = "redis.call('set', 'k', 1) " + rest;
     const auto replies = leader.run_job({leader.unit({{"eval", script, "0"}}),
                                          leader.unit({{"eval", "return redis.call('exists', 'k')", "0"}})});

@@ -91,6 +91,17 @@ TEST(RedisRequests, AreFreedWithoutTheNextOne) {
   EXPECT_EQ(reader.buffered_bytes(), 0U);
 }
 
+TEST(RedisRequests, ALargeOneIsFreedAlthoughAnotherFollows) {
+  const std::string value(2'000'000, 'v');
+  RequestReader reader({2 * value.size(), 10});
+  reader.trust();
+  reader.feed("*1\r\n$2000000\r\n" + value + "\r\nPING\r\n");
+  EXPECT_EQ(reader.next().value().words[0].size(), value.size());
+  reader.release();
+  EXPECT_EQ(reader.buffered_bytes(), 6U);
+  EXPECT_EQ(reader.next().value().words[0], "PING");
+}
+
 TEST(RedisRequests, KeepTheirWordsWhileEarlierInputIsDropped) {
   const std::string value(40, 'v');
   const std::string command = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$40\r\n" + value + "\r\n";

@@ -59,6 +59,15 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
     node.log.persisted(PersistId{persists_});
     while (node.log.base_index() < node.log.last_index()) node.log.compact_first();
   }
+  // As far as its archiver allows.
+  void compact_unneeded(TestNode& node) {
+    const Index last = node.archiver->needs_log_after(node.log).value_or(node.log.last_index());
+    node.log.persisted(PersistId{persists_});
+    while (node.log.base_index() < last) node.log.compact_first();
+  }
+  void write(int entries) {
+    for (int i = 0; i < entries; ++i) write();
+  }
   void remove_all(const std::string& folder) {
     std::erase_if(objects_.all, [&](const auto& one) { return one.first.find(folder) != std::string::npos; });
   }
@@ -68,6 +77,13 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
     const auto result = replay_to(archive);
     ASSERT_EQ(result.index(), 0U) << std::get<1>(result);
     EXPECT_EQ(std::get<0>(result).state_hash, history_.hash(history_.last().value));
+  }
+  void expect_no_gap() {
+    archive::Archive archive(objects_, kCluster, {keys_.front()});
+    for (Index revision = bases().at(0).index; revision <= history_.last(); revision = revision.next()) {
+      const auto result = replay_to(archive, {.revision = revision});
+      ASSERT_EQ(result.index(), 0U) << "revision " << revision.value << ": " << std::get<1>(result);
+    }
   }
 
   ArchivedHistory history_{0};
@@ -232,6 +248,73 @@ TEST_F(TargetArchivers, BelievesItsUploadsWhileListsAreLate) {
   EXPECT_LE(nodes_[0].appends, 201);
   EXPECT_EQ(bases().size(), 1U);
   EXPECT_EQ(nodes_[0].archiver->problem(), "");
+}
+
+TEST_F(TargetArchivers, SkipsNoEntryAfterUploadsThatSeemDeleted) {
+  nodes_.resize(1);
+  target_.sync_interval = 7s;
+  run(10s, true);
+  list_delay_ = 1h;
+  for (int second = 0; second < 90; ++second) {
+    run(1s, true);
+    compact_unneeded(nodes_[0]);
+  }
+  run(8s);
+  EXPECT_GT(bases().size(), 1U);
+  expect_no_gap();
+}
+
+TEST_F(TargetArchivers, ANewLeaderSkipsNoEntryIfTheArchiveSeemsEmpty) {
+  list_delay_ = 25s;
+  run(3s, true);
+  nodes_[0].leads = false;
+  write(3);
+  nodes_[2].leads = true;
+  run(2s);
+  expect_no_gap();
+}
+
+// The only node has restarted. Its log begins after the listed end of the archive, and before the real one.
+class LateListArchivers : public TargetArchivers {
+ protected:
+  LateListArchivers() {
+    nodes_.resize(1);
+    run(5s, true);
+    list_delay_ = 25s;
+    run(5s, true);
+    compact_unneeded(nodes_[0]);
+    nodes_[0].archiver.reset();
+    write(3);
+  }
+};
+
+TEST_F(LateListArchivers, ALeaderContinuesWhereItsLogBegins) {
+  run(2s);
+  expect_no_gap();
+}
+
+TEST_F(LateListArchivers, AFollowerKeepsItsLog) {
+  nodes_[0].leads = false;
+  run(1s);
+  compact_unneeded(nodes_[0]);
+  nodes_[0].leads = true;
+  run(2s);
+  expect_no_gap();
+}
+
+TEST_F(TargetArchivers, AFollowerKeepsTheEntriesBetweenTheLastSegmentAndALaterBase) {
+  target_.sync_interval = 1min;
+  pace_.base_interval_max = 1s;
+  run(2s);
+  write(3);
+  take_checkpoints();
+  run(6s);
+  ASSERT_EQ(bases().back().index, history_.last());
+  compact_unneeded(nodes_[1]);
+  nodes_[0].leads = false;
+  nodes_[1].leads = true;
+  run(2s);
+  expect_no_gap();
 }
 
 TEST_F(TargetArchivers, UploadsADeletedLogAgain) {

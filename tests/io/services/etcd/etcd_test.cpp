@@ -91,7 +91,6 @@ TEST_F(Etcd, ALargeResponseComesInPiecesFromOneRevision) {
   for (const std::string key : {"YQ==", "Yg==", "Yw==", "ZA==", "ZQ=="})
     keys += (keys.empty() ? R"({"key":")" : R"(,{"key":")") + key + R"(","version":"1"})";
   EXPECT_EQ(plain(body), R"({"kvs":[)" + keys + R"(],"more":true,"count":"6"})");
-  ask("kv/range", R"({"key":"AA==","range_end":"AA==","sort_order":"DESCEND"})", 429);
   ask("kv/range", R"({"key":"AA==","range_end":"AA==","keys_only":true})");
   EXPECT_EQ(ask("kv/range", R"({"key":"AA==","range_end":"AA==","count_only":true})"), R"({"count":"7"})");
   ask("kv/range",

@@ -56,6 +56,15 @@ TEST_F(CollectionsApi, EachTypeShowsItsElements) {
   EXPECT_FALSE(list.json().contains("value"));
 }
 
+TEST_F(CollectionsApi, AStreamShowsNothingOfItsConsumerGroups) {
+  run("write", {{"XADD", "x", "5-1", "f", "v"}, {"XGROUP", "CREATE", "x", "g", "0"}});
+  EXPECT_EQ(run("write", {{"XCLAIM", "x", "g", "c", "0", "5-1", "FORCE", "JUSTID"}}).body,
+            "*1\r\n$3\r\n5-1\r\n");
+  EXPECT_EQ(elements("x"), parsed_json(R"([{"id":"5-1","fields":[{"field":"f","value":"v"}]}])"));
+  const ApiAnswer stream = api.ask("GET /api/v1/state/app/x?limit=1");
+  EXPECT_EQ(stream.text("size") + " " + stream.text("cursor"), "1 null");
+}
+
 TEST_F(CollectionsApi, PagesReachMembersThatBeginAlike) {
   for (int i = 0; i < 7; ++i) run("write", {{"ZADD", "z", "1", std::string(9'000, 'm') + std::to_string(i)}});
   std::string ends;
@@ -73,6 +82,17 @@ TEST_F(CollectionsApi, PagesReachMembersThatBeginAlike) {
 TEST_F(CollectionsApi, APageOfLargeElementsEndsEarly) {
   for (int i = 0; i < 3; ++i) run("write", {{"RPUSH", "l", std::string(200'000, 'v')}});
   EXPECT_EQ(elements("l").get<picojson::array>().size(), 2U);
+}
+
+TEST_F(CollectionsApi, APageHasOnlyTheBeginningOfAnElementAboveARow) {
+  std::string large = "xx";
+  while (large.size() <= limits::kHttpRedisReplyBytesMax) large += "\u20ac\u20ac";
+  EXPECT_EQ(run("write", {{"RPUSH", "l", large}}).body, ":1\r\n");
+  const picojson::value first = elements("l").get(0);
+  EXPECT_EQ(first.get("value").to_str(), large.substr(0, 4'094)) << "it ends with a whole character";
+  EXPECT_EQ(first.get("truncated_from").to_str(), std::to_string(large.size()));
+  EXPECT_TRUE(run("read", {{"LINDEX", "l", "0"}}).body.ends_with(large + "\r\n"));
+  EXPECT_EQ(run("write", {{"RPUSH", "l", large}, {"DEL", "l"}}).outcome(), "413 commands_too_large");
 }
 
 TEST_F(CollectionsApi, ListsAndBatchesShowTheTypeInsteadOfAValue) {
@@ -98,6 +118,28 @@ TEST_F(CollectionsApi, AContentTypeMakesNoCollection) {
   EXPECT_EQ(plain.outcome() + plain.body + plain.header("X-Patronus-Type"), "200");
   EXPECT_TRUE(first_item("").contains("value"));
   EXPECT_FALSE(first_item("?keys_only=1").contains("type"));
+}
+
+TEST_F(CollectionsApi, AReadOfOneKeyHasTheBytesOfALongString) {
+  run("write", {{"SET", "k", std::string(5'000, 'b')}, {"SETBIT", "k", "7", "1"}});
+  const std::string value = "c" + std::string(4'999, 'b');
+  const ApiAnswer whole = api.ask("GET /api/v1/state/app/k");
+  EXPECT_EQ(whole.body, value);
+  EXPECT_EQ(whole.header("Content-Type") + whole.header("X-Patronus-Type"), "application/octet-stream");
+  const ApiAnswer meta = api.ask("GET /api/v1/state/app/k?meta=1");
+  EXPECT_EQ(meta.text("type") + meta.text("size") + meta.text("value"), "string5000" + value);
+  EXPECT_EQ(first_item("").get("size").to_str(), "5000");
+  EXPECT_FALSE(first_item("").contains("value"));
+
+  const std::string then = "GET /api/v1/state/app/k?revision=" + meta.text("mod_revision");
+  EXPECT_EQ(api.ask(then).body, value);
+  run("write", {{"SETRANGE", "k", std::to_string(limits::kRedisValueBytesMax - 1), "e"}});
+  EXPECT_EQ(api.ask(then).outcome(), "410 compacted");
+  EXPECT_FALSE(api.ask(then + "&meta=1").json().contains("value"));
+  EXPECT_EQ(api.ask("GET /api/v1/state/app/k").body.size(), limits::kRedisValueBytesMax);
+  EXPECT_LT(api.ask("GET /api/v1/state/app/k?meta=1").body.size(), 1'000U);
+  run("write", {{"SETBIT", "k", "4294967295", "1"}});
+  EXPECT_EQ(api.ask("GET /api/v1/state/app/k").outcome(), "422 value_too_large");
 }
 
 TEST_F(CollectionsApi, AFailedCommandLeavesTheOthersAlone) {

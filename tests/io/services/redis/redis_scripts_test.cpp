@@ -47,11 +47,32 @@ TEST_F(RedisScripts, AScriptThatTakesTooLongDoesNothingAndHoldsUpOnlyItsApplicat
   EXPECT_EQ(say(kDoubles), "");
   scripts_hang_ = false;
   EXPECT_EQ(say("SET k 4\r\n" + kDoubles, 3), kOk + number(8));
-  pass(limits::kScriptTimeMax - std::chrono::milliseconds(500));
+  pass(std::chrono::seconds(limits::kScriptSeconds) - std::chrono::milliseconds(500));
   EXPECT_EQ(say("SET k 1", 2), "");
   pass(std::chrono::milliseconds(500));
-  EXPECT_EQ(heard(kConn), error("ERR the script was ended after 2000 ms; nothing was done"));
+  EXPECT_EQ(heard(kConn), error("ERR the script was ended after 5000 ms; nothing was done"));
   EXPECT_EQ(say(kDoubles, 2), kOk + number(2));
+}
+
+TEST_F(RedisScripts, AnApplicationMayLetScriptsRunLongerThanRequestsWait) {
+  const NamedToken token{"id", {"shop", UserRole::kOperator, {}, 0, 0, "u", "shop"}};
+  ASSERT_EQ(node_
+                .write(ApplicationOp{
+                    PutApplicationOp{"shop", {.has_redis = true, .script_seconds = 25}, {}, token}})
+                ->outcome,
+            Outcome::kOk);
+  const std::string secret = make_token("shop", UserRole::kOperator, {}, "shop");
+  log_in(2, secret);
+  log_in(3, secret);
+  EXPECT_EQ(say("CONFIG GET lua-time-limit", 2), array({text("lua-time-limit"), text("25000")}));
+  scripts_hang_ = true;
+  EXPECT_EQ(say(kDoubles, 2), "");
+  EXPECT_EQ(say("INCR k", 3), "");
+  pass(std::chrono::seconds(24));
+  EXPECT_EQ(heard(2) + heard(3), "");
+  pass(std::chrono::seconds(1));
+  EXPECT_EQ(heard(2), error("ERR the script was ended after 25000 ms; nothing was done"));
+  EXPECT_EQ(heard(3), number(1));
 }
 
 TEST_F(RedisScripts, ASlowScriptOfAReaderDoesNotHoldUpWrites) {
@@ -63,8 +84,8 @@ TEST_F(RedisScripts, ASlowScriptOfAReaderDoesNotHoldUpWrites) {
   EXPECT_EQ(heard(kConn), kOk);
   scripts_hang_ = false;
   EXPECT_EQ(say("INCR k\r\n" + kDoubles), number(2) + number(4));
-  pass(limits::kScriptTimeMax);
-  EXPECT_EQ(heard(2), error("ERR the script was ended after 2000 ms; nothing was done"));
+  pass(std::chrono::seconds(limits::kScriptSeconds));
+  EXPECT_EQ(heard(2), error("ERR the script was ended after 5000 ms; nothing was done"));
 }
 
 TEST_F(RedisScripts, ASlowPipelineOfScriptsLetsOtherWritesIn) {
@@ -77,6 +98,30 @@ TEST_F(RedisScripts, ASlowPipelineOfScriptsLetsOtherWritesIn) {
   };
   EXPECT_EQ(say(kDoubles + "\r\n" + kDoubles), number(2) + number(6));
   EXPECT_EQ(heard(2), number(3));
+}
+
+TEST_F(RedisScripts, ASlowScriptTakesEffectAlthoughItsKeysKeepExpiring) {
+  using std::chrono::milliseconds;
+  for (int i = 1; i <= 30; ++i)
+    EXPECT_EQ(say("SET k" + std::to_string(i) + " v PX " + std::to_string(i * 100 - 50)), kOk);
+  log_in(2);
+  // Each run takes 200 ms after it has listed the keys.
+  int runs = 0;
+  node_.on_effect = [&, pass_on = node_.on_effect](const Effect& effect) {
+    const auto* tell = std::get_if<TellScripts>(&effect);
+    if (tell != nullptr && tell->message.find("$3\r\nk30\r\n") != std::string::npos) {
+      ++runs;
+      during_script_ = [&] { pass(milliseconds(200), false); };
+    }
+    pass_on(effect);
+  };
+  EXPECT_EQ(say(R"lua(EVAL "return redis.call('del', 'n', unpack(redis.call('keys', '*')))" 0)lua"), "");
+  EXPECT_EQ(say("INCR n", 2), "");
+  EXPECT_EQ(say("EXISTS k30", 2), "");
+  pass(milliseconds(100));
+  EXPECT_EQ(heard(kConn), number(25)) << "the keys that are left after 500 ms";
+  EXPECT_EQ(heard(2), number(1) + number(0));
+  EXPECT_EQ(runs, 2);
 }
 
 TEST_F(RedisScripts, AScriptHasOnlyItsCallersRights) {
@@ -116,6 +161,17 @@ TEST_F(RedisVersionOne, StringsWorkAndTheRestWaitsForTheUpgrade) {
   for (const std::string& command :
        {std::string("HSET h f v"), std::string("SUBSCRIBE c"), std::string("BLPOP q 1"), kDoubles})
     EXPECT_EQ(say(command), error(std::string(kNeedsUpgrade))) << command;
+}
+
+struct RedisScriptsOfVersionTwo : RedisFixture {
+  RedisScriptsOfVersionTwo() : RedisFixture(protocol::kNamespaces) {}
+};
+
+TEST_F(RedisScriptsOfVersionTwo, HaveTwoSeconds) {
+  scripts_hang_ = true;
+  EXPECT_EQ(say(kDoubles), "");
+  pass(std::chrono::seconds(2));
+  EXPECT_EQ(heard(kConn), error("ERR the script was ended after 2000 ms; nothing was done"));
 }
 
 TEST_F(RedisScripts, NoProcessServesTwoApplications) {

@@ -108,13 +108,13 @@ TEST_F(RedisServer, ATransactionIsDoneCompletelyOrNotAtAll) {
   EXPECT_EQ(say("EXEC\r\nDISCARD"), error("ERR EXEC without MULTI") + error("ERR DISCARD without MULTI"));
   EXPECT_EQ(say("MULTI\r\nEXEC\r\nMULTI\r\nMULTI\r\nSET k 1\r\nDISCARD\r\nGET k"),
             kOk + "*0\r\n" + kOk + error("ERR MULTI calls can not be nested") + "+QUEUED\r\n" + kOk + kNil);
-  for (const char* wrong : {"PFADD l 1", "SET k", "SUBSCRIBE c", "@keep a b"}) {
+  for (const char* wrong : {"GEOPOS l 1", "SET k", "SUBSCRIBE c", "@keep a b"}) {
     const std::string replies = say("MULTI\r\nSET k 1\r\n" + std::string(wrong) + "\r\nEXEC\r\nGET k");
     EXPECT_TRUE(replies.starts_with(kOk + "+QUEUED\r\n-ERR ")) << replies;
     EXPECT_TRUE(replies.ends_with("\r\n" + aborted + kNil)) << replies;
   }
   const std::string half =
-      "*3\r\n" + text("SET") + text("k") + text(std::string(limits::kValueBytesMax, 'x'));
+      "*3\r\n" + text("SET") + text("k") + text(std::string(limits::kRedisRequestBytesMax / 2, 'x'));
   EXPECT_TRUE(say("MULTI\r\n" + half + half + "EXEC\r\nGET k").ends_with(" bytes\r\n" + aborted + kNil));
 }
 
@@ -176,8 +176,8 @@ TEST_F(RedisServer, WhatIsTooLargeIsRefusedAndTheConnectionContinues) {
   const auto set = [&](size_t bytes) {
     return send("*3\r\n" + text("SET") + text("k") + text(std::string(bytes, 'x')));
   };
-  EXPECT_TRUE(set(limits::kRedisCommandBytesMax).starts_with("-ERR a command has at most "));
-  EXPECT_TRUE(set(limits::kWideValueBytesMax + 1).starts_with("-ERR string exceeds "));
+  EXPECT_TRUE(set(limits::kRedisRequestBytesMax).starts_with("-ERR a command has at most "));
+  EXPECT_TRUE(say("SETRANGE k 33554432 x").starts_with("-ERR string exceeds "));
   EXPECT_EQ(say("GET k"), kNil);
 }
 

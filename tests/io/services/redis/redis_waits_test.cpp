@@ -184,6 +184,20 @@ TEST_F(RedisWaits, APopTakesNoMoreThanCanBeHeld) {
   EXPECT_TRUE(say("BLMPOP 0 1 q LEFT COUNT 2") == array({text("q"), array({large})}));
 }
 
+TEST_F(RedisWaits, ASubscriberStaysWhileItReadsTheLargestMessage) {
+  (void)say("SUBSCRIBE news", 2);
+  stalled_ = 2;
+  const auto publish = [&](size_t bytes) {
+    server_.announce({{News::Kind::kMessage, "redis", "news", std::string(bytes, 'm')}}, node_.now());
+    settle();
+  };
+  for (const size_t bytes : {limits::kRedisValueBytesMax, size_t{1}, limits::kRedisValueBytesMax})
+    publish(bytes);
+  EXPECT_FALSE(is_closed(2));
+  publish(1);
+  EXPECT_TRUE(is_closed(2)) << "it reads nothing";
+}
+
 TEST_F(RedisWaits, ClientsOfASentinelNeedNoLogin) {
   connect(4);
   EXPECT_TRUE(say("SENTINEL get-master-addr-by-name any", 4).starts_with("*2\r\n"));

@@ -64,7 +64,7 @@ TEST(SiteFiles, ErrorsNameTheRowTheColumnAndTheCause) {
   const std::string header = kHeader;
   for (const auto& [file, message] : std::vector<std::pair<std::string, std::string>>{
            {"", "the file: is empty"},
-           {"PK\x03\x04", "the file: is a workbook"},
+           {"PK\x03\x04", "the file: is a damaged or incomplete workbook"},
            {"a,z:1,lte\n", "the file: has no header row"},
            {"name,address\n", "row 1, interface_type: this column is missing"},
            {"name,Site,address,interface\n", "row 1, name: two columns"},
@@ -168,17 +168,18 @@ TEST_F(ImportsApi, NothingIsImportedBeyondTheLimitOfPaths) {
   std::string sites = "name,address,interface_type\n";
   std::string wider = sites;
   std::string policies = "name,source,destination\n";
-  for (int i = 0; i <= 65; ++i) {
+  static_assert(size_t{1'024} * 8 * 8 == limits::kWidePathsMax);
+  for (int i = 0; i <= 1'025; ++i) {
     const std::string name = "s" + std::to_string(i);
     for (int port = 1; port <= 8; ++port)
       (port == 1 ? sites : wider) += name + ",h:" + std::to_string(port) + ",lte\n";
     wider += name + ",h:1,lte\n";
     if (i > 0) policies.append(name).append(",s0,").append(name).append("\n");
   }
-  ASSERT_EQ(import("sites/import", sites), "66 0 0");
-  ASSERT_EQ(import("policies/import", policies), "65 0 0");
+  ASSERT_EQ(import("sites/import", sites), "1026 0 0");
+  ASSERT_EQ(import("policies/import", policies), "1025 0 0");
   EXPECT_EQ(import("sites/import", wider), "507 limit_reached");
-  EXPECT_EQ(import("sites/import", sites), "0 0 66");
+  EXPECT_EQ(import("sites/import", sites), "0 0 1026");
 }
 
 TEST(ImportsBeforeAnUpgrade, AreRefusedLikeDetails) {

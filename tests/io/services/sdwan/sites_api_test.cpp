@@ -155,12 +155,12 @@ TEST_F(SitesApi, ALineOfUnknownCostIsTheLastChoice) {
                "name,address,interface_type,cost_per_gb\nnorth,h:1,satellite,\nnorth,h:2,fiber,1000000\n")
           .status,
       200);
-  const std::string id = write_policy("POST /api/v1/policies", R"(,"prefer":"cost")").text("id");
+  EXPECT_EQ(write_policy("POST /api/v1/policies", R"(,"prefer":"cost")").status, 201);
   const Tables& tables = (*api_.node).store().tables();
   VerdictsOp all;
   for (const auto& [key, state] : tables.paths()) all.paths.push_back({key, PathStatus::kUp, 1, 1, 0, 99});
   EXPECT_TRUE(api_.node.write(TableOp{all}));
-  EXPECT_EQ(tables.selection(id)->path.value().source_endpoint, "h:2");
+  EXPECT_EQ(tables.selection(tables.pairs().at(0))->path.value().source_endpoint, "h:2");
 }
 
 TEST_F(SitesApi, PreviewsAndAuditRecordsHaveOldAndNewValues) {

@@ -26,6 +26,7 @@ std::string endpoints(size_t count) {
 
 class TableLimits : public ::testing::Test {
  protected:
+  explicit TableLimits(protocol::Version version = protocol::kNewest) : api_({}, true, version) {}
   std::string site(size_t endpoint_count) {
     return R"({"name":"s)" + std::to_string(++names_) + R"(","endpoints":)" + endpoints(endpoint_count) + "}";
   }
@@ -88,10 +89,10 @@ TEST_F(TableLimits, WrongFieldsOfASiteAreNamed) {
     expect_refused(422, "endpoints[0].address", {json_text(address)});
   expect_refused(400, "endpoints[0].address", {"null"});
   expect_refused(422, "endpoints[0].interface_type",
-                 {R"("")", R"("a b")", json_text(std::string(limits::kInterfaceTypeBytesMax + 1, 't'))});
+                 {R"("")", R"(" / ")", json_text(std::string(limits::kInterfaceTypeBytesMax + 1, 't'))});
   expect_refused(400, "endpoints[0].interface_type", {"1"});
-  expect_refused(422, "endpoints[0].cost_per_gb", {"-0.1", "1000000.1"});
-  expect_refused(400, "endpoints[0].cost_per_gb", {R"("1")"});
+  expect_refused(422, "endpoints[0].cost_per_gb", {"-0.1", "1000000.1", R"("cheap")", R"("-1")"});
+  expect_refused(400, "endpoints[0].cost_per_gb", {"true"});
   expect_refused(400, "endpoints[0].cost", {"1"});
   expect_refused(422, "key_generation", {"0", "-1", "1000000001"});
   expect_refused(400, "key_generation", {"1.5"});
@@ -132,7 +133,7 @@ TEST_F(TableLimits, WrongRequestsAreRefused) {
       {"sites?limit=0", "policies?limit=1001", "paths?limit=many", "paths?status=unknown",
        "sites?consistency=strong", one + "?min_revision=x", metrics + "0", metrics + "61", metrics + "1x"});
   expect("400 unknown_parameter", "GET",
-         {"paths?name=x", "sites?status=up", "policies?name=x", one + "?limit=1", "metrics/summary?limit=1"});
+         {"paths?name=x", "sites?colour=red", "policies?tag=x", one + "?limit=1", "metrics/summary?limit=1"});
   expect("404 not_found", "GET",
          {"paths/none", "paths/none/metrics", metrics + "1", metrics + "60", "sites/none/probe-key",
           "policies/none"});
@@ -147,8 +148,13 @@ TEST_F(TableLimits, WrongRequestsAreRefused) {
   expect("400 malformed_json", "POST", {"policies"}, R"({"name"})");
 }
 
+class EarlierTableLimits : public TableLimits {
+ protected:
+  EarlierTableLimits() : TableLimits(protocol::kSiteRouting - 1) {}
+};
+
 // The policies are disabled, and their paths still count.
-TEST_F(TableLimits, NeitherAPolicyNorAnEndpointExceedsTheLimitOfPaths) {
+TEST_F(EarlierTableLimits, NeitherAPolicyNorAnEndpointExceedsTheLimitOfPaths) {
   constexpr size_t kEndpoints = limits::kSiteEndpointsMax;
   std::vector<std::string> large(9);
   for (std::string& id : large) id = create("sites", site(kEndpoints));
@@ -161,6 +167,10 @@ TEST_F(TableLimits, NeitherAPolicyNorAnEndpointExceedsTheLimitOfPaths) {
   const std::string one_path = policy(small, create("sites", site(1)));
   EXPECT_EQ(api_.ask("POST /api/v1/policies", one_path).outcome(), "507 limit_reached");
   EXPECT_EQ(api_.ask("PUT /api/v1/sites/" + small, site(2)).outcome(), "507 limit_reached");
+  for (const std::string& detail : {api_.ask("POST /api/v1/policies", one_path).text("detail"),
+                                    api_.ask("PUT /api/v1/sites/" + small, site(2)).text("detail")})
+    EXPECT_TRUE(detail.starts_with("a cluster has at most 4096 paths; ") && detail.ends_with(" 65536"))
+        << detail;
   EXPECT_EQ(api_.ask("DELETE /api/v1/policies/" + last).status, 204);
   EXPECT_EQ(api_.ask("PUT /api/v1/sites/" + small, site(2)).status, 200);
 }

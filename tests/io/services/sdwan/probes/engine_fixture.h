@@ -35,6 +35,7 @@ class EngineTest : public ::testing::Test {
     return std::make_unique<NodeAt>(world_, tables_, place(at), interval, at);
   }
   EndpointKey endpoint(uint8_t at) const { return {"s" + std::to_string(at), place(at).text()}; }
+  PolicyPair pair() const { return tables_.pairs_of(*tables_.policy("p")).at(0); }
   PathKey path() const { return {"s1", place(1).text(), "s2", place(2).text()}; }
   std::optional<bool> held(uint8_t at) const {
     const EndpointState* state = tables_.endpoint(endpoint(at).first, endpoint(at).second);

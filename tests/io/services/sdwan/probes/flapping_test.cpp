@@ -28,11 +28,11 @@ class TwoLines : public EngineTest {
     };
     world_.run(1min);
   }
-  const PathKey* used() const { return selected_path(tables_, *tables_.policy("p")); }
+  const PathKey* used() const { return selected_path(tables_, pair()); }
   uint64_t switches_in_an_hour() {
-    const uint64_t before = tables_.selection("p")->switch_count;
+    const uint64_t before = tables_.selection(pair())->switch_count;
     world_.run(1h);
-    return tables_.selection("p")->switch_count - before;
+    return tables_.selection(pair())->switch_count - before;
   }
 
   Random random_{1};

@@ -58,7 +58,7 @@ TEST_F(DetectionTest, FindsAPathDownWhenTheSecondSiteIsSilentOrTheFirst) {
 TEST_F(DetectionTest, FindsADeadEndLikeBfd) {
   add_policy();
   world_.run(80s);
-  ASSERT_NE(selected_path(tables_, *tables_.policy("p")), nullptr);
+  ASSERT_NE(selected_path(tables_, pair()), nullptr);
   for (const uint8_t dead : std::initializer_list<uint8_t>{2, 1}) {
     const Instant died = world_.mono;
     sites_[dead - 1U]->die();
@@ -67,7 +67,7 @@ TEST_F(DetectionTest, FindsADeadEndLikeBfd) {
       world_.run(100ms);
     }
     EXPECT_GT(world_.mono - died, 2 * kInterval + limits::kProbeTimeout) << "not after a hiccup";
-    EXPECT_EQ(selected_path(tables_, *tables_.policy("p")), nullptr);
+    EXPECT_EQ(selected_path(tables_, pair()), nullptr);
     EXPECT_EQ(tables_.paths().at(path())->verdict.loss_ppm, 1'000'000U);
     sites_[dead - 1U]->revive();
     world_.run(5s);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/probe_key.h"
 #include "tests/io/services/sdwan/probes/probe_world.h"
 
 namespace patronus::sdwan::test::probe_responder_test {
@@ -58,6 +59,19 @@ TEST_F(ResponderTest, AnswersItsOwnProbesOnceEach) {
   ASSERT_EQ(got_.size(), 1U);
   EXPECT_TRUE(probe::is_authentic(got_[0], kKeyA, hmac_));
   EXPECT_EQ((*a_).counts(), (ResponderCounts{1, 0, 0, 0, 0, 2, 1, 1, 0, 0}));
+}
+
+TEST_F(ResponderTest, AnswersAPeerUnderTheKeyForThatPeerAlone) {
+  const std::string key = peer_key(kKeyA, "b", hmac_);
+  const probe::Head of_b{.site = "b", .sequence = 7};
+  ask(probe::make_peer_probe(of_b, key, hmac_));
+  ask(probe::make_peer_probe({.site = "c"}, key, hmac_));
+  ask(probe::make_peer_probe(of_b, peer_key(kKeyB, "b", hmac_), hmac_));
+  ask(probe::make_peer_answer({.site = "a"}, kKeyA, hmac_));
+  ask(probe_of("a", key, 1));
+  world_.run(1s);
+  EXPECT_EQ(got_, std::vector{probe::make_peer_answer(of_b, key, hmac_)});
+  EXPECT_EQ((*a_).counts().forged, 4U);
 }
 
 TEST_F(ResponderTest, AnswersNoAnswer) {

@@ -29,16 +29,20 @@ class ProbeTest : public ::testing::Test {
     inner.site = "site-b";
     probe_ = make_probe(head_, kKey, hmac_);
     answer_ = make_answer(head_, kKey, hmac_);
+    peer_probe_ = make_peer_probe(head_, kKey, hmac_);
+    peer_answer_ = make_peer_answer(head_, kKey, hmac_);
     path_probe_ =
         make_path_probe(head_, {"b.example:7700", make_probe(inner, kOtherKey, hmac_)}, kKey, hmac_);
     path_answer_ = make_path_answer(
         head_, {PathOutcome::kAnswered, 12'345, make_answer(inner, kOtherKey, hmac_)}, kKey, hmac_);
   }
-  std::vector<std::string> all() const { return {probe_, answer_, path_probe_, path_answer_}; }
+  std::vector<std::string> all() const {
+    return {probe_, answer_, path_probe_, path_answer_, peer_probe_, peer_answer_};
+  }
 
   auth::HmacSha256 hmac_;
   Head head_;
-  std::string probe_, answer_, path_probe_, path_answer_;
+  std::string probe_, answer_, path_probe_, path_answer_, peer_probe_, peer_answer_;
 };
 
 TEST_F(ProbeTest, IsReadAsItWasMade) {

@@ -1,0 +1,69 @@
+// Requests that wait for a long write (core/state/long_writes/README.md), or are one.
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/mutant.h"
+#include "core/node/requests.h"
+
+namespace patronus {
+
+bool Requests::is_held(const ClientRead& read) const {
+  const Keys& keys = store_.kv();
+  if (keys.holds().empty() || MUTANT(kReadDuringLongWrite)) return false;
+  if (const auto* get = std::get_if<GetQuery>(&read.query)) return keys.is_held(get->ns);
+  const auto* reached = std::get_if<ReachedQuery>(&read.query);
+  return reached != nullptr && keys.is_held(reached->ns);
+}
+
+bool Requests::keeps_waiting(PendingWrite& write, const Applied& applied) {
+  if (applied.is_long) write.stage = PendingWrite::Stage::kLong;
+  // Further copies of it change nothing.
+  if (write.stage == PendingWrite::Stage::kLong) return true;
+  if (applied.result.outcome != Outcome::kHeldBack) return false;
+  write.stage = PendingWrite::Stage::kHeldBack;
+  write.proposed_in = {};
+  // If this was its only copy, it is certain that nothing was done.
+  write.sent = write.is_repeated;
+  return true;
+}
+
+void Requests::finish_long_write(FinishedWrite&& finished, Effects& out) {
+  const PendingWrite* waiting =
+      finished.origin.incarnation == origin_ ? writes_->find(finished.origin.sequence) : nullptr;
+  if (waiting == nullptr || waiting->stage != PendingWrite::Stage::kLong) return;
+  out.emplace_back(Reply{waiting->request, std::move(finished.result), PersistId{}});
+  writes_->resolve(finished.origin.sequence);
+}
+
+void Requests::follow_releases(Now now, Effects& out) {
+  releases_ = store_.releases();
+  for (ClientRead& read : std::exchange(held_reads_, {})) serve_read(now, std::move(read), out);
+  std::vector<PendingWrite*> released;
+  writes_->release(now.mono, [&](PendingWrite& write) {
+    store_.meter().add(limits::kRequestWork + work_of_bytes(write.command.size()));
+    if (store_.holds_back(decode_command(write.command.view()).value().op)) return false;
+    released.push_back(&write);
+    return true;
+  });
+  // One that the log refuses is sent again like a lost one.
+  for (PendingWrite* write : released) (void)send_write(now, *write, out);
+}
+
+// They wait beyond their deadlines for as long as the long write can go on.
+void Requests::expire_held(Now now, Effects& out) {
+  const bool is_hopeless = node_.stops || node_.is_stuck || node_.has_no_leader(now);
+  if (!is_hopeless) writes_->be_patient(now.mono);
+  if (held_reads_.empty() || (now.mono < next_held_check_ && !node_.stops)) return;
+  next_held_check_ = now.mono + limits::kLongWriteCheck;
+  std::erase_if(held_reads_, [&](const ClientRead& read) {
+    if (!node_.stops && now.mono < read.deadline + (is_hopeless ? Duration{} : limits::kLongWritePatience))
+      return false;
+    refuse_read(read.request, is_hopeless ? ReadFailure::kNoLeader : ReadFailure::kBusy, store_.applied(),
+                out);
+    return true;
+  });
+}
+
+}  // namespace patronus

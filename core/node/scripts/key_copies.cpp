@@ -1,0 +1,103 @@
+#include "core/node/scripts/key_copies.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <utility>
+
+#include "core/base/number_text.h"
+#include "core/base/work.h"
+#include "core/node/scripts/limits.h"
+#include "core/state/kv/long_string.h"
+#include "core/state/redis/redis_ops.h"
+
+namespace patronus::scripts {
+namespace {
+
+// Of a transaction, whose scripts mostly declare the same keys.
+constexpr size_t kDeclaringCommandsMax = 1'024;
+constexpr size_t kChangesWorthDropping = 1'024;
+
+KnownKey head_copy(const KeyView& one) {
+  return {std::string(one.key), one.expires_lease_ms, std::string(1, static_cast<char>(one.type)), true};
+}
+
+// Only the state knows when a key with a lease ends.
+std::optional<KnownKey> whole_copy(const redis::Overlay& keys, std::string_view ns, std::string_view key) {
+  keys.state().meter().add(limits::kRedisFindWork);
+  const redis::Value value = keys.find(ns, key);
+  if (!value) return KnownKey{std::string(key)};
+  const KeyView one = value.item.view();
+  if (one.lease || string_size(one) + value.elements.rows.bytes() > limits::kScriptValueBytesMax)
+    return std::nullopt;
+  KnownKey copy{std::string(key), one.expires_lease_ms, redis::dump_value(value)};
+  keys.state().meter().add(value.elements.size() * limits::kRedisVisitWork + work_of_bytes(copy.dump.size()));
+  return copy;
+}
+
+}  // namespace
+
+void copy_declared_keys(const redis::Overlay& keys, const JobUnit& unit, std::set<std::string_view>& named,
+                        Job& job) {
+  redis::Unpacker commands(unit.commands.view());
+  for (size_t seen = 0; seen < kDeclaringCommandsMax; ++seen) {
+    const redis::Words words = commands.next();
+    if (words.empty()) return;
+    const int64_t count = words.size() > 3 ? exact_number(words[2]).value_or(0) : 0;
+    if (count <= 0 || count > std::ssize(words) - 3) continue;
+    for (const std::string_view key : words.subspan(3, static_cast<size_t>(count))) {
+      if (named.size() == limits::kRedisUnitsMax) return;
+      if (key_fault(key) || !named.insert(key).second) continue;
+      if (std::optional<KnownKey> copy = whole_copy(keys, job.open_space, key))
+        job.keys.push_back(std::move(*copy));
+    }
+  }
+}
+
+std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_view ns,
+                                       const Question& question) {
+  std::vector<KnownKey> copies;
+  if (question.wanted == Wanted::kNothing || key_fault(question.key)) return copies;
+  if (question.wanted == Wanted::kKey) {
+    if (std::optional<KnownKey> copy = whole_copy(keys, ns, question.key)) copies.push_back(std::move(*copy));
+    return copies;
+  }
+  size_t seen = 0;
+  size_t bytes = 0;
+  keys.for_each(ns, question.key, [&](const KeyView& one, bool exists) {
+    keys.state().meter().add(limits::kLookedKeyWork + work_of_bytes(one.key.size()));
+    if (exists && !one.lease) {
+      std::optional<KnownKey> whole =
+          question.wanted == Wanted::kValues ? whole_copy(keys, ns, one.key) : std::nullopt;
+      copies.push_back(whole ? std::move(*whole) : head_copy(one));
+      bytes += one.key.size() + copies.back().dump.size();
+    }
+    return ++seen < limits::kScriptKeysAhead && bytes < limits::kScriptBytesAhead;
+  });
+  return copies;
+}
+
+void drop_replaced(redis::Overlay& keys, redis::Overlay::Mark& since) {
+  const size_t count = keys.changes() - since.steps;
+  if (count < kChangesWorthDropping) return;
+  std::set<std::pair<std::string_view, std::string_view>> names;
+  std::vector<size_t> last;  // change of each name, the latest first
+  for (size_t number = keys.changes(); number-- > since.steps;) {
+    if (names.emplace(keys.change(number).ns, keys.change(number).key).second) last.push_back(number);
+  }
+  if (last.size() < count - count / 8) {
+    std::vector<std::tuple<std::string, std::string, redis::Value>> kept;
+    kept.reserve(last.size());
+    std::ranges::reverse(last);
+    for (const size_t number : last) {
+      const redis::Overlay::Change change = keys.change(number);
+      kept.emplace_back(change.ns, change.key, change.value);
+    }
+    keys.roll_back(since);
+    for (auto& [ns, key, value] : kept) keys.put(ns, key, std::move(value));
+  }
+  since = keys.mark();
+}
+
+}  // namespace patronus::scripts

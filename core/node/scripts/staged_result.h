@@ -1,0 +1,36 @@
+// What a script has done, on its way into the state in pieces (core/state/long_writes).
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/base/time.h"
+#include "core/state/long_writes/staged_requests.h"
+
+namespace patronus::scripts {
+
+class StagedResult {
+ public:
+  // `id` must be one that no other staged request has.
+  StagedResult(const std::string& application, uint64_t id, const redis::Unit& unit, Instant now);
+
+  // The next piece, unless enough are under way. `state` shows which have arrived.
+  [[nodiscard]] std::optional<StagePieceOp> take_piece(const StagedRequests& state, Instant now);
+  [[nodiscard]] bool is_complete(const StagedRequests& state) const { return state.bytes_of(id_) == bytes_; }
+  // Without a further piece in the state by then, one of them was refused or finds no room.
+  [[nodiscard]] Instant deadline() const { return deadline_; }
+  void name_in(RedisOp& op) const { pieces_.name_in(op); }
+
+ private:
+  UnitPieces pieces_;
+  uint64_t id_;
+  size_t bytes_;
+  size_t last_offset_ = 0;  // of the piece that was taken last
+  size_t taken_ = 0;        // bytes
+  size_t arrived_ = 0;
+  Instant deadline_;
+};
+
+}  // namespace patronus::scripts

@@ -1,0 +1,76 @@
+#include "core/state/kv/long_string.h"
+
+#include <algorithm>
+
+#include "core/base/work.h"
+#include "core/state/kv/collection.h"
+#include "core/state/kv/keys.h"
+
+namespace patronus {
+namespace {
+
+// Of the part that has this offset.
+std::string name_of_part(size_t offset) {
+  std::string name(kStringPartNameBytes, '\0');
+  for (size_t i = name.size(), number = offset / kStringPartBytes; i > 0; number >>= 8U)
+    name[--i] = static_cast<char>(number);
+  return name;
+}
+
+StoredRun first_part_from(const Tree& parts, size_t offset) {
+  const std::optional<Tree::Entry> row = parts.first_from(name_of_part(offset));
+  if (!row || row->key.size() != kStringPartNameBytes || row->value.empty()) return {};
+  size_t number = 0;
+  for (const char byte : row->key) number = number << 8U | static_cast<uint8_t>(byte);
+  return {number * kStringPartBytes, row->value.substr(0, kStringPartBytes)};
+}
+
+}  // namespace
+
+size_t string_size(const KeyView& one) {
+  if (one.type != ValueType::kLongString) return one.value.size();
+  return std::min<uint64_t>(CollectionHead::of(one.head).added, kBitmapBytesMax);
+}
+
+StoredRun run_from(const Tree& parts, size_t offset) {
+  const StoredRun part = first_part_from(parts, offset);
+  if (part.offset >= offset) return part;
+  if (offset - part.offset < part.bytes.size()) return {offset, part.bytes.substr(offset - part.offset)};
+  return first_part_from(parts, offset + kStringPartBytes);
+}
+
+std::string read_parts(const Tree& parts, size_t offset, size_t count) {
+  std::string bytes;
+  bytes.reserve(count);
+  while (bytes.size() < count) {
+    const StoredRun run = run_from(parts, offset + bytes.size());
+    bytes.resize(std::min(run.offset - offset, count));
+    bytes += run.bytes.substr(0, count - bytes.size());
+  }
+  return bytes;
+}
+
+size_t write_part(Tree& parts, size_t offset, std::string_view bytes) {
+  const std::string name = name_of_part(offset);
+  const size_t within = offset % kStringPartBytes;
+  std::string part(parts.find(name).value_or(""));
+  const size_t copied = std::max(part.size(), within + bytes.size());
+  part.resize(copied);
+  bytes.copy(part.data() + within, bytes.size());
+  part.erase(part.find_last_not_of('\0') + 1);
+  if (part.empty()) {
+    parts.erase(name);
+  } else {
+    parts.put(name, part);
+  }
+  return copied;
+}
+
+std::optional<std::string> read_long_string(const Keys& keys, std::string_view ns, const KeyView& one) {
+  const std::optional<KeyView> present = keys.find(ns, one.key);
+  if (!present || present->mod_revision != one.mod_revision || present->head != one.head) return std::nullopt;
+  keys.meter().add(work_of_bytes(string_size(one)));
+  return read_parts(keys.elements().of(CollectionHead::id_of(one.head)).rows, 0, string_size(one));
+}
+
+}  // namespace patronus

@@ -1,0 +1,393 @@
+// Commands that deliver a stream's entries to the consumers of a group, and acknowledge them.
+#include "core/state/redis/deliveries.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutant.h"
+#include "core/base/number_text.h"
+#include "core/base/protocol.h"
+#include "core/state/redis/consumer_group.h"
+#include "core/state/redis/holdings.h"
+#include "core/state/redis/streams.h"
+#include "core/state/redis/values.h"
+
+namespace patronus::redis {
+namespace {
+
+// What one command delivers, of all its streams. Without limits, a consumer that is far behind would always
+// be refused.
+constexpr size_t kDeliveredEntriesMax = 10'000;
+constexpr size_t kDeliveredWorkMax = 16 * limits::kMiB / limits::kRedisBytesPerWork;  // to return them
+constexpr size_t kCountAfterWaiting = 1'000;  // unless it names one, as in Redis
+// Those of XAUTOCLAIM.
+constexpr int64_t kAutoclaimCount = 100;
+constexpr int64_t kAutoclaimCountMax = INT64_MAX / 16;
+constexpr int64_t kAutoclaimLooksPerCount = 10;
+
+// What is left of those limits. The first entry always fits, and none after one that didn't.
+class DeliveryRoom {
+ public:
+  explicit DeliveryRoom(size_t entries_max) : entries_max_(entries_max) {}
+
+  [[nodiscard]] bool take(std::string_view fields) {
+    work_ += words_of_entry(fields) + fields.size() / limits::kRedisBytesPerWork;
+    ++entries_;
+    return !is_exceeded();
+  }
+  [[nodiscard]] bool is_exceeded() const {
+    return entries_ > entries_max_ || (entries_ > 1 && work_ > kDeliveredWorkMax);
+  }
+
+ private:
+  size_t entries_max_;
+  size_t entries_ = 0;
+  size_t work_ = 0;
+};
+
+Tree::Value find_entry(Call& c, const Object& stream, StreamId id) {
+  c.spend(limits::kRedisFindWork);
+  return stream.elements.rows.find(encode_id(id));
+}
+
+void reply_ids(Call& c, const std::vector<StreamId>& ids) {
+  c.out.array(ids.size());
+  for (const StreamId id : ids) c.text(id_text(id));
+}
+
+// A pending entry may have been deleted.
+void reply_entries_with(Call& c, const Object& stream, const std::vector<StreamId>& ids) {
+  c.out.array(ids.size());
+  for (const StreamId id : ids) {
+    if (const Tree::Value fields = find_entry(c, stream, id)) {
+      reply_entry(c, {encode_id(id), *fields});
+      continue;
+    }
+    c.out.array(2);
+    c.text(id_text(id));
+    c.out.null_array();
+  }
+}
+
+// Checks one stream of XREADGROUP. Returns the id after which the consumer reads its pending entries again,
+// or kLastId for new entries.
+StreamId read_group_start(Call& c, const GroupRead& is, size_t number, bool has_waited) {
+  const std::string_view key = is.keys[number];
+  Value value = c.find(key);
+  if (has_waited && (!value || value.item.view().type != ValueType::kStream)) fail(kStreamIsGone);
+  Object stream = Call::open(key, ValueType::kStream, std::move(value));
+  if (!ConsumerGroup::find(c, stream, is.group)) {
+    if (has_waited) fail(kGroupIsGone);
+    fail("NOGROUP No such key '" + std::string(key) + "' or consumer group '" + std::string(is.group) +
+         "' in XREADGROUP with GROUP option");
+  }
+  if (is.ids[number] == "$") {
+    fail(
+        "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "
+        "consumer "
+        "by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty "
+        "result set.");
+  }
+  return is.ids[number] == ">" ? kLastId : read_id(is.ids[number]);
+}
+
+std::vector<StreamId> deliver_new(Call& c, const Object& stream, ConsumerGroup& group, const GroupRead& is,
+                                  size_t count_max, DeliveryRoom& room) {
+  GroupPosition position = group.position();
+  const Ranks left{rank_of_id(stream, position.last_delivered, true), c.length(stream)};
+  if (!c.has_turn(queue_of_group(stream.key, is.group), consumers_served(left.size(), is.count))) return {};
+  std::vector<StreamId> ids;
+  stream.elements.rows.for_each(left.first, left.end, false, [&](const Tree::Entry& entry) {
+    if (!room.take(entry.value)) return false;
+    ids.push_back(id_in(entry.key));
+    position = group.advanced(position, ids.back());
+    return ids.size() < count_max;
+  });
+  if (!MUTANT(kDeliverTwice)) group.set_position(position);
+  if (!is.needs_ack || MUTANT(kForgetPendingEntry)) return ids;
+  for (const StreamId id : ids) group.set_pending({id, is.consumer, c.context.now.wall_ms});
+  return ids;
+}
+
+std::vector<StreamId> deliver_again(Call& c, const Object& stream, ConsumerGroup& group,
+                                    std::string_view consumer, StreamId after, size_t count_max,
+                                    DeliveryRoom& room) {
+  std::vector<StreamId> ids;
+  std::vector<PendingEntry> repeated;
+  group.for_each_pending(consumer, {{after, true}}, [&](const PendingEntry& entry) {
+    const Tree::Value fields = find_entry(c, stream, entry.id);
+    if (!room.take(fields.value_or(""))) return false;
+    ids.push_back(entry.id);
+    if (fields) repeated.push_back({entry.id, consumer, c.context.now.wall_ms, entry.deliveries + 1});
+    return ids.size() < count_max;
+  });
+  for (const PendingEntry& entry : repeated) group.set_pending(entry);
+  return ids;
+}
+
+void wait_in_groups(Call& c, const GroupRead& is) {
+  std::vector<std::string> queues;
+  for (const std::string_view key : is.keys) queues.push_back(queue_of_group(key, is.group));
+  c.wait_for(std::vector<std::string_view>(queues.begin(), queues.end()), *is.timeout_ms);
+}
+
+void xreadgroup(Call& c) {
+  const GroupRead is = GroupRead::of(c.from(0));
+  if (!is.error.empty()) fail(is.error);
+  check_group_name(is.consumer);
+  const bool has_waited = c.context.waiter && is_waiting(c.keys.state(), *c.context.waiter);
+  const size_t count_max = is.count > 0 ? std::min(is.count, kDeliveredEntriesMax)
+                           : has_waited ? kCountAfterWaiting
+                                        : kDeliveredEntriesMax;
+  std::vector<StreamId> starts;
+  starts.reserve(is.keys.size());
+  for (size_t i = 0; i < is.keys.size(); ++i) starts.push_back(read_group_start(c, is, i, has_waited));
+  std::vector<std::pair<Object, std::vector<StreamId>>> served;
+  DeliveryRoom room(kDeliveredEntriesMax);
+  bool delivers = false;
+  bool creates_consumer = false;
+  for (size_t i = 0; i < is.keys.size() && !room.is_exceeded(); ++i) {
+    Object stream = open_stream(c, is.keys[i]);
+    ConsumerGroup group = ConsumerGroup::find(c, stream, is.group).value();
+    std::vector<StreamId> ids =
+        starts[i] == kLastId ? deliver_new(c, stream, group, is, count_max, room)
+                             : deliver_again(c, stream, group, is.consumer, starts[i], count_max, room);
+    // An empty list would tell the consumer that it has no pending entries left.
+    if (ids.empty() && (starts[i] == kLastId || room.is_exceeded())) continue;
+    delivers = delivers || !ids.empty();
+    creates_consumer = creates_consumer || (!delivers && !group.has_consumer(is.consumer));
+    group.touch_consumer(is.consumer);
+    c.save(stream, "");
+    served.emplace_back(std::move(stream), std::move(ids));
+  }
+  if (creates_consumer && !delivers) c.count_as_adding();
+  if (served.empty()) return is.timeout_ms ? wait_in_groups(c, is) : c.out.null_array();
+  c.out.protocol() < 3 ? c.out.array(served.size()) : c.out.map(served.size());
+  for (const auto& [stream, ids] : served) {
+    if (c.out.protocol() < 3) c.out.array(2);
+    c.text(stream.key);
+    reply_entries_with(c, stream, ids);
+  }
+}
+
+void xack(Call& c) {
+  Object stream = open_stream(c, c[1]);
+  std::optional<ConsumerGroup> group = ConsumerGroup::find(c, stream, c[2]);
+  size_t removed = 0;
+  for (const std::string_view text : group ? c.from(3) : Words())
+    removed += group->remove_pending(read_id(text)) ? 1U : 0U;
+  if (removed > 0) c.save(stream, "");
+  c.number(removed);
+}
+
+// What XCLAIM and XAUTOCLAIM do. Their fourth word is the consumer.
+class Claim {
+ public:
+  Claim(Call& c, Object& stream) : c_(c), stream_(stream), group_(group_after_key(c, stream)) {}
+
+  // Gives the entry to the consumer if it has been idle long enough. One that was deleted is pending no more.
+  // False if the reply has no room for it.
+  [[nodiscard]] bool take(StreamId id) {
+    const std::optional<PendingEntry> old = group_.pending(id);
+    const Tree::Value fields = find_entry(c_, stream_, id);
+    if (!fields) {
+      if (group_.remove_pending(id)) deleted.push_back(id);
+      return true;
+    }
+    if (old ? idle_since(c_, old->delivered_ms) < idle_ms_min : !is_forced) return true;
+    if (!wants_only_ids && !room_.take(*fields)) return false;
+    const uint64_t count = (old ? old->deliveries : 1) + (wants_only_ids ? 0 : 1);
+    if (claimed.empty()) group_.touch_consumer(c_[3]);
+    group_.set_pending({id, c_[3], delivered_ms, deliveries.value_or(count)});
+    claimed.push_back(id);
+    return true;
+  }
+  [[nodiscard]] size_t changes() const { return claimed.size() + deleted.size(); }
+  void reply_claimed() { wants_only_ids ? reply_ids(c_, claimed) : reply_entries_with(c_, stream_, claimed); }
+  [[nodiscard]] ConsumerGroup& group() { return group_; }
+
+ private:
+  Call& c_;
+  Object& stream_;
+  ConsumerGroup group_;
+  DeliveryRoom room_{SIZE_MAX};  // the commands limit the number of entries
+
+ public:
+  int64_t idle_ms_min = 0;
+  int64_t delivered_ms = c_.context.now.wall_ms;
+  std::optional<uint64_t> deliveries;
+  bool is_forced = false;
+  bool wants_only_ids = false;
+  std::vector<StreamId> claimed;
+  std::vector<StreamId> deleted;
+};
+
+// The options from this word on. Returns that of LASTID.
+StreamId read_claim_options(const Call& c, size_t at, Claim& claim) {
+  const int64_t now_ms = c.context.now.wall_ms;
+  StreamId last;
+  for (; at < c.count(); ++at) {
+    const bool has_more = at + 1 < c.count();
+    if (c.is(at, "force")) {
+      claim.is_forced = true;
+    } else if (c.is(at, "justid")) {
+      claim.wants_only_ids = true;
+    } else if (c.is(at, "idle") && has_more) {
+      const int64_t idle_ms = c.integer(++at, "ERR Invalid IDLE option argument for XCLAIM");
+      claim.delivered_ms = idle_ms < 0 || idle_ms > now_ms ? now_ms : now_ms - idle_ms;
+    } else if (c.is(at, "time") && has_more) {
+      const int64_t time_ms = c.integer(++at, "ERR Invalid TIME option argument for XCLAIM");
+      claim.delivered_ms = time_ms < 0 || time_ms > now_ms ? now_ms : time_ms;
+    } else if (c.is(at, "retrycount") && has_more) {
+      const int64_t count = c.integer(++at, "ERR Invalid RETRYCOUNT option argument for XCLAIM");
+      claim.deliveries = count < 0 ? std::nullopt : std::optional(static_cast<uint64_t>(count));
+    } else if (c.is(at, "lastid") && has_more) {
+      last = read_id(c[++at]);
+    } else {
+      fail("ERR Unrecognized XCLAIM option '" + std::string(c[at]) + "'");
+    }
+  }
+  return last;
+}
+
+void xclaim(Call& c) {
+  Object stream = open_stream(c, c[1]);
+  Claim claim(c, stream);
+  claim.idle_ms_min = c.integer(4, "ERR Invalid min-idle-time argument for XCLAIM");
+  std::vector<StreamId> ids;
+  for (const std::string_view text : c.from(5)) {
+    const std::optional<StreamId> id = parse_stream_id(text);
+    if (!id) break;
+    ids.push_back(*id);
+  }
+  const StreamId last = read_claim_options(c, 5 + ids.size(), claim);
+  const GroupPosition position = claim.group().position();
+  const bool advances = last > position.last_delivered;
+  if (advances) claim.group().set_position({last, position.entries_read});
+  for (const StreamId id : ids) {
+    if (!claim.take(id)) break;
+  }
+  if (advances || claim.changes() > 0) c.save(stream, "");
+  claim.reply_claimed();
+}
+
+void xautoclaim(Call& c) {
+  const int64_t idle_ms_min = c.integer(4, "ERR Invalid min-idle-time argument for XAUTOCLAIM");
+  const IdBound start = read_id_bound(c[5], false);
+  int64_t count = kAutoclaimCount;
+  bool wants_only_ids = false;
+  for (size_t at = 6; at < c.count(); ++at) {
+    if (c.is(at, "count") && at + 1 < c.count()) {
+      constexpr std::string_view kWrongCount = "ERR COUNT must be > 0";
+      count = c.integer(++at, kWrongCount);
+      if (count < 1 || count > kAutoclaimCountMax) fail(kWrongCount);
+    } else if (c.is(at, "justid")) {
+      wants_only_ids = true;
+    } else {
+      fail(kSyntaxError);
+    }
+  }
+  Object stream = open_stream(c, c[1]);
+  Claim claim(c, stream);
+  claim.idle_ms_min = idle_ms_min;
+  claim.wants_only_ids = wants_only_ids;
+  const auto pending_from = [&](IdBound low) {
+    std::optional<StreamId> found;
+    claim.group().for_each_pending(std::nullopt, {low}, [&](const PendingEntry& entry) {
+      found = entry.id;
+      return false;
+    });
+    return found;
+  };
+  // The client continues from the cursor, so a lower count changes nothing but the number of its calls.
+  count = std::min(count, static_cast<int64_t>(kDeliveredEntriesMax / 2));
+  std::optional<StreamId> next = pending_from(start);
+  for (int64_t looks = std::min(count * kAutoclaimLooksPerCount, static_cast<int64_t>(kDeliveredEntriesMax));
+       next && looks > 0 && std::cmp_less(claim.changes(), count); --looks) {
+    if (!claim.take(*next)) break;
+    next = pending_from({*next, true});
+  }
+  if (claim.changes() > 0) c.save(stream, "");
+  c.out.array(3);
+  c.text(id_text(next.value_or(StreamId{})));
+  claim.reply_claimed();
+  reply_ids(c, claim.deleted);
+}
+
+constexpr CommandInfo kDeliveryCommands[] = {
+    {"xack", xack, -4, kWrites, kOneKey, "Acknowledges pending entries", protocol::kConsumerGroups},
+    {"xautoclaim", xautoclaim, -6, kWrites, kOneKey, "Gives a consumer the pending entries that are idle",
+     protocol::kConsumerGroups, "count justid"},
+    {"xclaim", xclaim, -6, kWrites, kOneKey, "Gives pending entries to a consumer", protocol::kConsumerGroups,
+     "idle time retrycount force justid lastid"},
+    {"xreadgroup", xreadgroup, -7, kWrites | kBlocks, kNoKeys,
+     "Delivers entries to a consumer of a group, or waits for them", protocol::kConsumerGroups,
+     "group count block noack streams"},
+};
+
+// Reads an option that has one number.
+void read_group_number(std::string_view option, std::string_view text, GroupRead& is) {
+  const std::optional<int64_t> number = exact_number(text);
+  if (is_word(option, "count")) {
+    is.count = static_cast<size_t>(std::max<int64_t>(number.value_or(0), 0));
+    if (!number) is.error = kNoInteger;
+    return;
+  }
+  is.timeout_ms = number.value_or(0);
+  if (!number) is.error = "ERR timeout is not an integer or out of range";
+  if (*is.timeout_ms < 0) is.error = "ERR timeout is negative";
+}
+
+}  // namespace
+
+GroupRead GroupRead::of(Words words) {
+  GroupRead is;
+  bool has_group = false;
+  for (size_t at = 1; is.error.empty() && is.keys.empty(); ++at) {
+    const std::string_view option = at < words.size() ? words[at] : "";
+    const Words rest = words.subspan(std::min(at + 1, words.size()));
+    if ((is_word(option, "count") || is_word(option, "block")) && !rest.empty()) {
+      read_group_number(option, words[++at], is);
+    } else if (is_word(option, "group") && rest.size() >= 2) {
+      has_group = true;
+      is.group = words[++at];
+      is.consumer = words[++at];
+    } else if (is_word(option, "noack")) {
+      is.needs_ack = false;
+    } else if (!is_word(option, "streams") || rest.empty()) {
+      is.error = kSyntaxError;
+    } else if (rest.size() % 2 == 1) {
+      is.error = "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
+    } else if (!has_group) {
+      is.error = "ERR Missing GROUP option for XREADGROUP";
+    } else {
+      is.keys = rest.first(rest.size() / 2);
+      is.ids = rest.last(rest.size() / 2);
+    }
+  }
+  return is;
+}
+
+std::string queue_of_group(std::string_view key, std::string_view group) {
+  std::string name;
+  pack(name, {key, group});
+  return name;
+}
+
+size_t consumers_served(size_t entries, size_t count) {
+  const size_t each = count == 0 ? kCountAfterWaiting : std::min(count, kDeliveredEntriesMax);
+  return (entries + each - 1) / each;
+}
+
+bool is_delivery(const Unit& unit) {
+  if (unit.is_transaction || unit.ran) return false;
+  Reader in(unit.commands.view());
+  (void)in.varint();  // the number of words
+  const std::string_view name = in.raw(in.varint());
+  return is_word(name, "xreadgroup") || is_word(name, "xclaim") || is_word(name, "xautoclaim");
+}
+
+std::span<const CommandInfo> delivery_commands() { return kDeliveryCommands; }
+
+}  // namespace patronus::redis

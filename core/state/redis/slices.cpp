@@ -1,0 +1,106 @@
+#include "core/state/redis/slices.h"
+
+#include <algorithm>
+#include <array>
+
+#include "core/base/number_text.h"
+#include "core/state/kv/long_job.h"
+
+namespace patronus::redis {
+namespace {
+
+struct Slicing {
+  std::string_view name;
+  size_t head;   // words before those that repeat, without options
+  size_t step;   // words that belong together
+  bool adds_up;  // otherwise the last slice's reply is the command's
+};
+constexpr std::array kSlicings = {
+    Slicing{"del", 1, 1, true},    Slicing{"unlink", 1, 1, true},  Slicing{"mset", 1, 2, false},
+    Slicing{"hset", 2, 2, true},   Slicing{"hmset", 2, 2, false},  Slicing{"hdel", 2, 1, true},
+    Slicing{"sadd", 2, 1, true},   Slicing{"srem", 2, 1, true},    Slicing{"lpush", 2, 1, false},
+    Slicing{"rpush", 2, 1, false}, Slicing{"lpushx", 2, 1, false}, Slicing{"rpushx", 2, 1, false},
+    Slicing{"zadd", 2, 2, true},   Slicing{"zrem", 2, 1, true}};
+constexpr std::array<std::string_view, 5> kSlicedZaddOptions = {"nx", "xx", "gt", "lt", "ch"};
+// What a word of a slice may take.
+constexpr Work kSlicedWordWork = 100;
+
+std::string_view packed_word(Reader& in) { return in.raw(in.varint()); }
+
+const Slicing* slicing_of(std::string_view name) {
+  const auto* found =
+      std::ranges::find_if(kSlicings, [&](const Slicing& one) { return is_word(name, one.name); });
+  return found == kSlicings.end() ? nullptr : found;
+}
+
+}  // namespace
+
+bool Slices::suit(std::string_view packed) {
+  Reader in(packed);
+  return in.varint() > 0 && slicing_of(packed_word(in)) != nullptr;
+}
+
+void Slices::begin_command(std::string_view packed) {
+  Reader in(packed.substr(at_));
+  const uint64_t count = in.varint();
+  const std::string_view name = packed_word(in);
+  // One with a single argument or pair needs no slices.
+  const Slicing* how = may_slice_ && count > 3 ? slicing_of(name) : nullptr;
+  if (how == nullptr) return;
+  std::vector<std::string> head{std::string(name)};
+  if (how->head == 2) head.emplace_back(packed_word(in));
+  while (how->name == "zadd" && head.size() < count && head.size() < how->head + kSlicedZaddOptions.size()) {
+    Reader after = in;
+    const std::string_view word = packed_word(after);
+    if (std::ranges::none_of(kSlicedZaddOptions, [&](std::string_view one) { return is_word(word, one); }))
+      break;
+    head.emplace_back(word);
+    in = after;
+  }
+  // The command itself says what is wrong with its words.
+  if (!in.ok() || count == head.size() || (count - head.size()) % how->step != 0) return;
+  words_left_ = count - head.size();
+  head_ = std::move(head);
+  at_ = packed.size() - in.remaining();
+  step_ = how->step;
+  adds_up_ = how->adds_up;
+  is_first_ = true;
+  sum_ = 0;
+}
+
+Slices::Step Slices::run_next(std::string_view packed, Call& call, std::string& reply) {
+  if (words_left_ == 0) begin_command(packed);
+  if (words_left_ == 0) {
+    Unpacker commands(packed.substr(at_));
+    const Words words = commands.next();
+    at_ = words.empty() ? packed.size() : packed.size() - commands.remaining();
+    if (!words.empty()) call.execute(words);
+    return Step::kCommand;
+  }
+  Reader in(packed.substr(at_));
+  std::vector<std::string_view> words(head_.begin(), head_.end());
+  for (Work work = 0; words_left_ > 0 && work < long_step_work() && in.ok(); words_left_ -= step_) {
+    for (size_t i = 0; i < step_; ++i)
+      work += kSlicedWordWork + work_of_bytes(words.emplace_back(packed_word(in)).size());
+  }
+  const size_t reply_at = reply.size();
+  call.execute(words);
+  const bool has_failed = reply[reply_at] == '-';
+  if (has_failed && !is_first_) return Step::kBroken;
+  if (has_failed) {
+    call.spend(words_left_ / limits::kRedisVisitWork);
+    for (; words_left_ > 0 && in.ok(); --words_left_) (void)packed_word(in);
+  }
+  at_ = in.ok() ? packed.size() - in.remaining() : packed.size();
+  if (!in.ok()) words_left_ = 0;
+  is_first_ = false;
+  if (has_failed || (words_left_ == 0 && !adds_up_)) return Step::kCommand;
+  const std::string_view number = std::string_view(reply).substr(reply_at + 1);
+  if (adds_up_) sum_ += exact_number(number.substr(0, number.find('\r'))).value_or(0);
+  reply.resize(reply_at);
+  if (words_left_ > 0) return Step::kSlice;
+  call.out.number(sum_);
+  return Step::kCommand;
+}
+
+}  // namespace patronus::redis

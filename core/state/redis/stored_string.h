@@ -1,0 +1,67 @@
+// The value of a key that is a string to Redis clients: a plain value, or a long string, which is stored in
+// parts (core/state/kv/long_string.h).
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/state/kv/long_string.h"
+#include "core/state/redis/call.h"
+
+namespace patronus::redis {
+
+// A command changes its own copy, and saves it. All functions count their work.
+class StoredString {
+ public:
+  // These fail if the key has another type. A missing key has no bytes.
+  StoredString(Call& c, std::string_view key) : StoredString(c, key, c.find(key)) {}
+  StoredString(Call& c, std::string_view key, Value value);
+
+  [[nodiscard]] bool exists() const { return static_cast<bool>(value_); }
+  // Until it is changed.
+  [[nodiscard]] const Value& value() const { return value_; }
+  [[nodiscard]] size_t size() const { return size_; }
+
+  // All bytes, valid until the next call of a function that isn't const.
+  [[nodiscard]] std::string_view text();
+  // Bytes beyond the end are zeros.
+  [[nodiscard]] std::string read(size_t offset, size_t count) const;
+  // Like run_from(), for commands that look at many bytes without copying them.
+  [[nodiscard]] StoredRun next_run(size_t offset) const;
+  // With all bytes, or with null if the key is missing.
+  void reply() const;
+  void reply(Ranks range) const;
+
+  // Comes before write(): adds zeros up to this size. A plain value becomes a long string if it then has
+  // more than `plain_max` bytes.
+  void grow(size_t size, size_t plain_max);
+  void write(size_t offset, std::string_view bytes);
+  // The key keeps its end, and a plain value its content type.
+  void save();
+
+ private:
+  [[nodiscard]] std::string_view plain() const;
+
+  Call& c_;
+  std::string_view key_;
+  Value value_;
+  size_t size_ = 0;
+  bool is_long_ = false;
+  std::optional<std::string> copy_;  // of a plain value that changes, or for text()
+};
+
+// The `plain_max` of commands that write bytes. It is the largest plain value, because watches, lists and old
+// revisions have the bytes of plain values only.
+[[nodiscard]] size_t plain_string_max(const Call& c);
+// The `plain_max` of commands that write bits.
+[[nodiscard]] size_t plain_bitmap_max();
+// Fails if a string can't be given so many bytes.
+void check_string_size(const Call& c, size_t bytes);
+// Stores `content`, whose value may be too large for a plain one.
+void put_string(Call& c, const KeyView& content);
+// Replaces the bytes of a string. The key keeps its end, and a plain value its content type.
+void change_string(Call& c, std::string_view key, const Item& old, std::string_view bytes);
+
+}  // namespace patronus::redis

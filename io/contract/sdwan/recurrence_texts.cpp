@@ -1,0 +1,171 @@
+// The part of site_texts.h about recurring maintenance.
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <string>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/time.h"
+#include "io/base/text.h"
+#include "io/base/values/duration.h"
+#include "io/contract/sdwan/site_texts.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::typed {
+namespace {
+
+constexpr std::array<std::string_view, 7> kDayNames{"mondays", "tuesdays",  "wednesdays", "thursdays",
+                                                    "fridays", "saturdays", "sundays"};
+constexpr std::array<std::string_view, 6> kWeekNames{"every", "first", "second", "third", "fourth", "last"};
+constexpr std::array<std::string_view, 6> kWeekNumbers{"each", "1st", "2nd", "3rd", "4th", "last"};
+constexpr unsigned kMinutesOfDay = 24 * 60;
+
+// In lower case, with a bare hyphen for each range.
+std::string with_plain_ranges(std::string_view typed) {
+  std::string text = ascii_lower(sheets::cleaned(typed));
+  for (const std::string_view dash : {"\u2013", "\u2014", " to ", " until ", " -", "- "}) {
+    for (size_t at = text.find(dash); at != std::string::npos; at = text.find(dash, at))
+      text.replace(at, dash.size(), "-");
+  }
+  return text;
+}
+
+std::optional<size_t> day_named(std::string_view name) {
+  if (name.ends_with('.')) name.remove_suffix(1);
+  for (size_t day = 0; day < kDayNames.size() && name.size() >= 2; ++day) {
+    if (kDayNames[day].starts_with(name)) return day;
+  }
+  return std::nullopt;
+}
+
+// 0 if the item names no days.
+unsigned days_named(std::string_view item) {
+  if (item == "daily" || item == "day") return 0x7F;
+  if (item == "weekdays" || item == "weekday") return 0x1F;
+  if (item == "weekends" || item == "weekend") return 0x60;
+  const size_t dash = item.find('-');
+  const std::optional<size_t> first = day_named(item.substr(0, dash));
+  const std::optional<size_t> last = day_named(item.substr(dash + 1));
+  if (!first || !last) return 0;
+  unsigned days = 1U << *last;
+  for (size_t day = *first; day != *last; day = (day + 1) % 7) days |= 1U << day;
+  return days;
+}
+
+std::optional<unsigned> one_or_two_digits(std::string_view text) {
+  if (text.empty() || text.size() > 2 || text.find_first_not_of("0123456789") != std::string_view::npos)
+    return std::nullopt;
+  return static_cast<unsigned>(std::stoi(std::string(text)));
+}
+
+std::string clock_text(uint64_t minute) {
+  const auto two_digits = [](uint64_t number) { return (number < 10 ? "0" : "") + std::to_string(number); };
+  return two_digits(minute / 60) + ":" + two_digits(minute % 60);
+}
+
+// "02:00-04:00" or "02:00 for 2h".
+std::optional<Mistake> read_hours(std::string_view text, Recurrence& recurrence) {
+  const size_t dash = text.find('-');
+  const size_t split = std::min(dash, text.find(" for "));
+  if (split == std::string_view::npos)
+    return Mistake{sheets::shown(text) + " lacks its end; write for example 02:00-04:00, or 02:00 for 2h"};
+  const Read<uint16_t> start = time_of_day_in(text.substr(0, split));
+  if (const auto* mistake = std::get_if<Mistake>(&start)) return *mistake;
+  recurrence.start_minute = std::get<uint16_t>(start);
+  if (split != dash) {
+    const std::string_view typed = trimmed(text.substr(split + 5));
+    const int64_t ms = in_ms(parse_duration(typed).value_or(Duration{}));
+    if (ms <= 0 || ms % 60'000 != 0 || ms / 60'000 > limits::kRecurrenceMinutesMax || typed.back() <= '9')
+      return Mistake{sheets::shown(typed) + " is no duration of 1m to 24h"};
+    recurrence.minutes = static_cast<uint16_t>(ms / 60'000);
+    return std::nullopt;
+  }
+  const std::string_view typed = trimmed(text.substr(dash + 1));
+  const Read<uint16_t> end = time_of_day_in(typed == "24:00" ? "00:00" : typed);
+  if (const auto* mistake = std::get_if<Mistake>(&end)) return *mistake;
+  if (typed.ends_with('m') != trimmed(text.substr(0, dash)).ends_with('m'))
+    return Mistake{sheets::shown(text) + " needs am or pm after both times, or after neither"};
+  const unsigned minutes =
+      (kMinutesOfDay + std::get<uint16_t>(end) - recurrence.start_minute) % kMinutesOfDay;
+  recurrence.minutes = static_cast<uint16_t>(minutes == 0 ? kMinutesOfDay : minutes);
+  return std::nullopt;
+}
+
+}  // namespace
+
+Read<uint8_t> weekdays_in(std::string_view text) {
+  std::string plain = with_plain_ranges(text);
+  std::ranges::replace(plain, ';', ',');
+  unsigned days = 0;
+  for (const std::string& item : list_items(plain)) {
+    if (item == "and" || item == "every" || item == "at" || item == "from") continue;
+    if (days_named(item) == 0)
+      return Mistake{sheets::shown(item) + " is no day of the week; write for example sun, mon-fri or daily"};
+    days |= days_named(item);
+  }
+  if (days == 0) return Mistake{"needs a day of the week, such as sun, mon-fri or daily"};
+  return static_cast<uint8_t>(days);
+}
+
+Read<uint16_t> time_of_day_in(std::string_view text) {
+  const std::string plain = ascii_lower(sheets::cleaned(text));
+  const bool has_half = plain.ends_with("am") || plain.ends_with("pm");
+  std::string_view clock = trimmed(std::string_view(plain).substr(0, plain.size() - (has_half ? 2 : 0)));
+  if (std::ranges::count(clock, ':') == 2 && clock.ends_with(":00")) clock.remove_suffix(3);
+  const size_t mark = clock.find_first_of(":.");
+  const std::optional<unsigned> hour = one_or_two_digits(clock.substr(0, mark));
+  const std::string_view rest = mark == std::string_view::npos ? "00" : clock.substr(mark + 1);
+  const unsigned minute = rest.size() == 2 ? one_or_two_digits(rest).value_or(60) : 60;
+  if (!hour || minute > 59 || *hour > (has_half ? 12U : 23U))
+    return Mistake{sheets::shown(trimmed(text)) + " is no time of day such as 02:00 or 11pm"};
+  const unsigned hours = !has_half ? *hour : *hour % 12 + (plain.ends_with("pm") ? 12 : 0);
+  return static_cast<uint16_t>(hours * 60 + minute);
+}
+
+Read<Recurrence> recurrence_in(std::string_view text) {
+  const std::string plain = with_plain_ranges(text);
+  std::string_view rest = plain;
+  if (rest.starts_with("every ")) rest = trimmed(rest.substr(6));
+  Recurrence recurrence;
+  const std::string_view first_word = rest.substr(0, rest.find(' '));
+  for (uint8_t week = 1; week <= Recurrence::kLastWeek; ++week) {
+    if (first_word == kWeekNames[week] || first_word == kWeekNumbers[week]) recurrence.week_of_month = week;
+  }
+  if (recurrence.week_of_month != 0) rest.remove_prefix(first_word.size());
+  const size_t hours = rest.find_first_of("0123456789");
+  if (hours == std::string_view::npos)
+    return Mistake{sheets::shown(text) + " lacks the hours; write for example 'sun 02:00-04:00'"};
+  const Read<uint8_t> days = weekdays_in(rest.substr(0, hours));
+  if (const auto* mistake = std::get_if<Mistake>(&days)) return *mistake;
+  recurrence.weekdays = std::get<uint8_t>(days);
+  // "last day" would be read as the last seven days of a month.
+  if (recurrence.week_of_month != 0 && rest.find(" day") != std::string_view::npos)
+    return Mistake{sheets::shown(text) + " needs a day of the week, as in 'last sun 02:00-04:00'"};
+  if (std::optional<Mistake> mistake = read_hours(rest.substr(hours), recurrence)) return std::move(*mistake);
+  return recurrence;
+}
+
+contract::RecurringMaintenance recurrence_view(const Recurrence& recurrence) {
+  contract::RecurringMaintenance view{{},
+                                      recurrence.week_of_month,
+                                      clock_text(recurrence.start_minute),
+                                      recurrence.minutes,
+                                      recurrence.zone,
+                                      recurrence.reason};
+  for (size_t day = 0; day < kDayNames.size(); ++day) {
+    if ((recurrence.weekdays >> day & 1) != 0) view.days.emplace_back(kDayNames[day].substr(0, 3));
+  }
+  return view;
+}
+
+std::string recurrence_text(const contract::RecurringMaintenance& view) {
+  std::string text(kWeekNames[std::min<size_t>(view.week, Recurrence::kLastWeek)]);
+  for (const std::string& day : view.days) text += (&day == view.days.data() ? " " : ",") + day;
+  const Read<uint16_t> start = time_of_day_in(view.start);
+  const uint16_t* minute = std::get_if<uint16_t>(&start);
+  const std::string end = minute == nullptr ? "?" : clock_text((*minute + view.minutes) % kMinutesOfDay);
+  return text + " " + view.start + "-" + end + " " + view.time_zone;
+}
+
+}  // namespace patronus::typed

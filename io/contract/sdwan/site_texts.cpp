@@ -1,0 +1,184 @@
+#include "io/contract/sdwan/site_texts.h"
+
+#include <algorithm>
+#include <bit>
+#include <cstddef>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/base/number_text.h"
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::typed {
+namespace {
+
+bool says_none(std::string_view text) {
+  const std::string word = ascii_lower(sheets::cleaned(text));
+  return word.empty() || word == "none";
+}
+
+// The length for an IPv4 netmask such as 255.255.255.0.
+std::optional<int> length_of_netmask(std::string_view text) {
+  const std::optional<Network> mask = Network::parse_address(text);
+  if (!mask || mask->is_v6) return std::nullopt;
+  uint32_t bits = 0;
+  for (size_t i = 0; i < 4; ++i) bits = bits << 8U | mask->bytes[i];
+  // 0.0.0.0 is no netmask here: as a wildcard it means one host, and as a netmask all of them.
+  return bits != 0 && std::countl_one(bits) == std::popcount(bits) ? std::optional(std::popcount(bits))
+                                                                   : std::nullopt;
+}
+
+// Each network as one text. "10.1.0.0 / 24" and "10.1.0.0 255.255.255.0" have spaces within.
+std::vector<std::string> network_texts(std::string_view text) {
+  std::string plain = sheets::cleaned(text);
+  std::ranges::replace(plain, ';', ',');
+  std::vector<std::string> texts;
+  for (std::string& item : list_items(plain)) {
+    const bool is_mask = item.starts_with("255.") && item.find('/') == std::string::npos;
+    if (!texts.empty() && (item.starts_with('/') || texts.back().ends_with('/'))) {
+      texts.back() += item;
+    } else if (!texts.empty() && is_mask && texts.back().find('/') == std::string::npos) {
+      texts.back() += "/" + item;
+    } else {
+      texts.push_back(std::move(item));
+    }
+  }
+  return texts;
+}
+
+Read<Network> network_in(const std::string& text) {
+  const size_t slash = text.find('/');
+  if (const std::optional<Network> host = Network::parse_address(text)) {
+    return Mistake{sheets::shown(text) + " lacks its length; add one such as /" +
+                   (host->is_v6 ? "64" : "24") + ", or /" + std::to_string(host->full_length()) +
+                   " for a single host"};
+  }
+  std::string usual = text;
+  if (slash != std::string::npos && text.find('.', slash) != std::string::npos) {
+    const std::optional<int> length = length_of_netmask(text.substr(slash + 1));
+    if (!length || text.find(':') != std::string::npos)
+      return Mistake{sheets::shown(text) + " has no valid netmask, such as 255.255.255.0 or 24"};
+    usual = text.substr(0, slash + 1) + std::to_string(*length);
+  }
+  const std::optional<Network> network = Network::parse(usual);
+  if (!network) return Mistake{sheets::shown(text) + " is no network such as 10.1.0.0/24 or 2001:db8:1::/48"};
+  if (network->masked() != *network) {
+    return Mistake{sheets::shown(text) + " is a host within " + network->masked().text() +
+                   "; write that for the network, or " + network->address_text() + "/" +
+                   std::to_string(network->full_length()) + " for the host alone"};
+  }
+  return *network;
+}
+
+Read<std::optional<double>> lone_number(std::string_view text, std::string_view unit, bool has_thousands) {
+  std::variant<double, std::string> read = sheets::NumberColumn(unit, has_thousands).read(text);
+  if (const double* number = std::get_if<double>(&read)) return std::optional(*number);
+  return Mistake{std::get<std::string>(std::move(read))};
+}
+
+}  // namespace
+
+std::vector<std::string> tags_in(std::string_view text) {
+  std::vector<std::string> tags;
+  for (size_t at = 0; at < text.size() && tags.size() <= limits::kSiteTagsMax;) {
+    const size_t end = std::min(text.find_first_of(",;\n", at), text.size());
+    std::string tag = sheets::cleaned(text.substr(at, end - at));
+    if (!tag.empty() && std::ranges::count(tags, tag) == 0) tags.push_back(std::move(tag));
+    at = end + 1;
+  }
+  return tags;
+}
+
+Read<std::vector<Network>> networks_in(std::string_view text) {
+  std::vector<Network> networks;
+  if (says_none(text)) return networks;
+  for (const std::string& one : network_texts(text)) {
+    Read<Network> read = network_in(one);
+    if (auto* mistake = std::get_if<Mistake>(&read)) return std::move(*mistake);
+    if (std::ranges::count(networks, std::get<Network>(read)) == 0)
+      networks.push_back(std::get<Network>(read));
+    if (networks.size() > limits::kNetworksMax)
+      return Mistake{"must be at most " + std::to_string(limits::kNetworksMax) +
+                     "; join some into a larger network"};
+  }
+  return networks;
+}
+
+std::string interface_type_in(std::string_view text) {
+  const std::string given = sheets::cleaned(text);
+  const std::string plain = is_ascii(given) ? given : folded(given);
+  std::string type;
+  bool is_apart = false;
+  for (const char c : plain) {
+    if (c < ' ' || c > '~') return std::string(text);
+    if (c != '+' && !is_alphanumeric(std::string_view(&c, 1), "-._")) {
+      is_apart = true;
+      continue;
+    }
+    if (std::exchange(is_apart, false) && !type.empty() && c != '-' && !type.ends_with('-')) type += '-';
+    type += c == '+' ? std::string("plus") : std::string(1, c);
+  }
+  return type.empty() ? std::string(text) : type;
+}
+
+Read<uint16_t> port_in(std::string_view text) {
+  std::string digits = sheets::cleaned(text);
+  // pandas writes a column of whole numbers so if one of its cells is empty.
+  if (digits.ends_with(".0")) digits.resize(digits.size() - 2);
+  const std::optional<int64_t> port = exact_number(digits);
+  if (!port || *port < 1 || *port > UINT16_MAX)
+    return Mistake{sheets::shown(text) + " is no port of 1 to 65535"};
+  return static_cast<uint16_t>(*port);
+}
+
+std::optional<std::string> with_port(std::string_view address, uint16_t port) {
+  const std::string end = ":" + std::to_string(port);
+  if (const std::optional<Network> host = Network::parse(address))
+    return (host->is_v6 ? "[" + host->address_text() + "]" : host->address_text()) + end;
+  if (address.find(':') != std::string_view::npos && !address.ends_with(']')) return std::nullopt;
+  return std::string(address) + end;
+}
+
+Read<std::string> gateway_in(std::string_view text) {
+  if (says_none(text)) return std::string();
+  if (const std::optional<Network> address = Network::parse_address(sheets::cleaned(text)))
+    return address->address_text();
+  return Mistake{sheets::shown(text) + " is no IP address such as 192.0.2.254, without a port or a length"};
+}
+
+std::string interface_in(std::string_view text) { return says_none(text) ? "" : sheets::cleaned(text); }
+
+bool is_unknown_cost(std::string_view text) {
+  const std::string word = ascii_lower(sheets::cleaned(text));
+  return word.empty() || word == "unknown" || word == "n/a" || word == "?";
+}
+
+Read<std::optional<double>> cost_in(std::string_view text) {
+  return is_unknown_cost(text) ? std::optional<double>() : lone_number(text, sheets::kMoney, true);
+}
+
+std::optional<Mistake> OneCurrency::check(std::string_view cost) {
+  const std::string currency = sheets::price_in(cost).currency;
+  if (first_.empty()) first_ = currency;
+  if (currency.empty() || currency == first_ || std::exchange(has_reported_, true)) return std::nullopt;
+  return Mistake{sheets::shown(cost) + " is in " + currency + ", but an earlier cost is in " + first_ +
+                 "; costs are compared as numbers, so convert them to one currency"};
+}
+
+Read<std::optional<double>> degrees_in(std::string_view text, Axis axis) {
+  if (says_none(text)) return std::optional<double>();
+  std::string number = ascii_lower(sheets::cleaned(text));
+  const std::string_view sides = axis == Axis::kLatitude ? "ns" : "ew";
+  const size_t at = sides.find(number.front()) != std::string_view::npos ? 0 : number.size() - 1;
+  const size_t side = number.find('-') == std::string::npos ? sides.find(number[at]) : std::string_view::npos;
+  if (side != std::string_view::npos) number.erase(at, 1);
+  const Read<std::optional<double>> read = lone_number(number, "\u00B0", false);
+  const auto* degrees = std::get_if<std::optional<double>>(&read);
+  if (degrees == nullptr || (side != std::string_view::npos && **degrees < 0))
+    return Mistake{sheets::shown(text) + " is no number of degrees, such as 46.95 or -8.5"};
+  return std::optional(side == 1 ? -**degrees : **degrees);
+}
+
+}  // namespace patronus::typed

@@ -1,0 +1,143 @@
+#include "io/node/scripts/known_keys.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/node/scripts/key_copies.h"
+#include "io/node/scripts/limits.h"
+#include "io/protocols/resp/tokens.h"
+
+namespace patronus::scripts {
+namespace {
+
+// Their replies depend only on whether a key exists, on its type and on its end.
+constexpr std::string_view kHeadCommands[] = {"del",       "unlink",  "exists",     "touch",      "type",
+                                              "ttl",       "pttl",    "expire",     "pexpire",    "expireat",
+                                              "pexpireat", "persist", "expiretime", "pexpiretime"};
+// They need no copy of their key.
+constexpr std::string_view kBlindCommands[] = {"set", "setex", "psetex", "mset"};
+// They use keys that their arguments don't name, and only the leader knows where a cursor stands.
+constexpr std::string_view kLeadersCommands[] = {"scan", "keys", "sort", "sort_ro", "flushdb", "flushall"};
+// What the overlay needs for a change, besides its key and value.
+constexpr size_t kKnownChangeBytes = 512;
+
+bool is_among(std::span<const std::string_view> names, const redis::CommandInfo& command) {
+  return std::ranges::find(names, command.name) != names.end();
+}
+
+bool may_change_keys(const redis::CommandInfo& command) {
+  return command.has(redis::kWrites) && command.name != "publish" && command.name != "spublish";
+}
+
+// Empty if it has none at a fixed position.
+std::string_view first_key_of(redis::Words words, const redis::CommandInfo& command) {
+  const auto at = static_cast<size_t>(command.keys.first);
+  return at > 0 && at < words.size() && words[at].size() <= limits::kWideKeyBytesMax ? words[at] : "";
+}
+
+std::optional<redis::Value> value_of_copy(const KnownKey& copy, uint64_t id) {
+  if (copy.dump.empty()) return redis::Value();
+  KeyView one{.key = copy.key, .expires_lease_ms = copy.expires_lease_ms};
+  if (!copy.is_head) return redis::undump_value(copy.dump, one, id);
+  one.type = static_cast<ValueType>(copy.dump.front());
+  if (one.type > kLastValueType) return std::nullopt;
+  const std::string head = CollectionHead{id}.encoded();
+  if (one.is_collection()) one.head = head;
+  return redis::Value{Item(one)};
+}
+
+}  // namespace
+
+KnownKeys::KnownKeys(const Job& job) : ns_(job.open_space) { put(job.keys); }
+
+void KnownKeys::put(std::span<const KnownKey> copies) {
+  for (const KnownKey& copy : copies) {
+    // To an overlay, the empty key means all keys.
+    if (copy.key.empty() || (copy.is_head && has_whole(copy.key))) continue;
+    std::optional<redis::Value> value = value_of_copy(copy, keys_.new_collection_id());
+    if (!value) continue;
+    keys_.put(ns_, copy.key, std::move(*value));
+    bytes_ += copy.key.size() + copy.dump.size();
+    if (copy.is_head) {
+      partial_.insert_or_assign(copy.key, Part::kHead);
+    } else {
+      partial_.erase(copy.key);
+    }
+  }
+}
+
+bool KnownKeys::has_whole(std::string_view key) const {
+  return keys_.has_change(ns_, key) && !partial_.contains(key);
+}
+
+// Any argument may be a key.
+bool KnownKeys::may_predict(redis::Words words, const redis::CommandInfo& command) const {
+  if (is_among(kLeadersCommands, command)) return false;
+  // An attempt would cost an exception.
+  const std::string_view key = first_key_of(words, command);
+  if (!key.empty() && !keys_.has_change(ns_, key) && (ns_.empty() || !is_among(kBlindCommands, command)))
+    return false;
+  return partial_.empty() || std::ranges::all_of(words.subspan(1), [&](std::string_view word) {
+           const auto at = partial_.find(word);
+           return at == partial_.end() || (at->second == Part::kHead && is_among(kHeadCommands, command));
+         });
+}
+
+void KnownKeys::tidy(redis::Words words) {
+  for (const std::string_view word : words) bytes_ += word.size();
+  drop_replaced(keys_, tidy_);
+  if (bytes_ + keys_.changes() * kKnownChangeBytes > limits::kLuaKnownBytesMax) forget_all();
+}
+
+void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Question& question) const {
+  const std::string_view key = first_key_of(words, command);
+  if (key.empty() || (has_whole(key) && !may_change_keys(command))) return;
+  const bool needs_head = is_among(kHeadCommands, command);
+  const bool is_next =
+      key >= first_listed_ && key <= last_listed_ && key > last_value_ && (!needs_head || key > last_head_);
+  question.wanted = !is_next ? Wanted::kKey : needs_head ? Wanted::kHeads : Wanted::kValues;
+  question.key = key;
+}
+
+void KnownKeys::forget_changed(redis::Words words, const redis::CommandInfo& command) {
+  if (!may_change_keys(command)) return;
+  if (command.name.starts_with("flush")) return forget_all();
+  for (const std::string_view word : words.subspan(1)) {
+    if (keys_.has_change(ns_, word)) partial_.insert_or_assign(std::string(word), Part::kNothing);
+  }
+}
+
+void KnownKeys::learn(const redis::CommandInfo& command, const Question& question, const Answer& answer) {
+  if (command.name == "scan" || command.name == "keys") note_listed(answer.reply);
+  tidy({});
+  put(answer.keys);
+  if (answer.keys.empty()) return;
+  if (question.wanted == Wanted::kHeads) last_head_ = answer.keys.back().key;
+  if (question.wanted == Wanted::kValues) last_value_ = answer.keys.back().key;
+}
+
+// The keys are the last array of the reply.
+void KnownKeys::note_listed(std::string_view reply) {
+  std::string_view first;
+  std::string_view last;
+  for (resp::Token token = resp::take_token(reply); token.type == '*' || token.type == '$';
+       token = resp::take_token(reply)) {
+    last = token.type == '$' ? token.text : "";
+    if (token.type == '*' || first.empty()) first = last;
+  }
+  if (first.empty()) return;
+  if (first <= first_listed_) last_head_ = last_value_ = "";  // the script begins another pass
+  first_listed_ = first;
+  last_listed_ = last;
+}
+
+void KnownKeys::forget_all() {
+  keys_.roll_back({});
+  tidy_ = {};
+  partial_.clear();
+  bytes_ = 0;
+  last_head_ = last_value_ = "";
+}
+
+}  // namespace patronus::scripts

@@ -1,0 +1,13 @@
+// What other verbs show of a site's agent.
+#pragma once
+
+#include <string>
+
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl {
+
+// One line, such as "online on shop-7, routing on". Empty if the nodes' release has no agents.
+[[nodiscard]] std::string agent_line(Cluster& cluster, const std::string& site_id);
+
+}  // namespace patronus::ctl

@@ -1,0 +1,54 @@
+// The options of `site add` and `site set`, and the requests that they stand for.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/contract/sdwan/sites.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/verb.h"
+
+namespace patronus::ctl {
+
+struct SiteOptions {
+  std::optional<std::string> name;
+  std::vector<std::string> endpoints;
+  std::vector<std::string> removed_endpoints;
+  std::optional<std::string> default_port;
+  std::optional<std::string> tags;
+  std::optional<std::string> networks;
+  std::optional<std::string> latitude;
+  std::optional<std::string> longitude;
+  // These can be set for many sites.
+  std::string added_tags;
+  std::string removed_tags;
+  std::optional<std::string> maintenance;
+  std::string maintenance_from;
+  std::optional<std::string> recurrence;
+  std::string time_zone;
+  std::string reason;
+
+  [[nodiscard]] bool concerns_one_site() const {
+    return name || tags || networks || latitude || !endpoints.empty() || !removed_endpoints.empty();
+  }
+  [[nodiscard]] bool is_empty() const {
+    return !concerns_one_site() && !maintenance && !recurrence && added_tags.empty() && removed_tags.empty();
+  }
+};
+
+// Those that both verbs have.
+void add_site_options(const Verb& verb, SiteOptions& given);
+
+// Both throw Stop for an option that can't be read.
+[[nodiscard]] contract::WantedSite changed_site(const contract::SiteView& before, const SiteOptions& given);
+// Without its sites.
+[[nodiscard]] contract::SitesChange change_of_many(const SiteOptions& given);
+
+[[nodiscard]] std::string line_addresses(const auto& lines) {
+  std::string text;
+  for (const auto& line : lines) text += (text.empty() ? "" : ", ") + line.address;
+  return shown(text);
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,44 @@
+#include "io/services/etcd/read_view.h"
+
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/state/kv/lease_ops.h"
+
+namespace patronus::etcd {
+
+ReadView::ReadView(const StateView& store, std::string_view ns)
+    : store_(&store), ns_(ns), revision_(store.applied()), lease_ms_(store.kv().lease_ms()) {
+  const Keys::Due& due = store.kv().due();
+  may_hide_ = !due.empty() && due.begin()->first <= lease_ms_;
+}
+
+// A lease of core/state/kv/lease_ends.h lives until an entry ends it together with its keys.
+void ReadView::keep() {
+  for (const Item& lease : store_->kv().space(kLeaseNamespace).expiring) {
+    if (lease.expires_lease_ms() > lease_ms_) break;
+    meter().add(limits::kRedisFindWork);
+    if (StoredLease::of(lease.view().value).ends_by_entry) continue;
+    if (const std::optional<LeaseId> id = lease_id(lease.key())) ended_.insert(*id);
+  }
+}
+
+std::variant<KeysAt, Error> ReadView::keys(const RangeRequest& request, const KeyRange& part) const {
+  const bool is_past = request.revision > 0;
+  const Index wanted = is_past ? Index{static_cast<uint64_t>(request.revision)} : revision_;
+  if (wanted > revision_) return future_revision();
+  if (!is_past && store_->applied() == revision_) return KeysAt(store_->kv(), ns_, part);
+  if (std::optional<KeysAt> past = store_->keys_at(ns_, part, wanted)) return std::move(*past);
+  return is_past ? compacted() : keys_have_changed();
+}
+
+bool ReadView::hides(const RangeRequest& request, const KeyView& one) const {
+  if (!may_hide_ || request.revision > 0) return false;
+  return (one.expires_lease_ms != 0 && one.expires_lease_ms <= lease_ms_) || ended_.contains(one.lease);
+}
+
+std::optional<size_t> ReadView::count(const RangeRequest& request, const KeysAt& keys) const {
+  return may_hide_ && request.revision <= 0 ? std::nullopt : keys.count_stored();
+}
+
+}  // namespace patronus::etcd

@@ -1,0 +1,179 @@
+// Tells the clients that cache keys when these change. core/state/redis/README.md has the design.
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/base/work.h"
+#include "core/state/history/key_feed.h"
+#include "core/state/unit_result.h"
+#include "io/node/activity/gatherer.h"
+#include "io/node/gateway/gateway.h"
+#include "io/services/redis/connection.h"
+#include "io/services/redis/tracked_keys.h"
+
+namespace patronus::redis {
+
+class Tracker {
+ public:
+  // Makes the server write a connection's output, or close it, later in this turn.
+  using Touch = std::function<void(Connection& one)>;
+
+  // Gateway and gatherer must outlive it.
+  Tracker(Gateway& gateway, activity::Gatherer& gatherer, Touch touch)
+      : gateway_(gateway), gatherer_(gatherer), touch_(std::move(touch)) {}
+  Tracker(const Tracker&) = delete;
+  Tracker& operator=(const Tracker&) = delete;
+
+  // tracker.cpp: listeners. It knows all connections, since any can become the target of a redirection.
+  void add(Connection& one) { clients_.emplace(one.session.id, &one); }
+  void remove(Connection& one);
+  // For RESET: the client tracks no more, and is no target for other nodes.
+  void reset(Connection& one, Now now);
+  [[nodiscard]] bool may_read_any(const Connection& one, Now now) { return readable(one, now).any(); }
+  [[nodiscard]] bool has_space_for(const Connection& one, Words prefixes) const;
+  // The prefixes come in addition to those that the client has.
+  void turn_on(uint64_t client, const TrackingMode& mode, Words prefixes, Now now);
+  void turn_off(uint64_t client, Now now);
+  // Adds the figures of INFO for the databases that begin with this namespace.
+  void report(const std::string& first_namespace, activity::RedisReport& report) const;
+
+  // invalidations.cpp
+  // The output of a client that tracks ends with the reply to this task.
+  void note_reply(Connection& one, const Task& task, const Footprint& footprint, Now now);
+  // The client has subscribed to a channel, so it can get invalidations in version 2 of the protocol.
+  void note_subscriber(Connection& one);
+  // True while the client's output must wait for the invalidations that its own writes have caused.
+  [[nodiscard]] bool holds_back(const Connection& one) const;
+  // Call it in each turn, after the replies to the entries that were applied.
+  void serve(Now now);
+  [[nodiscard]] Instant deadline() const;
+
+  // redirects.cpp
+  // True if this node has a client with the id, and that may get the invalidations of `source`.
+  [[nodiscard]] bool has_target(const Connection& source, uint64_t id, Now now);
+  // Asks the target's node to send it the invalidations of `source`. That node reports the target's id.
+  [[nodiscard]] activity::Query redirect_query(const Connection& source, const TrackingMode& mode,
+                                               Words prefixes, Now now);
+  // This node's part of the topics of redirections.
+  void answer(const activity::Query& query, activity::RedisReport& report, Now now);
+  // Another node may have died with its targets.
+  void lost_link() { next_look_ = Instant{}; }
+
+ private:
+  using Databases = std::bitset<limits::kRedisDatabases>;
+  using Keys = std::vector<std::string_view>;
+
+  struct Change {
+    uint64_t number = 0;  // KeyFeed::Change::number
+    std::string name;     // TrackedKeys::name_of(); empty: all keys
+    bool is_requested = false;
+    Instant queued_at;
+  };
+  // The listeners that use the same 16 databases.
+  struct Group {
+    std::set<uint64_t> listeners;
+    TrackedKeys keys;
+    TrackedPrefixes prefixes;
+    std::deque<Change> backlog;
+    size_t backlog_bytes = 0;
+    uint64_t last_served = 0;  // the latest change that has left the backlog
+    bool is_queued = false;    // in due_
+  };
+  // Somebody who is told of changes. Its reads stay in the table when it ends, until they are met there.
+  struct Listener {
+    Connection* client = nullptr;
+    std::string group;
+    Databases databases;  // that the client could read at the last check
+    uint64_t since = 0;   // the latest change before it began
+    std::set<std::string> prefixes = {};
+    // For NOLOOP: by the last change of each of the client's writes, the change before its first.
+    std::map<uint64_t, uint64_t> own_changes = {};
+    uint64_t last_own_change = 0;
+    bool is_proxy = false;
+    std::set<uint64_t> sources = {};  // of a proxy: the clients that redirect to it; 0: too many to list
+
+    [[nodiscard]] bool skips(const Change& change) const;
+    [[nodiscard]] bool is_remote() const { return !is_proxy && client->session.tracking.mode.is_remote; }
+  };
+  // For one prefix: its listeners, and the changes that they get in one message.
+  struct Batch {
+    const TrackedPrefixes::Listeners* listeners = nullptr;
+    std::vector<const Change*> changes;
+  };
+
+  // tracker.cpp
+  [[nodiscard]] KeyFeed& feed() const { return gateway_.store().change_log().feed(); }
+  [[nodiscard]] uint64_t add_listener(Connection& one, Now now);
+  // Sets `number` to 0.
+  void end_listener(uint64_t& number);
+  void add_prefix(uint64_t listener, std::string_view prefix);
+  void remove_prefixes(uint64_t listener);
+  void retire_keys(Group& group);
+  [[nodiscard]] Databases readable(const Connection& one, Now now);
+  // Otherwise the client is disconnected.
+  bool keeps_rights(Listener& listener, Now now);
+  // Also its target at this node, on whose connection a client learns that its cache is void.
+  void disconnect(Listener& listener);
+  void look(Now now);
+
+  // invalidations.cpp
+  void remember(uint64_t number, const KeyRead& read, uint64_t seen, Now now);
+  void take_changes(Now now);
+  // Replaces the backlog by one change of all keys.
+  void collapse(Group& group);
+  void serve_group(Group& group, Now now);
+  // Returns false if the turn has ended before all readers were told.
+  [[nodiscard]] bool tell_readers(Group& group, const Change& change, Now now);
+  void tell_batch(Batch& batch, Now now);
+  // Without keys, all keys are invalid.
+  void tell(Listener& listener, const Keys& keys, Now now);
+  void write(Connection& to, bool is_redirected, const Keys& keys);
+  void free_retired();
+
+  // redirects.cpp
+  [[nodiscard]] Connection* find_target(uint64_t id, std::string_view application, std::string_view group,
+                                        Databases databases, Now now);
+  void add_source(const activity::Query& query, activity::RedisReport& report, Now now);
+  void leave_remote_target(const Connection& source, Now now);
+  void break_redirect(Connection& source);
+  void poll_targets(Now now);
+  void follow_targets(const std::vector<uint64_t>& listeners, const std::vector<uint64_t>& asked,
+                      const activity::Gathered& all);
+
+  Gateway& gateway_;
+  activity::Gatherer& gatherer_;
+  Touch touch_;
+  std::unordered_map<uint64_t, Connection*> clients_;  // by id
+  std::map<uint64_t, Listener> listeners_;
+  uint64_t last_listener_ = 0;
+  std::map<std::string, Group, std::less<>> groups_;  // by the namespace of database 0
+  // By namespace: the groups that have it, and as which database. shop-1 may be in two.
+  std::multimap<std::string, std::pair<std::string, uint8_t>> databases_;
+  std::deque<std::string> due_;              // groups with a backlog
+  std::vector<TrackedKeys::Reads> retired_;  // none is empty
+  // Of all groups.
+  size_t key_bytes_ = 0;
+  size_t prefix_bytes_ = 0;
+  size_t backlog_bytes_ = 0;
+  uint64_t last_taken_ = 0;  // from the feed
+  TurnBudget budget_{gateway_.meter()};
+  size_t woken_ = 0;  // connections that have got output for an invalidation, and aren't paid for
+  // By token, valid at this time and this applied entry.
+  std::map<std::string, Databases> rights_;
+  std::pair<Instant, Index> rights_at_;
+  Instant next_look_;
+  std::set<std::string> polling_;  // applications
+};
+
+}  // namespace patronus::redis

@@ -1,0 +1,212 @@
+#include "io/services/redis/tracking.h"
+
+#include <algorithm>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/number_text.h"
+#include "core/state/redis/text.h"
+#include "io/node/activity/report.h"
+#include "io/node/version_one/redis_writes.h"
+#include "io/services/redis/limits.h"
+#include "io/services/redis/session.h"
+#include "io/services/redis/tracker.h"
+
+namespace patronus::redis {
+namespace {
+
+// Frappe recognizes this text, and goes on without its cache.
+constexpr std::string_view kNoTarget = "ERR The client ID you want redirect to does not exist";
+constexpr std::string_view kTurnOffFirst =
+    " before disabling tracking for this client, and then re-enabling it with a different mode.";
+
+struct TrackingRequest {
+  TrackingMode mode;
+  std::vector<std::string_view> prefixes;
+};
+
+// These return an error for the client, or an empty text.
+std::string read_tracking_options(Words words, TrackingRequest& wanted) {
+  TrackingMode& mode = wanted.mode;
+  for (size_t i = 0; i < words.size(); ++i) {
+    const bool has_more = i + 1 < words.size();
+    if (is_word(words[i], "redirect") && has_more) {
+      if (mode.redirect != 0) return "ERR A client can only redirect to a single other client";
+      const std::optional<int64_t> id = exact_number(words[++i]);
+      if (!id || *id <= 0) return std::string(id ? kNoTarget : kNoInteger);
+      mode.redirect = static_cast<uint64_t>(*id);
+    } else if (is_word(words[i], "prefix") && has_more) {
+      wanted.prefixes.push_back(words[++i]);
+    } else if (is_word(words[i], "bcast")) {
+      mode.broadcasts = true;
+    } else if (is_word(words[i], "optin")) {
+      mode.opts_in = true;
+    } else if (is_word(words[i], "optout")) {
+      mode.opts_out = true;
+    } else if (is_word(words[i], "noloop")) {
+      mode.skips_own_writes = true;
+    } else {
+      return std::string(kSyntaxError);
+    }
+  }
+  return {};
+}
+
+std::string check_tracking_mode(const TrackingRequest& wanted, const Tracking& present) {
+  const TrackingMode& mode = wanted.mode;
+  if (!mode.broadcasts && !wanted.prefixes.empty())
+    return "ERR PREFIX option requires BCAST mode to be enabled";
+  if (present.is_on() && present.mode.broadcasts != mode.broadcasts)
+    return "ERR You can't switch BCAST mode on/off" + std::string(kTurnOffFirst);
+  if (mode.broadcasts && (mode.opts_in || mode.opts_out))
+    return "ERR OPTIN and OPTOUT are not compatible with BCAST";
+  if (mode.opts_in && mode.opts_out) return "ERR You can't specify both OPTIN mode and OPTOUT mode";
+  if ((mode.opts_in && present.mode.opts_out) || (mode.opts_out && present.mode.opts_in))
+    return "ERR You can't switch OPTIN/OPTOUT mode" + std::string(kTurnOffFirst);
+  return {};
+}
+
+std::string check_prefixes(Words wanted, const Tracking& present, WorkMeter& meter) {
+  const size_t count = wanted.size() + present.prefixes.size();
+  const auto is_long = [](std::string_view one) { return one.size() > limits::kTrackedPrefixBytesMax; };
+  if (count > limits::kTrackedPrefixesMax || std::ranges::any_of(wanted, is_long)) {
+    return "ERR a connection tracks at most " + std::to_string(limits::kTrackedPrefixesMax) +
+           " prefixes of " + std::to_string(limits::kTrackedPrefixBytesMax) + " bytes";
+  }
+  for (size_t i = 0; i < wanted.size(); ++i) {
+    const std::string_view prefix = wanted[i];
+    meter.add(count * (1 + work_of_bytes(prefix.size()) / 8));
+    const auto overlaps = [&](std::string_view other) {
+      return other.starts_with(prefix) || prefix.starts_with(other);
+    };
+    const auto error = [&](std::string_view which, std::string_view other) {
+      return "ERR Prefix '" + std::string(prefix) + "' overlaps with " + std::string(which) + " prefix '" +
+             std::string(other) + "'. Prefixes for a single client must not overlap.";
+    };
+    if (const auto old = std::ranges::find_if(present.prefixes, overlaps); old != present.prefixes.end())
+      return error("an existing", *old);
+    const Words later = wanted.subspan(i + 1);
+    if (const auto other = std::ranges::find_if(later, overlaps); other != later.end())
+      return error("another provided", *other);
+  }
+  return {};
+}
+
+std::string_view check_tracking_client(const Asked& asked) {
+  const ServerView& server = asked.server;
+  if (!asked.session.is_known()) return kNoAuthentication;
+  if (!server.gateway.vouches(server.now)) return server.own.no_leader();
+  // In an earlier version, nodes can't ask each other for the target of a redirection.
+  if (server.gateway.store().version() < protocol::kActivity) return kNeedsUpgrade;
+  return server.tracker.may_read_any(server.own, server.now) ? "" : kNoRightToKey;
+}
+
+void turn_tracking_on(const Asked& asked, TrackingRequest&& wanted) {
+  const ServerView& server = asked.server;
+  const Tracking& present = asked.session.tracking;
+  Tracker& tracker = server.tracker;
+  std::string error(check_tracking_client(asked));
+  if (error.empty()) error = check_tracking_mode(wanted, present);
+  if (error.empty()) error = check_prefixes(wanted.prefixes, present, server.gateway.meter());
+  if (wanted.mode.broadcasts && wanted.prefixes.empty()) wanted.prefixes.emplace_back();
+  if (error.empty() && !tracker.has_space_for(server.own, wanted.prefixes))
+    error = "ERR the application tracks too many prefixes at this node";
+  if (!error.empty()) return asked.out.error(error);
+  TrackingMode& mode = wanted.mode;
+  mode.is_remote = mode.redirect != 0 && !tracker.has_target(server.own, mode.redirect, server.now);
+  if (mode.is_remote) {
+    const activity::Gathered* all =
+        server.ask_nodes(tracker.redirect_query(server.own, mode, wanted.prefixes, server.now));
+    if (all == nullptr) return;
+    const auto has_target = [](const auto& one) { return !one.second.redis.targets.empty(); };
+    if (std::ranges::none_of(all->reports, has_target)) return asked.out.error(kNoTarget);
+  }
+  tracker.turn_on(asked.session.id, mode, wanted.prefixes, server.now);
+  asked.out.ok();
+}
+
+void set_tracking(const Asked& asked) {
+  TrackingRequest wanted;
+  if (const std::string error = read_tracking_options(asked.words.subspan(3), wanted); !error.empty())
+    return asked.out.error(error);
+  if (is_word(asked.words[2], "on")) return turn_tracking_on(asked, std::move(wanted));
+  if (!is_word(asked.words[2], "off")) return asked.out.error(kSyntaxError);
+  asked.server.tracker.turn_off(asked.session.id, asked.server.now);
+  asked.out.ok();
+}
+
+void set_caching(const Asked& asked) {
+  Tracking& tracking = asked.session.tracking;
+  const bool is_yes = is_word(asked.words[2], "yes");
+  if (!tracking.is_on()) {
+    return asked.out.error(
+        "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode "
+        "enabled");
+  }
+  if (!is_yes && !is_word(asked.words[2], "no")) return asked.out.error(kSyntaxError);
+  if (is_yes && !tracking.mode.opts_in)
+    return asked.out.error("ERR CLIENT CACHING YES is only valid when tracking is enabled in OPTIN mode.");
+  if (!is_yes && !tracking.mode.opts_out)
+    return asked.out.error("ERR CLIENT CACHING NO is only valid when tracking is enabled in OPTOUT mode.");
+  tracking.has_caching = true;
+  asked.out.ok();
+}
+
+void describe_tracking(const Asked& asked) {
+  const Tracking& tracking = asked.session.tracking;
+  const TrackingMode& mode = tracking.mode;
+  const std::pair<std::string_view, bool> flags[] = {{tracking.is_on() ? "on" : "off", true},
+                                                     {"bcast", mode.broadcasts},
+                                                     {"optin", mode.opts_in},
+                                                     {"caching-yes", mode.opts_in && tracking.has_caching},
+                                                     {"optout", mode.opts_out},
+                                                     {"caching-no", mode.opts_out && tracking.has_caching},
+                                                     {"noloop", mode.skips_own_writes},
+                                                     {"broken_redirect", tracking.is_redirect_broken}};
+  ReplyWriter& out = asked.out;
+  out.map(3);
+  out.text("flags");
+  out.set(static_cast<size_t>(std::ranges::count_if(flags, [](const auto& one) { return one.second; })));
+  for (const auto& [name, is_set] : flags) {
+    if (is_set) out.text(name);
+  }
+  out.text("redirect");
+  out.number(tracking.shown_redirect());
+  out.text("prefixes");
+  out.array(tracking.prefixes.size());
+  for (const std::string& prefix : tracking.prefixes) {
+    asked.server.gateway.meter().add(1 + work_of_bytes(prefix.size()));
+    out.text(prefix);
+  }
+}
+
+void tell_redirect(const Asked& asked) { asked.out.number(asked.session.tracking.shown_redirect()); }
+
+struct TrackingCommand {
+  std::string_view name;
+  size_t words_min;
+  size_t words_max;
+  void (*answer)(const Asked& asked);
+};
+constexpr TrackingCommand kTrackingCommands[] = {{"tracking", 3, SIZE_MAX, set_tracking},
+                                                 {"caching", 3, 3, set_caching},
+                                                 {"getredir", 2, 2, tell_redirect},
+                                                 {"trackinginfo", 2, 2, describe_tracking}};
+
+}  // namespace
+
+bool answer_tracking(const Asked& asked) {
+  const auto* command = std::ranges::find_if(
+      kTrackingCommands, [&](const TrackingCommand& one) { return is_word(asked.words[1], one.name); });
+  if (command == std::end(kTrackingCommands)) return false;
+  if (asked.words.size() < command->words_min || asked.words.size() > command->words_max) {
+    asked.out.error(wrong_word_count("client|" + std::string(command->name)));
+  } else {
+    command->answer(asked);
+  }
+  return true;
+}
+
+}  // namespace patronus::redis

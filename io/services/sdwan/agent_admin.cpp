@@ -1,0 +1,263 @@
+// Invitations for sites, and the agents that have joined with them.
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/state/tables/site_agents.h"
+#include "io/base/json/base64.h"
+#include "io/contract/sdwan/agents.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/auth/site_invitation.h"
+#include "io/services/sdwan/site_agent.h"
+
+namespace patronus::api {
+namespace {
+
+using contract::AgentState;
+
+constexpr size_t kOpenSitesShown = 5;
+constexpr std::array<std::string_view, 4> kAgentStateNames{"none", "online", "silent", "revoked"};
+
+contract::SiteInvitationView site_invitation_view(const View& node, const std::string& id,
+                                                  const SiteInvitation& invitation) {
+  const Tables& tables = node.state.tables();
+  node.gateway.meter().add(invitation.sites.size() * limits::kCopiedRowWork);
+  contract::SiteInvitationView view{
+      .id = id, .site_count = invitation.sites.size(), .expires_at = {invitation.expires_wall_ms}};
+  for (const std::string& site : invitation.sites) {
+    if (may_claim(tables, invitation, site) && ++view.open_count <= kOpenSitesShown)
+      view.open_sites.push_back(tables.site(site)->fields.name);
+  }
+  return view;
+}
+
+// The ids in ascending order, also of sites that have an agent.
+std::variant<Problem, std::vector<std::string>> sites_to_invite(
+    const Tables& tables, const contract::SiteInvitationWanted& wanted) {
+  std::vector<std::string> ids;
+  if (wanted.all) {
+    for (const auto& site : tables.sites()) ids.push_back(site.first);
+  } else if (!wanted.tag.empty()) {
+    const PairIndex::Ids& tagged = tables.index().sites_with(wanted.tag);
+    ids.assign(tagged.begin(), tagged.end());
+  }
+  for (const std::string& name : wanted.sites) {
+    const Site* site = tables.site(name) != nullptr ? tables.site(name) : tables.site_by_name(name);
+    if (site == nullptr) return Problem::invalid("no_such_site", "there is no site \"" + name + "\"");
+    if (!wanted.replace && tables.agents().active(site->id) != nullptr) {
+      return Problem::conflict("site_has_agent",
+                               "site \"" + site->fields.name +
+                                   "\" has an agent; with --replace, the machine that joins "
+                                   "takes its place");
+    }
+    ids.push_back(site->id);
+  }
+  if (ids.empty())
+    return Problem::invalid("no_such_site",
+                            wanted.all ? "there are no sites" : "no site has the tag \"" + wanted.tag + "\"");
+  std::ranges::sort(ids);
+  ids.erase(std::ranges::unique(ids).begin(), ids.end());
+  return ids;
+}
+
+Problem site_invitation_problem(const WriteResult& result) {
+  if (result.outcome != Outcome::kLimitReached) return write_problem(result);
+  const std::string most = std::to_string(result.number);
+  return Problem::insufficient_storage(
+      "limit_reached",
+      (result.number == limits::kInvitedSitesMax ? "all invitations together name at most " + most + " sites"
+                                                 : "there are at most " + most + " invitations for sites") +
+          "; withdraw some with patronusctl site uninvite");
+}
+
+// The word that patronusctl site join takes; empty without addresses.
+std::string invitation_word(const contract::SiteInvitationWanted& wanted, const std::string& secret) {
+  if (wanted.addresses.empty()) return {};
+  return auth::format_site_invitation({secret, wanted.addresses, wanted.authorities});
+}
+
+bool has_usable_authorities(const contract::SiteInvitationWanted& wanted) {
+  if (wanted.addresses.empty() || wanted.authorities.empty()) return true;
+  const std::string any_secret(auth::kSiteInvitationSecretBytes, '0');
+  const auto parsed = auth::parse_site_invitation(invitation_word(wanted, any_secret));
+  const auto* text = std::get_if<auth::SiteInvitationText>(&parsed);
+  return text != nullptr && !text->authorities.empty();
+}
+
+Step invite_sites(View& node, Call& call, Now now) {
+  contract::SiteInvitationWanted wanted;
+  const auto check = [&](json::Fields& in) {
+    const std::array given{!wanted.sites.empty(), !wanted.tag.empty(), wanted.all};
+    if (std::ranges::count(given, true) != 1 && !in.is_wrong("sites"))
+      in.error("sites", "or tag or all must be given, and only one of them");
+    if (!in.is_wrong("addresses") && !in.is_wrong("authorities") && !has_usable_authorities(wanted))
+      in.error("authorities", "must be one to four certificates in PEM");
+  };
+  if (auto wrong = read_into(wanted, call, check, {limits::kHttpBodyBytesMax, limits::kSitesMax + 64}))
+    return std::move(*wrong);
+  const Tables& tables = node.state.tables();
+  auto chosen = sites_to_invite(tables, wanted);
+  if (auto* refusal = std::get_if<Problem>(&chosen)) return std::move(*refusal);
+  auto& ids = std::get<std::vector<std::string>>(chosen);
+  node.gateway.meter().add(ids.size() * limits::kCopiedRowWork);
+  const size_t left_out = std::erase_if(
+      ids, [&](const std::string& id) { return !wanted.replace && tables.agents().active(id) != nullptr; });
+  if (ids.empty()) {
+    return Problem::conflict("site_has_agent",
+                             "each of these sites has an agent; with --replace, the machines that join take "
+                             "their places");
+  }
+  const std::string secret = node.crypto.random(auth::kSiteInvitationSecretBytes);
+  const std::string hash = site_secret_hash(secret, node.crypto);
+  const auto life_ms =
+      static_cast<int64_t>(wanted.expires_in_seconds.value_or(limits::kSiteInvitationSeconds)) * 1'000;
+  InviteSitesOp op{site_invitation_id(hash), hash, std::move(ids), life_ms};
+  const SiteInvitation planned{hash, op.sites, node.state.applied().next(),
+                               node.cluster_stamp(now).wall_ms + life_ms};
+  const contract::NewSiteInvitation body{site_invitation_view(node, op.id, planned),
+                                         json::base64url_encode(secret), left_out,
+                                         invitation_word(wanted, secret)};
+  return Write{write_by(*call.caller, SiteAgentOp{std::move(op)}),
+               [response = respond_with(body, 201)](const WriteResult& result, Now) -> Step {
+                 return result.outcome == Outcome::kOk ? Step(response) : site_invitation_problem(result);
+               }};
+}
+
+Step list_site_invitations(View& node, Call&, Now now) {
+  contract::List<contract::SiteInvitationView> list;
+  for (const auto& [id, invitation] : node.state.tables().agents().invitations.rows()) {
+    if (invitation.expires_wall_ms > node.cluster_stamp(now).wall_ms)
+      list.items.push_back(site_invitation_view(node, id, invitation));
+  }
+  std::ranges::stable_sort(list.items, {}, [](const auto& one) { return one.expires_at.unix_ms; });
+  return respond_with(list);
+}
+
+Step withdraw_site_invitation(View&, Call& call, Now) {
+  const std::string& id = call.request.segments[3];
+  if (!SiteTable::is_table_id(id)) return no_such("invitation");
+  return write_for(call, SiteAgentOp{WithdrawInvitationOp{id}}, [](const WriteResult& result, Now) -> Step {
+    if (result.outcome == Outcome::kOk) return no_content();
+    return result.outcome == Outcome::kNotFound ? no_such("invitation") : write_problem(result);
+  });
+}
+
+contract::SiteAgentView site_agent_view(const View& node, const Site& site, int64_t lease_ms) {
+  contract::SiteAgentView view{site.id, site.fields.name};
+  const SiteAgent* agent = node.state.tables().agents().agents.find(site.id);
+  if (agent == nullptr) return view;
+  view.state = agent->is_silent(lease_ms) ? AgentState::kSilent : AgentState::kOnline;
+  if (agent->is_revoked) view.state = AgentState::kRevoked;
+  view.since = {agent->since_wall_ms};
+  view.heard_at = {agent->heard_wall_ms};
+  view.status = contract::AgentStatusView{agent->status};
+  return view;
+}
+
+Step list_site_agents(View& node, const http::Request& request, const ReadResult& read, Now now) {
+  const std::string* state = request.param("state");
+  if (state != nullptr && std::ranges::count(kAgentStateNames, *state) == 0)
+    return Problem::bad_request("bad_parameter",
+                                "state is none, online, silent or revoked, not '" + *state + "'");
+  const PageWanted wanted = page_in(request);
+  Pager<contract::SiteAgentView> page(wanted, read);
+  const SiteTable::Rows& sites = node.state.tables().sites();
+  const int64_t lease_ms = node.cluster_stamp(now).lease_ms;
+  for (auto at = sites.upper_bound(wanted.after); at != sites.end(); ++at) {
+    node.gateway.meter().add(limits::kCopiedRowWork);
+    contract::SiteAgentView view = site_agent_view(node, at->second, lease_ms);
+    const bool fits = matches(state, kAgentStateNames.at(static_cast<size_t>(view.state)));
+    if (fits && !page.add(at->first, std::move(view))) break;
+  }
+  return page.response();
+}
+
+Step get_site_agent(View& node, const http::Request& request, const ReadResult&, Now now) {
+  const Site* site = node.state.tables().site(request.segments[3]);
+  if (site == nullptr) return no_such("site");
+  return respond_with(site_agent_view(node, *site, node.cluster_stamp(now).lease_ms));
+}
+
+Step revoke_site_agent(View&, Call& call, Now) {
+  const std::string& id = call.request.segments[3];
+  if (!SiteTable::is_table_id(id)) return no_such("site");
+  return write_for(call, SiteAgentOp{RevokeAgentOp{id}}, [](const WriteResult& result, Now) -> Step {
+    if (result.outcome == Outcome::kOk) return no_content();
+    if (result.outcome == Outcome::kNotFound)
+      return Problem::not_found("no_agent", "the site has no agent, or it is revoked already");
+    return result.outcome == Outcome::kNoSuchSite ? no_such("site") : write_problem(result);
+  });
+}
+
+const Operation kAgentAdminOperations[] = {
+    {.route = contract::kInviteSites,
+     .id = "inviteSites",
+     .summary = "Creates an invitation with which the machine of each of these sites can join once",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kSiteRouting,
+     .writes = true,
+     .body = {.schema = object<contract::SiteInvitationWanted>(), .is_large = true},
+     .results = {{201, "The invitation. Its secret is shown only now."}},
+     .errors = {409, 507},
+     .handler = invite_sites},
+    {.route = contract::kListSiteInvitations,
+     .id = "siteInvitations",
+     .summary = "The invitations for sites that haven't expired, without their secrets",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "The one that expires first comes first."}},
+     .handler = list_site_invitations},
+    {.route = contract::kWithdrawSiteInvitation,
+     .id = "withdrawSiteInvitation",
+     .summary = "Withdraws an invitation; the agents that have joined with it stay",
+     .need = Need::kAdmin,
+     .since = protocol::kSiteRouting,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{204, "It is withdrawn."}},
+     .errors = {404},
+     .handler = withdraw_site_invitation},
+    {.route = contract::kListSiteAgents,
+     .id = "siteAgents",
+     .summary = "The agent of each site; a site without one has the state none",
+     .need = Need::kViewer,
+     .query = {kLimit,
+               kCursor,
+               {"state", contract::kAgentState, "Only those in this state."},
+               kConsistency,
+               kMinRevision,
+               kMaxStaleness},
+     .results = {{200, "A page, in the order of the sites' ids.", {kStaleness}}},
+     .handler = reading(Consistency::kLinearizable, list_site_agents)},
+    {.route = contract::kGetSiteAgent,
+     .id = "siteAgent",
+     .summary = "The agent of a site",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "Its state is none if no machine has joined.", {kStaleness}}},
+     .errors = {404},
+     .handler = reading(Consistency::kLinearizable, get_site_agent)},
+    {.route = contract::kRevokeSiteAgent,
+     .id = "revokeSiteAgent",
+     .summary = "Revokes the agent of a site, and gives the site a new probe key",
+     .description = "Invitations that exist can't claim the site afterwards.",
+     .need = Need::kOperator,
+     .since = protocol::kSiteRouting,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{204, "It is revoked."}},
+     .errors = {404},
+     .handler = revoke_site_agent},
+};
+
+}  // namespace
+
+std::span<const Operation> agent_admin_operations() { return kAgentAdminOperations; }
+
+}  // namespace patronus::api

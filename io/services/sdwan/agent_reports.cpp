@@ -1,0 +1,52 @@
+#include "io/services/sdwan/agent_reports.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "core/base/limits.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr Duration kAgentNewsDelay = std::chrono::milliseconds(100);
+constexpr Duration kAgentHeartbeatDelay = std::chrono::seconds(2);
+
+template <typename Key, typename Report>
+std::vector<Report> take_agent_batch(std::map<Key, Report>& waiting, Key& last) {
+  std::vector<Report> batch;
+  auto at = waiting.upper_bound(last);
+  while (!waiting.empty() && batch.size() < limits::kAgentReportsPerEntryMax) {
+    if (at == waiting.end()) at = waiting.begin();
+    last = at->first;
+    batch.push_back(std::move(at->second));
+    at = waiting.erase(at);
+  }
+  return batch;
+}
+
+}  // namespace
+
+void AgentReports::add(AgentHeartbeat heartbeat, bool is_news, Instant now) {
+  AgentHeartbeat& place = heartbeats_[heartbeat.site];
+  place = std::move(heartbeat);
+  due_ = std::min(due_, now + (is_news ? kAgentNewsDelay : kAgentHeartbeatDelay));
+}
+
+void AgentReports::add(AgentRoute route, Instant now) {
+  AgentRoute& place = routes_[{route.site, route.policy, route.peer}];
+  place = std::move(route);
+  due_ = std::min(due_, now + kAgentNewsDelay);
+}
+
+void AgentReports::write(Gateway& gateway, Now now) {
+  if (deadline() > now.mono) return;
+  AgentReportsOp op{take_agent_batch(heartbeats_, last_heartbeat_), take_agent_batch(routes_, last_route_)};
+  gateway.meter().add((op.heartbeats.size() + op.routes.size()) * limits::kCopiedRowWork);
+  due_ = heartbeats_.empty() && routes_.empty() ? Instant::never() : now.mono + kAgentNewsDelay;
+  is_writing_ = true;
+  gateway.submit({this, {}}, ClientWrite{{}, SiteAgentOp{std::move(op)}, std::nullopt, {}}, now);
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,58 @@
+// What the operations on one site and on one policy share. Segment 3 of a request's path is the id.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "io/node/operations/conditions.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/auth/refresh_token.h"
+#include "io/services/sdwan/service.h"
+
+namespace patronus::api {
+
+struct EntityKind {
+  std::string_view noun;
+  std::string_view table;
+  // nullopt if there is none with this id.
+  std::optional<http::Response> (*response)(SdwanService& node, const std::string& id, Now now);
+};
+
+[[nodiscard]] Step get_entity(const EntityKind& kind, SdwanService& node, const http::Request& request,
+                              Now now);
+
+// Fills in the operation of a POST, which gets a fresh id, or of a PUT. `read` takes the body's fields.
+template <typename Op>
+[[nodiscard]] std::optional<Problem> read_put(SdwanService& node, const Call& call, Op& op,
+                                              const CheckBody& read) {
+  op.create = call.request.method == http::Method::kPost;
+  op.id = op.create ? auth::new_id(node.crypto) : call.request.segments[3];
+  if (Problem problem; !write_conditions(call.request, op.expected, problem)) return problem;
+  contract::Nothing none;
+  return read_into(none, call, read, {16 * limits::kKiB, 128});
+}
+
+// Refuses policies that would route overlapping networks with the same priority. A plan that has failed for
+// another reason has no such problem.
+[[nodiscard]] std::optional<Problem> overlap_problem(SdwanService& node,
+                                                     const ImportPlan<PolicyFields>& plan);
+
+// Responds with what was written, as it is then. `kind` must be a constant.
+[[nodiscard]] Step put_entity(const EntityKind& kind, SdwanService& node, Call& call, TableOp op);
+
+template <typename Op>
+[[nodiscard]] Step delete_entity(const EntityKind& kind, Call& call) {
+  Op op{call.request.segments[3], {}};
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  if (Problem problem; !write_conditions(call.request, op.expected, problem)) return problem;
+  const auto deleted = [noun = std::string(kind.noun)](const WriteResult& result, Now) {
+    return result.outcome == Outcome::kOk ? Step(no_content()) : table_problem(noun, result);
+  };
+  return write_for(call, TableOp{std::move(op)}, deleted);
+}
+
+}  // namespace patronus::api

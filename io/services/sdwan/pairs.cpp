@@ -1,0 +1,195 @@
+// The pairs of policies: which path each selects and why, and what the agents at its ends have applied.
+#include <algorithm>
+#include <array>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/limits.h"
+#include "core/state/tables/site_agents.h"
+#include "io/base/text.h"
+#include "io/contract/sdwan/policies.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/tables.h"
+#include "io/services/sdwan/policy_json.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/reasons.h"
+#include "io/services/sdwan/service.h"
+
+namespace patronus::api {
+namespace {
+
+// By EndRouting::Verdict.
+constexpr std::array<std::string_view, 5> kEndStates{"no_agent", "silent", "not_routing", "applied",
+                                                     "differs"};
+constexpr std::array<std::string_view, 3> kCompliances{"within", "outside", "unmeasured"};
+
+const std::string& line_type(const Site& site, const std::string& address) {
+  return std::ranges::find(site.fields.endpoints, address, &SiteEndpoint::address)->interface_type;
+}
+
+// A cursor is the id of a policy, a dot, and the id of a source site.
+class PairPage {
+ public:
+  PairPage(SdwanService& node, const http::Request& request, const ReadResult& read, Now now)
+      : tables_(node.state.tables()),
+        meter_(node.gateway.meter()),
+        request_(request),
+        now_lease_ms_(node.cluster_stamp(now).lease_ms),
+        page_(page_in(request), read) {
+    Problem checked_before;
+    has_paths_ = flag(request, "paths", checked_before).value_or(false);
+    const std::string cursor = page_in(request).after;
+    const size_t dot = std::min(cursor.find('.'), cursor.size());
+    first_policy_ = cursor.substr(0, dot);
+    after_source_ = cursor.substr(std::min(dot + 1, cursor.size()));
+  }
+
+  [[nodiscard]] const std::string& first_policy() const { return first_policy_; }
+  [[nodiscard]] http::Response response() const { return page_.response(); }
+
+  // False if the page is full, like the next.
+  bool add_pairs_of(const Policy& policy) {
+    meter_.add(limits::kLookedKeyWork);
+    const PolicyFields& fields = policy.fields;
+    const std::string_view after = policy.id == first_policy_ ? after_source_ : std::string_view();
+    const std::string* site = request_.param("site");
+    if (site != nullptr && *site != fields.destination_site) {
+      const bool may_be_source = !fields.source_tag.empty() || *site == fields.source_site;
+      return !may_be_source || *site <= after || add(policy, *site);
+    }
+    if (fields.source_tag.empty()) return fields.source_site <= after || add(policy, fields.source_site);
+    const PairIndex::Ids& sources = tables_.index().sites_with(fields.source_tag);
+    return std::all_of(sources.upper_bound(after), sources.end(),
+                       [&](const std::string& id) { return add(policy, id); });
+  }
+
+ private:
+  bool add(const Policy& policy, const std::string& source) {
+    meter_.add(4 * limits::kRedisFindWork);
+    const std::optional<PolicyPair> pair = tables_.pair(policy, source);
+    if (!pair) return true;
+    const std::string_view compliance = sdwan::compliance_text(sdwan::compliance_of(tables_, *pair));
+    if (!matches(request_.param("compliance"), compliance)) return true;
+    meter_.add(8 * limits::kRedisFindWork);
+    const EndRouting from = routing_at(tables_, *pair, PairEnd::kSource, now_lease_ms_);
+    const EndRouting to = routing_at(tables_, *pair, PairEnd::kDestination, now_lease_ms_);
+    if (!matches(request_.param("state"), state_of(from)) && !matches(request_.param("state"), state_of(to)))
+      return true;
+    const PathKey* selected = selected_path(tables_, *pair);
+    contract::PairView view{.policy = policy.id,
+                            .policy_name = policy.fields.name,
+                            .source = end_view(*pair->source, from, selected != nullptr),
+                            .destination = end_view(*pair->destination, to, selected != nullptr),
+                            .compliance = std::string(compliance)};
+    if (const Selection* selection = tables_.selection(*pair)) view.since = {selection->since_wall_ms};
+    if (selected == nullptr) {
+      view.why = sdwan::no_path_reason(tables_, *pair);
+    } else {
+      view.selected_path = path_id(*selected);
+      view.source_endpoint = selected->source_endpoint;
+      view.destination_endpoint = selected->destination_endpoint;
+    }
+    if (has_paths_) view.paths = choices_of(*pair);
+    choices_ += view.paths.size();
+    if (!page_.add(policy.id + "." + source, std::move(view))) return false;
+    if (choices_ >= limits::kPathChoicesPerPage) page_.end();
+    return true;
+  }
+
+  static std::string_view state_of(const EndRouting& routing) {
+    return kEndStates.at(static_cast<size_t>(routing.verdict));
+  }
+
+  static contract::PairEndView end_view(const Site& site, const EndRouting& routing, bool has_path) {
+    const uint64_t applied = routing.record == nullptr ? 0 : routing.record->applied.path;
+    return {site.id, site.fields.name, std::string(state_of(routing)), applied == 0 ? "" : to_hex(applied),
+            sdwan::routing_text(routing, has_path)};
+  }
+
+  std::vector<contract::PathChoice> choices_of(const PolicyPair& pair) {
+    const sdwan::PairReasons reasons(tables_, pair, now_lease_ms_);
+    std::vector<contract::PathChoice> choices;
+    for (const PathKey* key : fallback_order(tables_, pair)) {
+      meter_.add(limits::kChangedRowWork);
+      const std::optional<PathState>& state = tables_.paths().at(*key);
+      sdwan::PathUse use = reasons.use_of(state ? &state->verdict : nullptr);
+      choices.push_back({path_view(tables_, *key, state), line_type(*pair.source, key->source_endpoint),
+                         line_type(*pair.destination, key->destination_endpoint), std::string(use.use),
+                         std::move(use.why)});
+    }
+    return choices;
+  }
+
+  const Tables& tables_;
+  WorkMeter& meter_;
+  const http::Request& request_;
+  int64_t now_lease_ms_;
+  Pager<contract::PairView> page_;
+  bool has_paths_ = false;
+  std::string first_policy_;
+  std::string after_source_;
+  size_t choices_ = 0;
+};
+
+Step pairs_response(SdwanService& node, const http::Request& request, const ReadResult& read, Now now) {
+  const Tables& tables = node.state.tables();
+  PairPage page(node, request, read, now);
+  if (request.segments[2] == "policies") {
+    const Policy* policy = tables.policy(request.segments[3]);
+    if (policy == nullptr) return no_such("policy");
+    page.add_pairs_of(*policy);
+    return page.response();
+  }
+  auto at = tables.policies().lower_bound(page.first_policy());
+  while (at != tables.policies().end() && page.add_pairs_of(at->second)) ++at;
+  return page.response();
+}
+
+constexpr Parameter kPairSite{"site", kText, "Only those with this site at either end."};
+constexpr Parameter kPairCompliance{"compliance", contract::kCompliance, "Only those with this compliance."};
+constexpr Parameter kPairState{"state", contract::kEndState, "Only those with this state at either end."};
+constexpr Parameter kPairPaths{
+    "paths", kFlag, "1: with each pair's paths and the reasons for their use. Pages may then be shorter."};
+
+Step list_pairs(SdwanService& node, Call& call, Now now) {
+  using Choices = std::span<const std::string_view>;
+  for (const auto& [parameter, choices] :
+       {std::pair(&kPairCompliance, Choices(kCompliances)), std::pair(&kPairState, Choices(kEndStates))}) {
+    const std::string* given = call.request.param(parameter->name);
+    if (given == nullptr || std::ranges::count(choices, *given) > 0) continue;
+    return Problem::bad_request("bad_parameter", std::string(parameter->name) + " is one of " +
+                                                     std::string(parameter->schema.choices) + ", not '" +
+                                                     *given + "'");
+  }
+  if (Problem problem; !flag(call.request, "paths", problem)) return problem;
+  return reading(Consistency::kStale, pairs_response).run(node, call, now);
+}
+
+const Operation kPairOperations[] = {
+    {.route = contract::kListPairs,
+     .id = "pairs",
+     .summary =
+         "Each policy with each of its source sites: the selected path, and what the agents have applied",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor, kPairSite, kPairCompliance,
+               kPairState, kPairPaths},
+     .results = {{200, "A page.", {kStaleness}}},
+     .handler = list_pairs},
+    {.route = contract::kListPolicyPairs,
+     .id = "policyPairs",
+     .summary = "The pairs of one policy",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor, kPairSite, kPairCompliance,
+               kPairState, kPairPaths},
+     .results = {{200, "A page.", {kStaleness}}},
+     .errors = {404},
+     .handler = list_pairs},
+};
+
+}  // namespace
+
+std::span<const Operation> pair_operations() { return kPairOperations; }
+
+}  // namespace patronus::api

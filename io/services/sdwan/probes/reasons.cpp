@@ -1,0 +1,203 @@
+#include "io/services/sdwan/probes/reasons.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdio>
+#include <optional>
+#include <utility>
+
+#include "io/services/sdwan/probes/limits.h"
+
+namespace patronus::sdwan {
+namespace {
+
+// Two sites may have thousands of policies.
+constexpr size_t kPoliciesExplained = 64;
+
+std::string figure_text(double value) {
+  std::array<char, 32> text{};
+  (void)std::snprintf(text.data(), text.size(), "%.8g", value);
+  return text.data();
+}
+std::string ms_text(uint32_t us) { return figure_text(us / 1e3) + " ms"; }
+std::string percent_text(uint32_t ppm) { return figure_text(ppm / 1e4) + " %"; }
+
+struct LimitedFigure {
+  const char* name = "";
+  uint32_t value = 0;
+  std::optional<uint32_t> limit;
+  std::string (*text)(uint32_t) = nullptr;
+};
+
+// Empty if no value is above its limit, or with `is_recovering` above nine tenths of it.
+std::string limits_reason(const PolicyFields& policy, const PathVerdict& path, bool is_recovering) {
+  std::string reason;
+  for (const LimitedFigure& one : {LimitedFigure{"latency", path.latency_us, policy.max_latency_us, ms_text},
+                                   LimitedFigure{"jitter", path.jitter_us, policy.max_jitter_us, ms_text},
+                                   LimitedFigure{"loss", path.loss_ppm, policy.max_loss_ppm, percent_text}}) {
+    if (!one.limit || one.value <= *one.limit - (is_recovering ? *one.limit / 10 : 0)) continue;
+    reason += std::string(reason.empty() ? "" : ", and ") + "its " + one.name + " of " + one.text(one.value) +
+              (is_recovering ? " is not yet a tenth below" : " is above") + " the limit of " +
+              one.text(*one.limit);
+  }
+  return reason;
+}
+
+// Empty if the line answers the nodes, or wasn't probed yet.
+std::string line_reason(const Tables& tables, const std::string& site_id, const std::string& address) {
+  const EndpointState* state = tables.endpoint(site_id, address);
+  if (state == nullptr || state->reachable) return "";
+  const SiteContent& site = tables.site(site_id)->fields;
+  const auto line = std::ranges::find(site.endpoints, address, &SiteEndpoint::address);
+  return "the " + line->interface_type + " line of site \"" + site.name + "\" (" + address + ")" +
+         (state->seen_wall_ms == 0 ? " has never answered" : " is down");
+}
+
+std::string down_reason(const Tables& tables, const PathKey& key) {
+  const std::string source = line_reason(tables, key.source_site, key.source_endpoint);
+  const std::string destination = line_reason(tables, key.destination_site, key.destination_endpoint);
+  if (source.empty() && destination.empty()) return "neither line is down, but no probe passes between them";
+  return source + (source.empty() || destination.empty() ? "" : ", and ") + destination;
+}
+
+std::string policies_reason(const Tables& tables, const PathVerdict& path, bool is_recovering) {
+  const auto link = tables.index().links().find({path.key.source_site, path.key.destination_site});
+  if (link == tables.index().links().end()) return "";
+  size_t seen = 0;
+  for (const std::string& id : link->second.policies) {
+    if (++seen > kPoliciesExplained) break;
+    const PolicyFields& policy = tables.policy(id)->fields;
+    const std::string reason = policy.enabled ? limits_reason(policy, path, is_recovering) : "";
+    if (!reason.empty()) return reason + " of policy \"" + policy.name + "\"";
+  }
+  return "";
+}
+
+// The value by which the policy compares paths; lower is better.
+std::pair<uint64_t, std::string> preferred_figure(const Tables& tables, PathPreference prefer,
+                                                  const PathVerdict& path) {
+  if (prefer == PathPreference::kLatency) return {path.latency_us, ms_text(path.latency_us)};
+  if (prefer == PathPreference::kLoss) return {path.loss_ppm, percent_text(path.loss_ppm)};
+  if (prefer == PathPreference::kScore) return {100U - path.score, std::to_string(path.score)};
+  const uint64_t cost = cost_of(tables, path.key);
+  return {cost,
+          cost >= SiteEndpoint::kUnknownCost ? "unknown" : figure_text(static_cast<double>(cost) / 1e6)};
+}
+
+std::string record_text(const AppliedRoute& applied, bool is_selected) {
+  switch (applied.state) {
+    case RouteState::kApplied:
+      return is_selected ? "routes over the selected path" : "routes over a path that is not selected";
+    case RouteState::kDryRun:
+      return "dry run: it changes no route";
+    case RouteState::kRoutingOff:
+      return "routing is off on the site's machine";
+    case RouteState::kNotAllowed:
+      return "the site's machine doesn't allow these networks";
+    case RouteState::kLeftDeadLine:
+      return "the selected path doesn't answer the agent, which routes over another one";
+    case RouteState::kFailed:
+      return "the agent could not set the route";
+    case RouteState::kNothingToRoute:
+      return "it has no networks to route for this policy";
+  }
+  return "";
+}
+
+}  // namespace
+
+std::string status_reason(const Tables& tables, const PathVerdict& path) {
+  if (path.status == PathStatus::kUp) return "";
+  if (path.status == PathStatus::kDown) return down_reason(tables, path.key);
+  const std::string score = "its score of " + std::to_string(path.score);
+  if (path.score < limits::kScoreDegraded)
+    return score + " is below " + std::to_string(limits::kScoreDegraded);
+  if (std::string reason = policies_reason(tables, path, false); !reason.empty()) return reason;
+  if (path.score < limits::kScoreRestored)
+    return score + " has not recovered to " + std::to_string(limits::kScoreRestored);
+  if (std::string reason = policies_reason(tables, path, true); !reason.empty()) return reason;
+  return "it was beyond a limit, and counts as up again after " + std::to_string(limits::kRestoredAfter) +
+         " good probes in a row";
+}
+
+Compliance compliance_of(const Tables& tables, const PolicyPair& pair) {
+  const Selection* selection = tables.selection(pair);
+  return selection != nullptr ? selection->compliance : survey_paths(tables, pair).compliance;
+}
+
+std::string_view compliance_text(Compliance compliance) {
+  static constexpr std::array<std::string_view, 4> kNames{"", "unmeasured", "within", "outside"};
+  return kNames.at(static_cast<size_t>(compliance));
+}
+
+std::string no_path_reason(const Tables& tables, const PolicyPair& pair) {
+  if (!pair.policy->fields.enabled) return "the policy is disabled";
+  for (const Site* site : {pair.source, pair.destination}) {
+    const auto is_down = [&](const SiteEndpoint& line) {
+      const EndpointState* state = tables.endpoint(site->id, line.address);
+      return state != nullptr && !state->reachable;
+    };
+    if (site->fields.endpoints.empty()) return "site \"" + site->fields.name + "\" has no endpoints";
+    if (std::ranges::all_of(site->fields.endpoints, is_down))
+      return "no line of site \"" + site->fields.name + "\" answers";
+  }
+  const PathSurvey survey = survey_paths(tables, pair);
+  if (survey.compliance == Compliance::kUnmeasured) return "some of its paths have no result yet";
+  return survey.is_any_up ? "no path keeps the policy's limits" : "all its paths are down";
+}
+
+PairReasons::PairReasons(const Tables& tables, const PolicyPair& pair, int64_t now_lease_ms)
+    : tables_(tables), policy_(pair.policy->fields), best_(survey_paths(tables, pair).best) {
+  const PathKey* key = selected_path(tables, pair);
+  const auto row = key == nullptr ? tables.paths().end() : tables.paths().find(*key);
+  if (row != tables.paths().end() && row->second) selected_ = &row->second->verdict;
+  if (const Selection* selection = tables.selection(pair))
+    hold_left_ms_ = std::max<int64_t>(selection->due_lease_ms - now_lease_ms, 0);
+}
+
+PathUse PairReasons::use_of(const PathVerdict* path) const {
+  if (!policy_.enabled) return {"disabled", "the policy is disabled"};
+  if (path == nullptr) return {"unmeasured", "it has no result yet"};
+  if (path->status == PathStatus::kDown) return {"unusable", down_reason(tables_, path->key)};
+  if (obstacle_of(policy_, *path)) return {"unusable", limits_reason(policy_, *path, false)};
+  if (path != selected_) return {"standby", standby_reason(*path)};
+  if (path != best_)
+    return {"selected", "it stays until another path has been clearly better for the hold time"};
+  return {"selected", "no usable path has a better " +
+                          std::string(kPreferenceNames.at(static_cast<size_t>(policy_.prefer)))};
+}
+
+std::string PairReasons::standby_reason(const PathVerdict& path) const {
+  if (selected_ == nullptr) return "it is usable";
+  if (&path == best_ && is_clearly_better(tables_, policy_.prefer, path, *selected_)) {
+    return "it is clearly better, and takes over " +
+           (hold_left_ms_ > 0 ? "in about " + std::to_string((hold_left_ms_ + 999) / 1'000) + " s" : "soon") +
+           " if it stays so";
+  }
+  const auto [own, own_text] = preferred_figure(tables_, policy_.prefer, path);
+  const auto [used, used_text] = preferred_figure(tables_, policy_.prefer, *selected_);
+  const std::string its =
+      "its " + std::string(kPreferenceNames.at(static_cast<size_t>(policy_.prefer))) + " (" + own_text + ")";
+  if (own == used) return its + " is the same as the selected path's";
+  if (own > used) return its + " is worse than the selected path's (" + used_text + ")";
+  return its + " is better than the selected path's (" + used_text + "), but " +
+         (&path == best_ ? "not by the margin" : "not the best");
+}
+
+std::string routing_text(const EndRouting& routing, bool has_path) {
+  using Verdict = EndRouting::Verdict;
+  if (routing.verdict == Verdict::kNoAgent) return "the site has no agent";
+  if (routing.verdict == Verdict::kSilent) return "the agent is silent";
+  if (routing.record == nullptr) {
+    if (routing.agent->status.routing == RoutingMode::kOff) return "routing is off on the site's machine";
+    return has_path ? "the agent has not reported a route yet" : "there is no path to route over";
+  }
+  const AppliedRoute& applied = routing.record->applied;
+  if (!has_path && applied.state == RouteState::kApplied)
+    return applied.path == 0 ? "there is no path to route over"
+                             : "keeps its last route, since no path is selected";
+  return record_text(applied, routing.verdict == Verdict::kApplied) +
+         (applied.message.empty() ? "" : " (" + applied.message + ")");
+}
+
+}  // namespace patronus::sdwan

@@ -1,0 +1,111 @@
+#include "io/services/sdwan/probes/routing_alarms.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/state/tables/site_agents.h"
+#include "io/contract/sdwan/maintenance_windows.h"
+#include "io/services/sdwan/probes/limits.h"
+#include "io/services/sdwan/probes/reasons.h"
+
+namespace patronus::sdwan {
+namespace {
+
+// It has the alarm site_down, or is among the sites_never_seen.
+bool is_unreachable(const Tables& tables, const Site& site) {
+  return !site.fields.endpoints.empty() &&
+         std::ranges::all_of(site.fields.endpoints, [&](const SiteEndpoint& line) {
+           const EndpointState* state = tables.endpoint(site.id, line.address);
+           return state != nullptr && !state->reachable;
+         });
+}
+
+// Many alarms of one code have one cause, such as a line of their hub or the way to the cluster.
+void merge_if_many(std::vector<Alarm>& alarms, const char* what, const char* remedy) {
+  if (alarms.size() <= limits::kAlarmFindingsMax) return;
+  const Alarm& first = *std::ranges::min_element(alarms, {}, &Alarm::since_wall_ms);
+  Alarm merged{.code = first.code,
+               .since_wall_ms = first.since_wall_ms,
+               .text = "the agents of " + std::to_string(alarms.size()) + " sites " + what +
+                       "; the first: " + first.text,
+               .remedy = remedy};
+  alarms = {std::move(merged)};
+}
+
+Alarm one_silent(const Site& site, const SiteAgent& agent) {
+  return {
+      .code = "agent_silent",
+      .site = &site,
+      .since_wall_ms = agent.heard_wall_ms,
+      .text =
+          "the agent of site \"" + site.fields.name + "\" is silent, so it doesn't follow the selected paths",
+      .remedy = "check its service on the site's machine, and that the machine reaches the cluster by HTTPS"};
+}
+
+// Agents need a moment after each switch, so only a difference that has lasted counts.
+std::optional<Alarm> differing_routes(const Tables& tables, const Site& site, const Stamp& now) {
+  Alarm alarm{.code = "route_differs", .site = &site};
+  for (const PolicyPair& pair : tables.pairs_of(site)) {
+    const bool is_source = pair.source == &site;
+    const EndRouting routing =
+        routing_at(tables, pair, is_source ? PairEnd::kSource : PairEnd::kDestination, now.lease_ms);
+    if (routing.verdict != EndRouting::Verdict::kDiffers) continue;
+    const Selection* selection = tables.selection(pair);
+    const int64_t since_ms = std::max(
+        {routing.agent->since_wall_ms, routing.record == nullptr ? 0 : routing.record->since_wall_ms,
+         selection == nullptr || selection->switches.empty() ? 0 : selection->switches.back().wall_ms});
+    const Site& peer = is_source ? *pair.destination : *pair.source;
+    if (now.wall_ms - since_ms < limits::kRouteDiffersAfterMs ||
+        is_in_maintenance(peer.fields.details, now.wall_ms))
+      continue;
+    if (alarm.pairs++ > 0) continue;
+    alarm.since_wall_ms = since_ms;
+    alarm.text = "site \"" + site.fields.name + "\" doesn't follow policy \"" + pair.policy->fields.name +
+                 "\" towards \"" + peer.fields.name +
+                 "\": " + routing_text(routing, selected_path(tables, pair) != nullptr);
+    alarm.remedy = "the agent's log on the site's machine says more, and so does `patronusctl policy show " +
+                   pair.policy->id + " --site " + pair.source->id + "`";
+  }
+  if (alarm.pairs == 0) return std::nullopt;
+  if (alarm.pairs > 1) alarm.text += "; " + std::to_string(alarm.pairs) + " of its pairs differ";
+  return alarm;
+}
+
+}  // namespace
+
+std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now, std::span<const Overlap> overlaps) {
+  std::vector<Alarm> all;
+  std::vector<Alarm> silent;
+  for (const auto& [id, agent] : tables.agents().agents.rows()) {
+    const bool is_silent = agent.is_silent(now.lease_ms);
+    if (agent.is_revoked || (!is_silent && agent.status.routing != RoutingMode::kOn)) continue;
+    const Site* site = tables.site(id);
+    if (site == nullptr || is_in_maintenance(site->fields.details, now.wall_ms)) continue;
+    if (is_silent) {
+      if (!is_unreachable(tables, *site)) silent.push_back(one_silent(*site, agent));
+    } else if (std::optional<Alarm> alarm = differing_routes(tables, *site, now)) {
+      all.push_back(std::move(*alarm));
+    }
+  }
+  merge_if_many(all, "don't route over the selected paths",
+                "`patronusctl policy pairs --state differs` lists them");
+  merge_if_many(silent, "are silent",
+                "check that the sites reach the cluster by HTTPS; `patronusctl site agents` lists them");
+  all.insert(all.end(), silent.begin(), silent.end());
+  for (const Overlap& overlap : overlaps) {
+    const Site* site = tables.site(overlap.site);
+    if (site == nullptr) continue;
+    all.push_back({.code = "policy_overlap",
+                   .site = site,
+                   .text = overlap.text,
+                   .remedy = overlap.policy == overlap.other_policy
+                                 ? "give the two sites networks that don't overlap"
+                                 : "give the policies different priorities, or change the networks"});
+  }
+  return all;
+}
+
+}  // namespace patronus::sdwan

@@ -1,0 +1,18 @@
+// The alarms about routes: agents that are silent or don't follow the selection, and overlapping policies.
+#pragma once
+
+#include <span>
+#include <vector>
+
+#include "core/raft/entry.h"
+#include "core/state/tables/tables.h"
+#include "io/services/sdwan/probes/alarms.h"
+#include "io/services/sdwan/probes/overlaps.h"
+
+namespace patronus::sdwan {
+
+// With their texts, for find_alarms(). Each site has at most one of each code.
+[[nodiscard]] std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now,
+                                                std::span<const Overlap> overlaps);
+
+}  // namespace patronus::sdwan

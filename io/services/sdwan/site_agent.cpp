@@ -1,0 +1,315 @@
+#include "io/services/sdwan/site_agent.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <set>
+#include <span>
+#include <utility>
+#include <variant>
+
+#include "core/base/hash.h"
+#include "core/state/tables/network.h"
+#include "core/state/tables/site_agents.h"
+#include "io/base/json/base64.h"
+#include "io/base/values/address.h"
+#include "io/contract/sdwan/plan_copy.h"
+#include "io/contract/sdwan/site_agent.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/auth/bearer.h"
+#include "io/protocols/auth/secret.h"
+#include "io/services/sdwan/service.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kSiteSecretHashKey = "patronus site secret 1";
+constexpr uint32_t kAgentPauseMs = 2'000;
+constexpr size_t kInvitedNamesShown = 5;
+
+std::optional<std::string_view> agent_credentials(const http::Request& request, std::string_view scheme) {
+  const std::string* header = request.header("authorization");
+  return header == nullptr ? std::nullopt : auth::credentials_of(*header, scheme);
+}
+
+// An agent's texts reach the audit log, alarms and notifications, where each must stay in its line.
+std::string agent_text(std::string text) {
+  std::ranges::replace_if(
+      text, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }, ' ');
+  return text;
+}
+
+AgentStatus status_in_lines(const AgentStatus& status) {
+  return {agent_text(status.host), agent_text(status.version), status.routing, agent_text(status.problem)};
+}
+
+Problem invalid_site_invitation() {
+  return Problem::unauthenticated(
+      "invalid_invitation",
+      "the invitation is unknown, withdrawn or expired; make another with patronusctl site invite");
+}
+
+Problem site_agent_revoked() {
+  return Problem::unauthenticated(
+      "agent_revoked",
+      "this agent was revoked; to join again it needs a new credential, and a new "
+      "invitation from patronusctl site invite");
+}
+
+// The same for a site that doesn't exist, so that an invitation reveals no other names.
+Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation, const std::string& wanted) {
+  std::string names;
+  size_t open = 0;
+  for (const std::string& id : invitation.sites) {
+    if (may_claim(tables, invitation, id) && ++open <= kInvitedNamesShown)
+      names += (names.empty() ? "\"" : ", \"") + tables.site(id)->fields.name + "\"";
+  }
+  if (open > kInvitedNamesShown) names += " and " + std::to_string(open - kInvitedNamesShown) + " more";
+  const std::string rest = open == 0 ? "; all its sites have been claimed" : "; it can claim " + names;
+  if (wanted.empty())
+    return Problem::invalid("site_required",
+                            "the invitation is for several sites, so name one with --site NAME" + rest);
+  return Problem::forbidden("site_not_invited", "the invitation is not for a site \"" + wanted + "\"" + rest);
+}
+
+// Null unless exactly one of the invited sites has an endpoint at one of these IP addresses.
+const Site* invited_site_at(const Tables& tables, const SiteInvitation& invitation,
+                            const std::vector<std::string>& ips) {
+  std::set<Network> machine;
+  for (const std::string& ip : ips) {
+    if (const std::optional<Network> address = Network::parse_address(ip)) machine.insert(*address);
+  }
+  const auto is_at_machine = [&](const SiteEndpoint& endpoint) {
+    const auto address = Network::parse_address(parse_address(endpoint.address).value_or(Address{}).host);
+    return address && machine.contains(*address);
+  };
+  const Site* found = nullptr;
+  for (const std::string& id : invitation.sites) {
+    const Site* site = tables.site(id);
+    if (site == nullptr || std::ranges::none_of(site->fields.endpoints, is_at_machine)) continue;
+    if (std::exchange(found, site) != nullptr) return nullptr;
+  }
+  return found;
+}
+
+const Site* invited_site(const Tables& tables, const SiteInvitation& invitation,
+                         const contract::SiteClaim& claim) {
+  const std::string& wanted = claim.site;
+  if (wanted.empty() && invitation.sites.size() == 1) return tables.site(invitation.sites.front());
+  if (wanted.empty()) return invited_site_at(tables, invitation, claim.addresses);
+  for (const Site* site : {tables.site(wanted), tables.site_by_name(wanted)}) {
+    if (site != nullptr && invitation.names(site->id)) return site;
+  }
+  return nullptr;
+}
+
+Step claim_response(SdwanService& node, const std::string& id, const WriteResult& result) {
+  const Site* site = node.state.tables().site(id);
+  if (site == nullptr) return Problem::not_found("not_found", "the site has been deleted");
+  switch (result.outcome) {
+    case Outcome::kOk: {
+      // This node may have applied a revocation since, and the key that follows it is not for this agent.
+      const SiteAgent* agent = node.state.tables().agents().active(id);
+      if (agent == nullptr || agent->revision > result.revision) return site_agent_revoked();
+      return respond_with(planned_site(*site, node.crypto));
+    }
+    case Outcome::kNotFound:
+      return invalid_site_invitation();
+    case Outcome::kSuperseded:
+      return site_agent_revoked();
+    case Outcome::kExists:
+      return Problem::conflict("site_claimed",
+                               "site \"" + site->fields.name +
+                                   "\" was claimed or revoked after this invitation was made; make another "
+                                   "with patronusctl site invite --replace");
+    default:
+      return write_problem(result);
+  }
+}
+
+Step claim_site(SdwanService& node, Call& call, Now now) {
+  const Tables& tables = node.state.tables();
+  const std::string secret =
+      json::base64url_decode(agent_credentials(call.request, "join").value_or("")).value_or("");
+  const std::string hash = site_secret_hash(secret, node.crypto);
+  const std::string id = site_invitation_id(hash);
+  const SiteInvitation* invitation = tables.agents().invitations.find(id);
+  if (invitation == nullptr || !auth::equal_secret(invitation->secret_hash, hash) ||
+      invitation->expires_wall_ms <= node.cluster_stamp(now).wall_ms)
+    return invalid_site_invitation();
+  contract::SiteClaim claim;
+  const auto check = [&](json::Fields& in) {
+    if (!in.is_wrong("credential") && !is_alphanumeric(claim.credential, "-_"))
+      in.error("credential", "may have only letters, digits, - and _");
+  };
+  if (auto wrong = read_into(claim, call, check)) return std::move(*wrong);
+  const Site* site = invited_site(tables, *invitation, claim);
+  if (site == nullptr || claim.site.empty())
+    node.gateway.meter().add(invitation->sites.size() * limits::kCopiedRowWork);
+  if (site == nullptr) return site_not_invited(tables, *invitation, claim.site);
+  ClientWrite write;
+  write.op = SiteAgentOp{ClaimSiteOp{id, site->id, site_secret_hash(claim.credential, node.crypto),
+                                     status_in_lines(claim.status)}};
+  return Write{std::move(write), [&node, site_id = site->id](const WriteResult& result, Now) {
+                 return claim_response(node, site_id, result);
+               }};
+}
+
+struct ProvenAgent {
+  std::string site;
+  Index claim;
+};
+
+std::variant<Problem, ProvenAgent> prove_site_agent(const View& node, const http::Request& request) {
+  const std::string_view given = agent_credentials(request, "site").value_or("");
+  const size_t dot = std::min(given.find('.'), given.size());
+  const std::string hash = site_secret_hash(given.substr(std::min(dot + 1, given.size())), node.crypto);
+  const SiteAgent* agent = node.state.tables().agents().agents.find(given.substr(0, dot));
+  if (agent == nullptr || !auth::equal_secret(agent->credential_hash, hash)) {
+    return Problem::unauthenticated("unknown_agent",
+                                    "the cluster knows no agent with this credential: another machine has "
+                                    "joined as its site, or the site was deleted");
+  }
+  if (agent->is_revoked) return site_agent_revoked();
+  return ProvenAgent{std::string(given.substr(0, dot)), agent->revision};
+}
+
+struct PlanPoll {
+  ProvenAgent agent;
+  KnownPlan known;
+  Instant until;
+};
+
+Step continue_plan_poll(SdwanService& node, const std::shared_ptr<const PlanPoll>& poll, uint32_t pause_ms,
+                        Now now) {
+  const Tables& tables = node.state.tables();
+  const SiteAgent* agent = tables.agents().active(poll->agent.site);
+  // The agent's next request learns the reason from a node that has caught up.
+  if (agent == nullptr || agent->revision != poll->agent.claim) return respond_with(contract::PlanChanges{});
+  contract::PlanChanges changes =
+      node.plans.changes(node.state, node.crypto, *tables.site(poll->agent.site), poll->known);
+  if (changes.site || !changes.parts.empty() || now.mono >= poll->until) return respond_with(changes);
+  changes.pause_ms = pause_ms;
+  if (pause_ms > 0) return respond_with(changes);
+  return AwaitNews{poll->agent.site, poll->until, [&node, poll](AwaitNews::Reason reason, Now later) -> Step {
+                     if (reason == AwaitNews::Reason::kDraining)
+                       return Problem::unavailable("busy", "this node drains; ask another one");
+                     if (reason == AwaitNews::Reason::kNoPlace)
+                       return continue_plan_poll(node, poll, kAgentPauseMs, later);
+                     if (!node.gateway.vouches(later))
+                       return Problem::unavailable("no_leader",
+                                                   "this node has lost its leader; ask another one");
+                     return continue_plan_poll(node, poll, 0, later);
+                   }};
+}
+
+Step poll_plan(SdwanService& node, Call& call, Now now) {
+  auto proven = prove_site_agent(node, call.request);
+  if (auto* refusal = std::get_if<Problem>(&proven)) return std::move(*refusal);
+  contract::PlanRequest request;
+  std::optional<contract::PartDigests> parts;
+  const auto check = [&](json::Fields& in) {
+    parts = contract::decode_digests(request.digests);
+    if (!parts) in.error("digests", "is not a list of numbers of parts and their digests, in base64url");
+  };
+  if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
+  auto poll =
+      std::make_shared<const PlanPoll>(PlanPoll{std::get<ProvenAgent>(std::move(proven)),
+                                                {request.site_digest, std::move(parts.value())},
+                                                now.mono + std::chrono::seconds(request.wait_seconds)});
+  const SiteAgent& agent = *node.state.tables().agents().active(poll->agent.site);
+  const AgentStatus status = status_in_lines(request.status);
+  const int64_t lease_ms = node.cluster_stamp(now).lease_ms;
+  const bool is_news = agent.status != status || agent.is_silent(lease_ms);
+  if (is_news || lease_ms - agent.heard_lease_ms >= limits::kAgentHeartbeatMs)
+    node.agent_reports.add({poll->agent.site, poll->agent.claim, status}, is_news, now.mono);
+  return continue_plan_poll(node, poll, 0, now);
+}
+
+Step take_route_report(SdwanService& node, Call& call, Now now) {
+  auto proven = prove_site_agent(node, call.request);
+  if (auto* refusal = std::get_if<Problem>(&proven)) return std::move(*refusal);
+  const ProvenAgent& agent = std::get<ProvenAgent>(proven);
+  contract::RouteReport report;
+  const auto check = [&](json::Fields& in) {
+    const auto is_wrong = [](const contract::ReportedRoute& route) {
+      return !route.applied.path.empty() && !contract::parse_hex_id(route.applied.path);
+    };
+    if (std::ranges::any_of(report.routes, is_wrong)) in.error("routes", "has a path that is no path's id");
+  };
+  if (auto wrong =
+          read_into(report, call, check, {limits::kHttpBodyBytesMax, 8 * limits::kRoutesPerReportMax}))
+    return std::move(*wrong);
+  node.gateway.meter().add(report.routes.size() * limits::kChangedRowWork);
+  contract::RouteReceipt receipt;
+  for (contract::ReportedRoute& route : report.routes) {
+    if (!pair_between(node.state.tables(), route.policy, agent.site, route.peer)) continue;
+    AppliedRoute applied{route.applied.state, contract::parse_hex_id(route.applied.path).value_or(0),
+                         agent_text(std::move(route.applied.message))};
+    node.agent_reports.add({agent.site, agent.claim, route.policy, route.peer, std::move(applied)}, now.mono);
+    ++receipt.accepted;
+  }
+  return respond_with(receipt, 202);
+}
+
+// All of them catch up first. So a node that lags neither refuses a new agent, nor serves a revoked one, nor
+// sends an older plan than the agent has.
+const Operation kSiteAgentOperations[] = {
+    {.route = contract::kClaimSite,
+     .id = "claimSite",
+     .summary = "Makes the caller the agent of a site",
+     .description =
+         "With Authorization: Join SECRET, the secret of an invitation. The request may be repeated.",
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kSiteRouting,
+     .writes = true,
+     .results = {{200, "The site."}},
+     .errors = {401, 403, 404, 409},
+     .handler = claim_site},
+    {.route = contract::kPollPlan,
+     .id = "pollPlan",
+     .summary = "What differs from an agent's copy of its plan; it may wait for a difference",
+     .description = "With Authorization: Site SITE_ID.CREDENTIAL. It also shows that the agent is alive.",
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kSiteRouting,
+     .results = {{200, "The differences, which may be none."}},
+     .errors = {401},
+     .handler = poll_plan},
+    {.route = contract::kReportRoutes,
+     .id = "reportRoutes",
+     .summary = "Takes what an agent has applied",
+     .description = "With Authorization: Site SITE_ID.CREDENTIAL. The plan shows when it is recorded.",
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kSiteRouting,
+     .body = {.schema = object<contract::RouteReport>(), .is_large = true},
+     .results = {{202, "The node will write it to the log."}},
+     .errors = {401},
+     .handler = take_route_report},
+};
+
+}  // namespace
+
+std::string site_secret_hash(std::string_view secret, auth::Crypto& crypto) {
+  return json::base64url_encode(crypto.keyed_mac(kSiteSecretHashKey, secret));
+}
+
+std::string site_invitation_id(std::string_view secret_hash) { return to_hex(hash64(secret_hash)); }
+
+void serve_site_agents(SdwanService& node, LongPolls& polls, Now now) {
+  node.plans.follow(node.state);
+  const std::optional<std::set<std::string>> news = node.plans.take_news();
+  // A node that is cut off would let its agents wait while the others switch paths.
+  const bool is_cut_off = polls.size() > 0 && !node.gateway.vouches(now);
+  if (!news || is_cut_off) {
+    polls.wake_all(now.mono);
+  } else {
+    for (const std::string& site : *news) polls.wake(site, now.mono);
+  }
+  node.agent_reports.write(node.gateway, now);
+}
+
+std::span<const Operation> site_agent_operations() { return kSiteAgentOperations; }
+
+}  // namespace patronus::api

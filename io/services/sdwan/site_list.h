@@ -1,0 +1,12 @@
+// The list of sites: which of them a request wants, and in which order.
+#pragma once
+
+#include "io/node/operations/call.h"
+#include "io/services/sdwan/service.h"
+
+namespace patronus::api {
+
+[[nodiscard]] Step list_sites(SdwanService& node, const http::Request& request, const ReadResult& read,
+                              Now now);
+
+}  // namespace patronus::api

@@ -1,0 +1,306 @@
+#include "io/services/sdwan/site_sheet.h"
+
+#include <algorithm>
+#include <cmath>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <variant>
+
+#include "core/base/limits.h"
+#include "io/base/text.h"
+#include "io/contract/limits.h"
+#include "io/contract/sdwan/site_texts.h"
+#include "io/node/operations/tables.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::api::site_sheet {
+namespace {
+
+// An export has the columns before kPort, or those before kNetworks.
+enum : uint8_t {
+  kName,
+  kAddress,
+  kType,
+  kCost,
+  kTags,
+  kLatitude,
+  kLongitude,
+  kNetworks,
+  kGateway,
+  kDevice,
+  kPort
+};
+// Without a clearer heading for the type, `interface` is the type, as in the files of earlier releases.
+constexpr sheets::Column kColumns[] = {
+    {"name", true, "site sitename"},
+    {"address", false, "endpoint", false,
+     "ipaddress ip wanip wanipaddress publicip publicipaddress ipv4address ipv4 ipv6address ipv6 host "
+     "hostname"},
+    {"interface_type", false, "", false,
+     "linetype linktype connectiontype circuittype wantype accesstype interface type kind"},
+    {"cost_per_gb", false, "cost costgb", true,
+     "pricepergb pricegb costpergbusd costpergbeur costusdgb costeurgb"},
+    {"tags", false, "tag"},
+    {"latitude", false, "lat", true},
+    {"longitude", false, "lon lng long", true},
+    {"networks", false, "", false, "network subnets subnet lansubnets lansubnet cidr"},
+    {"gateway", false, "", false, "defaultgateway nexthop gw"},
+    {"interface", false, "", false, "interfacename ifname"},
+    {"port", false, "", false, "udpport probeport"}};
+// The address in the row of a site without endpoints. An empty one is a mistake, such as a sum below the
+// rows.
+constexpr std::string_view kNoAddress = "none";
+
+class Reader {
+ public:
+  Reader(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines, ImportSitesOp& op)
+      : sheet_(sheet), errors_(errors), lines_(lines), op_(op), costs_(sheet, kCost, sheets::kMoney, true) {}
+
+  std::vector<std::string> read() {
+    if (!has_usable_header()) return {};
+    op_.has_costs = has(kCost);
+    if (!has(kAddress))
+      notes_.emplace_back(
+          "the file has no column address, so sites keep their lines, and new sites get none");
+    for (const sheets::SheetRow& row : sheet_.rows) {
+      if (errors_.count() < limits::kImportErrorsMax) add(row);
+    }
+    return std::move(notes_);
+  }
+
+ private:
+  bool has(size_t column) const { return sheet_.has_column[column]; }
+
+  bool has_usable_header() {
+    const auto names_a_destination = [](const std::string& heading) {
+      return heading.starts_with("destination");
+    };
+    if (has(kAddress) && !has(kType)) {
+      errors_.add(sheet_.header_row, kType,
+                  "this column is missing; each line needs a type such as fiber or lte. If the addresses are "
+                  "postal ones, rename their column");
+    } else if (!has(kAddress) && (has(kType) || has(kCost) || has(kGateway) || has(kDevice) || has(kPort))) {
+      errors_.add(sheet_.header_row, kAddress,
+                  "this column is missing, although other columns describe lines. If a column such as Type "
+                  "is about the site, rename it");
+    } else if (!has(kAddress) && std::ranges::any_of(sheet_.ignored_headings, names_a_destination)) {
+      errors_.add(sheet_.header_row, kAddress, "this column is missing; is this a file of policies?");
+    }
+    return errors_.count() == 0;
+  }
+
+  // A mistake becomes an error of the cell, and the value is then empty.
+  template <typename T>
+  T value_of(const sheets::SheetRow& row, size_t column, typed::Read<T> read) {
+    if (T* value = std::get_if<T>(&read)) return std::move(*value);
+    errors_.add(row.number, column, std::get<typed::Mistake>(std::move(read)).reason);
+    return {};
+  }
+
+  // CSV has a merged cell in its first row only, and people leave out a name that repeats.
+  std::string name_in(const sheets::SheetRow& row) {
+    std::string name = sheets::text_in(row.cells[kName]);
+    if (name.empty() && has(kAddress) && row.number == last_row_ + 1 && !last_name_.empty()) {
+      name = last_name_;
+      if (!std::exchange(has_nameless_row_, true)) {
+        notes_.push_back("row " + std::to_string(row.number) +
+                         " is the first without a name; such rows belong to the site above them");
+      }
+    }
+    last_row_ = row.number;
+    return last_name_ = name;
+  }
+
+  std::string address_with_port(const sheets::SheetRow& row, const std::string& address) {
+    const bool has_port = !sheets::cleaned(row.cells[kPort]).empty();
+    const typed::Read<uint16_t> read = has_port ? typed::port_in(row.cells[kPort]) : uint16_t{0};
+    // Beside whole addresses, the column may name a router's port, such as ge-0/0/1.
+    if (std::holds_alternative<typed::Mistake>(read) && !typed::with_port(address, 0)) return address;
+    const uint16_t port = value_of(row, kPort, read);
+    const std::optional<std::string> whole =
+        typed::with_port(address, has_port ? port : lines_.default_port.value_or(0));
+    const std::string shown = sheets::shown(address);
+    if (!whole) {
+      if (port != 0 && !address.ends_with(":" + std::to_string(port)))
+        errors_.add(row.number, kPort, "differs from the port in the address " + shown);
+    } else if (address.find(' ') != std::string::npos) {
+      errors_.add(row.number, kAddress,
+                  shown + " must be host:port; rename or remove a column of postal addresses");
+    } else if (address.find_first_not_of("0123456789,") == std::string::npos) {
+      errors_.add(row.number, kAddress,
+                  shown + " is a number; format the column as text, and type the address again");
+    } else if (!has_port && !lines_.default_port) {
+      errors_.add(row.number, kAddress,
+                  shown + " must be host:port, unless there is a column port or a default port");
+    }
+    return whole.value_or(address);
+  }
+
+  uint64_t cost_in(const sheets::SheetRow& row) {
+    if (typed::is_unknown_cost(row.cells[kCost])) return SiteEndpoint::kUnknownCost;
+    if (const std::optional<typed::Mistake> mixed = lines_.currency.check(row.cells[kCost]))
+      errors_.add(row.number, kCost, mixed->reason);
+    constexpr SheetErrors::Range kRange{kMicros, 0, static_cast<double>(limits::kCostMicrosMax) / kMicros};
+    return static_cast<uint64_t>(errors_.number(row, kCost, costs_, kRange).value_or(0));
+  }
+
+  void read_line(const sheets::SheetRow& row, SiteContent& content) {
+    const std::string address = sheets::text_in(row.cells[kAddress]);
+    if (address.empty())
+      return errors_.add(row.number, kAddress,
+                         "is empty; write host:port, or none for a site without endpoints");
+    if (ascii_lower(address) == kNoAddress) return;
+    const SiteEndpoint& line = content.endpoints.emplace_back(SiteEndpoint{
+        address_with_port(row, address), lines_.type_in(sheets::text_in(row.cells[kType])), cost_in(row)});
+    LineExit exit{line.address,
+                  value_of(row, kGateway, typed::gateway_in(sheets::text_in(row.cells[kGateway]))),
+                  typed::interface_in(sheets::text_in(row.cells[kDevice]))};
+    if (!exit.gateway.empty() || !exit.interface.empty()) content.details.exits.push_back(std::move(exit));
+  }
+
+  std::optional<int64_t> degrees_in(const sheets::SheetRow& row, size_t column, typed::Axis axis, int most) {
+    const std::optional<double> degrees = value_of(row, column, typed::degrees_in(row.cells[column], axis));
+    if (!degrees) return std::nullopt;
+    if (std::abs(*degrees) <= most) return std::llround(*degrees * kMicros);
+    errors_.add(row.number, column,
+                sheets::shown(row.cells[column]) + " is not between -" + std::to_string(most) + " and " +
+                    std::to_string(most));
+    return std::nullopt;
+  }
+
+  // The site as this row alone describes it.
+  SiteContent content_of(const sheets::SheetRow& row) {
+    SiteContent content{{name_in(row), {}, 1}, {typed::tags_in(sheets::text_in(row.cells[kTags])), {}, {}}};
+    if (has(kAddress)) read_line(row, content);
+    content.details.networks =
+        value_of(row, kNetworks, typed::networks_in(sheets::text_in(row.cells[kNetworks])));
+    const size_t known = errors_.count();
+    const std::optional<int64_t> latitude = degrees_in(row, kLatitude, typed::Axis::kLatitude, 90);
+    const std::optional<int64_t> longitude = degrees_in(row, kLongitude, typed::Axis::kLongitude, 180);
+    if (latitude && longitude) content.details.coordinates = Coordinates{*latitude, *longitude};
+    if (latitude.has_value() != longitude.has_value() && errors_.count() == known)
+      errors_.add(row.number, latitude ? kLongitude : kLatitude, "is empty; give both coordinates or none");
+    return content;
+  }
+
+  void add(const sheets::SheetRow& row) {
+    const size_t known = errors_.count();
+    const SiteContent content = content_of(row);
+    if (errors_.count() > known) return;
+    if (const std::optional<FieldFault> fault = fault_of(content)) {
+      const std::string column = fault->field.substr(fault->field.rfind('.') + 1);
+      const auto at = std::ranges::find(kColumns, column, &sheets::Column::name);
+      const std::string cell = at == std::end(kColumns) ? "" : row.cells[static_cast<size_t>(at - kColumns)];
+      return errors_.add(row.number, column, (cell.empty() ? "" : sheets::shown(cell) + " ") + fault->reason);
+    }
+    const auto [at, is_new] = places_.try_emplace(content.name, op_.rows.size());
+    if (is_new) {
+      DetailsChange& details =
+          op_.rows.emplace_back(ImportedSite{{content.name, {}, 0}, {}, !has(kAddress)}).details;
+      if (has(kTags)) details.tags.emplace();
+      if (has(kLatitude) || has(kLongitude)) details.coordinates.emplace();
+      if (has(kNetworks)) details.networks.emplace();
+    }
+    merge_details(row.number, content, op_.rows[at->second].details);
+    for (const SiteEndpoint& line : content.endpoints)
+      merge_line(row.number, content, line, op_.rows[at->second]);
+  }
+
+  static std::string earlier_row(const SiteContent& site) {
+    return "an earlier row of the site " + sheets::shown(site.name);
+  }
+
+  // Tags, networks and coordinates may stand in one row of a site, or be the same in several.
+  void merge_details(size_t row, const SiteContent& content, DetailsChange& site) {
+    const auto merge_list = [&](size_t column, const auto& given, auto& known) {
+      if (given.empty()) return;
+      if (known->empty()) known = given;
+      if (!std::ranges::is_permutation(*known, given))
+        errors_.add(row, column, "differs from " + earlier_row(content));
+    };
+    merge_list(kTags, content.details.tags, site.tags);
+    merge_list(kNetworks, content.details.networks, site.networks);
+    if (!content.details.coordinates) return;
+    if (!*site.coordinates) *site.coordinates = content.details.coordinates;
+    if (*site.coordinates != content.details.coordinates)
+      errors_.add(row, kLatitude, "the coordinates differ from " + earlier_row(content));
+  }
+
+  void merge_line(size_t row, const SiteContent& content, const SiteEndpoint& line, ImportedSite& site) {
+    std::vector<SiteEndpoint>& endpoints = site.fields.endpoints;
+    if (std::ranges::count(endpoints, line.address, &SiteEndpoint::address) > 0)
+      return errors_.add(row, kAddress, "is also in " + earlier_row(content));
+    if (endpoints.size() == limits::kSiteEndpointsMax)
+      return errors_.add(row, kAddress,
+                         "a site has at most " + std::to_string(endpoints.size()) + " endpoints");
+    endpoints.push_back(line);
+    if (!has(kGateway) && !has(kDevice)) return;
+    const LineExit& given = content.details.exit_of(line.address);
+    ExitChange& exit = site.details.exits.emplace_back(ExitChange{line.address});
+    if (has(kGateway)) exit.gateway = given.gateway;
+    if (has(kDevice)) exit.interface = given.interface;
+  }
+
+  const sheets::Sheet& sheet_;
+  SheetErrors& errors_;
+  LinesRead& lines_;
+  ImportSitesOp& op_;
+  sheets::NumberColumn costs_;
+  std::vector<std::string> notes_;
+  std::map<std::string, size_t> places_;  // in op_.rows, by name
+  size_t last_row_ = 0;
+  std::string last_name_;
+  bool has_nameless_row_ = false;
+};
+
+void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
+  std::vector<std::string> cells(kPort);
+  const auto add_row = [&] { out.add_row({cells.begin(), cells.begin() + static_cast<ptrdiff_t>(width)}); };
+  cells[kName] = sheets::text_cell(site.name);
+  for (const std::string& tag : site.details.tags) cells[kTags] += (cells[kTags].empty() ? "" : ", ") + tag;
+  cells[kTags] = sheets::text_cell(cells[kTags]);
+  cells[kNetworks] = networks_text(site.details.networks);
+  if (site.details.coordinates) {
+    cells[kLatitude] = sheets::number_cell(site.details.coordinates->latitude, 6);
+    cells[kLongitude] = sheets::number_cell(site.details.coordinates->longitude, 6);
+  }
+  cells[kAddress] = kNoAddress;
+  if (site.endpoints.empty()) add_row();
+  for (const SiteEndpoint& line : site.endpoints) {
+    const LineExit& exit = site.details.exit_of(line.address);
+    cells[kAddress] = sheets::address_cell(line.address);
+    cells[kType] = sheets::text_cell(line.interface_type);
+    cells[kCost] =
+        line.has_cost() ? sheets::number_cell(static_cast<int64_t>(line.cost_per_gb_micros), 6) : "";
+    // Where points group thousands, a spreadsheet takes 192.168.100.254 for a number.
+    cells[kGateway] = sheets::text_cell(exit.gateway);
+    cells[kDevice] = sheets::text_cell(exit.interface);
+    add_row();
+  }
+}
+
+}  // namespace
+
+std::span<const sheets::Column> columns() { return kColumns; }
+
+std::vector<std::string> read(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines,
+                              ImportSitesOp& op) {
+  return Reader(sheet, errors, lines, op).read();
+}
+
+std::string csv_of(const Tables& tables) {
+  const bool has_routing = std::ranges::any_of(tables.sites(), [](const auto& row) {
+    const SiteDetails& details = row.second.fields.details;
+    return !details.networks.empty() || !details.exits.empty();
+  });
+  const size_t width = has_routing ? kPort : kNetworks;
+  sheets::SheetWriter out(columns().first(width));
+  for (const Site* site : sorted_by_name(tables.sites())) add_rows(out, site->fields, width);
+  return std::move(out).finish();
+}
+
+}  // namespace patronus::api::site_sheet

@@ -1,0 +1,26 @@
+// Sites as a sheet. It has a row for each endpoint, and rows with the same name are one site.
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "core/state/tables/table_ops.h"
+#include "core/state/tables/tables.h"
+#include "io/protocols/sheets/sheet.h"
+#include "io/services/sdwan/file_reading.h"
+#include "io/services/sdwan/site_json.h"
+
+namespace patronus::api::site_sheet {
+
+[[nodiscard]] std::span<const sheets::Column> columns();
+
+// Adds the sheet's sites to the operation, and returns notes on what was assumed.
+[[nodiscard]] std::vector<std::string> read(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines,
+                                            ImportSitesOp& op);
+
+// The columns for routing are there only if a site uses them, so that earlier releases can import other
+// files.
+[[nodiscard]] std::string csv_of(const Tables& tables);
+
+}  // namespace patronus::api::site_sheet

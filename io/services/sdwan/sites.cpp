@@ -1,0 +1,154 @@
+// The operations on sites. Segment 3 of a path is the id.
+#include <utility>
+
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/contract/sdwan/sites.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/tables.h"
+#include "io/services/sdwan/entity_writes.h"
+#include "io/services/sdwan/probes/probe_key.h"
+#include "io/services/sdwan/service.h"
+#include "io/services/sdwan/site_changes.h"
+#include "io/services/sdwan/site_json.h"
+#include "io/services/sdwan/site_list.h"
+
+namespace patronus::api {
+namespace {
+
+std::optional<http::Response> site_response(SdwanService& node, const std::string& id, Now now) {
+  const Site* site = node.state.tables().site(id);
+  if (site == nullptr) return std::nullopt;
+  const contract::SiteView view = view_of(node.state.tables(), *site, node.cluster_stamp(now).wall_ms);
+  return object_response(200, contract::to_json(view), site->mod_revision);
+}
+
+constexpr EntityKind kSiteEntity{"site", "sites", site_response};
+
+Step get_site(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
+  return get_entity(kSiteEntity, node, request, now);
+}
+
+Step get_probe_key(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
+  const Site* site = node.state.tables().site(request.segments[3]);
+  if (site == nullptr) return no_such("site");
+  return json_response(200, sdwan::probe_key_answer(*site, node.crypto));
+}
+
+void read_site(json::Fields& in, PutSiteOp& op, SdwanService& node, Now now) {
+  const Site* before = node.state.tables().site(op.id);
+  LinesRead lines;
+  ImportedSite site = read_site_fields(in, lines, before);
+  std::string& name = site.fields.name;
+  if (without_stray_spaces(name) != trimmed(name) && (before == nullptr || before->fields.name != name))
+    name = without_stray_spaces(name);
+  site.fields.key_generation =
+      static_cast<uint32_t>(in.optional_int("key_generation", 1, 1'000'000'000).value_or(op.create ? 1 : 0));
+  read_maintenances(in, node.cluster_stamp(now).wall_ms, site.details);
+  for (const json::FieldError& error : fit_to_cluster(site, before, node.state.version()))
+    in.error(error.field, error.reason);
+  if (in.errors().empty()) judge_site(in, site);
+  op.fields = std::move(site.fields);
+  op.details = std::move(site.details);
+}
+
+Step put_site(SdwanService& node, Call& call, Now now) {
+  PutSiteOp op;
+  if (const auto wrong = read_put(node, call, op, [&](json::Fields& in) { read_site(in, op, node, now); }))
+    return *wrong;
+  return put_entity(kSiteEntity, node, call, std::move(op));
+}
+
+Step delete_site(SdwanService&, Call& call, Now) { return delete_entity<DeleteSiteOp>(kSiteEntity, call); }
+
+const Operation kSiteCreation{.route = contract::kCreateSite,
+                              .id = "createSite",
+                              .summary = "Creates a site",
+                              .need = Need::kOperator,
+                              .writes = true,
+                              .query = {kRedirect},
+                              .headers = {kIdempotencyKey},
+                              .results = {{201, "Created.", {kEtag, {"Location"}}}},
+                              .errors = {409},
+                              .handler = put_site};
+const Operation kSiteChange{.route = contract::kPutSite,
+                            .id = "changeSite",
+                            .summary = "Replaces a site",
+                            .need = Need::kOperator,
+                            .writes = true,
+                            .query = {kRedirect},
+                            .headers = {kIfMatch, kIdempotencyKey},
+                            .results = {{200, "Replaced.", {kEtag}}},
+                            .errors = {404, 409},
+                            .handler = put_site};
+const Operation kSiteDeletion{.route = contract::kDeleteSite,
+                              .id = "deleteSite",
+                              .summary = "Deletes a site; 409 while a policy uses it",
+                              .need = Need::kOperator,
+                              .writes = true,
+                              .query = {kRedirect},
+                              .headers = {kIfMatch, kIdempotencyKey},
+                              .results = {{204, "Deleted."}},
+                              .errors = {404, 409},
+                              .handler = delete_site};
+
+const Operation kSiteOperations[] = {
+    {.route = contract::kListSites,
+     .id = "sites",
+     .summary = "All sites",
+     .need = Need::kViewer,
+     .query = {kConsistency,
+               kMinRevision,
+               kMaxStaleness,
+               kLimit,
+               kCursor,
+               {"name", kText, "Only the site of this name."},
+               {"find", kText, "Only sites with this text in their name, whatever the case and the accents."},
+               {"tag", kText, "Only sites with this tag."},
+               {"status", contract::kSiteStatusFilter,
+                "Only sites with this status, or those in maintenance."},
+               {"address", kText,
+                "Only sites with a line or a network at this IP address or in this network. Other texts are "
+                "looked for in the addresses of lines."},
+               {"sort", contract::kSiteOrder, "By default id. By name, site-2 comes before site-10."}},
+     .results = {{200, "A page.", {kStaleness}}},
+     .handler = reading(Consistency::kStale, list_sites)},
+    kSiteCreation,
+    {.route = contract::kGetSite,
+     .id = "site",
+     .summary = "A site",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The site.", {kEtag, kStaleness}}},
+     .errors = {404},
+     .handler = reading(Consistency::kLinearizable, get_site)},
+    kSiteChange,
+    kSiteDeletion,
+    {.route = contract::kChangeSites,
+     .id = "changeSites",
+     .summary = "Changes the tags or the maintenance of many sites, all or none",
+     .need = Need::kOperator,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kSiteRouting,
+     .writes = true,
+     .query = {kRedirect},
+     .headers = {kIdempotencyKey},
+     .body = {.schema = object<contract::SitesChange>(), .is_large = true},
+     .results = {{200, "How many sites have changed."}},
+     .errors = {404, 409},
+     .handler = change_sites},
+    {.route = contract::kGetProbeKey,
+     .id = "probeKey",
+     .summary = "The key that the site's probe responder needs",
+     .need = Need::kAdmin,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "The key.", {kStaleness}}},
+     .errors = {404},
+     .handler = reading(Consistency::kLinearizable, get_probe_key)},
+};
+
+}  // namespace
+
+std::span<const Operation> site_operations() { return kSiteOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,118 @@
+// How places and links look, on the geographic map and in the diagram.
+import { h } from "./view.js";
+import { app, update } from "./state.js";
+import { policies_of, rank } from "./network.js";
+import { count, icon } from "./ui.js";
+
+/**
+ * @typedef {import("./map_model.js").Place} Place
+ * @typedef {import("./map_model.js").Link} Link
+ * The lines of text beside a place. `x` and `y` are the middle of their upper edge, from the middle of the place.
+ * @typedef {{name?: string, word?: string, x: number, y: number}} Label
+ */
+
+export const LINE_PX = 14;
+const NAME_LENGTH_MAX = 15;
+const LINKS_CROWDED = 20; // more links are thinner, and the healthy ones paler
+/** @type {Record<string, string>} */
+const LINK_WORDS = { ok: "up", warning: "impaired", critical: "down", advice: "maintenance", unknown: "not measured" };
+
+/** @param {string} name */
+export function shortened(name) {
+  const letters = [...name];
+  return letters.length > NAME_LENGTH_MAX ? `${letters.slice(0, 8).join("")}…${letters.slice(-6).join("")}` : name;
+}
+/** The state below a place's name, unless all is well. @param {Place} place */
+export const word_of = place => (place.kind === "ok" ? undefined : place.text.split(", ")[0]);
+/** Half the width and the height of a place's shape, in px. @param {Place} place */
+export const extent_of = place => (place.is_group ? [15 + place.sites.length.toLocaleString("en").length * 3.8, 12] : [12, 12]);
+
+/** @type {(kind: string, x: number, size: number) => object} */
+function icon_at(kind, x, size) {
+  const { props, children } = icon(kind);
+  return h("svg", { ...props, class: kind, x: x - size / 2, y: -size / 2, width: size, height: size }, children);
+}
+
+/** @param {?string} id of the place whose links stand out */
+const highlight = id => () => {
+  app.highlighted = id;
+  update();
+};
+
+/** A site leads to its page. `opening` has the attributes that open a group. @type {(place: Place, label: ?Label, opening: object) => object} */
+export function place_view(place, label, opening) {
+  const { id, name, kind, is_group } = place;
+  const [half] = extent_of(place);
+  return h(
+    "a",
+    {
+      key: `${is_group} ${id}`,
+      class: `place ${place.is_outside ? "outside" : ""}`,
+      transform: `translate(${Math.round(place.x)} ${Math.round(place.y)})`,
+      ...(is_group ? opening : { href: `#/sites/${id}` }),
+      onpointerenter: highlight(id),
+      onpointerleave: highlight(null),
+      onfocus: highlight(id),
+      onblur: highlight(null),
+    },
+    h("title", {}, `${name}: ${is_group ? `group of ${count(place.sites.length, "site")}, ` : ""}${place.text}${place.is_outside ? ", linked to these sites" : ""}`),
+    is_group
+      ? [
+          h("rect", { class: kind, x: -half, y: -12, width: half * 2, height: 24, rx: 12 }),
+          icon_at(kind, 13 - half, 16),
+          h("text", { x: 8, y: 4.5, class: "size" }, place.sites.length.toLocaleString("en")),
+        ]
+      : [h("circle", { r: kind === "ok" ? 10 : 12 }), icon_at(kind, 0, kind === "ok" ? 18 : 22)],
+    label?.name && h("text", { x: label.x, y: label.y + 11, class: "name" }, label.name),
+    label?.word && h("text", { x: label.x, y: label.y + 11 + (label.name ? LINE_PX : 0), class: kind }, label.word),
+  );
+}
+
+/** The keyboard reaches a link's policies through its sites. @type {(link: Link, d: string, strength: string) => object} */
+function link_view({ ends: [from, to], kind, routes, down, path }, d, strength) {
+  const policy = policies_of(path)[0];
+  const what = routes > 1 ? `${count(routes, "pair")} of sites${down ? `, ${down} down` : ""}` : (policy?.name ?? "one pair of sites");
+  return h(
+    "g",
+    {
+      key: `${from.id} ${to.id}`,
+      class: `link ${kind} ${strength}`,
+      onclick: () => (location.hash = policy ? `#/policies/${policy.id}${policy.source_tag ? `/${path.source_site}` : ""}` : `#/paths/${path.id}`),
+    },
+    h("title", {}, `${LINK_WORDS[kind]}: ${what}`),
+    h("path", { d }),
+    h("path", { d, class: "target" }),
+  );
+}
+
+/** @type {<T extends {kind: string}>(all: T[]) => T[]} */
+export const worst_first = all => [...all].sort((a, b) => rank(a.kind) - rank(b.kind));
+
+/** The worst links are drawn last, on top. @type {(links: Link[], places: Place[], curve_of: (link: Link) => string) => object} */
+export function links_view(links, places, curve_of) {
+  const highlighted = places.find(place => place.id === app.highlighted);
+  const is_crowded = links.length > LINKS_CROWDED;
+  const strength_of = (/** @type {Link} */ { ends }) => {
+    if (highlighted) return ends.includes(highlighted) ? "" : "faint";
+    // A link to a place out of sight passes others, and must not seem to be theirs.
+    return is_crowded && !ends.every(end => places.includes(end)) ? "leaving" : "";
+  };
+  return h(
+    "g",
+    { key: "links", class: is_crowded && "crowded", "aria-hidden": "true" },
+    worst_first(links).reverse().map(link => link_view(link, curve_of(link), strength_of(link))),
+  );
+}
+
+/** @param {unknown} note at its right end */
+export const legend = note =>
+  h(
+    "p",
+    { class: "legend small soft" },
+    // Other states are written beside their places.
+    h("span", {}, icon("ok"), " active"),
+    ["ok", "warning", "critical", "unknown"].map(kind =>
+      h("span", {}, h("svg", { class: `swatch link ${kind}`, viewBox: "0 0 22 8", "aria-hidden": "true" }, h("path", { d: "M0 4h22" })), LINK_WORDS[kind]),
+    ),
+    h("span", { class: "grow right" }, note),
+  );

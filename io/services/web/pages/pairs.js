@@ -1,0 +1,181 @@
+// A pair is a policy with one of its source sites. This loads pairs, and shows what is selected beside what the agents have applied.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { read } from "./api.js";
+import { needs_version_3 } from "./forms.js";
+import { excerpt_interval, read_excerpt } from "./list_parts.js";
+import { arrow, is_silenced, line_name, link, named, pair_link, rank } from "./network.js";
+import { fault_of } from "./reasons.js";
+import { filter_of, icon, isolated, matches, state, table, under } from "./ui.js";
+
+/**
+ * @typedef {import("./network.js").Policy} Policy
+ * @typedef {import("./network.js").Path} Path
+ * @typedef {import("./network.js").Condition} Condition
+ * @typedef {{site: string, name: string, state: string, applied_path?: ?string, text: string}} End
+ * @typedef {{path: Path, use: string, why: string}} PathChoice
+ * @typedef {{policy: string, policy_name: string, source: End, destination: End, selected_path: ?string, source_endpoint?: ?string,
+ *   destination_endpoint?: ?string, compliance: string, why?: string, paths?: PathChoice[]}} Pair
+ */
+
+const FAILURES = ["compliance=outside", "state=differs", "state=silent"];
+const SITES_SEARCHED = 5;
+/** @type {Record<string, Condition>} */
+const END_STATES = {
+  differs: ["warning", "differs"],
+  silent: ["warning", "agent silent"],
+  no_agent: ["unknown", "no agent"],
+  not_routing: ["unknown", "not routing"],
+  applied: ["ok", "applied"],
+};
+/** @type {(end: End) => Condition} */
+export const end_condition = end => END_STATES[end.state] ?? ["unknown", end.state];
+const key_of = (/** @type {Pair} */ pair) => `${pair.policy} ${pair.source.site}`;
+export const pairs_route = (/** @type {string} */ policy) => `policies/${encodeURIComponent(policy)}/pairs`;
+
+/** A node of an older release knows no pairs, so the page judges the paths. @type {(policy: Policy) => Promise<Pair>} */
+async function older_pair(policy) {
+  const { source_site, destination_site, selected_path, compliance } = policy;
+  const { items } = await read(`paths?${new URLSearchParams({ source_site, destination_site, limit: "100" })}`);
+  const paths = items.map((/** @type {Path} */ path) => {
+    if (path.id === selected_path) return { path, use: "selected", why: "" };
+    if (!policy.enabled || !path.status) return { path, use: policy.enabled ? "unmeasured" : "disabled", why: "" };
+    const why = fault_of(policy, path);
+    return { path, use: why ? "unusable" : "standby", why };
+  });
+  const [source, destination] = [source_site, destination_site].map(site => ({ site, name: "", state: "no_agent", text: "" }));
+  return { policy: policy.id, policy_name: policy.name, source, destination, selected_path, compliance, paths };
+}
+
+/** One pair with its paths. Its data have no `pair` if the site isn't the policy's. @type {(policy: Policy, source: string) => object} */
+export const pair_need = (policy, source) => ({
+  name: "pair",
+  of: app.id,
+  path: `${source} ${needs_version_3()}`,
+  every: 2,
+  load: async () => ({
+    pair: needs_version_3()
+      ? await older_pair(policy)
+      : (await read(`${pairs_route(policy.id)}?site=${encodeURIComponent(source)}&paths=true&consistency=stale`)).items[0],
+  }),
+});
+
+/** The pairs of a site, as an excerpt. @param {string} site */
+export const site_pairs_need = site => ({
+  name: "pairs",
+  of: app.id,
+  path: site,
+  every: excerpt_interval("pairs"),
+  load: () => read_excerpt(`pairs?site=${encodeURIComponent(site)}`, FAILURES, key_of),
+});
+
+/** The pairs of a policy from a tag. An excerpt also has the first sites that match the table's filter. @param {Policy} policy */
+export function tag_pairs_need(policy) {
+  const found = [];
+  if (filter_of("pairs").trim() && app.data.pairs?.value?.is_complete === false)
+    for (const { id, name, tags } of app.data.sites?.value ?? [])
+      if (tags?.includes(policy.source_tag) && matches("pairs", name) && found.push(id) === SITES_SEARCHED) break;
+  const filters = [...FAILURES, ...found.map(id => `site=${encodeURIComponent(id)}`)];
+  return {
+    name: "pairs",
+    of: app.id,
+    path: String(filters),
+    every: excerpt_interval("pairs"),
+    load: () => read_excerpt(pairs_route(policy.id), filters, key_of),
+  };
+}
+
+/** Whether an agent routes any of these pairs, or did so when it was last heard. @param {string} route */
+export const routing_need = route => ({
+  name: "routing",
+  of: app.id,
+  path: `${route} ${needs_version_3()}`,
+  every: 15,
+  async load() {
+    for (const wanted of needs_version_3() ? [] : ["applied", "differs", "silent"])
+      if ((await read(`${route}?state=${wanted}&limit=1&consistency=stale`)).items.length > 0) return { is_routed: true };
+    return { is_routed: false };
+  },
+});
+
+/** @type {(what: string, ...why: any[]) => object} */
+export const unrouted_note = (what, ...why) =>
+  h("div", { class: "note advice", key: "unrouted" }, icon("advice"), h("span", {}, h("b", {}, `Nothing routes by ${what}. `), ...why));
+
+/** @param {string} what */
+export const routing_note = what =>
+  app.data.routing?.value?.is_routed === false &&
+  unrouted_note(
+    what,
+    "The nodes measure and select paths. Traffic follows only where a ",
+    h("a", { href: "#/sites" }, "site"),
+    " has an agent whose routing is on.",
+  );
+
+/** @type {(pair: Pair) => Condition} */
+function pair_condition({ selected_path, compliance, source, destination }) {
+  if (selected_path) return ["ok", "has a path"];
+  if (compliance !== "outside") return ["unknown", "not measured"];
+  return is_silenced({ source_site: source.site, destination_site: destination.site }) ? ["advice", "no path, maintenance"] : ["critical", "no path"];
+}
+
+/** Pairs without a path come first, then those whose traffic may take another path. @param {Pair} pair */
+function urgency(pair) {
+  const is_astray = [pair.source, pair.destination].some(end => end_condition(end)[0] === "warning");
+  return Math.min(rank(pair_condition(pair)[0]), rank(is_astray ? "warning" : "ok"));
+}
+
+/** @param {Pair} pair */
+const selected_lines = ({ source, destination, source_endpoint, destination_endpoint }) =>
+  source_endpoint && destination_endpoint ? [line_name(source.site, source_endpoint), line_name(destination.site, destination_endpoint)] : null;
+
+/** @param {Pair} pair */
+function selection(pair) {
+  const lines = selected_lines(pair);
+  if (!lines) return pair.why ? h("span", { title: pair.why }, isolated(pair.why)) : "–";
+  return h("a", { href: `#/paths/${encodeURIComponent(pair.selected_path ?? "")}` }, arrow(lines));
+}
+
+/** @type {(end: "source" | "destination") => object} */
+const end_column = end => ({
+  name: `At the ${end}`,
+  class: "middle",
+  width: "15%",
+  value: (/** @type {Pair} */ pair) => `${rank(end_condition(pair[end])[0])} ${pair[end].state}`,
+  words: (/** @type {Pair} */ pair) => end_condition(pair[end])[1],
+  view: (/** @type {Pair} */ pair) => state(...end_condition(pair[end]), pair[end].text),
+});
+
+/** @type {{name: string, class?: string, width?: string, value: (pair: Pair) => any, words?: (pair: Pair) => any, view: (pair: Pair) => any}[]} */
+const [SOURCE, POLICY, SITES, STATE, SELECTED] = [
+  {
+    name: "Site",
+    value: pair => pair.source.name,
+    view: pair => pair_link({ id: pair.policy, name: pair.policy_name }, pair.source.site, pair.source.name),
+  },
+  {
+    name: "Policy",
+    value: pair => pair.policy_name,
+    view: pair => [pair_link({ id: pair.policy, name: pair.policy_name }, pair.source.site), under(arrow([pair.source.name, pair.destination.name]))],
+  },
+  {
+    name: "Sites",
+    class: "middle",
+    value: pair => `${pair.source.name} ${pair.destination.name}`,
+    view: pair => [pair.source, pair.destination].map(({ site, name }, at) => [at > 0 && " → ", site === app.id ? named(name) : link("sites", { id: site, name })]),
+  },
+  {
+    name: "State",
+    width: "14%",
+    value: pair => `${urgency(pair)} ${pair.source.name}`,
+    words: pair => pair_condition(pair)[1],
+    view: pair => [state(...pair_condition(pair)), under([pair.source, pair.destination].map(end => end_condition(end)[1]).join(", "))],
+  },
+  { name: "Selected, or why none", class: "middle", width: "24%", value: pair => selected_lines(pair)?.join(" "), view: selection },
+];
+const RESULT = [STATE, SELECTED, end_column("source"), end_column("destination")];
+
+/** @param {Pair[]} pairs */
+export const tag_pair_table = pairs => table("pairs", pairs, [SOURCE, ...RESULT], key_of, "State");
+/** @param {Pair[]} pairs */
+export const site_pair_table = pairs => table("site-policies", pairs, [POLICY, SITES, ...RESULT], key_of, "State");

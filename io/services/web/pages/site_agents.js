@@ -1,0 +1,92 @@
+// The agent of a site: its state, and its revocation.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { may, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { needs_version_3 } from "./forms.js";
+import { memoized, reload, whole_list } from "./lists.js";
+import { named } from "./network.js";
+import { expire } from "./poll.js";
+import { show_responder } from "./site_forms.js";
+import { invite } from "./site_invitations.js";
+import { ago, button, card, facts, isolated, pending, sentence, state } from "./ui.js";
+
+/**
+ * @typedef {import("./network.js").Site} Site
+ * @typedef {{site: string, state: string, since: ?string, heard_at: ?string,
+ *   status: ?{host: string, version: string, routing: string, problem?: string}}} Agent
+ */
+
+/** @type {Record<string, import("./network.js").Condition>} */
+export const AGENT_STATES = {
+  online: ["ok", "connected"],
+  silent: ["warning", "silent"],
+  revoked: ["unknown", "revoked"],
+  none: ["unknown", "none"],
+};
+/** @type {Record<string, string>} */
+const ROUTING = {
+  on: "on: traffic follows the site's policies",
+  dry_run: "dry run: the agent logs the routes that it would set, and sets none",
+  off: "off: the agent only answers probes. Routing is switched on at the site's machine",
+};
+
+export const all_agents = whole_list("site-agents", 5);
+export const agents_by_site = memoized((/** @type {Agent[] | undefined} */ all) => new Map(all?.map(agent => [agent.site, agent])));
+export const agent_need = () => ({ name: "agent", path: `sites/${encodeURIComponent(app.id)}/agent?consistency=stale`, every: 2, of: app.id });
+/** @param {Agent} agent */
+export const agent_condition = agent => AGENT_STATES[agent.state] ?? ["unknown", agent.state];
+/** @param {Agent} [agent] */
+export const has_joined = agent => agent?.state === "online" || agent?.state === "silent";
+
+/** @param {Site} site */
+const revoke = site =>
+  ask({
+    title: `Revoke the agent of ${site.name}`,
+    danger: true,
+    label: "Revoke agent",
+    text: "Its credential opens nothing afterwards. The site gets a new probe key, so it counts as down until a machine joins with a new invitation.",
+    command: `patronusctl site revoke ${site.id}`,
+    run: async () => {
+      await write("DELETE", `sites/${site.id}/agent`);
+      expire("agent", "pairs", "alarms");
+      reload("site-agents");
+    },
+  });
+
+/** @param {Agent} agent */
+function agent_facts(agent) {
+  const status = has_joined(agent) ? agent.status : null;
+  return facts([
+    ["State", [state(...agent_condition(agent)), agent.state === "silent" && [", last heard ", ago(agent.heard_at)]]],
+    ["Machine", status && [named(status.host), h("span", { class: "soft" }, " · version ", named(status.version))]],
+    ["Routing", status && (ROUTING[status.routing] ?? status.routing)],
+    ["Problem", status?.problem ? state("warning", isolated(sentence(status.problem))) : null],
+    [agent.state === "revoked" ? "Revoked" : "Joined", agent.since && ago(agent.since)],
+  ]);
+}
+
+/** @param {Site} site */
+export function agent_card(site) {
+  /** @type {Agent | undefined} */
+  const agent = app.data.agent?.value;
+  const too_old = needs_version_3();
+  const advice = h(
+    "p",
+    { class: "soft" },
+    "Without an agent, nothing at this site routes by its policies. ",
+    may("admin") ? "“Invite” gives the one command that installs it. " : "An administrator can invite one. ",
+    "A responder that is started by hand only answers probes.",
+  );
+  return card(
+    "Agent",
+    h("div", { class: "body stack" }, too_old ? h("p", { class: "soft" }, too_old) : agent ? [agent_facts(agent), !has_joined(agent) && advice] : pending("agent")),
+    h(
+      "div",
+      { class: "row" },
+      button("Invite", () => invite([site], () => has_joined(agent)), { role: "admin", kind: agent && !has_joined(agent) ? "main" : "", why_not: too_old }),
+      has_joined(agent) && button("Revoke", () => revoke(site)),
+      button("Responder", () => show_responder(site), { role: "admin" }),
+    ),
+  );
+}

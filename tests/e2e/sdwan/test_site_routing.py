@@ -1,0 +1,268 @@
+"""Traffic between sites follows the selected path: real agents, routes and tunnels in network namespaces (site_network.py).
+
+A policy that is changed takes the best path at once, which brings traffic back to a repaired line here. With WAIT_FOR_HOLD_TIME=1, the test
+waits the three minutes instead."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import os
+import subprocess
+import time
+import unittest
+from datetime import datetime
+from pathlib import Path
+from typing import Any
+
+from case import main
+from certificates import patronusctl
+from cluster import Cluster, clean_environment, end_with_parent
+from operators import Ctl
+from programs import require_program
+from site_network import CLUSTER_ADDRESS, FIBER, LTE, Site, Traffic, hub_and_branches
+from waiting import wait_for
+
+HOLD_SECONDS = 400 if os.environ.get("WAIT_FOR_HOLD_TIME") == "1" else 0
+COMMAND_AS_NAME = "$(touch hacked); `touch hacked` --help"
+# It notes what it was given, and fails while a file says so.
+ROUTE_PROGRAM = """#!/bin/sh
+cd "$(dirname "$0")"
+if [ -e broken ]; then echo "the router refuses the login"; exit 3; fi
+echo $# >>arguments
+cat >>calls
+"""
+
+
+@unittest.skipUnless(os.geteuid() == 0, "sites out of namespaces need root")
+class SiteRouting(Ctl):
+    """Bern is the hub. Oslo has the traffic, and the third site has a program for its routes."""
+
+    has_passed = False
+
+    def setUp(self) -> None:
+        require_program("nft")
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+        self.bern, self.oslo, self.third = self.stack.enter_context(hub_and_branches(2))
+        self.cluster = Cluster(tls=True, settings={"PATRONUS_PROBE_INTERVAL": "250ms"})
+        assert self.cluster.authority is not None
+        for node in self.cluster.nodes:
+            self.cluster.authority.renew(node.name, "--name", CLUSTER_ADDRESS)
+            node.environment["PATRONUS_NODE_ADDR"] = f"0.0.0.0:{node.port}"
+        self.stack.enter_context(self.cluster.start())
+        self.ids: dict[Site, str] = {}
+        self.fields: dict[str, dict[str, Any]] = {}  # of sites and policies, by their path
+        self.agents: dict[Site, subprocess.Popen[bytes]] = {}
+        self.stack.callback(self.end_agents)
+
+    def end_agents(self) -> None:
+        for site, agent in self.agents.items():
+            agent.kill()
+            agent.wait()
+            if not self.has_passed:
+                print(f"--- agent of site {site.number}\n{(self.home(site) / 'log').read_text()[-6000:]}")
+
+    def api(self, method: str, path: str, body: Any = None) -> Any:
+        answer = self.cluster.running()[0].ask(method, f"/api/v1/{path}", json.dumps(body).encode() if body else None,
+                                               {"Content-Type": "application/json"} if body else None)
+        return self.assert_status(answer, 200, 201).json()
+
+    def create(self, kind: str, **fields: Any) -> str:
+        made: str = self.api("POST", kind, fields)["id"]
+        self.fields[f"{kind}/{made}"] = fields
+        return made
+
+    def change(self, path: str, **fields: Any) -> None:
+        self.fields[path] |= fields
+        self.api("PUT", path, self.fields[path])
+
+    def home(self, site: Site) -> Path:
+        return self.cluster.directory / f"site{site.number}"
+
+    def lines(self, site: Site, **fiber: str) -> list[dict[str, Any]]:
+        return [{"address": f"{site.address(FIBER)}:7700", "interface_type": "fiber", "cost_per_gb": 0.1, "interface": "line1", **fiber},
+                {"address": f"{site.address(LTE)}:7700", "interface_type": "lte", "cost_per_gb": 4, "interface": "line2"}]
+
+    def join_sites(self) -> None:
+        for site, name in ((self.bern, "Bern"), (self.oslo, "Oslo"), (self.third, COMMAND_AS_NAME)):
+            self.home(site).mkdir()
+            self.ids[site] = self.create("sites", name=name, tags=["europe"], networks=[site.network], endpoints=self.lines(site))
+        self.program = self.home(self.third) / "route"
+        self.program.write_text(ROUTE_PROGRAM)
+        self.program.chmod(0o700)
+        operator = self.operator(self.cluster)
+        flags = operator.flags() + [f"--address=https://{CLUSTER_ADDRESS}:{node.port}" for node in self.cluster.nodes]
+        invitation = self.shown(operator.run("site", "invite", "--tag", "europe", "-o", "json", *flags,
+                                             PATRONUS_TOKEN=str(self.cluster.nodes[0].token)))["invitation"]
+        self.join(self.bern, invitation, "--route", "10.0.0.0/8")
+        self.join(self.oslo, invitation, "--route", "0.0.0.0/0,::/0")
+        self.join(self.third, invitation, "--route", "10.0.0.0/8", "--route-program", str(self.program))
+        self.policy = "policies/" + self.create("policies", name="office", source_tag="europe", destination_site=self.ids[self.bern],
+                                                prefer="cost", max_packet_loss_pct=5, max_latency_ms=1000)
+
+    def command_at(self, site: Site, *arguments: str) -> list[str]:
+        return [*site.router.enter, str(patronusctl()), "site", *arguments, "--dir", str(self.home(site) / "agent")]
+
+    def run_at(self, site: Site, *arguments: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(self.command_at(site, *arguments), env=clean_environment({}), capture_output=True, text=True, timeout=60,
+                              check=False)
+
+    def join(self, site: Site, invitation: str, *options: str) -> None:
+        """The test starts the agent, since these namespaces have no systemd."""
+        self.ok(self.run_at(site, "join", invitation, "--site", self.ids[site], *options))
+        self.start_agent(site)
+
+    def start_agent(self, site: Site) -> None:
+        with (self.home(site) / "log").open("ab") as log:
+            self.agents[site] = subprocess.Popen(self.command_at(site, "agent"), cwd=self.home(site), env=clean_environment({}),
+                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=end_with_parent)
+
+    def pair(self, site: Site) -> Any:
+        """Empty while the cluster has no leader."""
+        answer = self.cluster.running()[0].ask("GET", f"/api/v1/{self.policy}/pairs?paths=true&site={self.ids[site]}")
+        return answer.json()["items"][0] if answer.status == 200 else {}
+
+    def wait_applied(self, site: Site, line: int, seconds: float = 0) -> None:
+        """Until the cluster has selected this line of the site and the hub's fiber, and both ends have reported it."""
+        wanted = (f"{site.address(line)}:7700", f"{self.bern.address(FIBER)}:7700", "applied", "applied")
+
+        def is_applied() -> bool:
+            pair = self.pair(site)
+            return bool(pair) and wanted == (pair["source_endpoint"], pair["destination_endpoint"], pair["source"]["state"],
+                                             pair["destination"]["state"])
+
+        try:
+            wait_for(f"line {line} of site {site.number} to be selected and applied", is_applied, seconds + 50)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; the pair: {self.pair(site)}") from None
+
+    def wait_traffic(self, line: int) -> float:
+        """Until both directions use this line of Oslo and the hub's fiber, and data arrives. Returns when the later one moved."""
+        ours, theirs = self.oslo.address(line), self.bern.address(FIBER)
+        traffic = self.traffic
+        wait_for(f"traffic to take line {line}", lambda: (traffic.way_from(self.oslo)[:2], traffic.way_from(self.bern)[:2])
+                 == ((theirs, ours), (ours, theirs)))
+        echoed, pongs = traffic.echoed, traffic.pongs
+        wait_for("the connection and the pings to go on", lambda: traffic.errors or traffic.echoed > echoed and traffic.pongs > pongs)
+        self.assertEqual(traffic.errors, [])
+        return max(traffic.way_from(site).since for site in (self.oslo, self.bern))
+
+    def follow(self, what: str, line: int, seconds: float = 0) -> None:
+        self.wait_applied(self.oslo, line, seconds)
+        moved = self.wait_traffic(line)
+        switch = self.api("GET", f"{self.policy}/switches?site={self.ids[self.oslo]}")["items"][0]
+        delay = moved - datetime.fromisoformat(switch["at"]).timestamp()
+        self.saw(f"{what}: traffic moved {abs(delay):.3f} s {'after' if delay > 0 else 'before'} the selection ({switch['reason']})")
+
+    def wait_paths_usable(self) -> None:
+        wait_for("all paths to be usable", lambda: sorted(path["use"] for path in self.pair(self.oslo).get("paths", []))
+                 == ["selected", "standby", "standby", "standby"])
+
+    def take_best_path(self) -> None:
+        self.change(self.policy, max_latency_ms=self.fields[self.policy]["max_latency_ms"] + 1)
+
+    def repair(self) -> None:
+        self.oslo.lose(FIBER, 0)
+        self.wait_paths_usable()
+        if not HOLD_SECONDS:
+            self.take_best_path()
+        self.follow("repaired", FIBER, HOLD_SECONDS)
+
+    def check_lines_that_fail(self) -> None:
+        self.oslo.lose(FIBER, 100)
+        self.follow("cut", LTE)
+        self.repair()
+        self.oslo.lose(FIBER, 20)
+        self.follow("lossy", LTE)
+        self.repair()
+        for what, percent in (("cut", 100), ("lossy", 20)):
+            leader = self.cluster.leader()
+            self.oslo.lose(FIBER, percent)
+            leader.kill()
+            self.follow(f"{what}, and the leader killed", LTE)
+            self.repair()
+            leader.start()
+            self.cluster.wait_ready()
+
+    def check_program(self) -> None:
+        home = self.home(self.third)
+        (home / "broken").touch()
+        self.change(f"sites/{self.ids[self.bern]}", name="-rf " + COMMAND_AS_NAME, networks=[self.bern.network, "10.99.0.0/16"])
+        wait_for("the failure to be shown", lambda: "the router refuses the login" in self.pair(self.third)["source"]["text"])
+        (home / "broken").unlink()
+        self.wait_applied(self.third, FIBER)
+        call = json.loads((home / "calls").read_text().splitlines()[-1])
+        self.assertEqual((call["site_name"], call["complete"]), (COMMAND_AS_NAME, True))
+        self.assertEqual([(route["network"], route["peer_name"], route["path"]["peer_address"]) for route in call["routes"]],
+                         [(network, "-rf " + COMMAND_AS_NAME, self.bern.address(FIBER)) for network in (self.bern.network, "10.99.0.0/16")])
+        self.assertEqual(set((home / "arguments").read_text().split()), {"0"})
+        self.assertEqual(list(self.cluster.directory.rglob("hacked")), [])
+        self.assertNotIn("7700", self.third.router.sh("ip rule; ip route show table all"))
+
+    def check_own_table(self) -> None:
+        router = self.oslo.router
+        others = f"""ip route; ip route get {CLUSTER_ADDRESS}; ip route get {self.bern.address(FIBER)}
+            ip route get {self.oslo.host_address}; ip route show table 7700 protocol static"""
+        router.sh("ip route add 10.50.0.0/16 dev lan table 7700 protocol static; ip address add fd00:21::2/64 dev wan1 nodad")
+        before = router.sh(others)
+        self.change(self.policy, networks=["0.0.0.0/0", "::/0"])
+        wait_for("the default route", lambda: "dev line1" in router.sh("ip route get 198.19.0.1"))
+        self.assertEqual(router.sh(others), before)
+
+        router.sh("ip route delete default table 7700; ip rule delete priority 30000")
+        wait_for("the route and the rule to be restored", lambda: "dev line1" in router.sh("ip route get 198.19.0.1"))
+
+        oslo = f"sites/{self.ids[self.oslo]}"
+        self.change(oslo, endpoints=self.lines(self.oslo, interface=""))
+        wait_for("the cause to be shown", lambda: "has no gateway and no interface" in self.pair(self.oslo)["source"]["text"])
+        self.change(oslo, endpoints=self.lines(self.oslo, interface="", gateway="fd00:21::1"))
+        wait_for("routes over the gateway",
+                 lambda: router.sh("ip route get 198.19.0.1; ip route get fd99::1").count("fd00:21::1 dev wan1") == 2)
+
+        self.change(oslo, endpoints=self.lines(self.oslo, gateway=""))
+        self.change(self.policy, networks=[])
+        wait_for("the default routes to be removed",
+                 lambda: "default" not in router.sh("ip route show table 7700; ip -6 route show table 7700"))
+        self.assertEqual(router.sh(others), before)
+        self.wait_applied(self.oslo, FIBER)
+        self.wait_traffic(FIBER)
+
+    def check_without_cluster(self) -> None:
+        for node in self.cluster.nodes:
+            node.kill()
+        self.agents[self.oslo].kill()
+        self.agents[self.oslo].wait()
+        self.wait_traffic(FIBER)
+        self.start_agent(self.oslo)
+        self.oslo.lose(FIBER, 100)
+        cut = time.time()
+        self.saw(f"without the cluster, and after a restart of the agent: traffic moved {self.wait_traffic(LTE) - cut:.1f} s after the cut")
+        self.oslo.lose(FIBER, 0)
+        self.wait_traffic(FIBER)
+
+    def check_leaving(self) -> None:
+        self.agents[self.oslo].terminate()
+        self.assertEqual(self.agents[self.oslo].wait(), 0)
+        self.ok(self.run_at(self.oslo, "leave"))
+        left = self.oslo.router.sh("ip rule; ip -6 rule; ip route show table all")
+        self.assertEqual([line.split()[0] for line in left.splitlines() if " 7700" in line], ["10.50.0.0/16"])
+
+    def test_traffic_follows_the_selected_path(self) -> None:
+        self.join_sites()
+        self.wait_paths_usable()
+        self.take_best_path()
+        self.wait_applied(self.oslo, FIBER)
+        self.traffic = self.stack.enter_context(contextlib.closing(Traffic(self.oslo, self.bern)))
+        self.wait_traffic(FIBER)
+        self.check_program()
+        self.check_own_table()
+        self.check_lines_that_fail()
+        self.check_without_cluster()
+        self.check_leaving()
+        self.has_passed = True
+        self.saw(f"one TCP connection carried {self.traffic.echoed} messages through all of it")
+
+
+if __name__ == "__main__":
+    main()
