@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What the build says on a system that lacks something."""
+"""What the build says on a system that lacks something, and what checkouts share."""
 
 import os
 import shutil
@@ -9,6 +9,13 @@ import unittest
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+SMALL_PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(small LANGUAGES CXX)
+include_directories(.)
+add_executable(small main.cpp)
+target_compile_options(small PRIVATE -Xclang -fno-pch-timestamp)
+target_precompile_headers(small PRIVATE [["code.h"]])
+"""
 
 
 class Build(unittest.TestCase):
@@ -33,6 +40,26 @@ class Build(unittest.TestCase):
                               check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertRegex(done.stderr, "^This system has no apt.* libuv1-dev ")
+
+    def build_checkout(self, name, code):
+        """Returns the exit code of a program that has `code` from a precompiled header, and whether its object came from the cache."""
+        checkout = self.directory / name
+        checkout.mkdir()
+        for file, text in (("CMakeLists.txt", SMALL_PROJECT), ("code.h", f"#define CODE {code}\n"),
+                           ("main.cpp", "int main() { return CODE; }\n")):
+            (checkout / file).write_text(text)
+        launcher = ("env", f"CCACHE_DIR={self.directory}/cache", f"CCACHE_STATSLOG={checkout}/results", "CCACHE_DEPEND=1",
+                    "CCACHE_SLOPPINESS=pch_defines,time_macros", f"{ROOT}/deploy/cached_clang.sh", str(checkout))
+        for arguments in (["-G", "Ninja", "-B", "build", "-DCMAKE_CXX_COMPILER=clang++-19", "-DCMAKE_UNITY_BUILD=ON",
+                           "-DCMAKE_CXX_COMPILER_LAUNCHER=" + ";".join(launcher)], ["--build", "build"]):
+            subprocess.run(["cmake", *arguments], cwd=checkout, stdout=subprocess.DEVNULL, check=True)
+        return subprocess.call([checkout / "build/small"]), "direct_cache_hit" in (checkout / "results").read_text()
+
+    @unittest.skipUnless(shutil.which("clang++-19") and shutil.which("ccache"), "only clang and ccache share objects")
+    def test_checkouts_share_an_object_unless_its_precompiled_header_differs(self):
+        self.assertEqual(self.build_checkout("first", 3), (3, False))
+        self.assertEqual(self.build_checkout("second", 3), (3, True))
+        self.assertEqual(self.build_checkout("changed", 4), (4, False))
 
 
 if __name__ == "__main__":
