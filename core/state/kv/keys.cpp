@@ -245,8 +245,12 @@ void Keys::follow_system_key(std::string_view ns, const KeyView& one, bool adds)
     const Application* owner = registry_.application(name);
     follow_settings(owner != nullptr ? owner->namespaces(name) : std::vector{std::string(one.key)});
   }
-  if (ns == kConfigNamespace)
-    registry_.for_each_settings([&](const std::string& name, const NamespaceSettings&) { settle(name); });
+  if (ns != kConfigNamespace) return;
+  // The default quota of a namespace that evicts is a share of the cluster's.
+  registry_.for_each_settings([&](const std::string& name, const NamespaceSettings&) {
+    meter_.add(limits::kRedisFindWork);
+    settle(name);
+  });
 }
 
 void Keys::follow_settings(const std::vector<std::string>& namespaces) {

@@ -346,6 +346,15 @@ TEST_P(NamespaceLimits, EvictionOfTheOldestSparesAFreshLockAndKeysWithALease) {
   EXPECT_EQ(keys_in("n"), Texts{"leased"});
 }
 
+TEST_P(NamespaceLimits, AChangeOfTheClustersSettingsCountsWorkForEachNamespace) {
+  restarts_after_each_entry = false;  // a restart resets the meter
+  constexpr size_t kNamespaces = 500;
+  for (size_t i = 0; i < kNamespaces; ++i) set("n" + std::to_string(i), {.eviction = Eviction::kExpiring});
+  const Work before = store.meter().done();
+  put_system(kConfigNamespace, std::string(kClusterSettingsKey), serialized(ClusterSettings{}));
+  EXPECT_GE(store.meter().done() - before, kNamespaces * limits::kRedisFindWork);
+}
+
 TEST_P(NamespaceLimits, TheOrderOfAgeIsBuiltAndDroppedInSteps) {
   write(RaiseVersionOp{protocol::kEvictionByAge});
   fill("n", 4'000);
