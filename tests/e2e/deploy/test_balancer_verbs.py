@@ -41,14 +41,15 @@ class BalancerVerbs(Case):
         self.addCleanup(self.node.stop)
         self.tls = self.node.root / "etc" / "tls"
         wait_for("the node to lead", lambda: '"event":"leader"' in self.node.log())
-        self.ctl("init-admin", "--email", "me@example.org", "--cluster-secret-file", str(self.tls / "cluster-secret"))
+        self.ctl("init-admin", "--email", "me@example.org", PATRONUS_CLUSTER_SECRET=(self.tls / "cluster-secret").read_text())
         self.invitation = json.loads(wait_for("an invitation", lambda: self.ctl(
             "node", "invite", "--kind", "Balancer", "--count", "2", "--expires", "2d", "-o", "json", codes=(OK, CONFLICT)).stdout))
         self.credential = base64url(os.urandom(32))
 
-    def ctl(self, *arguments, codes=(OK,)):
+    def ctl(self, *arguments, codes=(OK,), **variables):
         done = run_ctl("--endpoint", f"https://127.0.0.1:{self.node.port}", "--ca", str(self.tls / "ca.crt"), *arguments,
-                       environment={"HOME": str(self.root), "XDG_STATE_HOME": str(self.root / "state"), "PATRONUS_PASSWORD": PASSWORD})
+                       environment={"HOME": str(self.root), "XDG_STATE_HOME": str(self.root / "state"), "PATRONUS_PASSWORD": PASSWORD,
+                                    **variables})
         self.assertIn(done.returncode, codes, f"{arguments}: {done.stdout}{done.stderr}")
         return done
 

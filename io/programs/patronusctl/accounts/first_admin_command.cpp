@@ -8,10 +8,9 @@
 #include "core/base/bytes.h"
 #include "core/raft/entry.h"
 #include "io/contract/accounts/users.h"
-#include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
-#include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/setup_token.h"
@@ -26,7 +25,7 @@ struct FirstAdmin {
   std::string email;
   std::string name;
   std::string token;
-  std::string secret_file = "/etc/patronus/tls/cluster-secret";
+  std::string secret_file;
 };
 
 // Waits for a leader, since a node that has just started may still bootstrap its cluster.
@@ -43,20 +42,18 @@ Answer<contract::ClusterStatus> founded(Cluster& cluster) {
 // to look for it in a log.
 std::string token_of(Cluster& cluster, const FirstAdmin& admin) {
   if (!admin.token.empty()) return admin.token;
-  const std::string text =
-      content_of(read_small_file(admin.secret_file),
-                 "; name the cluster's secret with --cluster-secret-file, or the setup token of a node's log "
-                 "with --setup-token",
-                 kUsage);
-  const std::optional<std::string> secret = parse_cluster_secret(text);
-  if (!secret) throw Stop{kUsage, "'" + admin.secret_file + "' holds no cluster secret"};
+  if (admin.secret_file.empty() && !has_cluster_secret())
+    throw Stop{kUsage,
+               "can't read a cluster secret on this machine; on a node's machine run this as root, or else "
+               "give --cluster-secret-file, or --setup-token with the token from a node's log"};
+  const std::string secret = read_cluster_secret(admin.secret_file);
   const auto reply = founded(cluster);
   if (reply.status != 200)
     throw Stop{kError, reply.error.empty() ? "the cluster's status is not known" : reply.error};
   const std::optional<ClusterId> id = backup::parse_cluster_id(reply->cluster_id);
   if (!id)
     throw Stop{kNoQuorum, "there is no cluster yet; systemctl status patronusd says what the node waits for"};
-  auth::OpensslCrypto crypto(*secret);
+  auth::OpensslCrypto crypto(secret);
   std::string bytes;
   Writer out(bytes);
   encode(out, *id);
@@ -83,7 +80,8 @@ void add_first_admin_command(const Verb& top) {
            {"--name", given.name, "the administrator's name [the email address]"},
            {"--setup-token", given.token,
             "the setup token from a node's log; needed if this machine doesn't have the cluster secret"},
-           Option("--cluster-secret-file", given.secret_file).with_default()});
+           {"--cluster-secret-file", given.secret_file,
+            "a file with the cluster secret [PATRONUS_CLUSTER_SECRET, or that of this machine's node]"}});
 }
 
 }  // namespace patronus::ctl
