@@ -56,9 +56,11 @@ struct LiveSettings {
   SettingTable listener_rows() {
     SettingTable rows{
         {"REDIS_LISTENER", listener(redis_port, kUsualRedisPort),
-         "on serves the Redis protocol on port 6379 of the address of HTTPS; PATRONUS_REDIS_ADDR wins"},
+         "if on, the node serves Redis clients on port 6379 of its HTTPS address, unless PATRONUS_REDIS_ADDR "
+         "is set"},
         {"ETCD_LISTENER", listener(etcd_port, kUsualEtcdPort),
-         "on serves etcd's gRPC API on port 2379 of the address of HTTPS; PATRONUS_ETCD_ADDR wins"},
+         "if on, the node serves etcd's gRPC API on port 2379 of its HTTPS address, unless "
+         "PATRONUS_ETCD_ADDR is set"},
         {"REDIS_URL", url_of_redis(),
          "where applications are told to find the Redis port, such as rediss://dashboard.example.org:6379"},
         {"ETCD_URL", url_of_etcd(),
@@ -73,9 +75,9 @@ struct LiveSettings {
         {"ELECTION_TIMEOUT",
          setting::duration(election_timeout, format_duration(limits::kElectionTimeoutMin),
                            format_duration(limits::kElectionTimeoutMax)),
-         "a leader silent for longer is replaced: 5, 5s, 500ms"},
+         "how long the leader may be silent before the other nodes replace it, such as 5s or 500ms"},
         {"HEARTBEAT_INTERVAL", setting::depending_on("ELECTION_TIMEOUT", heartbeat()),
-         "how often a leader is heard; at most a fifth of the election timeout"},
+         "how often the leader sends a heartbeat; at most a fifth of the election timeout"},
     };
   }
 
@@ -84,22 +86,24 @@ struct LiveSettings {
     const setting::Bound life{session_life, "PATRONUS_SESSION_LIFE"};
     return {
         {"PROBE_INTERVAL", setting::duration_or_none(probe_interval, "50ms", "60s"),
-         "each endpoint and path of sites is probed this often: 1, 1s, 500ms; 0: never, nor are verdicts "
-         "given"},
+         "how often each endpoint and path of the sites is probed, such as 1s or 500ms; with 0, the node "
+         "neither probes them nor judges their health"},
         {"SESSION_IDLE",
          setting::depending_on("SESSION_LIFE", setting::duration(session_idle, shortest, life)),
-         "a login that is not used for so long ends"},
+         "how long a login may be unused before it ends"},
         {"SESSION_LIFE", setting::duration(session_life, shortest, setting::bound("8784h")),
-         "a login ends after this, used or not"},
+         "how long a login lasts at most, even if it is used"},
         {"TRUSTED_PROXIES", proxies(),
-         "balancers whose X-Forwarded-For is believed: addresses or CIDR blocks with commas"},
+         "the load balancers whose X-Forwarded-For header is trusted, as addresses or CIDR blocks with "
+         "commas between them"},
         {"PUBLIC_URL", url(),
          "where browsers find the dashboard, such as https://dashboard.example.org; needed with "
          "PATRONUS_APP_HOSTS"},
         {"APP_HOSTS", setting::depending_on("PUBLIC_URL", hosts()),
          "hosts of other applications whose users log in here, with commas: app.example.org, "
          "wiki.example.org:8443"},
-        {"LOG_LEVEL", level(), "debug, info, warn or error"},
+        {"LOG_LEVEL", level(),
+         "the lowest level of the messages that are logged: debug, info, warn or error"},
     };
   }
 
