@@ -4,6 +4,15 @@
 #include <charconv>
 
 namespace patronus::sim::model {
+namespace {
+
+// Null if there is no such field.
+const Json& field_or_null(const Json& object, const std::string& name) {
+  static const Json kNull;
+  return object.is<picojson::object>() ? object.get(name) : kNull;
+}
+
+}  // namespace
 
 Json object(std::initializer_list<Field> fields) { return with(Json(picojson::object()), fields); }
 
@@ -17,7 +26,8 @@ bool has(const Json& object, const std::string& name) {
 }
 
 std::string text_of(const Json& object, const std::string& name) {
-  return has(object, name) && object.get(name).is<std::string>() ? object.get(name).get<std::string>() : "";
+  const Json& field = field_or_null(object, name);
+  return field.is<std::string>() ? field.get<std::string>() : "";
 }
 
 int64_t number_of(const Json& object, const std::string& name) {
@@ -25,12 +35,13 @@ int64_t number_of(const Json& object, const std::string& name) {
 }
 
 bool flag_of(const Json& object, const std::string& name) {
-  return has(object, name) && object.get(name) == Json(true);
+  return field_or_null(object, name) == Json(true);
 }
 
 const List& list_of(const Json& object, const std::string& name) {
   static const List kEmpty;
-  return has(object, name) && object.get(name).is<List>() ? object.get(name).get<List>() : kEmpty;
+  const Json& field = field_or_null(object, name);
+  return field.is<List>() ? field.get<List>() : kEmpty;
 }
 
 std::optional<int64_t> whole_number(std::string_view text) {
