@@ -23,7 +23,10 @@ class MovedBackups(LostCluster):
             self.sites.add(name := f"site {len(self.sites)}")
             self.assert_status(cluster.nodes[0].post("/api/v1/sites", {"name": name, "endpoints": []}), 201)
         self.wait_copied(cluster, self.sites)
-        return time.time()
+        at = time.time()
+        # Entries are stamped in whole milliseconds, and a restore includes those of its own millisecond.
+        wait_for("a later millisecond", lambda: time.time() > at + 0.002)
+        return at
 
     def restored(self, *flags: str) -> Any:
         shutil.rmtree(self.home / "restored", ignore_errors=True)
