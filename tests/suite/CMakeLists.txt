@@ -135,6 +135,8 @@ suite_test(computes sim/mutants_sample ${PYTHON} ${ROOT}/tests/sim/mutants_test.
 foreach(PIECE from_s3 told pace backup_now in_parts)
   e2e_test(e2e/litestream_${PIECE} test_litestream.py -k ${PIECE})
 endforeach()
+e2e_test(e2e/redis_libraries test_redis_libraries.py -k test_node -k test_stores)
+e2e_test(e2e/redis_flows test_redis_libraries.py -k flows)
 e2e_test(e2e/package test_package.py MAKE test-package)
 foreach(NAME procedures three_machines clouds earlier_manual enrolment)
   e2e_test(e2e/${NAME} test_${NAME}.py MAKE test-package)
@@ -232,6 +234,8 @@ set_tests_properties(e2e/full_etcd_kubernetes PROPERTIES RUN_SERIAL ON)
 # with the nodes within the second that it allows them, and takes the nodes for dead.
 set_tests_properties(e2e/failover_drills e2e/full_failover_drills e2e/haproxy_under_load e2e/haproxy_names_under_load
   PROPERTIES RUN_SERIAL ON)
+# The 5,000 scripts of one transaction must end within the default time limit, which a small part of a processor doesn't allow.
+set_tests_properties(e2e/redis_flows PROPERTIES RUN_SERIAL ON)
 # Each service of a machine is a session, and the kernel gives each session as much processor time as all other tests together.
 set(WITH_MACHINES e2e/procedures e2e/three_machines e2e/clouds e2e/earlier_manual e2e/enrolment)
 set_tests_properties(${WITH_MACHINES} PROPERTIES RESOURCE_LOCK machines PROCESSORS 2 COST 2000)
