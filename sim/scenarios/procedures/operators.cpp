@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/ceiling.h"
+#include "core/base/number_text.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
 #include "io/contract/limits.h"
@@ -151,16 +152,20 @@ void OperatorTrials::restore(int keys, Trouble trouble) {
     network_.heal_all();
   }
   std::string state;
-  for (int i = 0; i < 90 && state != "done"; ++i) {
+  Duration patience = 90s;
+  for (Duration waited{}; waited < patience && state != "done"; waited += 1s) {
     pass(1s);
     const HttpAnswer shown = ask({node, "GET", "/api/v1/snapshots/restore", admin_.token, "", ""});
     if (host(node).boots() != boots)
       throw GiveUp{};  // it restarted with a whole state, and so ended the restore
     state = text_between(shown.body, "\"state\":\"", "\"");
     if (state == "failed" || state == "none") fail("a slow restore comes to nothing: " + shown.body);
+    // One large value can have a thousand rows, and each row needs a write to the slow disks.
+    const int64_t rows = exact_number(text_between(shown.body, "\"rows_total\":", ",")).value_or(0);
+    if (trouble != Trouble::kNone) patience = std::max(patience, rows * slowness);
   }
   for (Host* one : nodes_) one->set_disk_slowness(Duration{0});
-  if (state != "done") fail("a restore is " + state + " after a minute and a half");
+  if (state != "done") fail("a restore is " + state + " after " + std::to_string(in_ms(patience)) + " ms");
 }
 
 void OperatorTrials::a_node_stops_soon() {
