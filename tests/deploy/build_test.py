@@ -14,7 +14,7 @@ project(small LANGUAGES CXX)
 include_directories(.)
 add_executable(small main.cpp)
 target_compile_options(small PRIVATE -Xclang -fno-pch-timestamp)
-target_precompile_headers(small PRIVATE [["code.h"]])
+target_precompile_headers(small PRIVATE [["code.inc"]])
 """
 
 
@@ -45,7 +45,7 @@ class Build(unittest.TestCase):
         """Returns the exit code of a program that has `code` from a precompiled header, and whether its object came from the cache."""
         checkout = self.directory / name
         checkout.mkdir()
-        for file, text in (("CMakeLists.txt", SMALL_PROJECT), ("code.h", f"#define CODE {code}\n"),
+        for file, text in (("CMakeLists.txt", SMALL_PROJECT), ("code.inc", f"#define CODE {code}\n"),
                            ("main.cpp", "int main() { return CODE; }\n")):
             (checkout / file).write_text(text)
         launcher = ("env", f"CCACHE_DIR={self.directory}/cache", f"CCACHE_STATSLOG={checkout}/results", "CCACHE_DEPEND=1",
