@@ -124,7 +124,7 @@ endblock()
 set(LEVEL level:ci)
 # The sanitizers make a case of a property many times slower. make test and the soaks run 100 cases of each.
 unit_tests(asan ${ROOT}/build-asan MAKE build-asan)
-set_property(TEST asan/checkpoint_store_test asan/database_test asan/projector_test asan/rows_test asan/checkpoint_runs_test
+set_property(TEST asan/checkpoint_store_test asan/database_test asan/projector_test asan/rows_test
   asan/application_state_test asan/partial_restore_test asan/prepared_restore_test asan/staging_test
   APPEND PROPERTY ENVIRONMENT "RC_PARAMS=max_success=25")
 suite_test(computes sim/asan ${ROOT}/build-asan/patronus-sim --seeds 100001..100004 --jobs 1 MAKE build-asan)
@@ -209,8 +209,7 @@ suite_test(computes sim/mutants ${PYTHON} ${ROOT}/tests/sim/mutants_test.py ${SI
 only_in_full(soak)
 suite_test(computes sim/full_swarm ${SIM} --seeds 201..2000 --jobs 2)
 suite_test(computes sim/long ${SIM} --long --seeds 1..8 --jobs 1)
-suite_test(computes asan/full_storage ${ROOT}/build-asan/io_storage_tests
-  --gtest_filter=CheckpointProperty.*:CheckpointRunsProperty.*:DatabaseProperty.* MAKE build-asan)
+suite_test(computes asan/full_storage ${ROOT}/build-asan/io_storage_tests --gtest_filter=CheckpointProperty.*:DatabaseProperty.* MAKE build-asan)
 suite_test(computes asan/full_projector ${ROOT}/build-asan/core_node_tests --gtest_filter=Projector.* MAKE build-asan)
 suite_test(computes asan/full_rows ${ROOT}/build-asan/core_state_tests --gtest_filter=Rows.* MAKE build-asan)
 suite_test(computes asan/full_keys ${ROOT}/build-asan/core_state_tests
