@@ -157,8 +157,9 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
     const int64_t held = next.is_upgraded ? count_held(next, space) : 0;
     demand(usage.bytes - usage.held_bytes == key_bytes(next, space),
            "other keys than the model's, whose bytes are ", key_bytes(next, space));
-    demand(!next.is_upgraded ||
-               (usage.held_bytes >= held * kItemBytes && usage.held_bytes <= held * kHeldBytesMax),
+    // The locks of a lease that ends in a long write count until a step has removed them.
+    const bool is_small_enough = usage.held_bytes <= held * kHeldBytesMax || entry.held.contains(space);
+    demand(!next.is_upgraded || (usage.held_bytes >= held * kItemBytes && is_small_enough),
            "a wrong size of its locks and leases: ", usage.held_bytes);
     const Usage& was = state().usage.at(space);
     // Its history is checked once it has all changes.
