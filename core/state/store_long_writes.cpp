@@ -6,6 +6,7 @@
 #include "core/base/mutant.h"
 #include "core/state/audit/audit.h"
 #include "core/state/kv/lease_ends.h"
+#include "core/state/kv/leases.h"
 #include "core/state/kv/writes.h"
 #include "core/state/redis/long_unit.h"
 #include "core/state/redis/writes.h"
@@ -31,6 +32,10 @@ bool Store::holds_back(const WriteOp& op) const {
     return true;
   if (const auto* end = std::get_if<EndLeaseOp>(std::get_if<LeaseOp>(&op)))
     return !can_end_lease(end->id, kv(), may_begin_long_write());
+  // A lease that ends in steps has ended for clients, but its id is free only after the last step.
+  if (const auto* grant = std::get_if<GrantLeaseOp>(std::get_if<LeaseOp>(&op)))
+    return !kv().find(kLeaseNamespace, to_hex(grant->id.value)) &&
+           Leases(kv()).first_of(grant->id) != nullptr;
   if (const std::string* ns = namespace_of(op)) return kv().is_held(*ns);
   // These may replace the keys of any namespace.
   const auto* restore = std::get_if<RestoreOp>(&op);

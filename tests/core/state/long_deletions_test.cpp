@@ -147,7 +147,7 @@ TEST_F(LongDeletions, ARevokedLeaseEndsAtOneRevisionInAllNamespaces) {
   write(LeaseOp{EndLeaseOp{LeaseId{1}}});
   const Index revision = store.applied();
   EXPECT_TRUE(store.kv().is_held("other"));
-  EXPECT_EQ(write(LeaseOp{GrantLeaseOp{LeaseId{1}, 1'000}}).outcome, Outcome::kExists);
+  EXPECT_EQ(write(LeaseOp{GrantLeaseOp{LeaseId{1}, 1'000}}).outcome, Outcome::kHeldBack);
   EXPECT_EQ(finish().revision, revision);
   EXPECT_EQ(visible("n", revision) + visible("other", revision), 0U);
   EXPECT_EQ(revisions_after(revision.prev(), "other").count(revision), 3U);
