@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import http.client
 import itertools
+import socket
 import ssl
 import threading
 import time
@@ -26,6 +27,17 @@ PATIENCE_SECONDS = 11.0
 
 class Failure(Exception):
     """An answer that a client can't use."""
+
+
+class ProbingConnection(http.client.HTTPSConnection):
+    """Has TCP keepalive, as browsers have, with shorter pauses. If the machine with the address loses power after it has taken a
+    request, only the response to a probe tells the client that the connection has ended."""
+
+    def connect(self) -> None:
+        super().connect()
+        self.sock.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
+        for option in (socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL):
+            self.sock.setsockopt(socket.IPPROTO_TCP, option, 1)
 
 
 class Visitor(threading.Thread):
@@ -67,7 +79,7 @@ class Browser(Visitor):
     def __init__(self, front: Client, node: str) -> None:
         super().__init__(front)
         self._cookie = f"{SERVER_COOKIE}={node}"
-        self._connection = http.client.HTTPSConnection(front.host, front.port, timeout=PATIENCE_SECONDS, context=front.context)
+        self._connection = ProbingConnection(front.host, front.port, timeout=PATIENCE_SECONDS, context=front.context)
 
     def step(self, key: str) -> None:
         self._ask("PUT", key, key.encode(), {"Idempotency-Key": key})
