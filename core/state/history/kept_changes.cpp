@@ -49,7 +49,9 @@ void KeptChanges::append(Kept& kept, KeyChange change) {
 std::optional<ChangeList> KeptChanges::after(std::string_view ns, Index seen) const {
   for (auto at = all_.lower_bound({seen.next(), ""}); at != all_.end(); ++at) {
     const auto& [name, kept] = *at;
-    if (name.second == ns && kept.after <= seen)
+    // A deletion that was refused has no change of its own, and its list must not hide a later one.
+    const bool has_unseen = !kept.changes.empty() && kept.changes.back().revision > seen;
+    if (name.second == ns && kept.after <= seen && has_unseen)
       return ChangeList(kept.after, &kept.changes).up_to(name.first);
   }
   return std::nullopt;

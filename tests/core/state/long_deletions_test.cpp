@@ -139,6 +139,22 @@ TEST_F(LongDeletions, WatchesGetMoreChangesThanTheHistoryHoldsForAWhile) {
   while (store.has_chores()) store.do_chore();
 }
 
+// A watch that is within a large revision looks for that revision in each turn, and relies on finding it.
+TEST_F(LongDeletions, ARefusedDeletionHidesNoLaterOneFromWatches) {
+  upgrade();
+  fill(kMany);
+  NamespaceSettings settings;
+  settings.history_bytes = 64 * limits::kKiB;
+  settings.quota_bytes = limits::kMiB;
+  write(batch({{StepKind::kPut, "n", Blob(serialized(settings)), ""}}, std::string(kSettingsNamespace)));
+  const Index seen = store.applied();
+  const BatchStep all = range_of(StepKind::kDelete, "k", "l");
+  ASSERT_EQ(write(batch({all, put_of("a", {}, limits::kMiB)})).outcome, Outcome::kQuotaExceeded);
+  write(batch({all}));
+  const Index revision = finish().revision;
+  EXPECT_EQ(revisions_after(seen).count(revision), kMany);
+}
+
 TEST_F(LongDeletions, ARevokedLeaseEndsAtOneRevisionInAllNamespaces) {
   upgrade();
   grant(1);
