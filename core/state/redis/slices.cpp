@@ -49,11 +49,14 @@ void Slices::begin_command(std::string_view packed) {
   if (how == nullptr) return;
   std::vector<std::string> head{std::string(name)};
   if (how->head == 2) head.emplace_back(packed_word(in));
-  while (how->name == "zadd" && head.size() < count && head.size() < how->head + kSlicedZaddOptions.size()) {
+  while (how->name == "zadd" && head.size() < count) {
     Reader after = in;
     const std::string_view word = packed_word(after);
+    // INCR takes a single pair, and its reply is no count.
+    if (is_word(word, "incr")) return;
     if (std::ranges::none_of(kSlicedZaddOptions, [&](std::string_view one) { return is_word(word, one); }))
       break;
+    if (head.size() == how->head + kSlicedZaddOptions.size()) return;  // an option is repeated
     head.emplace_back(word);
     in = after;
   }

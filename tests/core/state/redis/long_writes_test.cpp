@@ -226,6 +226,12 @@ TEST_P(LongWrites, SlicesHaveTheReplyOfTheWholeCommand) {
   EXPECT_EQ(keys_in("r"), Texts{"h"});
 }
 
+TEST_P(LongWrites, ZaddWithIncrRepliesWithTheScore) {
+  EXPECT_EQ(run_long(repeated("SET k# v;") + "ZADD z INCR GT 100 m; ZADD z INCR NX 1 m"),
+            "*4002" + repeated(" +OK") + " 100 $-1");
+  EXPECT_EQ(run("ZSCORE z m"), "100");
+}
+
 TEST_P(LongWrites, WhatOneEntryCanDoIsNoLongWrite) {
   ceilings.set(nullptr);
   EXPECT_TRUE(begin(unit_of(repeated("SET k# v;") + "FLUSHDB")).units.at(0).reply.starts_with("*4001"));
