@@ -35,7 +35,7 @@ class Resolver {
 
  private:
   std::array<std::unique_ptr<uv::NameLookUp>, limits::kProbeLookUpsMax> look_ups_;
-  sdwan::Names names_{limits::kEndpointsMax, true, true,
+  sdwan::Names names_{limits::kWideEndpointsMax, true, true,
                       [this](size_t slot, const Address& name) { look_ups_[slot]->ask(name); }};
 };
 

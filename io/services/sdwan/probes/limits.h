@@ -72,8 +72,8 @@ inline constexpr Duration kProbeNameTrusted = 10min;  // the last known address,
 // The responder at the other site.
 inline constexpr size_t kForwardsMax = 4'096;  // that wait for another site's response
 inline constexpr Duration kForwardTimeout = 2s;
-inline constexpr size_t kResponderNoncesKept = 16'384;  // a repeated probe is answered only once
-inline constexpr size_t kResponderNamesMax = 4'096;
+inline constexpr size_t kResponderNoncesKept = 16'384;           // a repeated probe is answered only once
+inline constexpr size_t kResponderNamesMax = kWideEndpointsMax;  // a hub probes all other sites
 
 static_assert(kProbesJudged <= kFirstVerdictProbes && kFirstVerdictProbes <= kProbeWindow);
 static_assert(kProbesMissedToFall <= kProbesJudged && kProbesHeardToRise <= kProbesJudged);
