@@ -129,7 +129,10 @@ void Pairs::route_all() {
   }
   for (auto& [address, ip] : ips) {
     ip = resolver_.ip_of(address);
-    if (!ip.empty()) wanted.peer_addresses.push_back(ip);
+    if (ip.empty())
+      wanted.has_unresolved_peer = true;
+    else
+      wanted.peer_addresses.push_back(ip);
     if (!sdwan::parse_udp_address(address)) named_ips_.emplace(address, ip);
   }
   router_.follow(std::move(wanted));

@@ -74,6 +74,10 @@ void RouteKeeper::check() {
   if (target_.repairs() || !error_.empty() || !route_errors_.empty()) needs_complete_ = true;
 }
 
+bool RouteKeeper::has_unresolved_name() const {
+  return machine_.has_unresolved_cluster || wanted_.has_unresolved_peer;
+}
+
 RouteBatch RouteKeeper::next_batch() const {
   RouteBatch batch{wanted_.site, wanted_.site_name,
                    needs_complete_ || (!error_.empty() && !switched_.empty())};
@@ -84,7 +88,7 @@ RouteBatch RouteKeeper::next_batch() const {
   if (batch.is_complete) {
     for (size_t i = 0; i < wanted_.pairs.size(); ++i) add(i);
     batch.exceptions.assign(layout_.exceptions.begin(), layout_.exceptions.end());
-    batch.keeps_address_exceptions = machine_.has_unresolved_cluster && !batch.routes.empty();
+    batch.keeps_address_exceptions = has_unresolved_name() && !batch.routes.empty();
   } else {
     for (const size_t i : switched_) add(i);
   }
@@ -108,7 +112,9 @@ Outcome RouteKeeper::outcome_of(size_t pair) const {
 
 RouterProgress RouteKeeper::apply() {
   RouterProgress progress;
+  if (has_kept_exceptions_ && !has_unresolved_name()) needs_complete_ = true;
   const RouteBatch batch = next_batch();
+  if (batch.is_complete) has_kept_exceptions_ = batch.keeps_address_exceptions;
   if (mode_ != RoutingMode::kOff && (batch.is_complete || !batch.routes.empty())) {
     BatchResult result = target_.apply(batch);
     progress.log = std::move(result.log);

@@ -34,6 +34,7 @@ class RouteKeeper {
 
  private:
   void take_layout(RouteLayout layout, const Wanted& wanted);
+  [[nodiscard]] bool has_unresolved_name() const;
   [[nodiscard]] RouteBatch next_batch() const;
   [[nodiscard]] Outcome outcome_of(size_t pair) const;
 
@@ -46,7 +47,8 @@ class RouteKeeper {
   std::set<size_t> switched_;        // since the last apply()
   bool needs_complete_ = true;
   bool needs_all_outcomes_ = false;
-  std::string error_;  // as in BatchResult
+  bool has_kept_exceptions_ = false;  // in the last complete batch
+  std::string error_;                 // as in BatchResult
   std::map<Network, std::string> route_errors_;
   std::map<PairKey, Outcome> told_;
 };

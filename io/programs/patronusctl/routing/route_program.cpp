@@ -35,7 +35,7 @@ std::string program_input(const RouteBatch& batch) {
   for (const PairRoute& route : batch.routes) write_program_route(out, route);
   out.end().begin_array("exceptions");
   for (const Network& network : batch.exceptions) out.value(network.text());
-  out.finish();
+  out.end().field("keep_exceptions", batch.keeps_address_exceptions).finish();
   return text;
 }
 

@@ -23,8 +23,8 @@ struct RouteBatch {
   bool is_complete = false;
   std::vector<PairRoute> routes = {};
   std::vector<Network> exceptions = {};
-  // A name of the cluster is not resolved, so an earlier run's exception for one address may be the
-  // cluster's.
+  // A name of the cluster or of a peer's line is not resolved, so an earlier exception for one address may
+  // belong to that name.
   bool keeps_address_exceptions = false;
 };
 

@@ -47,6 +47,7 @@ struct Wanted {
   // The routes to these two stay as they are.
   std::vector<std::string> cluster_hosts = {};   // names or IP addresses, without ports
   std::vector<std::string> peer_addresses = {};  // IP addresses of all lines of all peers
+  bool has_unresolved_peer = false;              // a line's name has no address in peer_addresses
   std::vector<WantedPair> pairs = {};
 };
 

@@ -17,7 +17,7 @@ struct RecordingTarget final : RouteTarget {
     for (const PairRoute& route : batch.routes)
       text += " " + route.network.text() + " " + (route.pair->path ? route.pair->path->id : "stays");
     for (const Network& network : batch.exceptions) text += " except " + network.text();
-    batches.push_back(text);
+    batches.push_back(text + (batch.keeps_address_exceptions ? " and earlier ones" : ""));
     return result;
   }
   bool repairs() const override { return false; }
@@ -66,6 +66,21 @@ TEST_F(RouteKeepers, OnlyAChangeOfNetworksNeedsACompleteBatch) {
   keeper.set_machine(machine);
   EXPECT_TRUE(keeper.apply().outcomes.empty());
   EXPECT_EQ(target.batches.back(), "all: 10.3.0.0/16 over 203.0.113.1 except 10.3.0.9/32");
+}
+
+TEST_F(RouteKeepers, EarlierExceptionsStayUntilAllNamesAreResolved) {
+  wanted.pairs.pop_back();
+  for (bool* is_unresolved : {&wanted.has_unresolved_peer, &machine.has_unresolved_cluster}) {
+    RouteKeeper restarted(RoutingMode::kOn, target);
+    target.batches.clear();
+    for (const bool value : {true, true, false, false}) {
+      *is_unresolved = value;
+      restarted.follow(wanted, machine);
+      (void)restarted.apply();
+    }
+    EXPECT_EQ(target.batches, (std::vector<std::string>{"all: 10.2.0.0/16 over 198.51.100.1 and earlier ones",
+                                                        "all: 10.2.0.0/16 over 198.51.100.1"}));
+  }
 }
 
 TEST_F(RouteKeepers, APairWithoutAPathKeepsItsLastRoute) {

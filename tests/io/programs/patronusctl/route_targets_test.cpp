@@ -132,8 +132,19 @@ TEST(RoutePrograms, ADryRunDoesNotStartTheProgram) {
   };
   EXPECT_EQ(
       RouteProgram({.program = "/bin/p", .dry_run = true}, run).apply({.is_complete = true}).log.at(0),
-      R"(dry run: /bin/p would get {"site":"","site_name":"","complete":true,"routes":[],"exceptions":[]})");
+      R"(dry run: /bin/p would get {"site":"","site_name":"","complete":true,"routes":[],"exceptions":[],)"
+      R"("keep_exceptions":false})");
   EXPECT_EQ(runs, 0);
+}
+
+TEST(RoutePrograms, AreToldToKeepExceptionsWhileANameIsUnresolved) {
+  std::string input;
+  const auto run = [&](const std::vector<std::string>&, std::string_view given) {
+    input = given;
+    return ProgramResult{};
+  };
+  RouteProgram({.program = "/bin/p"}, run).apply({.is_complete = true, .keeps_address_exceptions = true});
+  EXPECT_NE(input.find(R"("keep_exceptions":true)"), std::string::npos) << input;
 }
 
 TEST(RoutePrograms, GetLargeInputAndFailWithTheirLastLine) {
