@@ -324,7 +324,9 @@ class Pod:
         """Sidecars go last, in reverse; all of them together have the grace period."""
         for group in [self.containers, *([sidecar] for sidecar in reversed(self.sidecars))]:
             codes = self._stop(group, self._kill_at)
-            if any(codes):
+            # SIGTERM may simply end a program that is still starting. The kubelet starts a removed node again and again.
+            accepted = (0,) if all(one.started for one in group) else (0, -signal.SIGTERM)
+            if any(code not in accepted for code in codes):
                 self.faults.append(f"{self.name}: {[one.spec['name'] for one in group]} answered SIGTERM with exit codes {codes}")
         self._ready = False
 
