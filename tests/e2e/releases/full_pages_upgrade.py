@@ -3,6 +3,9 @@
 from __future__ import annotations
 
 import os
+import shutil
+import tempfile
+from pathlib import Path
 
 from browser import Browser
 from case import Case, main
@@ -62,11 +65,18 @@ class Network(NetworkCase):
     @classmethod
     def setUpClass(cls) -> None:
         cls.program = programs_of(RELEASE) / "patronusd"
+        cls.pages = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="patronus-pages-")))
+        shutil.copytree(ROOT / "io/services/web/pages", cls.pages, dirs_exist_ok=True)
+        # The map's library is not among the sources, and the release doesn't have it.
+        with Cluster(1, settings=cls.settings()).start() as new:
+            library = new.nodes[0].ask("GET", "/assets/dev/d3_geo.js")
+        assert library.status == 200, str(library)
+        (cls.pages / "d3_geo.js").write_bytes(library.body)
         super().setUpClass()
 
     @classmethod
     def settings(cls) -> dict[str, str]:
-        return {"PATRONUS_WEB_DIR": os.fspath(ROOT / "io/services/web/pages")}
+        return {"PATRONUS_WEB_DIR": os.fspath(cls.pages)}
 
     def test_pages_work_and_buttons_say_what_needs_the_upgrade(self) -> None:
         page = self.page
