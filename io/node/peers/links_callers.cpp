@@ -51,7 +51,8 @@ bool PeerLinks::welcome(ConnId conn, Instant now) {
     const bool leads_there = slot.peer.id == caller.id || (slot.peer.id.empty() && slot.seen == caller.id);
     if (link == nullptr && leads_there && slot.state == State::kIdle) slot.at = now;
   }
-  listener_.on_joining_node(caller);
+  // The hello of a process that has ended can arrive after that of its successor.
+  if (callers_named(caller.id).back() == conn) listener_.on_joining_node(caller);
   verify(conn, now);
   return owns(conn);
 }
@@ -134,7 +135,8 @@ void PeerLinks::refuse_revoked(Instant now) {
   }
 }
 
-// The listener knows the latest caller of each id. If that one has left, an earlier one counts again.
+// The listener knows the caller of each id that has connected last. If that one has left, an earlier one
+// counts again.
 void PeerLinks::report_left(ConnId conn, const NodeId& id) {
   const std::vector<ConnId> others = callers_named(id);
   if (others.empty()) {

@@ -42,10 +42,14 @@ class Callers : public testing::Test {
     a->received(a.last_dialled, answering.take_output(), kNow);
   }
   // The process connects and sends a message.
-  ConnId call(const PeerIdentity& peer) {
+  ConnId call(const PeerIdentity& peer) { return speak(connect(), peer); }
+  ConnId connect() {
     const ConnId conn = a.next_conn++;
-    peer::Session session(peer::Side::kDialler, peer, "a", kNow);
     EXPECT_TRUE(a->accept(conn, kNow, "10.0.0.9"));
+    return conn;
+  }
+  ConnId speak(ConnId conn, const PeerIdentity& peer) {
+    peer::Session session(peer::Side::kDialler, peer, "a", kNow);
     a->received(conn, session.take_output(), kNow);
     session.feed(a.output[conn]);
     if (session.established()) session.send({kCluster, Term{3}, ReadIndexRequest{1}});
@@ -109,6 +113,16 @@ TEST_F(Callers, ARestartBehindAHalfOpenLinkLosesNoMessage) {
   EXPECT_TRUE(a->owns(restarted));
   EXPECT_FALSE(a->owns(original));
   EXPECT_EQ(a->namesake(kNow), "");
+}
+
+TEST_F(Callers, TheLateHelloOfAnEndedProcessDoesNotHideItsSuccessor) {
+  const ConnId ended = connect();
+  (void)call(process_of_b(3));
+  (void)speak(ended, process_of_b(2));
+  answer_dial(process_of_b(3));
+  EXPECT_FALSE(a->owns(ended));
+  EXPECT_EQ(a.visits.back(), "+b");
+  EXPECT_EQ(a.latest_caller.process, 3U);
 }
 
 TEST_F(Callers, ACopyHasNoEffectWhileTheOriginalIsDown) {

@@ -41,6 +41,7 @@ class Links : private IdlePorts, private PeerLinks::Listener {
   std::vector<size_t> attempts;     // for each of these dials
   std::vector<ConnId> dial_conns;   // the same
   std::vector<std::string> visits;  // +id: connected, -id: disconnected
+  PeerIdentity latest_caller;
   std::vector<NodeId> lost;
   size_t look_ups = 0;
   std::string key;      // of all certificates
@@ -74,7 +75,10 @@ class Links : private IdlePorts, private PeerLinks::Listener {
   void on_link_up(const PeerIdentity& peer) override { up.push_back(peer.id); }
   void on_link_lost(const NodeId& peer, LinkEnd) override { lost.push_back(peer); }
   void on_peer_gone(const NodeId& peer, bool on_purpose) override { gone.emplace_back(peer, on_purpose); }
-  void on_joining_node(const PeerIdentity& joining_node) override { visits.push_back("+" + joining_node.id); }
+  void on_joining_node(const PeerIdentity& joining_node) override {
+    visits.push_back("+" + joining_node.id);
+    latest_caller = joining_node;
+  }
   void on_successor(const PeerIdentity& peer) override { visits.push_back("!" + peer.id); }
   void on_joining_node_left(const NodeId& joining_node) override { visits.push_back("-" + joining_node); }
   void on_peer_message(const PeerIdentity& from, Message&&) override { messages_from.push_back(from.id); }
