@@ -18,6 +18,17 @@ constexpr uint32_t kLatencyMarginUs = 5'000;  // or more: a fifth of the latency
 constexpr int64_t kHourMs = 3'600'000;
 constexpr int64_t kDayHours = 24;
 
+uint64_t cost_of_line(const Site& site, const std::string& address) {
+  const auto& lines = site.fields.endpoints;
+  const auto line = std::ranges::find(lines, address, &SiteEndpoint::address);
+  return line == lines.end() ? 0 : line->cost_per_gb_micros;
+}
+
+// Traffic leaves through the source's line and enters through the destination's.
+uint64_t cost_between(const Site& source, const Site& destination, const PathKey& key) {
+  return cost_of_line(source, key.source_endpoint) + cost_of_line(destination, key.destination_endpoint);
+}
+
 }  // namespace
 
 std::optional<PathObstacle> obstacle_of(const PolicyFields& fields, const PathVerdict& path) {
@@ -31,16 +42,8 @@ std::optional<PathObstacle> obstacle_of(const PolicyFields& fields, const PathVe
   return std::nullopt;
 }
 
-// Traffic leaves through the source's line and enters through the destination's.
 uint64_t cost_of(const Tables& tables, const PathKey& key) {
-  uint64_t cost = 0;
-  for (const auto& [id, address] : {std::pair(&key.source_site, &key.source_endpoint),
-                                    std::pair(&key.destination_site, &key.destination_endpoint)}) {
-    for (const SiteEndpoint& endpoint : tables.site(*id)->fields.endpoints) {
-      if (endpoint.address == *address) cost += endpoint.cost_per_gb_micros;
-    }
-  }
-  return cost;
+  return cost_between(*tables.site(key.source_site), *tables.site(key.destination_site), key);
 }
 
 // A margin in either of the two values of badness() counts.
@@ -56,9 +59,10 @@ bool is_clearly_better(const Tables& tables, PathPreference prefer, const PathVe
 namespace {
 
 // Lower is better. If the first values are equal, the second ones decide.
-std::pair<uint64_t, uint64_t> badness(const Tables& tables, PathPreference prefer, const PathVerdict& path) {
+using Badness = std::pair<uint64_t, uint64_t>;
+Badness badness(const PolicyPair& pair, const PathVerdict& path) {
   const uint64_t by_score = 100 - static_cast<uint64_t>(path.score);
-  switch (prefer) {
+  switch (pair.policy->fields.prefer) {
     case PathPreference::kScore:
       return {by_score, path.latency_us};
     case PathPreference::kLatency:
@@ -66,7 +70,7 @@ std::pair<uint64_t, uint64_t> badness(const Tables& tables, PathPreference prefe
     case PathPreference::kLoss:
       return {path.loss_ppm, by_score};
     case PathPreference::kCost:
-      return {cost_of(tables, path.key), by_score};
+      return {cost_between(*pair.source, *pair.destination, path.key), by_score};
   }
   return {by_score, 0};
 }
@@ -180,15 +184,17 @@ PathSurvey survey_paths(const Tables& tables, const PolicyPair& pair) {
   PathSurvey survey;
   if (!fields.enabled) return survey;
   bool is_complete = true;
+  Badness of_best;
   for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination)) {
     is_complete = is_complete && row->second;
     if (!row->second) continue;
     const PathVerdict& path = row->second->verdict;
     survey.is_any_up = survey.is_any_up || path.status != PathStatus::kDown;
     if (obstacle_of(fields, path)) continue;
-    if (survey.best == nullptr ||
-        badness(tables, fields.prefer, path) < badness(tables, fields.prefer, *survey.best))
-      survey.best = &path;
+    const Badness own = badness(pair, path);
+    if (survey.best != nullptr && own >= of_best) continue;
+    survey.best = &path;
+    of_best = own;
   }
   if (survey.best != nullptr) {
     survey.compliance = Compliance::kWithin;
@@ -200,7 +206,7 @@ PathSurvey survey_paths(const Tables& tables, const PolicyPair& pair) {
 
 std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPair& pair) {
   enum class Grade : uint8_t { kSelected, kUsable, kBeyondLimit, kUnmeasured, kDown };
-  using Rank = std::pair<Grade, std::pair<uint64_t, uint64_t>>;
+  using Rank = std::pair<Grade, Badness>;
   const PathKey* selected = selected_path(tables, pair);
   const auto rank_of = [&](const Tables::PathRow& row) -> Rank {
     if (selected != nullptr && *selected == row.first) return {Grade::kSelected, {}};
@@ -208,7 +214,7 @@ std::vector<const PathKey*> fallback_order(const Tables& tables, const PolicyPai
     const PathVerdict& path = row.second->verdict;
     if (path.status == PathStatus::kDown) return {Grade::kDown, {}};
     return {obstacle_of(pair.policy->fields, path) ? Grade::kBeyondLimit : Grade::kUsable,
-            badness(tables, pair.policy->fields.prefer, path)};
+            badness(pair, path)};
   };
   std::vector<std::pair<Rank, const PathKey*>> ranked;
   for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination))

@@ -80,18 +80,21 @@ size_t Tables::pair_count(const Policy& policy) const {
 }
 
 std::vector<const Tables::PathRow*> Tables::paths_of(const Site& source, const Site& destination) const {
+  std::vector<std::string_view> addresses;
+  addresses.reserve(source.fields.endpoints.size());
+  for (const SiteEndpoint& from : source.fields.endpoints) addresses.push_back(from.address);
+  std::ranges::sort(addresses);
   std::vector<const PathRow*> found;
+  found.reserve(addresses.size() * destination.fields.endpoints.size());
   PathKey first{source.id, {}, destination.id, {}};
-  for (const SiteEndpoint& from : source.fields.endpoints) {
-    first.source_endpoint = from.address;
+  for (const std::string_view from : addresses) {
+    first.source_endpoint = from;
     auto at = paths().lower_bound(first);
     for (size_t i = 0; i < destination.fields.endpoints.size() && at != paths().end(); ++i, ++at) {
       if (at->first.destination_site != destination.id || at->first.source_site != source.id) break;
       found.push_back(&*at);
     }
   }
-  std::sort(found.begin(), found.end(),
-            [](const PathRow* a, const PathRow* b) { return a->first < b->first; });
   return found;
 }
 

@@ -184,6 +184,18 @@ TEST_F(SiteRouting, TagsCannotMakeMorePairsThanTheLimit) {
   EXPECT_EQ(limit_of(import_shops(3, 0)), TableLimit::kPairs);
 }
 
+TEST_F(SiteRouting, PathsAreInTheOrderOfTheirAddressesWhateverThatOfTheLines) {
+  upgrade();
+  SiteFields shop = site_with("shop", 2);
+  std::swap(shop.endpoints[0], shop.endpoints[1]);
+  run(PutSiteOp{"shop", true, shop, {}, {Texts{"shop"}, {}, {}}});
+  run(PutPolicyOp{"p", true, to_hub("p"), {}});
+  Texts found;
+  for (const Tables::PathRow* row : tables().paths_of(*tables().site("shop"), *tables().site("hub")))
+    found.push_back(row->first.source_endpoint + " " + row->first.destination_endpoint);
+  EXPECT_EQ(found, (Texts{"h:1 h:1", "h:1 h:2", "h:2 h:1", "h:2 h:2"}));
+}
+
 TEST_F(SiteRouting, AmongManyPairsAnEntryCostsLittleAndAHistoryIsShort) {
   upgrade();
   import_shops(1, 1);
