@@ -179,6 +179,7 @@ void Auditor::describe_leases(const Entry& entry, const Applied& applied, const 
 
 // Histories share their budget, so what they keep depends on when the steps are made.
 void Auditor::describe_long_writes(const Store& stepwise, model::LogEntry& to) {
+  to.history_bytes = static_cast<int64_t>(stepwise.change_log().bytes());
   for (auto& [space, usage] : to.usage) {
     usage.history_bytes = static_cast<int64_t>(stepwise.change_log().bytes(space));
     usage.oldest = static_cast<int64_t>(stepwise.change_log().of(space).oldest().value);

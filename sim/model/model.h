@@ -36,8 +36,9 @@ struct LogEntry {
   bool restores_lifetimes = false;
   bool restores_settings = false;
   bool is_third = false;
-  bool is_upgraded = false;  // afterwards, the cluster is beyond protocol version 1
-  Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
+  bool is_upgraded = false;   // afterwards, the cluster is beyond protocol version 1
+  Usages usage = {};          // afterwards; if it is empty, nothing of it is checked
+  int64_t history_bytes = 0;  // afterwards, also of the namespaces that the model doesn't know
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
   int64_t script_ms = 0;  // see Execution, also for the next
@@ -157,6 +158,8 @@ class Model {
   std::map<std::string, Stored> stored_;  // by principal and Idempotency-Key
   std::string founder_;
   std::set<std::string> halfway_;
+  // As the last entry reports it. The state follows only when a namespace's long write has ended.
+  Usages reported_ = State().usage;
   int64_t wall_offset_ms_ = 0;
 };
 
