@@ -74,10 +74,12 @@ void AccountTrials::guesses_are_counted_together() {
     if (const int status = guess(i); status != 401)
       fail("guess " + std::to_string(i) + " is answered " + std::to_string(status));
   }
-  // Nodes exchange failures with a delay, so one or two guesses may not be counted.
+  // Nodes exchange failures with a delay, and a link that is replaced can lose one. So one or two further
+  // guesses may be checked, whenever the node that lacks a failure gets them.
+  uint32_t checked = 0;
   for (uint32_t i = 1; i <= 6; ++i) {
-    if (const int status = guess(20 + i); status != 429 && i > 4)
-      fail("after " + std::to_string(limits::kLoginFailuresPerUser) + " guesses another one is answered " +
+    if (const int status = guess(20 + i); status != 429 && ++checked > 2)
+      fail("after " + std::to_string(limits::kLoginFailuresPerUser) + " guesses a third one is answered " +
            std::to_string(status));
   }
   if (log_in(any(), user, from("203.0.113.77")).status != 200) fail("the user is shut out elsewhere, too");
