@@ -162,11 +162,6 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
     demand(!next.is_upgraded || (usage.held_bytes >= held * kItemBytes && is_small_enough),
            "a wrong size of its locks and leases: ", usage.held_bytes);
     const Usage& was = state().usage.at(space);
-    // Its history is checked once it has all changes.
-    if (entry.halfway.contains(space)) {
-      next.usage.at(space) = {usage.bytes, usage.held_bytes, was.history_bytes, was.oldest, was.stored};
-      continue;
-    }
     const auto lacks_budget = [&, &name = space](const State& one) {
       const Json budget = one.setting(name, "history_bytes");
       return !budget.is<picojson::null>()
@@ -183,7 +178,10 @@ void Model::take_usage(const LogEntry& entry, State& next) const {
              : usage.oldest == kept || (usage.oldest > kept && (lacks_budget(state()) || lacks_budget(next))),
         "no reason for a history that begins at ", usage.oldest);
     usage.stored = usage.oldest == kept ? was.stored : usage.oldest;
-    if (next.is_upgraded && usage != was) {
+    // The size of a history is checked once it has all changes of a long write.
+    if (entry.halfway.contains(space)) {
+      usage.history_bytes = was.history_bytes;
+    } else if (next.is_upgraded && usage != was) {
       const int64_t least = history_bytes(history_, space, usage.oldest).first;
       const int64_t most = history_bytes(history_, space, usage.stored).second;
       demand(usage.history_bytes >= least && usage.history_bytes <= most,

@@ -209,7 +209,6 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   next.is_upgraded = entry.is_upgraded;
   take_usage(entry, next);
   halfway_ = entry.halfway;
-  if (!entry.usage.empty()) reported_ = entry.usage;
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
   if (entry.used_bytes < bytes_of(next))
     throw Violation("model", "at revision " + std::to_string(run.revision) +

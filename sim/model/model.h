@@ -158,8 +158,6 @@ class Model {
   std::map<std::string, Stored> stored_;  // by principal and Idempotency-Key
   std::string founder_;
   std::set<std::string> halfway_;
-  // As the last entry reports it. The state follows only when a namespace's long write has ended.
-  Usages reported_ = State().usage;
   int64_t wall_offset_ms_ = 0;
 };
 

@@ -133,7 +133,7 @@ void Model::check_still_admitted(Call call, int64_t reached, int64_t now_ms) con
 }
 
 void Model::check_compacted(const Request& watch, int64_t after) const {
-  const auto is_compacted = [&](const std::string& space) { return reported_.at(space).oldest > after; };
+  const auto is_compacted = [&](const std::string& space) { return state().usage.at(space).oldest > after; };
   if (std::ranges::none_of(spaces_of(watch), is_compacted))
     throw Violation("model", describe(watch) + " can't resume after revision " + std::to_string(after) +
                                  ", although nothing was compacted");
