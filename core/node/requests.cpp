@@ -185,6 +185,10 @@ void Requests::applied(const Entry& entry, Applied&& applied, Effects& out) {
   const bool is_it = waiting != nullptr && (waiting->command == entry.payload || MUTANT(kAnswerForOthers) ||
                                             hash64(waiting->command.view()) == applied.request_hash);
   if (!is_it || keeps_waiting(*waiting, applied)) return;
+  // A write is void behind the entry that removes its node. Another node would take it.
+  if (applied.result.outcome == Outcome::kRefused && !boot_.is_replica &&
+      !store_.members().configuration().is_member(boot_.id, origin_))
+    applied.result.outcome = Outcome::kNoLeader;
   if (applied.result.outcome == Outcome::kKeyCapReached)
     applied.result.number = static_cast<uint64_t>(store_.response_wait_ms());
   out.emplace_back(Reply{waiting->request, std::move(applied.result), PersistId{}});

@@ -350,6 +350,34 @@ TEST(NotMember, IsBelievedIfTheReplicatedStateSaysSo) {
   EXPECT_EQ(a.removed.size(), 1U) << "all whom it knew may be gone";
 }
 
+TEST(NotMember, AWriteBehindItsRemovalMayBeSentToAnotherNode) {
+  constexpr Incarnation kLeader{2};
+  const ClusterId cluster{{1, 2}};
+  Told a;
+  const auto append = [&](Index last, std::vector<Entry> entries) {
+    const Index commit{last.value + entries.size()};
+    a.step(PeerMessage{
+        "b", kLeader, {cluster, Term{1}, AppendRequest{last, Term{1}, commit, std::move(entries)}}});
+  };
+  a.step(LinkUp{{"b", kLeader, cluster, "b:7443", "b:8443", "test"}});
+  append(Index{1}, {});
+  (void)a.write(RemoveNodeOp{"z"});
+  const auto sent = std::ranges::find_if(
+      a.sent, [](const Send& one) { return std::holds_alternative<ForwardWrites>(one.message.body); });
+  ASSERT_NE(sent, a.sent.end());
+  Configuration two = a->raft().log().configuration();
+  two.members.erase(two.members.begin());
+  append(Index{1}, {{Index{2}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(two))},
+                    {Index{3},
+                     Term{1},
+                     EntryKind::kCommand,
+                     {},
+                     std::get<ForwardWrites>(sent->message.body).commands.at(0)}});
+  ASSERT_EQ(a.replies.size(), 1U);
+  EXPECT_EQ(a.replies[0].outcome, Outcome::kNoLeader);
+  EXPECT_FALSE(a.replies[0].maybe_applied);
+}
+
 // A member was removed and starts again. Its log is compacted, and the configuration in its checkpoint store
 // no longer contains it.
 TEST(NotMember, IsKnownFromTheCheckpointToo) {
