@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "io/base/json/base64.h"
+#include "io/contract/cluster/balancer_limits.h"
 #include "io/contract/limits.h"
 #include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/renewal_token.h"
