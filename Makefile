@@ -25,7 +25,8 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 
 # The package and the benchmarks of real nodes take the node of `make build-optimised`, unless OPTIMISED=0. With OPTIMISED=1, the
 # end-to-end tests take it too.
-WITH_FASTEST := package bench $(addprefix bench-,peers scaling zones profile failover tokens probes sites streams neighbours return archive redis memory)
+WITH_FASTEST := package bench $(addprefix bench-,peers scaling zones profile failover tokens probes sites streams neighbours \
+  applications return archive redis memory)
 OPTIMISED ?= $(if $(filter $(WITH_FASTEST),$(MAKECMDGOALS)),1,0)
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
@@ -37,7 +38,7 @@ TARGETS := $(sort $(shell sed -n 's/^\([a-z][a-z0-9-]*\):.*/\1/p' Makefile))
 .PHONY: $(TARGETS)
 
 FIRST := run stop test unit e2e sim format lint test-full clean
-describe = for target in $(1); do sed -n "s/^$$target:.*\#\# /$$(printf '  make %-16s ' $$target)/p" Makefile; done
+describe = for target in $(1); do sed -n "s/^$$target:.*\#\# /$$(printf '  make %-18s ' $$target)/p" Makefile; done
 help:
 	@$(call describe,$(FIRST))
 	@echo "make help-more lists packages, fuzzing and other tools; make help-bench lists the benchmarks."
@@ -289,6 +290,10 @@ bench-streams: build-nodes ## watches and WebSockets while nodes are killed; STR
 bench-neighbours: build-nodes ## a quiet application beside a greedy one, and whether all work is counted; NEIGHBOURS=--help
 	@deploy/deps.sh neighbours
 	@bench/neighbours.py $(NEIGHBOURS)
+
+bench-applications: build-nodes ## what 1,000 connected applications cost a node; APPLICATIONS=--help
+	@deploy/deps.sh neighbours
+	@bench/applications.py $(APPLICATIONS)
 
 # How a node that was away comes back by the whole state, and what clients notice; options in RETURN.
 bench-return: ## how a node that was away catches up; RETURN=--help
