@@ -1,12 +1,8 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -B
 """What many applications cost a node when each has a Redis connection to each of three nodes: the time to report
 their activity and its metrics. Exit code: 0 if every request succeeded, 1 otherwise."""
 
 from __future__ import annotations
-
-import sys
-
-sys.dont_write_bytecode = True  # Write no __pycache__ into the checkout.
 
 import argparse
 import json
@@ -18,7 +14,8 @@ import time
 
 from interruption import BenchError, run_to_end, say
 from neighbour_clients import API, SharedCluster
-from patronus import NODES, ROOT, find_binary
+from patronus import ROOT, find_binary
+from systems import NODES
 
 REQUESTS = 21
 
