@@ -217,6 +217,8 @@ class Cluster {
       queue_.emplace_back(leader_, std::move(write));
     }
     run();
+    // What doesn't fit into a turn's budget of work goes on when the node is woken.
+    for (int turn = 0; turn < 1'000 && answered_ < requests_; ++turn) advance(100us);
     PATRONUS_ASSERT(answered_ == requests_, "every write of the benchmark is committed");
     advance(100us);
   }
