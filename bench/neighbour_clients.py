@@ -5,6 +5,7 @@ from __future__ import annotations
 
 import base64
 import json
+import re
 import socket
 from pathlib import Path
 from typing import Any, Iterable, Optional
@@ -49,6 +50,8 @@ def as_json(value: Any) -> Any:
 
 class Redis:
     END = b"the end of the replies"
+    # An error begins with a code in capitals. A value can begin with a minus too, such as the argument -inf in a reply of SLOWLOG.
+    ERROR = re.compile(rb"\n-([A-Z][^\r]{0,99})")
 
     def __init__(self, address: str, token: str) -> None:
         host, port = address.split(":")
@@ -64,7 +67,8 @@ class Redis:
             if not more:
                 raise ConnectionError("the node has closed the connection")
             tail = tail[-64:] + more
-            error = error or tail.partition(b"\n-")[2][:100].split(b"\r")[0]
+            if not error and (found := self.ERROR.search(tail)):
+                error = found[1]
         return error
 
     def do(self, *words: object) -> None:
