@@ -215,6 +215,7 @@ class Composed(Case):
         self.assertEqual([node for node in (*three, "dashboard4") if node not in copied], [])
 
         self.compose.run("up", "--detach", "prometheus")
+        wait_for("Prometheus to be ready", lambda: self.prometheus.ask("GET", "/-/ready").status == 200)
         wait_for("Prometheus to reach everything", self.is_watched, 60)
 
         # Everything is still there after all containers were removed.
