@@ -78,7 +78,7 @@ build-tests: deps
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
 # fetches that code again. patronusctl is the usual one.
 NODE_TRAINING := build-node-training
-build-optimised: build-nodes ## build the patronusd of the package, which is optimised by a profile, in 12 minutes more
+build-optimised: build-nodes ## build the patronusd of the package, which is optimised by a profile, in 12 to 30 minutes more
 	@deploy/deps.sh optimised
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@$(BUILD) node-training patronusd
