@@ -12,6 +12,11 @@ from offsite import Program
 from waiting import wait_for
 
 
+def values_seen(watch: Program) -> list[str]:
+    """etcdctl prints a value on a line of its own, and a node's progress as `progress notify: REVISION`."""
+    return [line for line in watch.tail().splitlines() if line.isdigit()]
+
+
 class WithEtcdctl(Case):
     cluster: GrpcCluster
 
@@ -91,17 +96,19 @@ class WithEtcdctl(Case):
         nodes = self.cluster.nodes
         direct = self.cluster.etcdctl(token, self.cluster.node_ports)
         start = ["watch", "w", "--rev", str(direct.revision() + 1)]
-        watches = [self._start(direct, *start), self._start(self.cluster.etcdctl(token), *start)]
+        at_drained_node = self.cluster.etcdctl(token, self.cluster.node_ports[1:2])
+        watches = [self._start(one, *start) for one in (direct, self.cluster.etcdctl(token), at_drained_node)]
         for number, node in enumerate(nodes):
             direct("put", "w", str(number))
             for watch in watches:
-                wait_for("the change", lambda one=watch, last=number: one.tail().endswith(f"w\n{last}"))
+                wait_for("the change", lambda one=watch, last=number: str(last) in values_seen(one))
+            direct("put", "unwatched", "x")  # So a node that drains has progress to report.
             if number < 2:
                 node.kill() if number == 0 else self.assertEqual(node.terminate(), 0)
                 node.start()
                 self.cluster.wait_ready()
         for watch in watches:
-            self.assertEqual([line for line in watch.tail().split() if line.isdigit()], ["0", "1", "2"])
+            self.assertEqual(values_seen(watch), ["0", "1", "2"])
         alone = self._start(self.cluster.etcdctl(token, self.cluster.node_ports[:1]), *start)
         wait_for("the watch", alone.tail)
         for node in nodes[1:]:
