@@ -29,6 +29,8 @@ std::optional<TouchSessionsOp> SessionKeeper::take_touches(Instant now) {
 }
 
 bool SessionKeeper::expiry_is_due(const std::optional<NextExpiry>& next, int64_t lease_ms, Now now) {
+  // The state has moved on, so the last proposal is forgotten: later work may look the same.
+  if (proposed_for_ != next) proposed_for_.reset();
   if (!next || MUTANT(kExpireByNextWrite)) {
     next_expiry_ = Instant::never();
     return false;
@@ -40,13 +42,12 @@ bool SessionKeeper::expiry_is_due(const std::optional<NextExpiry>& next, int64_t
   }
   // Not while the last proposal is in progress. Once it is applied, there may be more than one entry can
   // take.
-  const bool same = proposed_for_ == next;
-  if (same && now.mono < next_proposal_) {
+  if (proposed_for_ && now.mono < next_proposal_) {
     next_expiry_ = next_proposal_;
     return false;
   }
   const Instant next_spaced = next_proposal_ - limits::kExpiryRetry + kProposalSpacing;
-  if (proposed_for_ && now.mono < next_spaced) {
+  if (now.mono < next_spaced) {
     next_expiry_ = next_spaced;
     return false;
   }

@@ -49,5 +49,22 @@ TEST(SessionTimers, AnExpiryIsProposedOnTimeAndRepeatedOnlyAfterAWhile) {
   EXPECT_FALSE(is_due(90'000));
 }
 
+// Each namespace that is cleared is due at once, so two with equally many keys look the same.
+TEST(SessionTimers, NewWorkThatLooksLikeTheLastIsNotTakenForARepetition) {
+  const NextExpiry clearing{1, 5};
+  for (const std::optional<NextExpiry> between : {std::optional<NextExpiry>(), {NextExpiry{9'000, 4}}}) {
+    SessionKeeper keeper;
+    const auto is_due = [&](int64_t ms, std::optional<NextExpiry> next) {
+      return keeper.expiry_is_due(next, ms, {Instant{} + ms * 1ms, {}});
+    };
+    EXPECT_TRUE(is_due(500, clearing));
+    EXPECT_FALSE(is_due(505, between));
+    EXPECT_FALSE(is_due(510, clearing));
+    EXPECT_EQ(keeper.deadline(), Instant{} + 520ms);
+    EXPECT_TRUE(is_due(520, clearing));
+    EXPECT_FALSE(is_due(600, clearing));
+  }
+}
+
 }  // namespace
 }  // namespace patronus::session_timers_test
