@@ -107,7 +107,9 @@ void LockChecker::leases_end_in_time(const Host& host) const {
   const Node& node = host.node();
   const std::optional<NextExpiry> next = keys_().next_expiry();
   if (!next || !node.raft().is_leader()) return;
-  const int64_t late_ms = node.cluster_stamp(host.clock()).lease_ms - next->lease_ms;
+  // Clearing, eviction and garbage are due at time 1, which means at once: they count from the last entry.
+  const int64_t due_ms = next->lease_ms == 1 ? keys_().lease_ms() : next->lease_ms;
+  const int64_t late_ms = node.cluster_stamp(host.clock()).lease_ms - due_ms;
   if (late_ms > handover_max() / 1ms)
     throw Violation("locks", "clients wait, and a lease that has ended " + std::to_string(late_ms) +
                                  " ms ago still counts");
