@@ -395,9 +395,7 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
   if (call.request.is_redis() && response.status == 409) {
     for (int64_t seen = oldest_known(call); seen <= revision(); ++seen) {
       const State& state = *at(seen).state;
-      if (lacks_version_of_commands(state, call.request) &&
-          refusal_of(valid_rights(state, call, 0), call.request) == 0)
-        return;
+      if (lacks_version_before_rights(state, valid_rights(state, call, 0), call.request)) return;
     }
   }
   check_admission(call, 0, now_ms);

@@ -26,7 +26,10 @@ bool needs_upgrade(const Request& request) {
          has(request.body, "tags") || has(request.body, "latitude");
 }
 
-bool lacks_version_of_commands(const State& state, const Request& request) {
+// A transaction's commands are refused one by one, so those after the first refusal don't matter.
+bool lacks_version_before_rights(const State& state, const Rights& rights, Request request) {
+  while (!request.commands.empty() && refusal_of(rights, request) != 0) request.commands.pop_back();
+  if (request.commands.empty()) return false;
   return (!state.is_upgraded && needs_upgrade(request)) ||
          (!state.is_third && std::ranges::any_of(request.commands, needs_third_version));
 }

@@ -8,7 +8,8 @@ namespace patronus::sim::model {
 
 // A write that protocol version 1 doesn't know.
 [[nodiscard]] bool needs_upgrade(const Request& request);
-[[nodiscard]] bool lacks_version_of_commands(const State& state, const Request& request);
+// A Redis command is too new for the cluster, and the caller may run it and all commands before it.
+[[nodiscard]] bool lacks_version_before_rights(const State& state, const Rights& rights, Request request);
 [[nodiscard]] bool needs_site_routing(const Request& request);
 [[nodiscard]] bool names_wide_key(const Request& request);
 

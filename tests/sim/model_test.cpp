@@ -114,6 +114,19 @@ TEST_F(ModelTest, RedisRefusesARevokedTokenAsUnknown) {
                Violation);
 }
 
+TEST_F(ModelTest, ATransactionGetsTheErrorOfItsFirstRefusedCommand) {
+  const Credential token = make_token(object({{"role", "viewer"}}));
+  const auto transaction = [&](const std::vector<model::Words>& commands) {
+    return send({"redis EXEC", {{"_namespace", "redis"}}, {}, commands}, token);
+  };
+  const model::Words too_new{"BITCOUNT", "a"};
+  const model::Words forbidden{"SET", "a", "1"};
+  const Response upgrade_pending{409, object({{"code", "upgrade_pending"}})};
+  check(transaction({too_new, forbidden}), upgrade_pending);
+  check(transaction({forbidden, too_new}), {403});
+  EXPECT_THROW(check(transaction({forbidden, too_new}), upgrade_pending), Violation);
+}
+
 TEST_F(ModelTest, ADamagedTokenAndOneForAnotherNamespaceReadNothing) {
   write(put_of("x"), root_);
   Credential token = make_token(object({{"role", "admin"}, {"namespaces", model::List{Json("etcd")}}}));
