@@ -195,9 +195,8 @@ void PeerLinks::received(ConnId conn, std::string_view bytes, Instant now) {
       return;
     } else if (at->second.is_verified) {
       deliver(at->second);
-    } else if ((at->second.held_bytes += bytes.size()) > limits::kPeerHeldBytesMax) {
-      session.drop_messages();
-      at->second.held_bytes = 0;
+    } else {
+      hold(conn, bytes.size());
     }
   }
   if (!failure.empty()) {

@@ -167,9 +167,11 @@ class PeerLinks {
   std::vector<ConnId> callers_named(const NodeId& id) const;
   [[nodiscard]] bool welcome(ConnId conn, Instant now);
   void verify(ConnId conn, Instant now);
+  void hold(ConnId conn, size_t bytes);
   void deliver(Stream& stream);
   void refuse_duplicate(ConnId conn, const Slot& link, Instant now);
   [[nodiscard]] bool refuse_if_revoked(ConnId conn, Instant now);
+  void report_caller(ConnId conn);
   void report_left(ConnId conn, const NodeId& id);
   // links_name.cpp
   void pursue_name(Instant now);

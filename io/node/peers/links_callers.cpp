@@ -51,8 +51,7 @@ bool PeerLinks::welcome(ConnId conn, Instant now) {
     const bool leads_there = slot.peer.id == caller.id || (slot.peer.id.empty() && slot.seen == caller.id);
     if (link == nullptr && leads_there && slot.state == State::kIdle) slot.at = now;
   }
-  // The hello of a process that has ended can arrive after that of its successor.
-  if (callers_named(caller.id).back() == conn) listener_.on_joining_node(caller);
+  report_caller(conn);
   verify(conn, now);
   return owns(conn);
 }
@@ -82,6 +81,17 @@ void PeerLinks::verify(ConnId conn, Instant now) {
     }
     redial(id, now);
   }
+}
+
+// Lets a caller's messages wait for the link. The core may dial an unknown caller only because it belongs to
+// a cluster, so the core must learn if the caller has joined one since its hello.
+void PeerLinks::hold(ConnId conn, size_t bytes) {
+  Stream& stream = streams_.at(conn);
+  if (stream.session.learn_cluster()) report_caller(conn);
+  stream.held_bytes += bytes;
+  if (stream.held_bytes <= limits::kPeerHeldBytesMax) return;
+  stream.session.drop_messages();
+  stream.held_bytes = 0;
 }
 
 void PeerLinks::deliver(Stream& stream) {
@@ -133,6 +143,12 @@ void PeerLinks::refuse_revoked(Instant now) {
   for (const ConnId conn : open) {
     if (owns(conn)) (void)refuse_if_revoked(conn, now);
   }
+}
+
+// Only the latest caller counts: the hello of a process that has ended can arrive after its successor's.
+void PeerLinks::report_caller(ConnId conn) {
+  const PeerIdentity& caller = streams_.at(conn).session.peer();
+  if (callers_named(caller.id).back() == conn) listener_.on_joining_node(caller);
 }
 
 // The listener knows the caller of each id that has connected last. If that one has left, an earlier one

@@ -277,6 +277,16 @@ void Session::drop_messages() {
   relayed_.clear();
 }
 
+bool Session::learn_cluster() {
+  if (peer_->cluster_id && !peer_->rebuilds) return false;
+  const auto request = std::ranges::find_if(
+      messages_, [](const Message& one) { return one.cluster_id && is_request(one.body); });
+  if (request == messages_.end()) return false;
+  peer_->cluster_id = request->cluster_id;
+  peer_->rebuilds = false;
+  return true;
+}
+
 std::vector<Message> Session::take_messages() { return std::exchange(messages_, {}); }
 std::vector<std::string> Session::take_relayed() { return std::exchange(relayed_, {}); }
 

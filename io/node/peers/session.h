@@ -50,6 +50,9 @@ class Session {
   [[nodiscard]] std::vector<Message> take_messages();
   // Frees what has arrived; senders repeat it. The latest LogReport stays, since what follows relies on it.
   void drop_messages();
+  // A peer that said hello with an empty disk has joined a cluster if it asks for votes or leads. Updates
+  // peer() from the messages that were not taken yet, and returns true if that has changed it.
+  [[nodiscard]] bool learn_cluster();
 
   // Like send() and take_messages(), for bytes that only the nodes' HTTP servers understand
   // (io/node/operations/relay.h).

@@ -125,6 +125,27 @@ TEST_F(Callers, TheLateHelloOfAnEndedProcessDoesNotHideItsSuccessor) {
   EXPECT_EQ(a.latest_caller.process, 3U);
 }
 
+TEST_F(Callers, ANodeThatConnectedWithAnEmptyDiskIsReportedAgainOnceItLeads) {
+  for (const bool rebuilds : {false, true}) {
+    PeerIdentity empty = identity(rebuilds ? "rebuilt" : "new");
+    empty.rebuilds = rebuilds;
+    if (!rebuilds) empty.cluster_id = {};
+    const ConnId conn = connect();
+    peer::Session session(peer::Side::kDialler, empty, "a", kNow);
+    a->received(conn, session.take_output(), kNow);
+    session.feed(a.output[conn]);
+    a.visits.clear();
+    for (int heartbeat = 0; heartbeat < 2; ++heartbeat) {
+      session.send({kCluster, Term{3}, Heartbeat{}});
+      a->received(conn, session.take_output(), kNow);
+    }
+    EXPECT_EQ(a.visits, std::vector<std::string>{"+" + empty.id});
+    EXPECT_EQ(a.latest_caller.cluster_id, kCluster);
+    EXPECT_FALSE(a.latest_caller.rebuilds);
+  }
+  EXPECT_EQ(a.messages_from, std::vector<NodeId>{"b"}) << "the heartbeats wait for a link";
+}
+
 TEST_F(Callers, ACopyHasNoEffectWhileTheOriginalIsDown) {
   a->ended(a.last_dialled, LinkEnd::kReset, kNow);
   a->ended(original, LinkEnd::kReset, kNow);
