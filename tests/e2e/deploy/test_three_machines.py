@@ -19,6 +19,7 @@ from waiting import holds_for
 
 COMMANDS_MAX = 15
 CHAINED = re.compile(r"[;|&`]|\$\(")
+CURL_TIMEOUT = 28
 DONE = {"nodes", "balancers", "certificate", "backups", "notifications"}
 
 
@@ -29,7 +30,7 @@ class ThreeMachines(Case):
         with Installation() as self.site:
             self.machines, self.manual = self.site.machines, self.site.manual
             for step in (self.deploy, self.use_the_address, self.each_haproxy_is_killed, self.each_machine_loses_power,
-                         self.each_machine_is_restarted, self.network_is_cut, self.all_nodes_are_stopped,
+                         self.each_machine_is_restarted, self.drain_is_slow, self.network_is_cut, self.all_nodes_are_stopped,
                          self.renewal_while_one_is_down, self.certificate_from_files):
                 step()
                 self.site.wait_until_whole()
@@ -121,6 +122,15 @@ class ThreeMachines(Case):
                 self.site.wait_until_whole()
                 traffic.wait_until_all_work()
                 self.assertEqual(traffic.failures("HTTPS"), [], f"while {name} was restarted")
+
+    def drain_is_slow(self) -> None:
+        """The machine takes no new connection at the address, even after the longest wait for HAProxy's reload."""
+        name, ask = self.site.holder(), f"curl -sf --connect-timeout 1 https://{HOST}/health/ready"
+        done = self.machines[name].sh(f"kill -STOP $(cat /run/haproxy.pid); patronusctl balancer drain || {ask}")
+        self.manual.sh(name, "kill -CONT $(cat /run/haproxy.pid)")
+        self.assertIn("HAProxy doesn't reload", done.stderr)
+        self.assertEqual(done.returncode, CURL_TIMEOUT, done.stdout)
+        self.manual.wait(name, ask)
 
     def network_is_cut(self) -> None:
         name = self.site.holder()

@@ -171,8 +171,8 @@ void add_balancer_commands(const Verb& top) {
       {balancer::run_service_verb, balancer::kRunAgent});
   verbs
       .add("drain",
-           "Holds back new connections to the virtual address for five seconds, and closes the open "
-           "connections. The service patronus-keepalived runs it when it stops.",
+           "Closes the open connections to the virtual address, and holds back new ones until five seconds "
+           "after that. The service patronus-keepalived runs it when it stops.",
            {balancer::run_service_verb, balancer::kDrainAddress})
       .hide();
 }

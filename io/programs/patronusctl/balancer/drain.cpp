@@ -26,9 +26,14 @@ constexpr const char* kHaproxyPidFile = "/run/haproxy.pid";  // as in Debian's s
 // New clients wait meanwhile, and older kernels send a SYN again after one, three and seven seconds.
 constexpr std::chrono::seconds kDrainPatience{2};
 constexpr std::chrono::seconds kWorkersEndPatience{1};
+// A connection that the new worker accepted would be left without an answer when the address moves. So the
+// hold lasts as long as patronus-keepalived.service may take to stop, however slowly HAProxy reloads.
+constexpr std::chrono::seconds kHoldWhileDraining{15};
+// Enough for keepalived to give up the address. A restarted one needs about as long to take it again.
+constexpr std::chrono::seconds kHoldAfterwards{5};
 
-// The entry expires, so nothing has to undo this.
-void hold_back_new_connections(const IpAddress& address) {
+// Replaces an earlier hold atomically. The entry expires, so nothing has to undo this.
+void hold_back_new_connections(const IpAddress& address, std::chrono::seconds duration) {
   const std::string program = find_program("nft");
   if (program.empty()) throw Stop{kError, "new connections can't be held back; run apt-get install nftables"};
   const std::string type = address.is_v6() ? "ipv6_addr" : "ipv4_addr";
@@ -36,8 +41,8 @@ void hold_back_new_connections(const IpAddress& address) {
   run_program({program,
                "add table inet patronus; delete table inet patronus; add table inet patronus; "
                "add set inet patronus draining { type " +
-                   type +
-                   "; timeout 5s; }; "
+                   type + "; timeout " + std::to_string(duration.count()) +
+                   "s; }; "
                    "add element inet patronus draining { " +
                    address.text() +
                    " }; "
@@ -67,7 +72,7 @@ void drain_address() {
   // The file may be left from an earlier HAProxy.
   if (std::ranges::none_of(workers, [&](pid_t one) { return std::to_string(one) == before->worker; }))
     throw Stop{kError, "'" + std::string(kHaproxyPidFile) + "' doesn't name the HAProxy that runs"};
-  hold_back_new_connections(*address);
+  hold_back_new_connections(*address, kHoldWhileDraining);
   // After a reload, the old workers close each connection with its next response. systemctl would refuse it
   // during a shutdown.
   if (::kill(master.front(), SIGUSR2) != 0 || !is_replaced_soon(*before))
@@ -79,6 +84,7 @@ void drain_address() {
     for (const pid_t one : workers) ::kill(one, SIGTERM);
     if (!happens_within(kWorkersEndPatience, have_ended)) throw Stop{kError, "HAProxy's old workers go on"};
   }
+  hold_back_new_connections(*address, kHoldAfterwards);
   print_error("the connections to " + address->text() + " have ended");
 }
 
