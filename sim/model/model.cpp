@@ -281,15 +281,17 @@ bool Model::may_lack_quota(const Call& call, int64_t first) const {
   });
 }
 
-// Leases, and keys with a lease, may use a reserve of a sixty-fourth beyond the quota.
+// There is a reserve of a sixty-fourth beyond the quota. Keys with a lease may use half of it, and what is
+// held for waiting Redis clients needs more. A write's audit record is added afterwards, whatever the quota.
 void Model::check_quota(const Call& call, const LogEntry& entry, const State& before,
                         const State& after) const {
   if (entry.lacked_quota && !may_lack_quota(call, revision()))
     mismatch(call, "is refused for lack of quota at " + std::to_string(entry.used_bytes) + " bytes");
+  const int64_t reserve = rules_.quota_bytes / (call.request.is_redis() ? 64 : 128);
+  const int64_t used = entry.used_bytes - entry.audit_growth;
   if (bytes_of(after) > bytes_of(before) &&
-      entry.used_bytes > std::max(rules_.quota_bytes * 65 / 64, moments_.back().used_bytes))
-    mismatch(call, "lets the state grow to " + std::to_string(entry.used_bytes) +
-                       " bytes, which is beyond the quota");
+      used > std::max(rules_.quota_bytes + reserve, moments_.back().used_bytes))
+    mismatch(call, "lets the state grow to " + std::to_string(used) + " bytes, which is beyond the quota");
 }
 
 int64_t Model::oldest_known(const Call& call) const {

@@ -27,7 +27,8 @@ struct LogEntry {
   int64_t chosen_number = 0;
   // How the bytes of the state are counted isn't promised, so the model only checks that these are plausible.
   bool lacked_quota = false;
-  int64_t used_bytes = 0;  // afterwards
+  int64_t used_bytes = 0;    // afterwards
+  int64_t audit_growth = 0;  // by how many of these bytes the entry has made the audit log grow
   // The entry creates the first administrator, with these fields and `chosen_id`.
   std::optional<Json> founder = {};
   // The entry restores the snapshot of this revision. Protocol version 1 leaves out the keys that expire.

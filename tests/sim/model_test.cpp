@@ -94,6 +94,18 @@ TEST_F(ModelTest, AWriteIsInTheLogExactlyIfItsClientIsToldSo) {
   EXPECT_THROW(commit(), Violation) << "an entry after the refusal";
 }
 
+TEST_F(ModelTest, OnlyTheAuditRecordOfAKeyMayExceedHalfOfTheReserve) {
+  constexpr int64_t kLimit = 1'000'000 + 1'000'000 / 128;
+  const auto grow = [&](const std::string& value, int64_t used_bytes, int64_t audit_growth) {
+    send(put_of(value), root_);
+    model_.commit({.label = label_, .origin = label_, .used_bytes = used_bytes, .audit_growth = audit_growth},
+                  now_ms_);
+  };
+  EXPECT_NO_THROW(grow("x", kLimit + 10'000, 10'000));
+  grow("", 1'000, 0);
+  EXPECT_THROW(grow("x", kLimit + 251, 250), Violation);
+}
+
 TEST_F(ModelTest, ARevokedTokenMayReadForAMomentAndNeverWrites) {
   write(put_of("x"), root_);
   const Credential token = make_token(object({{"role", "operator"}}));
