@@ -136,6 +136,10 @@ class Ports {
 
   // Sends a request to another server; Driver::fetched() follows. Returns false if too many are waiting.
   [[nodiscard]] virtual bool fetch(WebRequest&&) { return false; }
+  // Replaces the note about the outage that this node has reported, and stores it soon.
+  virtual void note_outage(std::string&&) {}
+  // The note that an earlier process has left; empty if there is none. Call it before note_outage().
+  virtual std::string noted_outage() const { return ""; }
 
   // Sends a message to the process for scripts with this number, which the first message starts. Its messages
   // come to Driver::script_said(); if it ends or can't start, Driver::scripts_ended() follows.

@@ -98,7 +98,8 @@ std::string data_in(const std::string& directory) {
        at.increment(error)) {
     std::string name = at->path().filename().string();
     const bool is_note = name == kFirstNode || name == kRestoring || name == kRestoringUnfinished;
-    if (name != "LOCK" && name != "lost+found" && !is_note && !name.starts_with(kAddressFile)) return name;
+    const bool is_dispensable = name.starts_with(kAddressFile) || name.starts_with(kOutageFile);
+    if (name != "LOCK" && name != "lost+found" && !is_note && !is_dispensable) return name;
   }
   return "";
 }

@@ -26,10 +26,10 @@ bool stays_with_original(std::string_view row) {
 }
 
 bool is_file_of_node(const std::string& name) {
-  constexpr std::array<std::string_view, 17> kPrefixes{
-      "dashboard.db", ".dashboard.db", "append-times-", "wal-",          "next.tmp",  "image.",
-      "artefact.",    "snapshot",      "history.db",    "aside-",        "rebuild",   "founds",
-      "first-node",   "restoring",     "LOCK",          kCommitNoteName, kAddressFile};
+  constexpr std::array<std::string_view, 18> kPrefixes{
+      "dashboard.db", ".dashboard.db", "append-times-", "wal-",          "next.tmp",   "image.",
+      "artefact.",    "snapshot",      "history.db",    "aside-",        "rebuild",    "founds",
+      "first-node",   "restoring",     "LOCK",          kCommitNoteName, kAddressFile, kOutageFile};
   return name == "lost+found" ||
          std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
 }

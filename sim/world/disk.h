@@ -68,6 +68,8 @@ class Disk {
   // The commit note (io/storage/commit_note.h).
   void note_commit(const EntryId& entry) { content_.commit = entry; }
   const EntryId& noted_commit() const { return content_.commit; }
+  void note_outage(std::string note) { content_.outage = std::move(note); }
+  const std::string& noted_outage() const { return content_.outage; }
   // The disk epochs in the copy; nullopt if there is no copy.
   std::optional<EpochRecord> copied_epochs() const;
   // Replaces the disk's content by the copy, which is then gone.
@@ -127,6 +129,7 @@ class Disk {
     std::vector<Term> installed_terms;
     EpochRecord epochs;
     EntryId commit;
+    std::string outage;
     // Where the last batch that was synced begins.
     uint64_t last_segment = 0;
     uint64_t last_offset = 0;

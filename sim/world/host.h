@@ -262,6 +262,8 @@ class Host final : private Ports {
   // host_disk.cpp
   void write_log(wal::Write&& write) override;
   void note_commit(const EntryId& entry) override { disk_.note_commit(entry); }
+  void note_outage(std::string&& note) override { disk_.note_outage(std::move(note)); }
+  std::string noted_outage() const override { return disk_.noted_outage(); }
   void write_to_disk(wal::Write&& write);
   void compact_log(uint64_t first_kept_segment) override;
   void checkpoint(Checkpoint&& piece) override;

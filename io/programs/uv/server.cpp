@@ -8,7 +8,6 @@
 #include "io/base/exit_codes.h"
 #include "io/base/limits.h"
 #include "io/base/short_slice.h"
-#include "io/programs/uv/address_file.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/process.h"
 #include "io/programs/uv/process_limits.h"
@@ -129,7 +128,13 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
         driver_->scripts_ended(process, std::move(why));
       });
   TlsStreams::Listener& listener = *this;
-  AddressFile addresses(loop_.get(), directory_.path);
+  outage_file_ = std::make_unique<NoteFile>(
+      loop_.get(), directory_.path,
+      NoteFile::Kind{kOutageFile, "notify",
+                     "after a restart this node can't resolve the outage that it has reported"});
+  outage_note_ = outage_file_->read();
+  NoteFile addresses(loop_.get(), directory_.path,
+                     {kAddressFile, "name", "after a restart this node needs DNS"});
   names_ = std::make_unique<AddressBook>(
       loop_.get(), addresses.read(),
       [addresses](std::string text) mutable { addresses.write(std::move(text)); });

@@ -15,6 +15,7 @@
 #include "io/programs/uv/commit_writer.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/node_settings.h"
+#include "io/programs/uv/note_file.h"
 #include "io/programs/uv/prober.h"
 #include "io/programs/uv/script_processes.h"
 #include "io/programs/uv/service_notifier.h"
@@ -74,6 +75,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   }
   std::string proven_key(ConnId conn) const override { return streams_->proven_key(conn); }
   void note_commit(const EntryId& entry) override { commits_->note(entry); }
+  void note_outage(std::string&& note) override { outage_file_->write(std::move(note)); }
+  std::string noted_outage() const override { return outage_note_; }
   bool ask_backup(const backup::Requests& requests) override;
   void run_archive_job(archive::Job&& job) override;
   void cancel_archive_jobs(uint32_t lane) override;
@@ -190,6 +193,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   std::unique_ptr<TlsStreams> streams_;
   SwitchedListener redis_listener_;
   SwitchedListener etcd_listener_;
+  std::unique_ptr<NoteFile> outage_file_;
+  std::string outage_note_;  // as the start has found it
   std::unique_ptr<AddressBook> names_;
   std::unique_ptr<CertificateReloader> reloader_;
   std::shared_ptr<BackupMailbox> backup_;  // null without a database

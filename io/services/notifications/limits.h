@@ -40,5 +40,7 @@ inline constexpr Duration kOutageMargin = std::chrono::seconds(3);
 inline constexpr Duration kOutageStagger = std::chrono::minutes(2);
 // The leader leaves so much time to the nodes that have reported an outage, before it records the end itself.
 inline constexpr Duration kOutageRecordWait = std::chrono::seconds(3);
+// A report from before a restart counts as at most this old, whatever the clock says.
+inline constexpr Duration kReportAgeMax = std::chrono::days(365);
 
 }  // namespace patronus::notify

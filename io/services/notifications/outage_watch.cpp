@@ -1,15 +1,36 @@
 #include "io/services/notifications/outage_watch.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 #include <vector>
 
+#include "core/base/archive.h"
+#include "core/base/hash.h"
 #include "core/base/limits.h"
 #include "io/services/events/records.h"
 #include "io/services/notifications/limits.h"
 
 namespace patronus::notify {
 namespace {
+
+// One of another format or cluster, or with a wrong checksum, is ignored.
+struct OutageNote {
+  uint32_t format = 1;
+  std::string cluster = {};
+  Outage outage = {};
+  uint64_t checksum = 0;    // of the outage
+  int64_t reported_ms = 0;  // by the machine's clock
+
+  void serialize(auto& ar) {
+    ar(format);
+    ar.check(format == 1);
+    ar(cluster, kStoredBytesMax);
+    ar(outage);
+    ar(checksum);
+    ar(reported_ms);
+  }
+};
 
 uint64_t next_outage_number(const StateView& state) {
   const Stored<Outages> outages = stored<Outages>(state, kOutagesKey);
@@ -61,11 +82,26 @@ int64_t present_ms(const api::View& node, Now now) {
   return node.gateway.vouches(now) ? stamp_ms : std::max(stamp_ms, now.wall.unix_ms);
 }
 
+void OutageWatch::recall(Now now) {
+  std::optional<OutageNote> note = deserialized<OutageNote>(node_.ports.noted_outage());
+  if (!note || note->cluster != node_.gateway.cluster_id().hex() ||
+      note->checksum != hash64(serialized(note->outage)))
+    return;
+  outage_ = std::move(note->outage);
+  // The clock may have been set. A report in the future would be later than every end that is recorded.
+  const int64_t wall_ms = now.wall.unix_ms;
+  const int64_t reported_ms = std::clamp(note->reported_ms, wall_ms - in_ms(kReportAgeMax), wall_ms);
+  last_report_ = now.mono - std::chrono::milliseconds(wall_ms - reported_ms);
+  is_recalled_ = true;
+}
+
 void OutageWatch::observe(const Status& status, Now now) {
+  if (!std::exchange(has_read_note_, true)) recall(now);
   is_due_ = false;
   if (outage_ && is_recorded(now)) {
     outage_.reset();
     last_report_.reset();
+    node_.ports.note_outage("");
   }
   const bool votes = std::ranges::any_of(
       status.nodes, [&](const NodeView& one) { return one.id == status.id && one.voter; });
@@ -81,6 +117,8 @@ void OutageWatch::observe(const Status& status, Now now) {
   const Duration hold = events::shortest_outage(node_.gateway.election_timeout()) + kOutageMargin;
   if (now.mono - *failing_since_ < hold + rank * kOutageStagger) return;
   is_due_ = true;
+  // The targets may have got an all-clear while this node was down.
+  if (std::exchange(is_recalled_, false) && outage_) outage_->told.clear();
   if (last_report_) return;
   const bool is_full = status.writes == WriteService::kDisksFull;
   const std::vector<LeaderChange> leaders = node_.state.history().changes;
@@ -93,8 +131,17 @@ void OutageWatch::observe(const Status& status, Now now) {
 
 void OutageWatch::note_report(const std::string& target, bool is_delivered, Now now) {
   if (!outage_) return;
-  last_report_ = now.mono;
   if (is_delivered && std::ranges::count(outage_->told, target) == 0) outage_->told.push_back(target);
+  note_attempt(now);
+}
+
+void OutageWatch::note_attempt(Now now) {
+  if (!outage_) return;
+  last_report_ = now.mono;
+  node_.ports.note_outage(serialized(OutageNote{.cluster = node_.gateway.cluster_id().hex(),
+                                                .outage = *outage_,
+                                                .checksum = hash64(serialized(*outage_)),
+                                                .reported_ms = now.wall.unix_ms}));
 }
 
 int64_t OutageWatch::cluster_time_of(Instant instant, Now now) const {

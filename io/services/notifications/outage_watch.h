@@ -1,5 +1,6 @@
 // Notices that this node has no majority, and records the outage when it is over. Nothing can be written
-// meanwhile, so each node works from its own state.
+// meanwhile, so each node works from its own state. A node keeps a note of its report on its disk, because
+// the others may never learn of it, and a node that was cut off for long restarts in order to catch up.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +27,7 @@ class OutageWatch {
   // A request about the outage has ended. The target may have got it even if it has failed.
   void note_report(const std::string& target, bool is_delivered, Now now);
   // Call it before each such request.
-  void note_attempt(Now now) { last_report_ = now.mono; }
+  void note_attempt(Now now);
 
   // The write that ends the outage that this node has reported; nullopt if there is none or it isn't over.
   // Call it only while no report is under way, so that the all-clear can't overtake one.
@@ -38,6 +39,7 @@ class OutageWatch {
   [[nodiscard]] std::optional<BatchOp> skipped_number(const Happenings& happenings, Now now);
 
  private:
+  void recall(Now now);
   [[nodiscard]] int64_t cluster_time_of(Instant instant, Now now) const;
   [[nodiscard]] bool is_recorded(Now now) const;
   [[nodiscard]] std::optional<BatchOp> record(Outage outage, Now now);
@@ -47,6 +49,8 @@ class OutageWatch {
   std::optional<Outage> outage_;
   bool is_due_ = false;  // only with an outage
   std::optional<Instant> last_report_;
+  bool has_read_note_ = false;
+  bool is_recalled_ = false;  // only an earlier process has reported the outage
   uint64_t leader_changes_checked_ = 0;
   std::optional<Instant> orphaned_since_;
   Instant next_write_;

@@ -178,7 +178,7 @@ struct Outage {
 };
 struct Outages {
   std::vector<Outage> all = {};
-  // A node that was cut off may have used a number, and been stopped before it could record that. So a number
+  // A node that was cut off may have used a number, and been lost before it could record that. So a number
   // is skipped whenever a silent node is back or removed.
   uint64_t skipped = 0;      // the last such number
   uint64_t skipped_for = 0;  // the sequence number of that event's end

@@ -197,6 +197,11 @@ void NotifiedCluster::cut_off_a_node() {
   }
   await("no_quorum", "firing", false);
   await("silent", "firing");
+  if (tape_.chance(500)) {
+    host(alone).crash(tape_.chance(500));
+    host(alone).start();
+    pass(tape_.between(0s, 30s));
+  }
   network_.heal_all();
   await("no_quorum", "resolved");
 }

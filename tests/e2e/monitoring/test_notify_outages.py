@@ -5,6 +5,7 @@ from __future__ import annotations
 from case import main
 from cluster import SHORT_TIMEOUT, Cluster
 from operators import Ctl, run_at
+from proxy import Mode
 from receivers import WebReceiver
 from waiting import wait_for
 
@@ -40,6 +41,23 @@ class Outages(Ctl):
             second.start()
             wait_for("the all-clear for the dead node",
                      lambda: refused["key"] in [one["key"] for one in receiver.webhooks("silent", "resolved")])
+
+    def test_a_node_that_was_cut_off_resolves_its_report_after_a_restart(self) -> None:
+        receiver = WebReceiver()
+        self.addCleanup(receiver.close)
+        with Cluster(proxied=True, election_timeout=SHORT_TIMEOUT).start() as cluster:
+            self.ok(run_at(cluster.nodes, self.operator(cluster).home, "notify", "add", "ops", receiver.url))
+            cluster.wait_caught_up()
+            alone = cluster.followers()[0]
+            note = alone.data / "outage"
+            cluster.isolate(alone, Mode.RESET)
+            lost = receiver.wait_webhook("no_quorum", "firing")
+            wait_for("the note of the report", note.exists)
+            alone.kill()
+            cluster.heal()
+            alone.start()
+            self.assertEqual(receiver.wait_webhook("no_quorum", "resolved")["key"], lost["key"])
+            wait_for("the note to be emptied", lambda: note.read_bytes() == b"")
 
 
 if __name__ == "__main__":

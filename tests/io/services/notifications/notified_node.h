@@ -24,7 +24,10 @@ class NotifiedNode : public ::testing::Test {
       return true;
     }
     void log(const Notice&) override {}
+    void note_outage(std::string&& note) override { outage_note = std::move(note); }
+    std::string noted_outage() const override { return outage_note; }
     std::vector<WebRequest> pending;
+    std::string outage_note;
   };
 
   static api::ServiceOptions options() {
@@ -105,7 +108,7 @@ class NotifiedNode : public ::testing::Test {
     return all;
   }
   static picojson::value body_of(const WebRequest& request) { return ApiAnswer{0, "", request.form}.json(); }
-  // As a new leader, which knows only the state.
+  // As a new process, which knows only the state and the note of an outage.
   void replace_notifier() { notifier_.emplace(view_); }
 
   ApiNode api_{options()};

@@ -144,6 +144,57 @@ TEST_F(NotifierTest, EachOutageThatANodeReportsHasItsOwnIdAndOneAllClear) {
   EXPECT_NE(keys[0], keys[1]);
 }
 
+class ReportedOutage : public NotifiedNode {
+ protected:
+  void SetUp() override {
+    add("ops");
+    lose_leader();
+    firing_ = body_of(run(20s).at(0));
+    api_.status.reset();
+    replace_notifier();
+  }
+  void lose_leader() {
+    api_.status = view_.control.node_status();
+    api_.status->writes = WriteService::kNoLeader;
+  }
+
+  picojson::value firing_;
+};
+
+TEST_F(ReportedOutage, IsResolvedOnceAfterARestart) {
+  const std::string note = wire_.outage_note;
+  const std::vector<WebRequest> resolved = run(20s);
+  ASSERT_EQ(told(resolved), Told{"no_quorum resolved"});
+  EXPECT_EQ(body_of(resolved[0]).get("key"), firing_.get("key"));
+  EXPECT_EQ(wire_.outage_note, "");
+  // As in a node that was down while the end was recorded.
+  wire_.outage_note = note;
+  replace_notifier();
+  EXPECT_EQ(told(run(20s)), Told{});
+  EXPECT_EQ(wire_.outage_note, "");
+}
+
+TEST_F(ReportedOutage, IsReportedAgainIfItOutlastsARestart) {
+  lose_leader();
+  const std::vector<WebRequest> again = run(1min);
+  ASSERT_EQ(told(again), Told{"no_quorum firing"});
+  EXPECT_EQ(body_of(again[0]).get("id"), firing_.get("id"));
+}
+
+TEST_F(ReportedOutage, IsForgottenIfItsNoteIsDamagedOrOfAnotherCluster) {
+  const std::string note = wire_.outage_note;
+  const auto changed_at = [&](const std::string& part) {
+    return std::string(note).replace(note.find(part), 1, "?");
+  };
+  for (const std::string& unusable :
+       {note.substr(0, note.size() / 2), "?" + note.substr(1), changed_at("no leader"),
+        changed_at(view_.gateway.cluster_id().hex())}) {
+    wire_.outage_note = unusable;
+    replace_notifier();
+    EXPECT_EQ(told(run(20s)), Told{});
+  }
+}
+
 TEST_F(NotifierTest, TheIdOfAReportThatWasNeverRecordedIsNotUsedAgain) {
   add("ops");
   const auto report = [&] {
@@ -151,6 +202,7 @@ TEST_F(NotifierTest, TheIdOfAReportThatWasNeverRecordedIsNotUsedAgain) {
     api_.status->writes = WriteService::kNoLeader;
     const std::string id = body_of(run(20s).at(0)).get("id").to_str();
     api_.status.reset();
+    wire_.outage_note.clear();
     replace_notifier();
     return id;
   };

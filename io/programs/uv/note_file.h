@@ -1,18 +1,25 @@
-// Keeps the address book in the data directory. The file may be missing or deleted: it only matters while DNS
-// doesn't work.
+// A small file in the data directory with something that a node wants to know after a restart, but can run
+// without. It may be missing or deleted.
 #pragma once
 
 #include <uv.h>
 
 #include <memory>
 #include <string>
+#include <string_view>
 
 namespace patronus::uv {
 
-class AddressFile {
+class NoteFile {
  public:
+  struct Kind {
+    std::string_view name;
+    std::string_view topic;        // of the log's warning if a write fails
+    std::string_view consequence;  // the end of that warning
+  };
+
   // The loop must run until a write is complete, which its destructor does.
-  AddressFile(uv_loop_t* loop, std::string directory);
+  NoteFile(uv_loop_t* loop, std::string directory, const Kind& kind);
 
   // Empty if it can't be read.
   [[nodiscard]] std::string read() const;

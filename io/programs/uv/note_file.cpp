@@ -1,4 +1,4 @@
-#include "io/programs/uv/address_file.h"
+#include "io/programs/uv/note_file.h"
 
 #include <optional>
 #include <utility>
@@ -7,12 +7,11 @@
 #include "io/base/limits.h"
 #include "io/base/small_file.h"
 #include "io/programs/uv/log.h"
-#include "io/storage/bootstrap_note.h"
 #include "io/storage/file.h"
 
 namespace patronus::uv {
 
-struct AddressFile::Writing : std::enable_shared_from_this<Writing> {
+struct NoteFile::Writing : std::enable_shared_from_this<Writing> {
   void begin(uv_loop_t* loop) {
     if (alive || !next) return;
     alive = shared_from_this();
@@ -22,17 +21,20 @@ struct AddressFile::Writing : std::enable_shared_from_this<Writing> {
         loop, &request,
         [](uv_work_t* work) {
           auto& self = *static_cast<Writing*>(work->data);
-          self.failure = replace_file(self.directory, std::string(kAddressFile), self.text);
+          self.failure = replace_file(self.directory, std::string(self.kind.name), self.text);
         },
         [](uv_work_t* work, int) {
           const std::shared_ptr<Writing> self = std::move(static_cast<Writing*>(work->data)->alive);
-          if (self->failure)
-            log_line(LogLevel::kWarn, "name", *self->failure + "; after a restart this node needs DNS");
+          if (self->failure) {
+            log_line(LogLevel::kWarn, self->kind.topic,
+                     *self->failure + "; " + std::string(self->kind.consequence));
+          }
           self->begin(work->loop);
         });
   }
 
   std::string directory;
+  Kind kind;
   std::optional<std::string> next;  // waits for the write that is under way
   std::shared_ptr<Writing> alive;   // while there is one
   uv_work_t request{};
@@ -40,18 +42,19 @@ struct AddressFile::Writing : std::enable_shared_from_this<Writing> {
   std::optional<std::string> failure;
 };
 
-AddressFile::AddressFile(uv_loop_t* loop, std::string directory)
+NoteFile::NoteFile(uv_loop_t* loop, std::string directory, const Kind& kind)
     : loop_(loop), writing_(std::make_shared<Writing>()) {
   writing_->directory = std::move(directory);
+  writing_->kind = kind;
 }
 
-std::string AddressFile::read() const {
-  std::variant<std::string, int> text =
-      read_small_file(writing_->directory + "/" + std::string(kAddressFile), limits::kAddressFileBytesMax);
+std::string NoteFile::read() const {
+  std::variant<std::string, int> text = read_small_file(
+      writing_->directory + "/" + std::string(writing_->kind.name), limits::kNoteFileBytesMax);
   return std::holds_alternative<std::string>(text) ? std::get<std::string>(std::move(text)) : "";
 }
 
-void AddressFile::write(std::string text) {
+void NoteFile::write(std::string text) {
   writing_->next = std::move(text);
   writing_->begin(loop_);
 }
