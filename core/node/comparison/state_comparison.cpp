@@ -9,6 +9,10 @@
 namespace patronus {
 namespace {
 
+// Two nodes may compare their present hashes while the others are at another entry. That is no dispute, so
+// they compare again before their patience ends: by then the others have got there, or all have moved on.
+constexpr Duration kUndecidedInterval = limits::kDisputePatience / 4;
+
 StateHash present_hash(const Store& store) { return {store.applied(), store.base().term, store.hash()}; }
 
 bool have_same_names(const std::map<NodeId, Index>& a, const std::map<NodeId, Index>& b) {
@@ -43,6 +47,7 @@ void StateComparison::step(Now now, Effects& out) {
   if (now.mono >= next_report_ && boot_.protocol >= protocol::kComparison && node_.vouches(now)) {
     judge(now, out);
     next_report_ = now.mono + boot_.comparison_interval;
+    if (undecided_since_) next_report_ = std::min(next_report_, now.mono + kUndecidedInterval);
     const StateReport report{own_hashes()};
     for (const Member& member : raft_.log().configuration().members) {
       if (node_.reaches(member.id, member.incarnation)) node_.send(member.id, report, out);

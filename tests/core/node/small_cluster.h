@@ -83,7 +83,8 @@ class SmallCluster {
 
   std::set<NodeId> faulty;       // these nodes apply puts wrongly
   std::set<NodeId> quarantined;  // and have stopped
-  bool holds_appends = false;    // they are lost, so nothing is committed
+  std::set<NodeId> lagging;      // appends to these nodes are lost
+  bool holds_appends = false;    // all are lost, so nothing is committed
   std::map<NodeId, size_t> reports_to;
 
  private:
@@ -137,7 +138,8 @@ class SmallCluster {
     const Node& sender = *nodes_.at(from);
     const auto link = sender.context().links.find(send.to);
     if (link == sender.context().links.end() || !sender.may_send_to(link->second, send.message)) return;
-    if (holds_appends && std::holds_alternative<AppendRequest>(send.message.body)) return;
+    const bool is_append = std::holds_alternative<AppendRequest>(send.message.body);
+    if (is_append && (holds_appends || lagging.contains(send.to))) return;
     if (std::holds_alternative<StateReport>(send.message.body)) ++reports_to[send.to];
     events_.emplace_back(send.to, PeerMessage{from, sender.raft().incarnation(), std::move(send.message)});
   }

@@ -9,6 +9,7 @@ from balanced import BalancedCluster, Writers
 from case import main
 from cluster import ROOT, Node
 from operators import DEGRADED, Ctl, Operator
+from prometheus import metric
 from waiting import wait_for
 
 TOOLS = ROOT / "build-dev"  # `make build-tests` builds them
@@ -43,8 +44,9 @@ class Divergence(Ctl):
             wait_for("more writes", lambda: writers.written > written + 20 or writers.faults)
         self.assertEqual(writers.faults, [])
         self.assertEqual(node.list_all("load"), cluster.others(node)[0].list_all("load"))
-        self.assertIn(f"the state of node {node} differed from the majority's", self.ok(self.ctl(self.operator(cluster), "history")))
-        self.assertIn("patronus_state_divergences 1", node.ask("GET", "/metrics").text())
+        history = self.ok(self.ctl(self.operator(cluster), "history"))
+        self.assertIn(f"the state of node {node} differed from the majority's", history)
+        self.assertEqual(metric(node, "patronus_state_divergences"), 1, history)
         return (f"noticed {noticed - began:.1f} s after its start, ready again {healed - noticed:.1f} s later; "
                 f"{writers.written} writes, none failed")
 

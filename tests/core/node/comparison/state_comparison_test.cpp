@@ -81,6 +81,22 @@ TEST(StateComparison, WorksWhileTheIndexNeverRests) {
   EXPECT_EQ(code_of(cluster, "b"), "rebuilds");
 }
 
+TEST(StateComparison, ANodeThatLagsForAMomentCausesNoDispute) {
+  for (const int later_writes : {0, 1, 20}) {
+    SCOPED_TRACE(later_writes);
+    SmallCluster cluster;
+    cluster.lagging = {"c"};
+    diverge(cluster, {"b"});
+    cluster.connect("b");  // all report, and only two of them are at the same entry
+    ASSERT_TRUE(cluster["a"].comparison().has_doubts());
+    cluster.lagging.clear();
+    for (int i = 0; i < later_writes; ++i) ASSERT_EQ(cluster.write("a", a_put()), Outcome::kOk);
+    cluster.pass(kLongEnough);
+    EXPECT_EQ(cluster.quarantined, Names{"b"});
+    EXPECT_EQ(divergences_in(cluster["a"].store()).size(), 1U);
+  }
+}
+
 TEST(StateComparison, ALeaderThatDiffersStepsDownFirst) {
   SmallCluster cluster;
   diverge(cluster, {"a"});
