@@ -14,6 +14,9 @@
     const from = Number(searchParams.get("cursor") ?? 0);
     const end = Math.min(NUMBER, from + Number(searchParams.get("limit")));
     const items = Array.from({ length: end - from }, (_, at) => site(from + at));
+    // The real sites are among them, or the page would add each one whose state changes.
+    const own = from === 0 && response.ok ? (await response.json()).items : [];
+    items.splice(items.length - own.length, own.length, ...own);
     return Response.json({ items, cursor: end < NUMBER ? String(end) : null, revision: 1 }, { headers: response.headers });
   };
 })();
