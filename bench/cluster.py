@@ -115,7 +115,7 @@ class Bench:
         for way in WAYS.keys() & arguments.systems:
             self.clusters[way] = Floor(find(str(build / "patronus-floor"), "run `make bench`"), self.directory / way, WAYS[way])
         if "etcd" in arguments.systems:
-            binary = find(arguments.etcd, "apt-get install etcd-server etcd-client")
+            binary = find(arguments.etcd, "run `deploy/deps.sh bench`")
             self.clusters["etcd"] = Etcd(binary, self.directory / "etcd")
         if "redis" in arguments.systems:
             redis = redis_clients.Redis(redis_clients.find_programs(), self.directory / "redis")

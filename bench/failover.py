@@ -92,7 +92,7 @@ class Failover:
             clusters["patronus"] = self.start(self.patronus("loopback", loopback_places(), authority))
         if sum(theirs.values()):
             if not self.etcd:
-                raise BenchError(f"{arguments.etcd} is missing: apt-get install etcd-server, or --etcd-kills 0 "
+                raise BenchError(f"{arguments.etcd} is missing: run `deploy/deps.sh failover`, or pass --etcd-kills 0 "
                                  "--etcd-handovers 0")
             self.about["etcd_version"] = etcd_version(self.etcd)
             clusters["etcd"] = self.start(Etcd(self.etcd, self.directory / "etcd"))

@@ -2,11 +2,15 @@
 
 from __future__ import annotations
 
+import os
 import signal
 import sys
+from pathlib import Path
 from typing import Any, Callable, Optional, Protocol, TypeVar
 
 SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
+# deploy/deps.sh unpacks etcd, Redis and the other peers there.
+UNPACKED = Path(__file__).resolve().parents[1] / "build-tools/bin"
 
 
 class BenchError(Exception):
@@ -48,6 +52,7 @@ B = TypeVar("B", bound=Benchmark)
 def run_to_end(name: str, make: Callable[[], B]) -> B:
     """Returns the benchmark after it has run. Its processes are stopped whatever happens. If it fails, the program ends with exit
     code 1, after a signal with 130."""
+    os.environ["PATH"] += f":{UNPACKED}"
     catch_signals()
     bench: Optional[B] = None
     try:

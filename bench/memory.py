@@ -284,7 +284,7 @@ class Memory:
 
     def beside_etcd(self, writes: int) -> None:
         if not shutil.which("etcd"):
-            raise BenchError("etcd is missing: apt-get install etcd-server")
+            raise BenchError("etcd is missing: run `deploy/deps.sh bench`")
         ours = Patronus(self.patronusd, self.directory / "writes")
         etcd = Etcd("etcd", self.directory / "etcd")
         self.start(ours, etcd)

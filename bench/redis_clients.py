@@ -104,5 +104,5 @@ class RedisComparison:
 def find_programs() -> str:
     for program in ("redis-server", "redis-benchmark", "redis-cli"):
         if not shutil.which(program):
-            raise BenchError(f"{program} is missing: apt-get install redis-server redis-tools")
+            raise BenchError(f"{program} is missing: run `deploy/deps.sh bench`")
     return str(shutil.which("redis-server"))

@@ -80,7 +80,7 @@ class Tokens:
         # nginx is in /usr/sbin, which is not in every user's PATH.
         found = shutil.which(tool) or shutil.which(tool, path="/usr/sbin")
         if not found:
-            raise BenchError(f"{tool} is missing: apt-get install nginx wrk")
+            raise BenchError(f"{tool} is missing: run `deploy/deps.sh tokens`")
         return found
 
     def run(self) -> None:

@@ -167,7 +167,7 @@ class ZonesBench:
         self.delay = find_binary("patronus-delay", "PATRONUS_DELAY", "run `make bench-zones`")
         self.etcd_binary = shutil.which("etcd") or ""
         if not self.etcd_binary:
-            raise BenchError("etcd is missing: apt-get install etcd-server")
+            raise BenchError("etcd is missing: run `deploy/deps.sh bench`")
         self.directory = ROOT / "build" / f"zones-run-{os.getpid()}"
         self.undo = contextlib.ExitStack()
         self.faults: list[str] = []
