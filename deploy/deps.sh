@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
 # deps.sh GROUP... provides the missing packages of these groups of deploy/deps/packages.txt, and lists them first.
 #   INSTALL=0  only lists them
-# Without apt or root it also only lists them, and succeeds: they may be in a place that it doesn't search, and the step that needs
-# one says so if not. Exit code 1 if apt fails to provide a package that isn't optional.
+# Without apt or root, or if apt doesn't know a package, it names the package and succeeds: it may be in a place that this script doesn't
+# search, and the step that needs it says so if not. The exit code is not 0 if downloading or installing a required package fails.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=deploy/deps/common.sh
