@@ -167,7 +167,7 @@ test-costs: ## record the CPU times of the latest tests, by which the suite sche
 	@tests/suite/run.py test ci full --record-costs
 
 test-full: ## run all tests, as root; continues where it stopped; options ONLY=REGEX, KEEP=1, FRESH=1
-	@deploy/deps.sh $(CI_GROUPS) package-test containers
+	@deploy/deps.sh $(CI_GROUPS) browser package-test containers
 	@$(SUITE) test ci full $(if $(filter 1,$(FRESH)),,--resume) $(if $(filter 1,$(KEEP)),--keep)
 
 # A package of the development build, for the tests of its layout and of the manual's commands.

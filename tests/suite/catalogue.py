@@ -176,9 +176,10 @@ def add_installation_tests(tests: list[Test]) -> None:
     packages.e2e("install/debian_package", "full_install", "debian_package", make=["package"])
     packages.e2e("install/plain_cmake", "full_install", "plain_cmake", make=["build-nodes"])
     packages.add("deploy/full_package", TESTS / "deploy/package_test.sh", make=["package"], inputs=inputs.of_script("full_install"))
-    # The package's programs have full optimisation, and no test hooks.
+    # The package's programs have full optimisation, and no test hooks. Their pages run in the whole browser, not in its headless shell.
     for name in FEATURES:
-        packages.e2e(f"release/{name}", f"test_{name}", make=["build-optimised", "build-helpers"], env=FOR_PRODUCTION)
+        packages.e2e(f"release/{name}", f"test_{name}", make=["build-optimised", "build-helpers"],
+                     env=FOR_PRODUCTION | {"CHROMIUM": "chromium"})
 
     containers = Group(tests, "full", "containers")
     # It compiles the simulator and the unit tests too, and runs two other scripts.

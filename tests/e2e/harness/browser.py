@@ -64,7 +64,8 @@ class Page:
 
 class Browser:
     def __init__(self) -> None:
-        chromium = os.environ.get("CHROMIUM") or shutil.which("chromium")
+        # The headless shell has the same engine and network stack. Without the browser's windows, it needs half the CPU time.
+        chromium = shutil.which(os.environ.get("CHROMIUM") or shutil.which("chromium-headless-shell") or "chromium")
         assert chromium, "Chromium is not installed; run deploy/deps.sh test e2e"
         assert shutil.which("node"), "Node.js is not installed; run deploy/deps.sh test e2e"
         driver = Path(__file__).with_name("browser.js")
