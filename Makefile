@@ -4,6 +4,8 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := build
 # The builds are parallel themselves, and the order of the steps matters.
 .NOTPARALLEL:
+# Without Ninja, CMake builds with make, which would print each directory that it enters.
+MAKEFLAGS += --no-print-directory
 export JOBS ?= $(shell nproc)
 SEEDS ?= 1..5000
 ifneq ($(filter n no No NO off Off OFF false False FALSE,$(INSTALL)),)
