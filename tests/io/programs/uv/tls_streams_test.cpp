@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "io/base/limits.h"
+#include "io/programs/uv/process_limits.h"
 #include "io/programs/uv/tls_streams.h"
 #include "tests/io/protocols/tls/tls_fixture.h"
 
@@ -302,6 +303,9 @@ TEST_F(TlsStreamsTest, WhoNeverFinishesAHandshakeIsDropped) {
 
 // The oldest handshakes are dropped, so that an honest client still gets in.
 TEST_F(TlsStreamsTest, AFloodOfHandshakesKeepsNobodyOut) {
+  // Both ends of each connection are in this process, and a user's soft limit is usually 1,024 files.
+  const size_t files = 3 * limits::kTlsHandshakesMax;
+  if (raise_descriptor_limit(files) < files) GTEST_SKIP() << "the hard limit of open files is too low";
   listen();
   std::vector<std::unique_ptr<RawSocket>> flood;
   for (size_t i = 0; i < limits::kTlsHandshakesMax + 10; ++i) {
