@@ -14,7 +14,7 @@ while [[ ${1:-} == -D* ]]; do
 done
 command -v cmake >/dev/null || { echo "cmake is missing; install version 3.25 or later" >&2; exit 1; }
 if [ ! -e "build-$preset/build.ninja" ] && { [ -e "build-$preset/Makefile" ] || ! command -v ninja >/dev/null; }; then
-  options+=(-G "Unix Makefiles")
+  options+=(-G "Unix Makefiles" -DCMAKE_TARGET_MESSAGES=OFF)
 fi
 # The development build takes $CXX, or a suitable clang, which is faster, or else the system's compiler. Warnings are errors only
 # with the compiler that CI has, since others have other warnings.
