@@ -252,7 +252,8 @@ TEST_F(Grpc, ACertificateStandsForItsTokenInItsNamespace) {
   put("a");
   const std::string admin = std::exchange(api.token, "");
   Peer& peer = connect({"192.0.2.7", true, false, id, key});
-  EXPECT_EQ(ask(peer, "/v3/kv/range", kKeyA) + ask(peer, "/v3/kv/put", kKeyA), "{}{}");
+  EXPECT_EQ(ask(peer, "/v3/kv/range", kKeyA), "{}");
+  EXPECT_EQ(ask(peer, "/v3/kv/put", kKeyA), "{}");
   EXPECT_TRUE((*api.node).store().get("own", "a"));
   Call stream = send(peer, "/v3/watch", watch_of(""));
   constexpr const char* kUnknown = "16 etcdserver: invalid auth token";

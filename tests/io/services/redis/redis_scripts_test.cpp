@@ -30,7 +30,9 @@ TEST_F(RedisScripts, AScriptSeesEntriesThatAreNotCommitted) {
   const size_t before = core_requests_;
   const size_t messages = script_messages_;
   node_.holds_writes = true;
-  EXPECT_EQ(say("INCR k") + say(kDoubles, 2) + say(kDoubles, 3), "");
+  EXPECT_EQ(say("INCR k"), "");
+  EXPECT_EQ(say(kDoubles, 2), "");
+  EXPECT_EQ(say(kDoubles, 3), "");
   node_.holds_writes = false;
   (void)node_.write(PutOp{"other", "k", {}, "", {}});
   EXPECT_EQ(heard(kConn), number(3));
