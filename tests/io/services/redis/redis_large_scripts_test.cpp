@@ -68,7 +68,8 @@ TEST_F(LargeScripts, OtherWritesWaitUntilTheResultIsStagedAndDone) {
   log_in(3);
   during_staging([&] { node_.holds_writes = true; });
   EXPECT_EQ(send(eval(kWritesMuch)), "");
-  EXPECT_EQ(say("INCR n", 2) + send(eval("return redis.call('incr', 'n')"), 3), "");
+  EXPECT_EQ(say("INCR n", 2), "");
+  EXPECT_EQ(send(eval("return redis.call('incr', 'n')"), 3), "");
   const size_t requests = core_requests_;
   node_.holds_writes = false;
   (void)node_.write(PutOp{"other", "k", {}, "", {}});
