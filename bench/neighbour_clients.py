@@ -128,9 +128,11 @@ class Grpc:
 
 
 class SharedCluster(Patronus):
-    def __init__(self, binary: str, directory: Path, nodes: int) -> None:
+    def __init__(self, binary: str, directory: Path, nodes: int, settings: Iterable[str] = ()) -> None:
         super().__init__(binary, directory, ["PATRONUS_REDIS_ADDR=127.0.0.1:{port}", "PATRONUS_ETCD_ADDR=127.0.0.1:{port}",
-                                             "PATRONUS_PROBE_INTERVAL=60s", "PATRONUS_DRAIN_GRACE=0"], places=loopback_places(nodes))
+                                             "PATRONUS_PROBE_INTERVAL=60s", "PATRONUS_DRAIN_GRACE=0", *settings],
+                         places=loopback_places(nodes))
+        self.serving = nodes  # clients go to the first so many
 
     def admin(self, method: str, path: str, body: Any = None) -> Any:
         self.renew_login()
@@ -142,7 +144,7 @@ class SharedCluster(Patronus):
         return str(self.admin("POST", "/tokens", wanted)["token"])
 
     def address(self, protocol: str, number: int) -> str:
-        return self.nodes[number % len(self.nodes)].environment[f"PATRONUS_{protocol}_ADDR"]
+        return self.nodes[number % self.serving].environment[f"PATRONUS_{protocol}_ADDR"]
 
     def redis(self, token: str, number: int = 0) -> Redis:
         return Redis(self.address("REDIS", number), token)
@@ -151,4 +153,4 @@ class SharedCluster(Patronus):
         return Grpc(self.address("ETCD", number), token)
 
     def http(self, token: str, number: int = 0) -> Http:
-        return Http(self.addresses[number % len(self.nodes)], token)
+        return Http(self.addresses[number % self.serving], token)

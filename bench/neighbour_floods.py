@@ -26,6 +26,7 @@ class Greedy:
     connections: int
     seconds: float
     restore_mib: int
+    name: str = "greedy"
 
     def repeat(self, connect: Callable[[str, int], Any], ask: Callable[[Any], object], count: int = 0) -> Flood:
         """Each connection asks again and again. It has failed if `ask` raises an error or returns a true value."""
@@ -85,6 +86,18 @@ def redis_writes(greedy: Greedy) -> Flood:
     return greedy.commands(command("ZUNIONSTORE", "top", 1, "scores"))
 
 
+def copies(greedy: Greedy) -> Flood:
+    """Each command changes 100,000 rows, which wait for a checkpoint."""
+    greedy.cluster.admin("PUT", f"/namespaces/{greedy.name}", {"quota_bytes": 32 * MIB})
+    greedy.scores(50_000)
+    greedy.cluster.redis(greedy.token).do("COPY", "scores", "top")
+    return greedy.commands(command("COPY", "scores", "top", "REPLACE"), 4)
+
+
+def queues(greedy: Greedy) -> Flood:
+    return greedy.commands(command("RPUSH", "queue", *range(2000)) + command("LTRIM", "queue", -100, -1), 4)
+
+
 def redis_reads(greedy: Greedy) -> Flood:
     greedy.scores(400_000)
     return greedy.commands(command("ZRANGE", "scores", 0, -1, "WITHSCORES"))
@@ -104,6 +117,10 @@ def scripts(greedy: Greedy) -> Flood:
     return greedy.commands(command("EVAL", "while true do end", 0))
 
 
+def large_scripts(greedy: Greedy) -> Flood:
+    return greedy.commands(command("EVAL", "local all = {} while true do all[#all + 1] = string.rep('x', 60000) .. #all end", 0))
+
+
 def readers_scripts(greedy: Greedy) -> Flood:
     greedy.token = greedy.cluster.admin("POST", "/tokens", {"name": "reader", "role": "viewer", "redis_namespace": "quiet"})["token"]
     return greedy.commands(command("EVAL_RO", "while true do end", 0))
@@ -118,28 +135,33 @@ def subscribers(greedy: Greedy) -> Flood:
 
 
 def http_writes(greedy: Greedy) -> Flood:
-    return greedy.repeat(greedy.cluster.http, lambda client: client.ask("PUT", API + "/state/greedy/k", LARGEST_VALUE).status >= 300)
+    path = f"{API}/state/{greedy.name}/k"
+    greedy.cluster.http(greedy.token).do("PUT", path, LARGEST_VALUE)
+    return greedy.repeat(greedy.cluster.http, lambda client: client.ask("PUT", path, LARGEST_VALUE).status >= 300)
 
 
 def http_reads(greedy: Greedy) -> Flood:
     greedy.keys(1000, 2000)
-    return greedy.repeat(greedy.cluster.http, lambda client: client.ask("GET", API + "/state/greedy?limit=1000").status >= 300)
+    path = f"{API}/state/{greedy.name}?limit=1000"
+    return greedy.repeat(greedy.cluster.http, lambda client: client.ask("GET", path).status >= 300)
 
 
 def many_changes(greedy: Greedy) -> Flood:
+    greedy.cluster.redis(greedy.token).do("MSET", *range(20_000))
     return greedy.commands(command("MSET", *range(20_000)), 3)
 
 
 def http_watchers(greedy: Greedy) -> Flood:
     def watch(number: int) -> Any:
         client = greedy.cluster.http(greedy.token, number)
-        client.begin("POST", API + "/state/watch", {"watches": [{"namespace": "greedy", "prefix": str(i)} for i in range(256)]})
+        client.begin("POST", API + "/state/watch", {"watches": [{"namespace": greedy.name, "prefix": str(i)} for i in range(256)]})
         response = client.connection.getresponse()
         return iter(lambda: response.read1(MIB), b"")
     return greedy.listen(watch, many_changes(greedy))
 
 
 def grpc_writes(greedy: Greedy) -> Flood:
+    greedy.cluster.redis(greedy.token).do("SET", "k", LARGEST_VALUE[1024:])
     message = as_protobuf({"1 key": b"k", "2 value": LARGEST_VALUE[1024:], "4 prev_kv": True})
     return greedy.repeat(greedy.cluster.grpc, lambda client: client.do("/etcdserverpb.KV/Put", message))
 
@@ -223,5 +245,5 @@ def restore(greedy: Greedy) -> Flood:
 
 
 FLOODS = {one.__name__.replace("_", "-"): one for one in (
-    redis_writes, redis_reads, redis_refusals, redis_scans, scripts, readers_scripts, subscribers, http_writes, http_reads,
-    http_watchers, grpc_writes, grpc_reads, grpc_watchers, deletion, expiry, eviction, restore)}
+    redis_writes, copies, queues, redis_reads, redis_refusals, redis_scans, scripts, large_scripts, readers_scripts, subscribers,
+    http_writes, http_reads, http_watchers, grpc_writes, grpc_reads, grpc_watchers, deletion, expiry, eviction, restore)}

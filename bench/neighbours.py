@@ -1,11 +1,13 @@
 #!/usr/bin/python3 -B
 """A quiet application writes, renews a lease and logs in, while another does its worst on the same three nodes. Then every route,
 method and command is sent at its largest, to compare its CPU time with the work that the node has counted.
-Exit code: 0 if there was no election, restart or failed request of the quiet one, 1 otherwise."""
+With --memory-mib the quota is nearly full and a node is down during each flood; then that node returns, and all are restarted.
+Exit code: 0 if there was no election, restart or failed request of the quiet one, and no node exceeded its memory; 1 otherwise."""
 
 from __future__ import annotations
 
 import argparse
+import dataclasses
 import http.client
 import itertools
 import json
@@ -21,14 +23,18 @@ from typing import Any, Callable, Optional
 from interruption import BenchError, run_to_end, say
 from neighbour_clients import API, SharedCluster
 from neighbour_etcd_floods import ETCD_FLOODS
-from neighbour_floods import FLOODS as COMMON_FLOODS, Flood, Greedy
+from neighbour_floods import FLOODS as COMMON_FLOODS, MIB, Flood, Greedy
+from neighbour_memory import MemoryWatcher, fill_quota, return_and_restart, take_one_down
 from neighbour_redis_floods import REDIS_FLOODS
 from patronus import ROOT, find_binary
 from systems import end_with_parent
 from work_ratios import measure_ratios, print_ratios
 
 FLOODS = COMMON_FLOODS | REDIS_FLOODS | ETCD_FLOODS
-PARTS = [*FLOODS, "small", "ratios"]
+PARTS = [*FLOODS, "mix", "small", "ratios"]
+# The applications of the mix, with their floods. Together they fit a quota of 64 MiB.
+MIX = {"large": ("long-sets", "long-gets"), "ranks": ("copies",), "jobs": ("queues", "subscribers"), "lua": ("large-scripts",),
+       "web": ("http-writes", "http-reads"), "kube": ("grpc-writes", "http-watchers")}
 # Connections and commands that each has under way. In the first row the quiet client is one of 64 of its own application.
 SMALL = {"one of 64 equal clients": (63, 1), "beside 200 connections": (200, 1), "beside 200 pipelines of 16": (200, 16)}
 
@@ -38,6 +44,9 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS, metavar="PART", help=", ".join(PARTS))
     parser.add_argument("--cases", default="", metavar="REGEX", help="of the ratios, only those with such a name")
     parser.add_argument("--seconds", type=float, default=10, help="of each flood (10)")
+    parser.add_argument("--mix-seconds", type=float, default=60, help="of the mix, in which six applications flood at once (60)")
+    parser.add_argument("--memory-mib", type=int, default=0, help="the limit of each node, at which it is killed (none)")
+    parser.add_argument("--quota-mib", type=int, default=0, help="the cluster's quota (the default one)")
     parser.add_argument("--connections", type=int, default=200, help="of the greedy application (200)")
     parser.add_argument("--restore-mib", type=int, default=2048, help="the size of the restored state (2048)")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
@@ -72,26 +81,28 @@ class Quiet:
             if self.is_over.wait(pause):
                 return
 
-    def live_beside(self, flood: Flood) -> str:
-        """The flood gets a process of its own, so that its threads don't delay these."""
-        heard, told = multiprocessing.Pipe(duplex=False)
-
-        def run() -> None:
+    def live_beside(self, floods: list[Flood]) -> str:
+        """Each flood gets a process of its own, so that its threads don't delay these."""
+        def run(flood: Flood, told: Any) -> None:
             end_with_parent()
             told.send(flood())
 
-        process = multiprocessing.get_context("fork").Process(target=run)
-        process.start()
-        told.close()
+        running = []
+        for flood in floods:
+            heard, told = multiprocessing.Pipe(duplex=False)
+            running.append((multiprocessing.get_context("fork").Process(target=run, args=(flood, told)), heard))
+            running[-1][0].start()
+            told.close()
         for thread in self.threads:
             thread.start()
         try:
-            return str(heard.recv())
+            return "; ".join(heard.recv() for _, heard in running)
         except EOFError:
             raise BenchError("the greedy application has failed") from None
         finally:
-            process.kill()
-            process.join()
+            for process, _ in running:
+                process.kill()
+                process.join()
             self.is_over.set()
             for thread in self.threads:
                 thread.join()
@@ -103,11 +114,13 @@ class Neighbours:
         self.binary = find_binary("patronusd", "PATRONUSD")
         self.directory = ROOT / "build" / f"neighbours-run-{os.getpid()}"
         self.cluster: Optional[SharedCluster] = None
+        self.watcher: Optional[MemoryWatcher] = None
         self.results: dict[str, Any] = {"floods": {}, "small": {}, "ratios": []}
 
     def new_cluster(self, nodes: int = 3) -> SharedCluster:
         self.stop()
-        self.cluster = SharedCluster(self.binary, self.directory, nodes)
+        limit = self.arguments.memory_mib
+        self.cluster = SharedCluster(self.binary, self.directory, nodes, [f"PATRONUS_MEMORY_LIMIT={limit}MiB"] if limit else [])
         self.cluster.start()
         return self.cluster
 
@@ -123,17 +136,38 @@ class Neighbours:
         client.do("ZREMRANGEBYRANK", "scores", 0, 99_999)
         return time.monotonic() - began
 
+    def mix(self, like: Greedy) -> list[Flood]:
+        floods = []
+        for application, names in MIX.items():
+            greedy = dataclasses.replace(like, name=application, token=like.cluster.application(application),
+                                         connections=like.connections // 10, seconds=self.arguments.mix_seconds)
+            floods += [FLOODS[name](greedy) for name in names]
+        return floods
+
     def flood(self, name: str) -> dict[str, Any]:
         greedy = self.new_greedy()
-        cluster = greedy.cluster
+        cluster, is_tight = greedy.cluster, self.arguments.memory_mib > 0
+        if self.arguments.quota_mib:
+            cluster.admin("PATCH", "/cluster/config", {"quota_bytes": self.arguments.quota_mib * MIB})
+        self.watcher = MemoryWatcher(cluster, self.arguments.memory_mib * MIB)
+        floods = self.mix(greedy) if name == "mix" else [FLOODS[name](greedy)]
+        if is_tight:
+            if name != "restore":
+                fill_quota(cluster)
+            take_one_down(cluster)
         term = cluster.admin("GET", "/cluster/status")["term"]
-        flood = FLOODS[name](greedy)
         quiet = Quiet(cluster, cluster.application("quiet"))
-        done = quiet.live_beside(flood)
-        cluster.check()
-        return {"longest_seconds": round(max(quiet.waits), 3), "requests": len(quiet.waits), "failures": quiet.failures, "greedy": done,
-                "elections": cluster.admin("GET", "/cluster/status")["term"] - term,
-                "restarts": sum(node.log.read_text().count('"event":"start"') - 1 for node in cluster.nodes)}
+        try:
+            done = quiet.live_beside(floods)
+        finally:
+            for node in cluster.nodes[:cluster.serving]:
+                node.check()
+        row = {"longest_seconds": round(max(quiet.waits), 3), "requests": len(quiet.waits), "failures": quiet.failures, "greedy": done,
+               "elections": cluster.admin("GET", "/cluster/status")["term"] - term,
+               "restarts": sum(node.log.read_text().count('"event":"start"') - 1 for node in cluster.nodes)}
+        if is_tight:
+            return_and_restart(cluster)
+        return row | {"memory": self.watcher.stop()}
 
     def small(self, connections: int, depth: int) -> dict[str, float]:
         cluster = self.new_cluster()
@@ -158,7 +192,7 @@ class Neighbours:
         return {"p99_ms": 1000 * sorted(waits)[len(waits) * 99 // 100], "others_per_second": done / (self.arguments.seconds + 1)}
 
     def run(self) -> None:
-        if set(FLOODS) & set(self.arguments.only):
+        if {*FLOODS, "mix"} & set(self.arguments.only):
             self.results["largest_command_seconds"] = self.largest_command()
         for part in (one for one in PARTS if one in self.arguments.only):
             say(part)
@@ -168,13 +202,19 @@ class Neighbours:
                 self.results["ratios"] = measure_ratios(self.new_cluster, self.arguments.cases)
             else:
                 row = self.results["floods"][part] = self.flood(part)
-                say(f"  {row['greedy']}; the longest wait was {row['longest_seconds']} s")
+                say(f"  {row['greedy']}; the longest wait was {row['longest_seconds']} s, {len(row['failures'])} failed; {fullest(row)}")
 
     def stop(self) -> None:
+        if self.watcher:
+            self.watcher.stop()
         for node in self.cluster.nodes if self.cluster else []:
             if node.is_running():
                 node.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
+
+
+def fullest(row: dict[str, Any]) -> dict[str, Any]:
+    return dict(max(row["memory"].values(), key=lambda node: node["peak_mib"]))
 
 
 def print_table(results: dict[str, Any]) -> None:
@@ -182,10 +222,11 @@ def print_table(results: dict[str, Any]) -> None:
     if results["floods"]:
         largest = results["largest_command_seconds"]
         print(f"\nThe largest command alone takes {largest:.2f} s. No wait should be longer than four of them.")
-        print("flood            longest wait  commands  requests  failed  elections  restarts  the greedy application")
+        print("flood            longest wait  commands  requests  failed  elections  restarts  peak MiB  in pools  the greedy application")
         for name, row in results["floods"].items():
             print(f"{name:16} {row['longest_seconds']:10.2f} s {row['longest_seconds'] / largest:9.1f} {row['requests']:9} "
-                  f"{len(row['failures']):7} {row['elections']:10} {row['restarts']:9}  {row['greedy']}")
+                  f"{len(row['failures']):7} {row['elections']:10} {row['restarts']:9} {fullest(row)['peak_mib']:9} "
+                  f"{fullest(row)['in_pools']:9.0%}  {row['greedy']}")
             for failure in row["failures"][:3]:
                 print(f"    {failure}")
     for name, row in results["small"].items():

@@ -34,6 +34,9 @@ enum class Ceiling : uint8_t {
   kLongStringBytes,   // above which a value of Redis is stored in parts
   kElementRowBytes,   // above which an element takes several rows
   kDeletedAtOnce,     // keys above which a deletion is a long write
+  kBacklogBytes,      // MemoryBudget::backlog_max()
+  kCachedLogBytes,    // MemoryBudget::cached_log_max()
+  kUnappliedBytes,    // limits::kUnappliedBytesMax
   kSegmentBytes,      // limits::kWalSegmentBytes, of real files
 };
 inline constexpr size_t kCeilings = static_cast<size_t>(Ceiling::kSegmentBytes) + 1;

@@ -24,14 +24,15 @@ inline constexpr size_t kFormerClustersKept = 4;          // lost clusters that 
 inline constexpr size_t kRemovedNodesKept = 64;           // removed data directories that may not come back
 inline constexpr size_t kAdmittedByBytesMax = 254;        // a node's id or a user's email address
 inline constexpr uint64_t kPromoteLagEntriesMax = 1'000;  // a learner that is further behind gets no vote
-inline constexpr Duration kPromoteSteadyTime = 500ms;     // for a learner whose vote raises the majority
-inline constexpr Duration kAdmitAgain = 500ms;            // until an empty node is proposed again
-inline constexpr Duration kAdmitRetry = 2s;               // until a node's addresses are written again
-inline constexpr Duration kAdmitPatience = 1s;            // to dial a joining node and check that it is there
-inline constexpr Duration kJoiningNodesCheck = 250ms;     // between checks of the joining nodes
-inline constexpr Duration kNotMemberInterval = 1s;  // between messages that tell a node that it is unknown
-inline constexpr size_t kDiskEpochsMax = 128;       // data directories whose epochs are remembered
-inline constexpr size_t kEpochProcessesMax = 16;    // remembered processes of one epoch
+inline constexpr size_t kLagBytesMax = 32 * kMiB;  // nor does one that lacks more, and it can't become leader
+inline constexpr Duration kPromoteSteadyTime = 500ms;  // for a learner whose vote raises the majority
+inline constexpr Duration kAdmitAgain = 500ms;         // until an empty node is proposed again
+inline constexpr Duration kAdmitRetry = 2s;            // until a node's addresses are written again
+inline constexpr Duration kAdmitPatience = 1s;         // to dial a joining node and check that it is there
+inline constexpr Duration kJoiningNodesCheck = 250ms;  // between checks of the joining nodes
+inline constexpr Duration kNotMemberInterval = 1s;     // between messages that tell a node that it is unknown
+inline constexpr size_t kDiskEpochsMax = 128;          // data directories whose epochs are remembered
+inline constexpr size_t kEpochProcessesMax = 16;       // remembered processes of one epoch
 // What the user of consensus stores beside term and vote: disk epochs.
 inline constexpr size_t kUserRecordBytesMax = 8 + 1 + 4 + 8 * kEpochProcessesMax + 24 * kMembersMax;
 inline constexpr Duration kEpochInterval = 60s;           // copies that are older than this are detected
@@ -238,7 +239,7 @@ inline constexpr size_t kCheckpointBytesWhenFull = kMiB;  // early, to free the 
 inline constexpr size_t kLogTailBytes = 4 * kMiB;         // the newest entries are kept for slow followers
 inline constexpr size_t kLogTailEntries = 10'000;
 inline constexpr size_t kLogRetainedBytesMax = 512 * kMiB;  // for members that are further behind
-inline constexpr size_t kLogHeldBytesMax = 768 * kMiB;      // while a member receives a snapshot
+inline constexpr size_t kLogHeldBytesMax = 768 * kMiB;      // for one that is catching up
 inline constexpr size_t kEntriesCompactedPerStepMax = 1'024;
 
 // Transfers of snapshots to other nodes.
@@ -460,8 +461,6 @@ static_assert(kEntryBytesMax >= kHistoryRowBytes + kWideValueBytesMax + kWideKey
               "a row of a history is no larger than an entry");
 static_assert(kLogTailBytes + 2 * kCheckpointBytes < kLogRetainedBytesMax);
 static_assert(kLogRetainedBytesMax < kLogHeldBytesMax);
-static_assert(kLogHeldBytesMax + 2 * kCheckpointBytes + kWalSegmentBytes < kLogBytesMax,
-              "a member that is away never costs a write");
 static_assert(kResponseKeptMin < kKeyedWriteKept);
 static_assert(kEntryBytesMax >= kWideStagedPieceBytesMax + kStagedPieceBytes, "a staged piece fits an entry");
 static_assert(kTransferPartBytes * kSnapshotPartsInFlight <= kInflightBytesMax,

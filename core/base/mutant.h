@@ -195,6 +195,11 @@ enum class Mutant {
   kWriteDuringLongWrite,       // other writes come between the steps of a long one
   kCheckpointDuringLongWrite,  // a checkpoint begins while a long write is half done
   kWatchDuringLongWrite,       // a watch passes the revision of a long write that is half done
+  kIgnoreBacklog,              // entries are applied however much the checkpoint is behind
+  kKeepLogInMemory,            // log that a checkpoint contains leaves memory only when it leaves the disk
+  kAckWhileOverloaded,         // a follower acknowledges entries however many it has not applied
+  kUpkeepOnlyWhenIdle,         // a leader does its own work only while it has applied all that is committed
+  kNeverReadBack,              // log that is only on disk is never read again
 };
 
 #ifdef PATRONUS_MUTANTS

@@ -10,12 +10,12 @@ namespace patronus::protocol {
 using Version = uint16_t;
 
 inline constexpr Version kOldest = 1;  // that this program understands
-inline constexpr Version kNewest = 3;  // that this program speaks
+inline constexpr Version kNewest = 4;  // that this program speaks
 static_assert(kNewest <= UINT8_MAX, "a command in the log has one byte for it");
 
-// The first release counted from 4 to 7, and its nodes must never be taken for those of a later version.
-[[nodiscard]] constexpr bool is_retired(Version version) { return version >= 4 && version <= 7; }
-static_assert(!is_retired(kNewest), "after 3 comes 8");
+// The first release counted from 4 up to this. Its hello has another layout, so its nodes are never taken for
+// those of a later release with the same number.
+inline constexpr Version kLastOfFirstRelease = 7;
 
 // The version that brought each change. Release 0.3.0 has version 3, so new changes get the next one.
 inline constexpr Version kComparison = 2;         // nodes compare their states
@@ -60,5 +60,8 @@ inline constexpr Version kLongWrites = 3;      // a write may be staged in piece
 inline constexpr Version kScriptTimes = 3;     // an application has a time limit for its scripts
 inline constexpr Version kLargeBatches = 3;    // a batch may have more steps, and delete any number of keys
 inline constexpr Version kSiteRouting = 3;     // networks, agents, policies from a tag; larger tables
+inline constexpr Version kReservedQuota =
+    4;  // a long write reserves quota; audit records and revocations need none
+inline constexpr Version kOwnQuotaRestores = 4;  // a snapshot fits the quota under which it was taken
 
 }  // namespace patronus::protocol

@@ -9,6 +9,7 @@
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/node/log_compaction.h"
+#include "core/node/memory/budget.h"
 #include "core/raft/options.h"
 #include "core/state/store.h"
 
@@ -47,6 +48,7 @@ struct Boot : RaftOptions {
   Duration epoch_interval = limits::kEpochInterval;
   CheckpointPace pace;
   LogRetention retention;
+  size_t memory_limit = MemoryBudget::kUnlimited;
   Store state;  // As loaded from the checkpoint store. judge_boot() has checked that it fits the log entries.
   ResponseLimits responses;
 };

@@ -6,6 +6,7 @@
 #include "core/base/buggify.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/memory/limits.h"
 
 namespace patronus {
 
@@ -14,10 +15,14 @@ void Checkpointer::applied(size_t bytes, Instant now) {
   if (!first_at_) first_at_ = now;
 }
 
-void Checkpointer::taken() {
+void Checkpointer::taken(bool is_lost) {
   if (MUTANT(kCheckpointBeforeItsEnd)) durable_ = pieces_.under_way()->base.index;
   const std::optional<CheckpointEnd> end = pieces_.written();
   if (!end) return;
+  if (is_lost) {
+    needs_rebuild_ = true;
+    return;
+  }
   durable_ = end->base.index;
   if (std::exchange(rebuilds_, false)) damaged_ = false;
 }
@@ -34,7 +39,8 @@ bool Checkpointer::is_due(Instant now) const {
       is_short_of_room_ ? std::min(pace_.bytes, limits::kCheckpointBytesWhenFull) : pace_.bytes;
   if (needs_rebuild_) return true;
   if (!first_at_) return false;
-  return hurries_ || bytes_ >= enough || now - *first_at_ >= pace_.interval || BUGGIFY(kCheckpointNow);
+  return hurries_ || has_enough_ || is_pressing_ || bytes_ >= enough || now - *first_at_ >= pace_.interval ||
+         BUGGIFY(kCheckpointNow);
 }
 
 void Checkpointer::step(Instant now, Store& store, Effects& out) {
@@ -47,11 +53,12 @@ void Checkpointer::step(Instant now, Store& store, Effects& out) {
     piece.all = pieces_.begin(store, rebuilds_);
     bytes_ = 0;
     first_at_.reset();
+    has_enough_ = false;
     was_hurried_ = std::exchange(hurries_, false);
   }
   // An early checkpoint can only begin after this one, and so can the rebuild of a damaged store.
-  piece.is_urgent = was_hurried_ || hurries_ || damaged_ || is_short_of_room_ || is_draining_;
-  piece.end = pieces_.next(store, piece.rows);
+  piece.is_urgent = was_hurried_ || hurries_ || damaged_ || is_short_of_room_ || is_draining_ || is_pressing_;
+  piece.end = pieces_.next(store, piece.rows, is_pressing_ ? limits::kUrgentPieceFactor : 1);
   out.emplace_back(std::move(piece));
 }
 

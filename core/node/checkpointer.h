@@ -33,14 +33,25 @@ class Checkpointer {
   void set_short_of_room(bool is_short) { is_short_of_room_ = is_short; }
   // The process may end soon, so its checkpoints are urgent.
   void set_draining(bool is_draining) { is_draining_ = is_draining; }
+  // What waits for the next checkpoint is enough for one; what waits in all is nearly too much.
+  void set_backlog(bool is_enough, bool is_pressing) {
+    has_enough_ = is_enough;
+    is_pressing_ = is_pressing;
+  }
   // The last piece was written.
-  void taken();
+  void taken(bool is_lost = false);
   // Sends the next piece, if one is due. `store` has only entries that are in this node's own durable log
   // (scenario 50).
   void step(Instant now, Store& store, Effects& out);
 
   // Index of the last durable checkpoint, unless the store is damaged.
   Index durable() const { return durable_; }
+  // Index of the checkpoint in progress, or else of the last one.
+  Index latest() const { return pieces_.under_way() ? pieces_.under_way()->base.index : durable_; }
+  // False if no checkpoint is in progress, and none can begin until more entries are applied.
+  bool can_go_on(const Store& store) const {
+    return pieces_.under_way() || ((first_at_ || needs_rebuild_) && store.long_writes().empty());
+  }
   Instant deadline() const;
 
  private:
@@ -57,6 +68,8 @@ class Checkpointer {
   bool needs_rebuild_ = false;  // the next checkpoint rebuilds it
   bool is_short_of_room_ = false;
   bool is_draining_ = false;
+  bool has_enough_ = false;
+  bool is_pressing_ = false;
   bool waits_for_writes_ = false;  // long ones, which have no rows
   CopyPieces pieces_;
 };

@@ -102,8 +102,9 @@ bool NodeContext::is_contradicted(Now now) const {
 }
 
 bool NodeContext::knows_as_leader() const {
-  return raft.is_leader() && !raft.is_transferring() && store.applied() >= raft.commit() &&
-         raft.freshness().ever();
+  const auto* leader = std::get_if<Leader>(&raft.role());
+  if (leader == nullptr || (MUTANT(kUpkeepOnlyWhenIdle) && store.applied() < raft.commit())) return false;
+  return !leader->transfer && store.applied() >= leader->first_index && raft.freshness().ever();
 }
 
 protocol::Version NodeContext::cluster_protocol() const {

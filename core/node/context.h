@@ -45,6 +45,8 @@ struct NodeContext {
   NodeId heard_leader(Now now) const;
   bool has_no_leader(Now now) const;
   bool vouches(Now now) const;
+  // True if this node leads, and has applied all entries of earlier terms. It may lack later ones: a busy
+  // leader always does.
   bool knows_as_leader() const;
   protocol::Version cluster_protocol() const;
   // The lowest version that knows all commands of the log, including those that are not applied yet.
@@ -71,8 +73,9 @@ struct NodeContext {
   EpochStore epochs;
   MemberReports reports;
   Raft raft;
-  Intake intake{raft};
+  Intake intake{raft, boot.log_reserve};
   Store store;
+  MemoryBudget memory{boot.memory_limit};
   std::map<NodeId, Link> links;
   std::map<Incarnation, protocol::Version> protocols;  // of members, as they said when they connected
   std::map<NodeId, Contradiction> contradictions;      // nodes that are ignored because of their logs

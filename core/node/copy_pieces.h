@@ -28,10 +28,11 @@ class CopyPieces {
     under_way_ = store.checkpoint_end();
     return store.begin_copy(to_, all);
   }
-  // Takes the rows of the next piece. Returns what the copy contains if it is the last piece.
-  [[nodiscard]] std::optional<CheckpointEnd> next(Store& store, std::vector<Row>& rows) {
-    const size_t rows_max = BUGGIFY(kOneRowPiece) ? 1 : budget_.rows;
-    sent_end_ = !store.take_rows(to_, {rows_max, budget_.bytes}, rows);
+  // Takes the rows of the next piece, `factor` times as many as usual. Returns what the copy contains if it
+  // is the last piece.
+  [[nodiscard]] std::optional<CheckpointEnd> next(Store& store, std::vector<Row>& rows, size_t factor = 1) {
+    const size_t rows_max = BUGGIFY(kOneRowPiece) ? 1 : factor * budget_.rows;
+    sent_end_ = !store.take_rows(to_, {rows_max, factor * budget_.bytes}, rows);
     waits_ = true;
     return sent_end_ ? under_way_ : std::nullopt;
   }

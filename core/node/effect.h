@@ -37,6 +37,11 @@ struct CompactLog {
   Index through;
 };
 
+// Read this entry back from disk, with those around it. The answer is LogRead; one read runs at a time.
+struct ReadLog {
+  Index wanted;
+};
+
 // Make a snapshot from the checkpoint store, for SendPart. It replaces the previous one. The answer is
 // SnapshotMade.
 struct MakeSnapshot {};
@@ -141,9 +146,9 @@ struct Announce {
   std::vector<News> news;
 };
 
-using Effect =
-    std::variant<Persist, Checkpoint, Project, CompactLog, MakeSnapshot, SendPart, WritePart, InstallSnapshot,
-                 Send, Reply, Notice, Stop, Removed, Quarantine, Redial, TellScripts, EndScripts, Announce>;
+using Effect = std::variant<Persist, Checkpoint, Project, CompactLog, MakeSnapshot, SendPart, WritePart,
+                            InstallSnapshot, Send, Reply, Notice, Stop, Removed, Quarantine, Redial,
+                            TellScripts, EndScripts, Announce, ReadLog>;
 
 class Effects final : public RaftOutput {
  public:

@@ -63,7 +63,14 @@ struct WriteDone {
   Duration took{};
 };
 // The last piece of a checkpoint was written. If it was the final one, the checkpoint is durable.
-struct CheckpointTaken {};
+struct CheckpointTaken {
+  bool is_lost = false;  // a checkpoint of all rows has found the disk full, and must be written again
+};
+// The answer to ReadLog: consecutive entries, among them the wanted one, or why there are none.
+struct LogRead {
+  std::vector<Entry> entries;
+  std::string failure = {};
+};
 // The database took the last piece. If it was the final one, the transaction is committed.
 struct Projected {
   uint64_t opening = 0;
@@ -172,14 +179,30 @@ struct SessionUsed {
 // The archive lacks the entries after this one, so the log keeps them. nullopt: it needs none.
 struct ArchivedThrough {
   std::optional<Index> index;
+  std::vector<Index> needed = {};  // entries that it waits for, since they have left memory
+
+  friend bool operator==(const ArchivedThrough&, const ArchivedThrough&) = default;
 };
-using Report =
-    std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted, SessionUsed, ArchivedThrough>;
+// The node's limit of memory, and the pools outside the core (memory/budget.h).
+struct MemoryHeld {
+  size_t limit = 0;
+  size_t clients = 0;
+  size_t tracking = 0;
+  size_t scripts = 0;
+  size_t verification = 0;
+  size_t measured = 0;  // of the process and those for scripts, just now; 0: not measured
+};
+// The free space of the disk with the log.
+struct DiskFree {
+  size_t bytes = 0;
+};
+using Report = std::variant<ComponentReport, LogWriteBegan, LogRoom, CopyWanted, SessionUsed, ArchivedThrough,
+                            MemoryHeld, DiskFree>;
 
 using Event =
     std::variant<LinkUp, LinkLost, PeerGone, JoiningNodeCame, JoiningNodeLeft, PeersSought, ClusterAbandoned,
                  PeerMessage, WriteDone, CheckpointTaken, Projected, DatabaseReport, SnapshotMade,
                  CheckpointDamaged, PartWritten, ClientWrite, ClientRead, ClientTransfer, Drain, Report, Wake,
-                 Flush, Retune, ScriptSaid, ScriptsEnded>;
+                 Flush, Retune, ScriptSaid, ScriptsEnded, LogRead>;
 
 }  // namespace patronus

@@ -1,10 +1,13 @@
-// Log compaction: decides which entries may be removed once a durable checkpoint contains their effect.
+// Log compaction: decides which entries leave memory, and which leave the disk too, once a durable checkpoint
+// contains their effect.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 
 #include "core/base/limits.h"
+#include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/raft/raft.h"
 
@@ -17,10 +20,21 @@ struct LogRetention {
   size_t bytes_max = limits::kLogRetainedBytesMax;
 };
 
-// Removes entries up to `checkpointed` at most, the index of the last durable checkpoint. Those after
-// `held_after` stay until the log has kLogHeldBytesMax, and those after `archived` until it has
-// `retention.bytes_max`. Removes a bounded number per call; returns true if it removed any.
-[[nodiscard]] bool compact_log(Raft& raft, const LogRetention& retention, Index checkpointed,
-                               std::optional<Index> held_after, std::optional<Index> archived = {});
+// What needs the log, besides the members.
+struct LogUses {
+  Index checkpointed;                    // the last durable checkpoint
+  std::optional<Index> held_after = {};  // a snapshot that is being fetched
+  std::optional<Index> archived = {};
+  std::optional<size_t> free_disk = {};  // nullopt: unknown
+};
+
+// Removes entries up to the checkpoint at most. Removes a bounded number per call; returns true if it removed
+// any.
+[[nodiscard]] bool compact_log(Raft& raft, Now now, const LogRetention& retention, const LogUses& uses);
+
+// Leaves entries up to the checkpoint to the disk while they take more memory than `cached_max`. Returns true
+// if there are more than one call may take.
+[[nodiscard]] bool store_log(Raft& raft, const LogRetention& retention, Index checkpointed,
+                             size_t cached_max);
 
 }  // namespace patronus

@@ -34,8 +34,9 @@ std::vector<MemberView> views_of_leader(const Raft& raft, const Leader& leader, 
 
 // A member without the latest configuration may lack everything, however short the log is.
 uint64_t lag_of(const Progress& progress, const Log& log) {
-  const bool is_near =
-      progress.state() != ProgressState::kSnapshot && progress.match() >= log.configuration_index();
+  const bool is_near = progress.state() != ProgressState::kSnapshot &&
+                       progress.match() >= log.configuration_index() &&
+                       log.bytes_after(progress.match()) <= limits::kLagBytesMax;
   return is_near ? log.last_index().value - progress.match().value : std::numeric_limits<uint64_t>::max();
 }
 

@@ -74,8 +74,8 @@ struct MemberHealth {
   bool healthy = false;  // heard within an election timeout, and its process is not known to have ended
   bool silent = false;   // not heard for an election timeout, or its process has ended
   bool draining = false;
-  // Entries that it hasn't acknowledged; the maximum if it needs a snapshot or lacks the latest
-  // configuration.
+  // Entries that it hasn't acknowledged; the maximum if it needs a snapshot, or lacks the latest
+  // configuration or more than limits::kLagBytesMax.
   uint64_t lag = 0;
   Duration steady{};         // how long it has been heard without a gap; 0 if this node doesn't lead
   bool has_room = true;      // false: its disk is full, so it stores no more entries

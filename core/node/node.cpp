@@ -48,12 +48,13 @@ auto Node::duties(Self& node) {
   return std::make_tuple(
       part<&Node::try_bootstrap>(node), ref(node.leadership_), ref(node.requests_),
       part<&Node::apply_committed, &Node::next_apply>(node), part<&Intake::step>(node.context_.intake),
-      part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.database_),
-      ref(node.state_transfer_), ref(node.rollback_guard_), part<&Requests::serve_reads>(node.requests_),
-      ref(node.upkeep_), ref(node.comparison_), ref(node.log_comparison_),
-      part<&Node::drain_if_leaving>(node), ref(node.departure_), ref(node.admission_),
-      ref(node.reconfiguration_), ref(node.scripts_), part<&Requests::retry_and_expire>(node.requests_),
-      ref(node.transfer_requests_), ref(node.replica_feed_), ref(node.timing_));
+      part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.memory_), ref(node.log_reader_),
+      ref(node.database_), ref(node.state_transfer_), ref(node.rollback_guard_),
+      part<&Requests::serve_reads>(node.requests_), ref(node.upkeep_), ref(node.comparison_),
+      ref(node.log_comparison_), part<&Node::drain_if_leaving>(node), ref(node.departure_),
+      ref(node.admission_), ref(node.reconfiguration_), ref(node.scripts_),
+      part<&Requests::retry_and_expire>(node.requests_), ref(node.transfer_requests_),
+      ref(node.replica_feed_), ref(node.timing_));
 }
 
 Node::Node(Boot boot, std::string version, Now now)
@@ -62,6 +63,8 @@ Node::Node(Boot boot, std::string version, Now now)
       bootstrap_(context_.boot.founding_nodes, context_.boot.founding_by_name),
       last_index_at_start_(raft().log().last_index()),
       checkpointer_(context_.boot.pace, store().applied()),
+      memory_(context_, checkpointer_),
+      log_reader_(context_),
       undecodable_(context_),
       rollback_guard_(context_, now),
       departure_(context_),
@@ -101,7 +104,8 @@ void Node::start(Now now, Effects& out) {
   health_.ok("keys", now);
   health_.ok("clients", now);
   // Only a started node can be told what its archive lacks, so it compacts nothing yet.
-  archived_ = raft.log().base_index();
+  archived_ = raft.log().stored_base();
+  memory_.count();
   do_duties(now, out);
   archived_.reset();
 }
@@ -149,7 +153,12 @@ void Node::note(Now now, const Report& report) {
                            if (e.in_database) database_.hurry();
                          },
                          [&](const SessionUsed& e) { upkeep_.session_used(now, e.id); },
-                         [&](const ArchivedThrough& e) { archived_ = e.index; }};
+                         [&](const ArchivedThrough& e) {
+                           archived_ = e.index;
+                           log_reader_.set_archive_needs(e.needed);
+                         },
+                         [&](const MemoryHeld& e) { memory_.on_report(e); },
+                         [&](const DiskFree& e) { free_disk_ = e.bytes; }};
   std::visit(route, report);
 }
 
@@ -188,7 +197,12 @@ void Node::handle(Now now, Event&& event, Effects& out) {
         context_.epochs.persisted(e.id);
         context_.raft.persisted(now, e.id, out);
       },
-      [&](CheckpointTaken&) { checkpointer_.taken(); },
+      [&](CheckpointTaken& e) {
+        checkpointer_.taken(e.is_lost);
+        memory_.count();
+        if (checkpointer_.durable() == checkpointer_.latest()) context_.intake.age_debts();
+      },
+      [&](LogRead& e) { log_reader_.on_read(now, std::move(e), out); },
       [&](Projected& e) { database_.on_projected(now, e, out); },
       [&](DatabaseReport& e) {
         database_.on_report(now, e);
@@ -345,9 +359,13 @@ void Node::write_checkpoints(Now now, Effects& out) {
   checkpointer_.step(now.mono, context_.store, out);
   // While the checkpoint store is damaged, the log is needed to recover the state.
   const bool may_compact = !checkpointer_.is_damaged();
-  if (may_compact && compact_log(context_.raft, context_.boot.retention, checkpointer_.durable(),
-                                 state_transfer_.held_after(), archived_))
+  const LogRetention& retention = context_.boot.retention;
+  const Index checkpointed = checkpointer_.durable();
+  if (may_compact && compact_log(context_.raft, now, retention,
+                                 {checkpointed, state_transfer_.held_after(), archived_, free_disk_}))
     out.emplace_back(CompactLog{raft().log().needless_on_disk()});
+  stores_more_ = raft().log().base_index() < checkpointed &&
+                 store_log(context_.raft, retention, checkpointed, memory_.cached_log_max());
   if (MUTANT(kCompactBeforeCheckpoint)) out.emplace_back(CompactLog{store().applied()});
 }
 

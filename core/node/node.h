@@ -21,6 +21,8 @@
 #include "core/node/database_copy.h"
 #include "core/node/health/health.h"
 #include "core/node/leadership.h"
+#include "core/node/log_reader.h"
+#include "core/node/memory/memory_keeper.h"
 #include "core/node/reconfiguration.h"
 #include "core/node/replica_feed.h"
 #include "core/node/requests.h"
@@ -83,7 +85,7 @@ class Node {
   // The highest protocol version that every member is known to speak. A member that this node hasn't met
   // since it started counts with the lowest possible version.
   protocol::Version cluster_protocol() const { return context_.cluster_protocol(); }
-  // True if this node leads and has applied everything that is committed.
+  // True if this node leads, and has applied all entries of earlier terms.
   bool knows_as_leader() const { return context_.knows_as_leader(); }
 
   // True while the cluster is removing this node.
@@ -95,6 +97,9 @@ class Node {
   bool receives_state() const { return state_transfer_.receives(); }
   // Index of the last durable checkpoint.
   Index checkpoint_applied() const { return checkpointer_.durable(); }
+  const MemoryBudget& memory() const { return context_.memory; }
+  // True if so much waits for a checkpoint that writes must wait too.
+  bool is_backlogged() const { return memory_.is_backlogged(); }
   // Requests of this node's clients without a response yet.
   size_t unanswered() const { return requests_.unanswered() + transfer_requests_.unanswered(); }
 
@@ -146,7 +151,7 @@ class Node {
   void drain_if_leaving(Now now, Effects& out);
   // Writes checkpoints, and compacts the log before them.
   void write_checkpoints(Now now, Effects& out);
-  Instant next_checkpoint() const { return checkpointer_.deadline(); }
+  Instant next_checkpoint() const { return stores_more_ ? Instant{} : checkpointer_.deadline(); }
 
   NodeContext context_;
   Invariants invariants_;
@@ -157,12 +162,16 @@ class Node {
   Health health_;
   Index last_index_at_start_;  // of the log
   Checkpointer checkpointer_;
-  std::optional<Index> archived_;                    // see ArchivedThrough
+  std::optional<Index> archived_;  // see ArchivedThrough
+  std::optional<size_t> free_disk_;
+  bool stores_more_ = false;  // more of the log must leave memory than one step could take
   TurnBudget for_applying_{context_.store.meter()};  // for all events up to the next Wake
   TurnBudget for_chores_{context_.store.meter()};
   bool duties_wait_ = false;  // for the event Flush
 
   // The duties. Each knows the context, and at most two of those above it.
+  MemoryKeeper memory_;
+  LogReader log_reader_;
   Undecodable undecodable_;
   RollbackGuard rollback_guard_;
   Departure departure_;

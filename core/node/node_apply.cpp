@@ -31,7 +31,8 @@ void note_restored(const Store& store, Index at, Effects& out) {
 
 // Entries that can be applied are due at once, after other events that wait.
 Instant Node::next_apply() const {
-  const bool can_apply = store().applied() < raft().applicable() && !context_.is_stuck;
+  const bool can_apply =
+      store().applied() < raft().applicable() && !context_.is_stuck && !memory_.pauses_apply();
   return can_apply || store().has_chores() ? Instant{} : Instant::never();
 }
 
@@ -43,7 +44,7 @@ void Node::apply_committed(Now now, Effects& out) {
   const bool careless = MUTANT(kApplyUndurable) || MUTANT(kCheckpointUndurable);
   const Index until = careless ? raft().commit() : raft().applicable();
   const Index last = BUGGIFY(kApplyOneEntry) ? std::min(until, store().applied().next()) : until;
-  while (store().applied() < last && !for_applying_.is_spent()) {
+  while (store().applied() < last && !for_applying_.is_spent() && !memory_.pauses_apply()) {
     const TurnBudget::Piece piece(for_applying_);
     const Entry& entry = raft().log().at(store().applied().next());
     if (undecodable_.stops_at(entry)) {
@@ -82,6 +83,7 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   checkpointer_.applied(
       entry.encoded_bytes() + (store().kv().elements().changed() - elements) * kElementOverheadBytes,
       now.mono);
+  memory_.applied(applied.result.work.value);
   comparison_.applied(stamp);
   // Entries that were in the log at the start were reported then, or by other nodes.
   const bool is_news = entry.index > last_index_at_start_;

@@ -55,7 +55,7 @@ void Requests::on_write(Now now, ClientWrite& event, Effects& out) {
     return refuse_write(event.request, Outcome::kTooOld, false, out);
   const Charge charge = charge_of(command, bytes.size(), store_);
   writes_->add({event.request, Blob(std::move(bytes)), event.deadline, now.mono, false, Term{}, charge});
-  if (store_.holds_back(command.op)) {
+  if (holds_back(command.op)) {
     writes_->find(sequence)->stage = PendingWrite::Stage::kHeldBack;
     return;
   }

@@ -99,6 +99,8 @@ class Requests : public Duty {
   void serve_read(Now now, ClientRead&& read, Effects& out);
   // requests_held.cpp: what waits for long writes.
   [[nodiscard]] bool is_held(const ClientRead& read) const;
+  // As Store::holds_back(). A large request also waits for others if they have used up the memory for them.
+  [[nodiscard]] bool holds_back(const WriteOp& op) const;
   // False if the result is the write's.
   [[nodiscard]] static bool keeps_waiting(PendingWrite& write, const Applied& applied);
   void finish_long_write(FinishedWrite&& finished, Effects& out);

@@ -17,6 +17,14 @@ bool Requests::is_held(const ClientRead& read) const {
   return reached != nullptr && keys.is_held(reached->ns);
 }
 
+bool Requests::holds_back(const WriteOp& op) const {
+  const auto* piece = std::get_if<StagePieceOp>(&op);
+  if (piece == nullptr || piece->offset > 0) return store_.holds_back(op);
+  size_t under_way = store_.staged_requests().announced_bytes();
+  for (const LongWrite& write : store_.long_writes()) under_way += write.job.own->memory_bytes() / 2;
+  return store_.holds_back(op) || !node_.memory.has_room_to_stage(under_way, piece->total_bytes);
+}
+
 bool Requests::keeps_waiting(PendingWrite& write, const Applied& applied) {
   if (applied.is_long) write.stage = PendingWrite::Stage::kLong;
   // Further copies of it change nothing.
@@ -43,7 +51,7 @@ void Requests::follow_releases(Now now, Effects& out) {
   std::vector<PendingWrite*> released;
   writes_->release(now.mono, [&](PendingWrite& write) {
     store_.meter().add(limits::kRequestWork + work_of_bytes(write.command.size()));
-    if (store_.holds_back(decode_command(write.command.view()).value().op)) return false;
+    if (holds_back(decode_command(write.command.view()).value().op)) return false;
     released.push_back(&write);
     return true;
   });

@@ -13,16 +13,16 @@ std::string described(const Snapshot& snapshot) {
          std::to_string(snapshot.bytes) + " bytes)";
 }
 
-// True if the member no longer needs a snapshot of `base`: it has the log up to there and lacks few entries,
+// True if the member no longer needs a snapshot of `base`: it has the log up to there and lacks little,
 // or it isn't this leader's any more.
-bool continues_from_log(const Raft& raft, const NodeId& member, Index base) {
+bool continues_from_log(const Raft& raft, const NodeId& member, Index base, const LogRetention& retention) {
   const auto* leader = std::get_if<Leader>(&raft.role());
   if (leader == nullptr) return true;
   const auto at = leader->peers.find(member);
   if (at == leader->peers.end()) return true;
   // It isn't enough that the member has begun to catch up: entries that it still lacks must not be compacted.
   const Index match = at->second.progress.match();
-  return match && match >= base &&
+  return match && match >= base && raft.log().bytes_after(match) <= retention.tail_bytes &&
          raft.log().last_index().value - match.value <= limits::kPromoteLagEntriesMax;
 }
 
@@ -52,7 +52,7 @@ void StateTransfer::step(Now now, Effects& out) {
 }
 
 void StateTransfer::offer(Now now, Effects& out) {
-  const Index base = raft_.log().base_index();
+  const Index base = raft_.log().stored_base();
   // A copy of a wrong state would count as a second opinion.
   const std::vector<NodeId> behind =
       node_.diverged_since ? std::vector<NodeId>() : members_without_snapshot(raft_, now);
@@ -71,7 +71,7 @@ void StateTransfer::offer(Now now, Effects& out) {
     const bool may_return = offered_replicas_.contains(member) && raft_.is_leader() &&
                             !std::get<Leader>(raft_.role()).peers.contains(member) &&
                             offers_.held_after(now.mono);
-    if (may_return || !continues_from_log(raft_, member, base)) continue;
+    if (may_return || !continues_from_log(raft_, member, base, boot_.retention)) continue;
     offers_.done(member);
     offered_replicas_.erase(member);
   }

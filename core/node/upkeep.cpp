@@ -145,15 +145,16 @@ void Upkeep::keep_version(Now now, Effects& out) {
 void Upkeep::keep_sessions(Now now, Effects& out) {
   if (std::optional<TouchSessionsOp> touches = sessions_.take_touches(now.mono))
     requests_.submit(now, AccountOp{std::move(*touches)}, limits::kExpiryRetry, out);
-  // A leader that hasn't applied everything that is committed knows less than the log.
   if (!node_.knows_as_leader()) return sessions_.rest();
   if (sessions_.expiry_is_due(store_.next_expiry(), raft_.lease_ms(now), now))
     requests_.submit(now, AccountOp{ExpireSessionsOp{}}, limits::kExpiryRetry, out);
 }
 
 void Upkeep::keep_staging(Now now, Effects& out) {
-  // The last entry of a restore waits for long writes.
-  if (!node_.knows_as_leader() || !store_.long_writes().empty()) return staging_.rest();
+  // A restore isn't abandoned while its last entry waits for long writes, or its pieces for a checkpoint.
+  const bool may_wait =
+      !store_.long_writes().empty() || node_.intake.has_waiting(kRestoreAccount, UINT64_MAX);
+  if (!node_.knows_as_leader() || (may_wait && !store_.staging().is_to_be_dropped())) return staging_.rest();
   std::optional<DropStagedOp> drop = staging_.take_drop(store_.staging(), raft_.lease_ms(now), now.mono);
   if (drop) requests_.submit(now, RestoreOp{std::move(*drop)}, limits::kExpiryRetry, out);
 }

@@ -38,6 +38,8 @@ struct Entry {
   // The size of the encoded entry.
   size_t encoded_bytes() const { return kHeaderBytes + payload.size(); }
   static constexpr size_t kHeaderBytes = 8 + 8 + 1 + 8 + 8 + 4;
+  // What an entry in memory takes besides that.
+  static constexpr size_t kMemoryOverheadBytes = 112;
 
   void serialize(auto& ar) {
     ar(index);

@@ -8,9 +8,25 @@
 #include "core/base/mutant.h"
 
 namespace patronus {
+namespace {
 
-Log::Log(std::vector<Entry> entries, Base base)
-    : place_{base.index, base.term, base.stamp},
+template <typename Iterator>
+std::vector<Entry> first_entries(Iterator begin, Iterator last, size_t bytes_max, size_t entries_max) {
+  auto end = begin;
+  size_t bytes = 0;
+  while (end != last && static_cast<size_t>(end - begin) < entries_max) {
+    bytes += end->encoded_bytes();
+    if (bytes > bytes_max && end != begin) break;
+    ++end;
+  }
+  return {begin, end};
+}
+
+}  // namespace
+
+Log::Log(std::vector<Entry> entries, Base base, StoredLog stored)
+    : stored_(std::move(stored)),
+      place_{base.index, base.term, base.stamp},
       entries_(std::make_move_iterator(entries.begin()), std::make_move_iterator(entries.end())) {
   if (!entries_.empty() && entries_.front().index <= base.index) {
     PATRONUS_ASSERT(entries_.back().index >= base.index, "the log reaches up to its base");
@@ -19,13 +35,15 @@ Log::Log(std::vector<Entry> entries, Base base)
     place_ = {};
     if (first.index > Index{1}) {
       place_ = {first.index, first.term, first.stamp};
+      if (!stored_.empty()) stored_.add({first.index, first.term, first.encoded_bytes()});
       entries_.pop_front();
     }
   }
+  PATRONUS_ASSERT(stored_.empty() || stored_.last() == place_.index, "memory continues what is stored");
   for (size_t i = 0; i < entries_.size(); ++i) {
     PATRONUS_ASSERT(entries_[i].index.value == place_.index.value + i + 1,
                     "recovery gives consecutive entries");
-    bytes_ += entries_[i].encoded_bytes();
+    ends_.push_back(ends_.back() + entries_[i].encoded_bytes());
     if (entries_[i].index < base.configuration_index) note_configuration(entries_[i]);
   }
   // The base's configuration is committed, so it is never truncated.
@@ -39,34 +57,42 @@ Log::Log(std::vector<Entry> entries, Base base)
 
 std::optional<Term> Log::term_at(Index index) const {
   if (index == place_.index) return place_.term;
-  if (index < place_.index || index > last_index()) return std::nullopt;
-  return entry_at(index).term;
+  if (index < stored_base() || index > last_index()) return std::nullopt;
+  return index < place_.index ? stored_.term_at(index) : entry_at(index).term;
 }
 
 const Entry& Log::at(Index index) const {
-  PATRONUS_ASSERT(index > place_.index && index <= last_index(), "the entry is in the log");
-  return entry_at(index);
+  PATRONUS_ASSERT(is_loaded(index), "the entry is in memory");
+  return index > place_.index ? entry_at(index) : stored_.loaded_from(index).front();
+}
+
+size_t Log::bytes_after(Index index) const {
+  if (index < place_.index) return stored_.bytes_after(index) + ends_.back() - ends_.front();
+  return ends_.back() - end_of(std::min(index, last_index()));
+}
+
+size_t Log::memory_of(Index after, Index through) const {
+  const Index from = std::max(after, place_.index);
+  if (through <= from) return 0;
+  return end_of(through) - end_of(from) + (through.value - from.value) * Entry::kMemoryOverheadBytes;
 }
 
 std::vector<Entry> Log::slice(Index first, size_t bytes_max, size_t entries_max) const {
   if (first > last_index()) return {};
-  PATRONUS_ASSERT(first > place_.index, "entries begin after the base");
-  const auto begin = entries_.begin() + static_cast<std::ptrdiff_t>(first.value - place_.index.value - 1);
-  auto end = begin;
-  size_t bytes = 0;
-  while (end != entries_.end() && static_cast<size_t>(end - begin) < entries_max) {
-    bytes += end->encoded_bytes();
-    if (bytes > bytes_max && end != begin) break;
-    ++end;
+  PATRONUS_ASSERT(is_loaded(first), "the first entry is in memory");
+  if (first <= place_.index) {
+    const std::span<const Entry> loaded = stored_.loaded_from(first);
+    return first_entries(loaded.begin(), loaded.end(), bytes_max, entries_max);
   }
-  return {begin, end};
+  const auto begin = entries_.begin() + static_cast<std::ptrdiff_t>(first.value - place_.index.value - 1);
+  return first_entries(begin, entries_.end(), bytes_max, entries_max);
 }
 
 void Log::append(std::span<const Entry> entries, PersistId id) {
   for (const Entry& entry : entries) {
     PATRONUS_ASSERT(entry.index == last_index().next(), "entries are appended without a gap");
     PATRONUS_ASSERT(entry.term >= last_term(), "terms do not fall along a log");
-    bytes_ += entry.encoded_bytes();
+    ends_.push_back(ends_.back() + entry.encoded_bytes());
     entries_.push_back(entry);
     note_configuration(entry);
   }
@@ -79,7 +105,7 @@ void Log::truncate_from(Index first) {
   PATRONUS_ASSERT(first > place_.index, "compacted entries are committed and stay");
   if (first > last_index()) return;
   while (last_index() >= first) {
-    bytes_ -= entries_.back().encoded_bytes();
+    ends_.pop_back();
     entries_.pop_back();
   }
   durable_ = std::min(durable_, first.prev());
@@ -91,12 +117,21 @@ void Log::truncate_from(Index first) {
   while (!configurations_.empty() && configurations_.back().index >= first) configurations_.pop_back();
 }
 
-void Log::compact_first() {
+void Log::compact_first() { stored_.empty() ? drop_first() : stored_.remove_first_stretch(); }
+
+void Log::store_first(size_t stretch_bytes) {
+  if (stored_.empty()) stored_ = StoredLog({place_.index, place_.term});
+  const Entry& first = at(place_.index.next());
+  stored_.add({first.index, first.term, first.encoded_bytes()}, stretch_bytes);
+  drop_first();
+}
+
+void Log::drop_first() {
   PATRONUS_ASSERT(!entries_.empty() && entries_.front().index <= durable_,
                   "only entries that are on disk are compacted");
   const Entry& first = entries_.front();
   place_ = {first.index, first.term, first.stamp};
-  bytes_ -= first.encoded_bytes();
+  ends_.pop_front();
   entries_.pop_front();
   while (configurations_.size() > 1 && configurations_[1].index <= place_.index) configurations_.pop_front();
 }

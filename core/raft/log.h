@@ -1,5 +1,5 @@
-// The log in memory: the entries since the last compaction, how many of them are on disk, and the
-// configurations among them.
+// The log: the entries in memory, how many of them are on disk, and the configurations among them. Older
+// entries may still be on disk alone (stored_log.h).
 #pragma once
 
 #include <deque>
@@ -12,6 +12,7 @@
 #include "core/raft/base.h"
 #include "core/raft/configuration.h"
 #include "core/raft/entry.h"
+#include "core/raft/stored_log.h"
 
 namespace patronus {
 
@@ -19,26 +20,41 @@ class Log {
  public:
   // Takes what recovery found; all of it is on disk. `base` is the last entry that the checkpoint store
   // contains. The entries begin right after it or earlier and reach at least up to it; judge_boot() has
-  // checked that. Entries up to the base are kept for followers that lack them.
-  explicit Log(std::vector<Entry> entries, Base base = {});
+  // checked that. Entries up to the base are kept for followers that lack them. `stored` is empty, or ends
+  // right before the entries.
+  explicit Log(std::vector<Entry> entries, Base base = {}, StoredLog stored = {});
 
-  // The last compacted entry; 0 if the log is complete. The log holds the entries after it.
+  // The last entry that has left memory; 0 if none has. Memory holds the entries after it.
   Index base_index() const { return place_.index; }
+  // The same for the disk: the log can supply all entries after this one.
+  Index stored_base() const { return stored_.empty() ? place_.index : stored_.base(); }
   Index last_index() const { return Index{place_.index.value + entries_.size()}; }
   Term last_term() const { return entries_.empty() ? place_.term : entries_.back().term; }
   Stamp last_stamp() const { return entries_.empty() ? place_.stamp : entries_.back().stamp; }
-  // The term of an entry; 0 for index 0. nullopt after the end of the log and for compacted entries before
-  // the base.
+  // The term of an entry; 0 for index 0. nullopt after the end of the log and before stored_base().
   std::optional<Term> term_at(Index index) const;
+  // True if at() and slice() can return the entry: it is in memory, or was read back.
+  bool is_loaded(Index index) const {
+    return index > place_.index ? index <= last_index() : !stored_.loaded_from(index).empty();
+  }
   const Entry& at(Index index) const;
   bool empty() const { return last_index() == Index{}; }
   // Encoded size of all entries in memory.
-  size_t bytes() const { return bytes_; }
+  size_t bytes() const { return bytes_after(place_.index); }
+  // The same for those after this one, also on disk. There it counts whole stretches.
+  size_t bytes_after(Index index) const;
+  size_t stored_bytes() const { return bytes() + stored_.bytes(); }
+  // The memory that the entries after `after` and up to `through` take.
+  size_t memory_of(Index after, Index through) const;
+  // True if a member with the log up to `match` is further behind than this, or than limits::kLagBytesMax.
+  bool is_far_ahead_of(Index match, uint64_t entries_max) const {
+    return last_index().value - match.value > entries_max || bytes_after(match) > limits::kLagBytesMax;
+  }
   size_t size() const { return entries_.size(); }
   // True if there may be no space for another entry of the maximum size.
-  bool full() const { return bytes_ + limits::kEntryBytesMax + Entry::kHeaderBytes > limits::kLogBytesMax; }
+  bool full() const { return bytes() + limits::kEntryBytesMax + Entry::kHeaderBytes > limits::kLogBytesMax; }
 
-  // Entries from `first` on, up to the limits, but at least one. `first` must be above the base.
+  // Entries from `first` on, up to the limits, but at least one. `first` must be loaded, or after the end.
   std::vector<Entry> slice(Index first, size_t bytes_max, size_t entries_max) const;
 
   // Adds entries at the end. `id` is the disk write that contains them.
@@ -47,13 +63,23 @@ class Log {
   // running then only confirm the entries before `first`. Otherwise, an old write could mark new entries with
   // the same indexes as durable.
   void truncate_from(Index first);
-  // Compacts the oldest entry, which must be applied and part of a durable checkpoint. The base moves up by
-  // one.
+  // The index up to which compact_first() would remove entries.
+  Index first_compacted() const {
+    return stored_.empty() ? place_.index.next() : stored_.first_stretch().last;
+  }
+  // Removes the oldest entry, or the oldest stretch of those on disk. They must be applied, and part of a
+  // durable checkpoint.
   void compact_first();
+  // Leaves the oldest entry in memory to the disk, on the same conditions. It joins a stretch of at most
+  // about `stretch_bytes`.
+  void store_first(size_t stretch_bytes);
+  // For the entries that are read back.
+  StoredLog& stored() { return stored_; }
+  const StoredLog& stored() const { return stored_; }
 
   // Entries up to this index may be deleted from disk. The base entry itself stays: after a restart, the node
   // needs its term to send the next entry to a member that has everything before it.
-  Index needless_on_disk() const { return place_.index.prev(); }
+  Index needless_on_disk() const { return stored_base().prev(); }
 
   // Write `id` and all earlier ones are durable.
   void persisted(PersistId id);
@@ -92,11 +118,15 @@ class Log {
   };
 
   void note_configuration(const Entry& entry);
+  void drop_first();
+  // The bytes of all entries that memory has ever had, up to this one.
+  size_t end_of(Index index) const { return ends_[index.value - place_.index.value]; }
   const Entry& entry_at(Index index) const { return entries_[index.value - place_.index.value - 1]; }
 
-  Place place_;  // of the last compacted entry
+  StoredLog stored_;  // ends at `place_`, unless it is empty
+  Place place_;       // of the last entry that has left memory
   std::deque<Entry> entries_;
-  size_t bytes_ = 0;
+  std::deque<size_t> ends_{0};  // for that place and each entry
   Index durable_;
   Index equal_until_;
   Term compared_in_;

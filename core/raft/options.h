@@ -11,6 +11,7 @@
 #include "core/base/types.h"
 #include "core/raft/entry.h"
 #include "core/raft/log_space.h"
+#include "core/raft/stored_log.h"
 
 namespace patronus {
 
@@ -33,6 +34,7 @@ struct RaftOptions {
   EntryId committed{};
   // All entries after the last checkpoint, without a gap, and perhaps some before it.
   std::vector<Entry> entries;
+  StoredLog stored{};  // earlier ones, which were left on disk
 };
 
 }  // namespace patronus

@@ -16,7 +16,7 @@ Raft::Raft(const RaftOptions& options, const Base& base, Now now, const Heartbea
       waits_for_flush_(options.waits_for_flush),
       timer_(options.election_timeout, options.paper_elections, options.seed, now.mono),
       hard_(options.hard),
-      log_(options.entries, base),
+      log_(options.entries, base, options.stored),
       commit_(base.index),
       applied_(base.index),
       writes_{options.persist_bytes_max, {}, {}},

@@ -150,8 +150,8 @@ class Raft {
   bool has_successor() const;
 
   // `corrects_time`: if the cluster's wall time is more than kWallCorrectionMinMs ahead of a majority's
-  // clocks, this entry sets it back to their time. No other entry does that. `frees_log`: no checkpoint can
-  // begin without this small entry, so it may use the margin of a full disk.
+  // clocks, this entry sets it back to their time. No other entry does that. `frees_log`: this small entry
+  // helps against a full disk, so it may use the margin of one.
   [[nodiscard]] Proposed propose(Now now, EntryKind kind, Blob payload, RaftOutput& out,
                                  bool corrects_time = false, bool frees_log = false);
   // Bootstraps a cluster: writes its first entry (bootstrap.cpp). With other members, this node must be
@@ -202,8 +202,20 @@ class Raft {
     applied_ = applied;
     freshness_.applied(applied);
   }
-  // Removes the oldest entry from the log in memory. It must be applied, and part of a durable checkpoint.
+  // As in Log.
   void compact_first() { log_.compact_first(); }
+  void store_first(size_t stretch_bytes) { log_.store_first(stretch_bytes); }
+  // Leader only: adds the entries that members need next and that have left memory. The user reads them back.
+  void add_stored_needs(std::vector<Index>& needed) const;
+  // Keeps entries that were read back, and sends them to the members that wait for them.
+  void load(Now now, std::vector<Entry>&& entries, RaftOutput& out);
+  void unload_except(std::span<const Index> needed) { log_.stored().unload_except(needed); }
+  // While the user can't keep up with the log, this node acknowledges no entries. So the leader sends it no
+  // more than a window, and commits without it if the others are a majority.
+  void set_overloaded(bool is_overloaded, RaftOutput& out) {
+    is_overloaded_ = is_overloaded;
+    if (owes_ack_ && !is_overloaded) send_owed_ack(out);
+  }
   // This node's cluster was abandoned. Until it hears a leader after all, it neither starts elections nor
   // grants votes.
   void abstain() { abstains_ = true; }
@@ -296,6 +308,7 @@ class Raft {
   std::span<const Entry> entries_that_fit(std::span<const Entry> entries) const;
   bool a_majority_has_room() const;
   void take_entries(const NodeId& from, AppendRequest& m, RaftOutput& out);
+  void send_owed_ack(RaftOutput& out);
   void append_from_leader(std::span<const Entry> entries, RaftOutput& out);
   void refuse_append(const NodeId& from, const AppendRequest& m, RaftOutput& out);
   void append_own(Now now, EntryKind kind, Blob payload, RaftOutput& out, bool corrects_time = false);
@@ -364,6 +377,8 @@ class Raft {
   bool holds_back_ = false;
   bool draining_ = false;
   bool steps_in_ = false;
+  bool is_overloaded_ = false;
+  bool owes_ack_ = false;
   FreeLogSpace space_;
   std::vector<Incarnation> rolled_back_disks_;
   FinishedReads finished_reads_;

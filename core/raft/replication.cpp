@@ -99,7 +99,7 @@ void Raft::replicate_all(Now now, RaftOutput& out) {
 // A probe doesn't wait for the flush: there is only one at a time, and the member waits for it.
 void Raft::replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
   Progress& progress = peer.progress;
-  progress.keep_above(log_.base_index());
+  progress.keep_above(log_.stored_base());
   if (progress.gathers(log_.last_index())) return;
   if (!waits_for_flush_ || progress.state() != ProgressState::kReplicate) {
     send_appends(now, id, peer, out);
@@ -111,7 +111,7 @@ void Raft::replicate(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
 
 void Raft::send_appends(Now now, const NodeId& id, Peer& peer, RaftOutput& out) {
   Progress& progress = peer.progress;
-  progress.keep_above(log_.base_index());
+  progress.keep_above(log_.stored_base());
   if (progress.state() == ProgressState::kSnapshot || progress.gathers(log_.last_index())) return;
   const bool probing = progress.state() == ProgressState::kProbe;
   // A member with a full disk accepts little, and is sent the same entries again and again.
@@ -119,11 +119,30 @@ void Raft::send_appends(Now now, const NodeId& id, Peer& peer, RaftOutput& out) 
                                ? limits::kAppendBytesWhenFull
                                : CEILING(kAppendBytes, limits::kAppendBytesMax);
   while (progress.window_open() && (progress.next() <= log_.last_index() || probing)) {
+    // Entries are read back from disk only for a member that is known to continue there.
+    if (progress.next() <= log_.base_index() && !log_.is_loaded(progress.next())) {
+      if (probing) send_append(now, id, progress, {}, out);
+      return;
+    }
     const size_t entries_max = BUGGIFY(kOneEntryAppend) ? 1 : limits::kAppendEntriesSentMax;
     send_append(now, id, progress, log_.slice(progress.next(), bytes_max, entries_max), out);
     if (probing) return;
   }
   if (progress.lacks_commit(commit_)) send_append(now, id, progress, {}, out);
+}
+
+void Raft::add_stored_needs(std::vector<Index>& needed) const {
+  for (const auto& [id, peer] : std::get<Leader>(role_).peers) {
+    const Index next = peer.progress.next();
+    if (peer.progress.state() == ProgressState::kReplicate && next > log_.stored_base() &&
+        next <= log_.base_index())
+      needed.push_back(next);
+  }
+}
+
+void Raft::load(Now now, std::vector<Entry>&& entries, RaftOutput& out) {
+  log_.stored().load(std::move(entries));
+  if (is_leader()) replicate_all(now, out);
 }
 
 void Raft::send_append(Now now, const NodeId& id, Progress& progress, std::vector<Entry> entries,
@@ -217,8 +236,17 @@ void Raft::take_entries(const NodeId& from, AppendRequest& m, RaftOutput& out) {
   log_.mark_equal_to_leader(hard_.term, last_new);
   advance_commit(std::min(m.commit, last_new));
   if (!m.wants_ack) return;
+  owes_ack_ = is_overloaded_;
+  if (owes_ack_) return;
   // Acknowledge only when all entries up to last_new are on disk, including those of earlier appends.
   send(from, AppendResponse{true, last_new, m.prev_index, Index{}, Term{}}, log_.write_of(last_new), out);
+}
+
+void Raft::send_owed_ack(RaftOutput& out) {
+  owes_ack_ = false;
+  const Index match = log_.equal_to_leaders(hard_.term);
+  if (match && !is_leader() && !leader().empty())
+    send(leader(), AppendResponse{true, match, Index{}, Index{}, Term{}}, log_.write_of(match), out);
 }
 
 // Writes a long append in pieces, so that it fits into the log's segments. Pieces that are written together
@@ -254,8 +282,8 @@ void Raft::on(Now now, const NodeId& from, Incarnation, const AppendResponse& m,
   } else {
     // Next, try the highest index at which the leader's term isn't above the follower's.
     Index meet = std::min(m.hint_index, log_.last_index());
-    while (meet > log_.base_index() && *log_.term_at(meet) > m.hint_term) meet = meet.prev();
-    peer.progress.refused(m.prev_index, meet.next(), log_.base_index());
+    while (meet > log_.stored_base() && *log_.term_at(meet) > m.hint_term) meet = meet.prev();
+    peer.progress.refused(m.prev_index, meet.next(), log_.stored_base());
   }
   if (!is_leader()) return;
   replicate(now, from, peer, out);

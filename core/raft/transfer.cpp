@@ -39,7 +39,7 @@ bool Raft::may_lead(Now now, const NodeId& id, const Peer& peer) const {
 
 bool Raft::lags(const Progress& progress) const {
   return progress.state() == ProgressState::kSnapshot ||
-         log_.last_index().value - progress.match().value > limits::kTransferLagEntriesMax;
+         log_.is_far_ahead_of(progress.match(), limits::kTransferLagEntriesMax);
 }
 
 std::vector<NodeId> Raft::successors(Now now) const {

@@ -18,14 +18,19 @@ namespace patronus {
   return quota + (version >= protocol::kQuotaByGrowth ? quota / limits::kStateReserveShare : 0);
 }
 
-// What the keys of a restore may count while they are staged.
+// What the keys of a restore may count while they are staged. Long writes of cluster version 3 can take a
+// state to several times its quota.
 [[nodiscard]] constexpr size_t staging_limit(size_t quota, protocol::Version version) {
-  return with_reserve(std::max(quota, limits::kStagingBytesMax), version);
+  const size_t excess = version >= protocol::kOwnQuotaRestores
+                            ? limits::kLongWritesMax * std::min(quota, limits::kStateBytesMax)
+                            : 0;
+  return with_reserve(std::max(quota, limits::kStagingBytesMax), version) + excess;
 }
 
 // Up to where a write may fill a quota.
-// kUnlimited is for the cluster's settings: they are small, and the quota can't be raised without them.
-// kDeliveries is like kLeased in the quota of a namespace, and like kOrdinary in that of the cluster.
+// kUnlimited is for the cluster's settings, since the quota can't be raised without them, and for
+// revocations. Their size has other limits. kDeliveries is like kLeased in the quota of a namespace, and like
+// kOrdinary in that of the cluster.
 enum class Share : uint8_t { kEdits, kOrdinary, kLeased, kSystem, kUnlimited, kDeliveries };
 
 // Beyond the quota there is a reserve for what keeps applications alive: leases, locks, and the system's
@@ -51,6 +56,11 @@ struct Room {
     return share == Share::kOrdinary ? ordinary : share == Share::kLeased ? leased : system;
   }
 };
+
+// For a write that takes access away, although it may add a record.
+[[nodiscard]] constexpr Share share_of_revocation(protocol::Version version) {
+  return version >= protocol::kReservedQuota ? Share::kUnlimited : Share::kSystem;
+}
 
 // How much more `after` is; 0 if it is less.
 [[nodiscard]] constexpr size_t growth(size_t before, size_t after) { return after - std::min(before, after); }

@@ -53,6 +53,12 @@ class RowKey {
   std::unique_ptr<char[]> bytes_;
 };
 
+// The memory that rows take until they are copied.
+struct RowBacklog {
+  size_t changed = 0;  // for the next copy
+  size_t copying = 0;  // for the one in progress
+};
+
 class RowFeed {
  public:
   template <typename Table>
@@ -60,9 +66,11 @@ class RowFeed {
     const auto [place, is_dirty] = dirty_.search(key);
     // If it has changed since the copy began, it was taken then.
     if (is_dirty) return;
+    backlog_.changed += bytes_of(key);
     const bool copies = !MUTANT(kNoCopyOnWrite);
     if (const auto [due, is_due] = pending_.search(key); is_due && copies) {
       keep({std::string(key), table.row(key)});
+      backlog_.copying -= bytes_of(key);
       // Moved without an allocation, since a restore may touch every row in one entry.
       dirty_.insert(place, pending_.erase(due));
       return;
@@ -79,6 +87,7 @@ class RowFeed {
     PATRONUS_ASSERT(!taking(), "one copy is taken after the other");
     ++begun_;
     pending_ = std::exchange(dirty_, {});
+    backlog_ = {0, all ? 0 : backlog_.changed};
     if (!all) return;
     pending_ = {};
     cursor_.emplace();
@@ -91,12 +100,14 @@ class RowFeed {
       std::vector<Row>& last = early_.back();
       out.push_back(std::move(last.back()));
       last.pop_back();
+      backlog_.copying -= bytes_of(out.back());
       budget.charge(out.back());
       if (last.empty()) early_.pop_back();
     }
     size_t taken = 0;
     for (auto at = pending_.begin(); at != pending_.end() && !budget.spent(); ++at, ++taken) {
       const std::string_view key = RowKey::of(*at);
+      backlog_.copying -= bytes_of(key);
       out.push_back({std::string(key), table.row(key)});
       budget.charge(out.back());
     }
@@ -115,17 +126,25 @@ class RowFeed {
   uint64_t begun() const { return begun_; }
   // True if rows have changed since the last copy began.
   bool has_changes() const { return !dirty_.empty(); }
+  const RowBacklog& backlog() const { return backlog_; }
 
  private:
   using Keys = SortedList<RowKey, RowKey>;
   static constexpr size_t kChunkRows = 1'024;
+  static constexpr size_t kRowKeyOverheadBytes = 32;
 
+  static size_t bytes_of(std::string_view key) { return kRowKeyOverheadBytes + key.size(); }
+  static size_t bytes_of(const Row& row) {
+    return sizeof(Row) + bytes_of(row.key) + (row.value ? row.value->size() : 0);
+  }
   void keep(Row&& row) {
+    backlog_.copying += bytes_of(row);
     if (early_.empty() || early_.back().size() == kChunkRows) early_.emplace_back().reserve(kChunkRows);
     early_.back().push_back(std::move(row));
   }
 
   uint64_t begun_ = 1;
+  RowBacklog backlog_;
   Keys dirty_;
   Keys pending_;
   // A copy of all rows needs no list of them: those up to this key were taken.
@@ -154,6 +173,7 @@ class Changes {
   }
   // How often touch() was called.
   uint64_t touched() const { return touched_; }
+  const RowBacklog& backlog() const { return checkpoint_.backlog(); }
   bool is_in_checkpoint() const { return checkpoint_.taking(); }
   // For the database, only while track_for_database() is on.
   RowFeed& feed(CopyTo to) { return to == CopyTo::kCheckpoint ? checkpoint_ : *database_; }

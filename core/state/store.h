@@ -39,6 +39,16 @@ struct Applied {
   std::optional<FinishedWrite> finished = std::nullopt;  // a long write whose last step this is
 };
 
+// Estimates of the memory that the state takes on this node.
+struct StateMemory {
+  size_t data = 0;
+  size_t history = 0;
+  size_t restore = 0;
+  size_t staged_writes = 0;
+  size_t deletions = 0;  // KeptChanges
+  RowBacklog checkpoint;
+};
+
 class Store : public StateView {
  public:
   // Applies the next entry. Entries must come in order, each once.
@@ -55,6 +65,11 @@ class Store : public StateView {
   int64_t response_wait_ms() { return of<KeyedWrites>().wait_ms(); }
   // Call it before the first entry is applied, with the same limits on all nodes.
   void set_response_limits(const ResponseLimits& wanted) { of<KeyedWrites>().set_limits(wanted); }
+  // store_memory.cpp
+  StateMemory memory() const;
+  // What a restore adds to it until it is done. It stages so many bytes, which count `cost` in the quota.
+  size_t memory_to_restore(size_t staged_bytes, size_t cost, size_t keys) const;
+  void set_kept_deletions_max(size_t bytes) { of<ChangeLog>().kept().set_bytes_max(bytes); }
 
   // What is done between entries: to prepare the keys of a restore, to free those that it has replaced, and
   // to order keys for eviction. apply() has the same results without it, but an entry may then take long.
@@ -114,6 +129,8 @@ class Store : public StateView {
   uint64_t rows_touched() const;
   // store_long_writes.cpp
   bool may_begin_long_write() const;
+  // Of the cluster's quota.
+  size_t reserved_bytes() const;
   WriteResult execute_redis(const RedisOp& op, Transaction& keys);
   void begin_long_write(const Command& command, BegunJob&& begun);
   void execute_step(const Command& command, const Stamp& stamp, Applied& applied);
@@ -122,7 +139,7 @@ class Store : public StateView {
   bool prepares_restore() const;
   NextKeys& next_keys();
   void abandon_next_keys();
-  Outcome switch_keys(const Stamp& stamp, RestoreCounts& counts);
+  Outcome switch_keys(const FinishRestoreOp& op, const Stamp& stamp, RestoreCounts& counts);
   Outcome switch_selection(const Stamp& stamp, RestoreCounts& counts);
   void take_next_keys(const SavedSettings& settings, const Stamp& stamp, RestoreCounts& counts);
   Outcome rewrite_keys(const Stamp& stamp, RestoreCounts& counts);

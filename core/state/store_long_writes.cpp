@@ -20,6 +20,13 @@ bool Store::may_begin_long_write() const {
                                   kv().lease_ms() - busy_since_ms_ < limits::kLongWritesJoinMs);
 }
 
+size_t Store::reserved_bytes() const {
+  if (long_writes_.empty() || version() < protocol::kReservedQuota) return 0;
+  size_t bytes = 0;
+  for (const LongWrite& write : long_writes_) bytes += write.job.own->reserved_bytes();
+  return bytes;
+}
+
 bool Store::holds_back(const WriteOp& op) const {
   if (const auto* piece = std::get_if<StagePieceOp>(&op)) return !staged_requests().has_room_for(*piece);
   if (long_writes_.empty()) return false;
@@ -91,6 +98,7 @@ void Store::step_long_write(Index revision, const Stamp& stamp, Applied& applied
   if (write == long_writes_.end()) return;
   Terms own = terms(stamp, &applied.news);
   own.at = revision;
+  if (version() >= protocol::kReservedQuota) own.others_bytes -= write->job.own->reserved_bytes();
   std::optional<WriteResult> result;
   {
     Transaction keys(of<Keys>(), of<ChangeLog>(), own);

@@ -84,10 +84,11 @@ bool Store::fits_quota(size_t keys_bytes, const Tables& restored) const {
   return others + keys_bytes + restored.quota_bytes() <= with_reserve(quota(), version());
 }
 
-Outcome Store::switch_keys(const Stamp& stamp, RestoreCounts& counts) {
+Outcome Store::switch_keys(const FinishRestoreOp& op, const Stamp& stamp, RestoreCounts& counts) {
   NextKeys& next = next_keys();
   if (!next.complete(staging(), of<Keys>(), applied())) return Outcome::kMismatch;
-  if (!fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
+  const bool was_held = op.snapshot_quota != 0 && op.snapshot_quota <= quota();
+  if (!was_held && !fits_quota(next.bytes(), next.tables())) return Outcome::kQuotaExceeded;
   of<Tables>().become(next.tables(), applied(), counts);
   SavedSettings settings = next.settings();
   std::erase_if(settings, [&](const auto& one) { return registry().has_settings(one.first); });
@@ -158,7 +159,7 @@ WriteResult Store::execute_restore(const RestoreOp& op, const std::optional<Auth
   if (!is_whole) {
     outcome = switch_selection(stamp, counts);
   } else {
-    outcome = prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(stamp, counts)
+    outcome = prepares_restore() && !MUTANT(kRestoreKeepsOthers) ? switch_keys(*finish, stamp, counts)
                                                                  : rewrite_keys(stamp, counts);
   }
   abandon_next_keys();

@@ -10,12 +10,12 @@ namespace {
 std::string at(Index index) { return "entry " + std::to_string(index.value); }
 
 Judgement judge_without_checkpoint(const wal::Recovered& recovered) {
-  if (!recovered.entries.empty() && recovered.entries.front().index > Index{1}) {
-    return {BootVerdict::kGap, "the log begins with " + at(recovered.entries.front().index) +
+  if (!recovered.extents.empty() && recovered.extents.first() > Index{1}) {
+    return {BootVerdict::kGap, "the log begins with " + at(recovered.extents.first()) +
                                    " and there is no checkpoint of the state before it"};
   }
   const bool was_cut = !recovered.segments.empty() && recovered.segments.front().segment > 1;
-  if (recovered.entries.empty() && was_cut)
+  if (recovered.extents.empty() && was_cut)
     return {BootVerdict::kGap, "the log was cut and there is no checkpoint of the state before it"};
   return {};
 }
@@ -25,25 +25,25 @@ Judgement judge_together(const wal::Recovered& recovered, const Base& checkpoint
   if (recovered.hard.term < checkpoint_store.term) {
     return {BootVerdict::kCheckpointAhead, "the checkpoint is of a later term than the log"};
   }
-  if (recovered.entries.empty()) {
+  if (recovered.extents.empty()) {
     // If the first segment isn't number 1, the whole log was compacted.
     if (recovered.segments.front().segment > 1) return {};
     return {BootVerdict::kCheckpointAhead,
             "the checkpoint holds " + at(checkpoint_store.index) + " and the log has none"};
   }
-  const Entry& first = recovered.entries.front();
-  const Entry& last = recovered.entries.back();
-  if (last.index < checkpoint_store.index) {
-    return {BootVerdict::kCheckpointAhead, "the checkpoint holds " + at(checkpoint_store.index) +
-                                               " and the log ends with " + at(last.index)};
+  const Index first = recovered.extents.first();
+  const Index last = recovered.extents.last();
+  if (last < checkpoint_store.index) {
+    return {BootVerdict::kCheckpointAhead,
+            "the checkpoint holds " + at(checkpoint_store.index) + " and the log ends with " + at(last)};
   }
-  if (first.index > checkpoint_store.index.next()) {
+  if (first > checkpoint_store.index.next()) {
     return {BootVerdict::kGap, "the checkpoint ends with " + at(checkpoint_store.index) +
-                                   " and the log begins with " + at(first.index)};
+                                   " and the log begins with " + at(first)};
   }
-  const Term term = first.index > checkpoint_store.index
-                        ? std::min(first.term, checkpoint_store.term)
-                        : recovered.entries[checkpoint_store.index.value - first.index.value].term;
+  const Term term = first > checkpoint_store.index
+                        ? std::min(recovered.extents.find(first)->term, checkpoint_store.term)
+                        : recovered.extents.find(checkpoint_store.index)->term;
   if (term != checkpoint_store.term) {
     return {BootVerdict::kContradicts,
             "the log has another " + at(checkpoint_store.index) + " than the checkpoint"};

@@ -27,22 +27,35 @@ bool all_zero(std::string_view bytes) {
   return std::all_of(bytes.begin(), bytes.end(), [](char c) { return c == '\0'; });
 }
 
-// An entry replaces an older one with the same index and everything after that. Returns false if there is a
-// gap.
-bool make_room(Index index, bool from_the_first, std::vector<Entry>& entries) {
-  if (entries.empty()) return !from_the_first || index == Index{1};
-  if (index > entries.back().index.next()) return false;
-  // The entries that it replaces began in a removed segment, so it replaces all that remain.
-  if (index < entries.front().index) {
-    entries.clear();
-    return true;
+struct Source {
+  std::span<const SegmentBytes> segments;
+  const SegmentReader* read = nullptr;  // null: `segments` are whole, and the entries are kept
+
+  std::string_view whole(size_t at) const {
+    return read != nullptr ? (*read)(segments[at].segment) : segments[at].bytes;
   }
-  entries.resize(index.value - entries.front().index.value);
+  bool is_from_the_first() const { return segments[0].segment == 1; }
+};
+
+// An entry replaces an older one with the same index and everything after that, also if that began in a
+// removed segment. Returns false if there is a gap, or if the terms fall.
+bool take_entry(Entry&& entry, const Place& batch, const Source& source, Recovered& out) {
+  const bool has_gap = out.extents.empty() ? source.is_from_the_first() && entry.index != Index{1}
+                                           : entry.index > out.extents.last().next();
+  if (has_gap) return false;
+  const Extent* before = out.extents.find(entry.index.prev());
+  if (before != nullptr && entry.term < before->term) return false;
+  out.extents.add(entry, batch);
+  Index& last = out.segments.back().last_entry;
+  last = std::max(last, entry.index);
+  if (source.read != nullptr) return true;
+  out.entries.resize(entry.index.value - out.extents.first().value);
+  out.entries.push_back(std::move(entry));
   return true;
 }
 
 // Reads the records of one batch. Returns false if they contradict earlier ones, which no crash can cause.
-bool take_records(std::string_view payload, bool from_the_first, Recovered& out) {
+bool take_records(std::string_view payload, const Place& batch, const Source& source, Recovered& out) {
   Reader in(payload);
   while (in.remaining() > 0) {
     const auto kind = static_cast<RecordKind>(in.u8());
@@ -59,14 +72,10 @@ bool take_records(std::string_view payload, bool from_the_first, Recovered& out)
       if (!in.ok()) return false;
     } else if (kind == RecordKind::kEntry) {
       Entry entry = decode<Entry>(in);
-      if (!in.ok() || !make_room(entry.index, from_the_first, out.entries)) return false;
-      const bool falls = !out.entries.empty() && entry.term < out.entries.back().term;
-      const bool bad_configuration =
-          entry.kind == EntryKind::kConfiguration && !decode_configuration(entry.payload.view());
-      if (falls || entry.term > out.hard.term || bad_configuration) return false;
-      Index& last = out.segments.back().last_entry;
-      last = std::max(last, entry.index);
-      out.entries.push_back(std::move(entry));
+      if (!in.ok() || entry.term > out.hard.term) return false;
+      if (entry.kind == EntryKind::kConfiguration && !decode_configuration(entry.payload.view()))
+        return false;
+      if (!take_entry(std::move(entry), batch, source, out)) return false;
     } else {
       return false;
     }
@@ -75,13 +84,13 @@ bool take_records(std::string_view payload, bool from_the_first, Recovered& out)
 }
 
 // True if there is a valid batch at or after this position. Then the damaged one before it had been synced.
-bool later_batch_exists(std::span<const SegmentBytes> segments, size_t at, size_t offset,
-                        const Recovered& so_far) {
-  for (size_t i = at; i < segments.size(); ++i) {
+bool later_batch_exists(const Source& source, size_t at, size_t offset, const Recovered& so_far) {
+  for (size_t i = at; i < source.segments.size(); ++i) {
+    const std::string_view bytes = source.whole(i);
     const size_t begin = i == at ? offset : limits::kWalSegmentHeaderBytes;
-    for (size_t o = begin; o + kBatchHeaderBytes <= segments[i].bytes.size();
+    for (size_t o = begin; o + kBatchHeaderBytes <= bytes.size();
          o += MUTANT(kSkipLaterBatches) ? kBatchHeaderBytes : kAlignment) {
-      const std::optional<BatchView> batch = read_batch(segments[i].bytes, o, so_far.incarnation);
+      const std::optional<BatchView> batch = read_batch(bytes, o, so_far.incarnation);
       if (batch && batch->sequence >= so_far.position.sequence) return true;
     }
   }
@@ -89,13 +98,14 @@ bool later_batch_exists(std::span<const SegmentBytes> segments, size_t at, size_
 }
 
 // Reads the batches of one segment as long as they are valid and in sequence.
-bool walk(const SegmentBytes& segment, bool from_the_first, Recovered& out) {
+bool walk(const Source& source, size_t at, Recovered& out) {
+  const SegmentBytes segment{source.segments[at].segment, source.whole(at)};
   size_t offset = limits::kWalSegmentHeaderBytes;
   while (true) {
     const std::optional<BatchView> batch = read_batch(segment.bytes, offset, out.incarnation);
     if (!batch || batch->sequence != out.position.sequence || batch->chain_before != out.position.chain)
       return true;
-    if (!take_records(batch->payload, from_the_first, out)) {
+    if (!take_records(batch->payload, {segment.segment, offset, offset + batch->bytes}, source, out)) {
       out.reason = "impossible records in a valid batch at " + place(segment.segment, offset);
       return false;
     }
@@ -104,9 +114,8 @@ bool walk(const SegmentBytes& segment, bool from_the_first, Recovered& out) {
   }
 }
 
-}  // namespace
-
-Recovered recover(std::span<const SegmentBytes> segments) {
+Recovered recover_from(const Source& source) {
+  const std::span<const SegmentBytes> segments = source.segments;
   Recovered out;
   if (segments.empty()) return out;
   for (const SegmentBytes& segment : segments) {
@@ -119,7 +128,7 @@ Recovered recover(std::span<const SegmentBytes> segments) {
     return newer;
   }
   const uint64_t first_number = segments[0].segment;
-  const bool from_the_first = first_number == 1;
+  const bool from_the_first = source.is_from_the_first();
   const std::optional<SegmentHeader> first = read_segment_header(segments[0].bytes);
   // A segment gets its name only after its header is synced, so no crash leaves one without a header.
   if (!first) return corrupt(out, "the header of segment " + std::to_string(first_number) + " is damaged");
@@ -144,7 +153,7 @@ Recovered recover(std::span<const SegmentBytes> segments) {
           out, "a batch that was synced is damaged at " + place(out.position.segment, out.position.offset));
     const Position before = out.position;
     out.segments.push_back({number, Index{}});
-    if (!walk(segments[i], from_the_first, out)) return corrupt(out, out.reason);
+    if (!walk(source, i, out)) return corrupt(out, out.reason);
     if (out.position != before || i == 0) stopped_at = i;
   }
   // Older segments are removed only once the next one's first batch, with the hard state, is on disk.
@@ -153,19 +162,27 @@ Recovered recover(std::span<const SegmentBytes> segments) {
                    "segment " + std::to_string(first_number) + " does not begin as one that comes first");
   }
   out.segments.resize(stopped_at + 1);
-  const SegmentBytes& last = segments[stopped_at];
+  const SegmentBytes last{segments[stopped_at].segment, source.whole(stopped_at)};
   const size_t end = std::min<size_t>(out.position.offset, last.bytes.size());
   bool torn = !all_zero(last.bytes.substr(end));
   for (size_t i = stopped_at + 1; i < segments.size(); ++i) {
-    torn = torn || !all_zero(segments[i].bytes.substr(
-                       std::min(segments[i].bytes.size(), limits::kWalSegmentHeaderBytes)));
+    const std::string_view bytes = source.whole(i);
+    torn = torn || !all_zero(bytes.substr(std::min(bytes.size(), limits::kWalSegmentHeaderBytes)));
   }
-  if (torn && later_batch_exists(segments, stopped_at, end, out) && !MUTANT(kCutCorruption)) {
+  if (torn && later_batch_exists(source, stopped_at, end, out) && !MUTANT(kCutCorruption)) {
     return corrupt(out, "a batch that was synced is damaged at " + place(last.segment, end));
   }
   out.verdict = torn ? Verdict::kTorn : Verdict::kWhole;
   if (torn) out.reason = "the batch at " + place(last.segment, end) + " was not finished and is cut";
   return out;
+}
+
+}  // namespace
+
+Recovered recover(std::span<const SegmentBytes> segments) { return recover_from({segments}); }
+
+Recovered recover(std::span<const SegmentBytes> headers, const SegmentReader& read) {
+  return recover_from({headers, &read});
 }
 
 }  // namespace patronus::wal

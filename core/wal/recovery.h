@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -10,6 +11,7 @@
 #include <vector>
 
 #include "core/raft/entry.h"
+#include "core/wal/extents.h"
 #include "core/wal/format.h"
 
 namespace patronus::wal {
@@ -42,7 +44,10 @@ struct Recovered {
   HardState hard;
   // Without gaps. They begin at 1 if the very first segment still exists, else at the first index in the
   // remaining segments; judge_boot() decides whether that is enough.
+  Extents extents;
+  // The entries themselves. The first ones may have been left on disk, as `stored` says.
   std::vector<Entry> entries;
+  StoredLog stored;
   std::vector<SegmentInfo> segments;  // up to the one in use
   // Where the next batch goes. After a torn batch, first zero and sync the rest of this segment and remove
   // the segments after it. Otherwise old bytes could look like a later batch.
@@ -53,5 +58,11 @@ struct Recovered {
 // that an earlier one was synced. So damage in the last batch is a torn write, and damage before it is
 // corruption.
 [[nodiscard]] Recovered recover(std::span<const SegmentBytes> segments);
+
+// Returns a whole segment, which is valid until the next call.
+using SegmentReader = std::function<std::string_view(uint64_t segment)>;
+// The same with one segment in memory at a time, and without Recovered::entries. `headers` needs only the
+// header of each segment.
+[[nodiscard]] Recovered recover(std::span<const SegmentBytes> headers, const SegmentReader& read);
 
 }  // namespace patronus::wal

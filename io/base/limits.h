@@ -62,6 +62,18 @@ inline constexpr size_t kRedisInputBytesMax = 256 * kMiB;      // unfinished com
 inline constexpr size_t kRedisUnwrittenBytesMax = 128 * kMiB;  // replies that clients haven't read yet
 inline constexpr Duration kShortageShown = 10s;  // after a client was disconnected to admit another one
 inline constexpr size_t kProxyWeight = 8;  // a trusted proxy may have this many times a client's connections
+// Connections with large input take turns (io/node/clients/large_inputs.h).
+inline constexpr size_t kLargeInputBytes = kRedisCommandBytesMax + kMiB;
+// So much is large once all input takes this part of the memory for clients, or kCrowdedInputBytesMax.
+inline constexpr size_t kCrowdedInputBytes = 64 * kKiB;
+inline constexpr size_t kCrowdedInputShare = 8;
+inline constexpr size_t kCrowdedInputBytesMax = 32 * kMiB;
+inline constexpr size_t kLargeInputsMax = 2;  // of one client, that are read at a time
+inline constexpr Duration kLargeInputSilence = 1s;
+
+// Of PATRONUS_MEMORY_LIMIT. They only catch a missing or wrong unit.
+inline constexpr size_t kMemoryLimitMin = 64 * kMiB;
+inline constexpr size_t kMemoryLimitMax = 16 * kMiB * kMiB;
 
 // HTTP.
 inline constexpr size_t kHttpTargetBytesMax = 8 * kKiB;
@@ -84,6 +96,7 @@ inline constexpr Duration kRequestTimeoutDefault = 10s;  // then a write gets 50
 
 // Writes that wait for room in their application's share.
 inline constexpr size_t kWaitingWritesFactor = 4;  // times as many bytes as may be pending
+inline constexpr size_t kWaitingWritesShare = 2;   // but at most this part of the memory for clients
 inline constexpr int64_t kCommitTimeShare = 5;     // this part of the request timeout is left for the commit
 
 // What load balancers say about their certificates, for /metrics.

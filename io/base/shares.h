@@ -21,9 +21,10 @@ class Shares {
   [[nodiscard]] size_t take(const std::string& user, size_t amount);
   void give_back(const std::string& user, size_t taken);
   [[nodiscard]] size_t taken() const { return taken_; }
+  void set_most(size_t most) { most_ = most; }
 
  private:
-  const size_t most_;
+  size_t most_;
   const size_t least_;
   size_t taken_ = 0;
   std::map<std::string, size_t> by_user_;

@@ -12,6 +12,7 @@
 #include "core/base/types.h"
 #include "core/node/effect.h"
 #include "core/node/event.h"
+#include "core/wal/extents.h"
 #include "core/wal/format.h"
 #include "io/base/backup_requests.h"
 #include "io/base/values/address.h"
@@ -93,6 +94,8 @@ class Ports {
   virtual void note_commit(const EntryId&) {}
   // Log segments before this one are no longer needed.
   virtual void compact_log(uint64_t first_kept_segment) = 0;
+  // Reads entries of the log back; Driver::log_read() follows. At most one read runs at a time.
+  virtual void read_log(const wal::Extent& extent) = 0;
   // Writes a piece of a checkpoint to the checkpoint store. Driver::checkpoint_taken() follows; for the last
   // piece, only when the whole checkpoint is durable. At most one piece is pending. If the disk is full this
   // waits; any other failure stops the process.

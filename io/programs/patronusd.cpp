@@ -147,9 +147,10 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
     if (const auto* error = std::get_if<std::string>(&taken)) return fail(*error);
     database.emplace(std::move(std::get<DatabaseLock>(taken)));
   }
+  const wal::Recovered& log = data.directory.recovered;
+  const uint64_t entries = log.extents.empty() ? 0 : log.extents.last().value - log.extents.first().value + 1;
   log_line(LogLevel::kInfo, "recovery",
-           std::to_string(data.directory.recovered.entries.size()) + " entries, term " +
-               std::to_string(data.directory.recovered.hard.term.value) +
+           std::to_string(entries) + " entries, term " + std::to_string(log.hard.term.value) +
                ", the checkpoint holds all up to entry " + std::to_string(data.state.store.applied().value));
   uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
                     random_word(), kProgramVersion);

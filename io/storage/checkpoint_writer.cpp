@@ -67,31 +67,28 @@ void CheckpointWriter::take(Checkpoint&& piece) {
   const std::optional<CheckpointEnd> end = piece.end;
   for (const Row& row : piece.rows)
     owed_bytes_ += limits::kFoldedForEachAppended * (row.key.size() + (row.value ? row.value->size() : 0));
-  if (piece.all) upkeep_at_.reset();
-  if (piece.all || !pieces_.empty()) pieces_.push_back(piece);
-  std::optional<CheckpointError> error;
-  if (!full_) {
-    error = write(std::move(piece));
-  } else if (pieces_.empty()) {
-    checkpoint_store_.add(std::move(piece.rows));
+  if (piece.all) {
+    upkeep_at_.reset();
+    is_lost_ = false;
   }
-  if (error && error->fault != CheckpointFault::kFull) {
-    failed_ = true;
-    finish({error->text});
-    return;
+  const bool is_fresh = piece.all || fresh_;
+  std::optional<CheckpointError> error = is_lost_ ? std::nullopt : write(std::move(piece));
+  for (; error && error->fault == CheckpointFault::kFull; error = is_lost_ ? std::nullopt : try_again(end)) {
+    // The new file must not keep the space from the log, and its rows aren't kept anywhere.
+    is_lost_ = is_fresh;
+    if (is_fresh) drop_fresh();
+    complain(error->text);
+    if (!rest_until(std::chrono::steady_clock::now() + retry_)) return;
   }
   if (error) {
-    full_ = true;
-    if (fresh_) drop_fresh();
+    failed_ = true;
+    return finish({error->text});
   }
-  if (end) {
-    if (full_ && !insist(std::move(error), *end)) return;
-    full_ = false;
-    pieces_.clear();
+  if (end && !is_lost_) {
     checkpoint_store_.release_memory();
     upkeep_at_ = std::chrono::steady_clock::now();
   }
-  finish({});
+  finish({"", is_lost_});
   catch_up();
 }
 
@@ -184,46 +181,25 @@ std::optional<CheckpointError> CheckpointWriter::take_over() {
   return checkpoint_store_.replace_by(*std::exchange(fresh_, std::nullopt));
 }
 
-std::optional<CheckpointError> CheckpointWriter::try_again(const CheckpointEnd& end) {
-  if (pieces_.empty()) {
-    // A fold frees pages within the file.
-    while (fold() != Folded::kNothing) continue;
-    return checkpoint_store_.commit(incarnation_, end);
-  }
-  for (const Checkpoint& piece : pieces_) {
-    std::optional<CheckpointError> error = write(Checkpoint(piece));
-    if (!error) continue;
-    drop_fresh();
-    return error;
-  }
-  return std::nullopt;
+// The store has kept the rows of the piece.
+std::optional<CheckpointError> CheckpointWriter::try_again(const std::optional<CheckpointEnd>& end) {
+  // A fold frees pages within the file.
+  while (fold() != Folded::kNothing) continue;
+  return write({{}, end});
 }
 
-bool CheckpointWriter::insist(std::optional<CheckpointError> failed, const CheckpointEnd& end) {
-  // If an earlier piece failed, time has passed already while the other pieces arrived: try at once.
-  while (true) {
-    if (failed) {
-      if (failed->fault != CheckpointFault::kFull) {
-        failed_ = true;
-        finish({failed->text});
-        return false;
-      }
-      worker_.publish([&](Shared& shared) {
-        shared.complaint = failed->text + "; the checkpoint is tried again, until then the log grows";
-        // Requests for a copy of the state fail now; they must not wait for free space.
-        if (const auto snapshot = std::exchange(shared.wanted_snapshot, std::nullopt)) {
-          shared.saved.emplace();
-          shared.saved->ticket = snapshot->second;
-          shared.saved->failure = failed->text;
-        }
-        if (std::exchange(shared.wanted_transfer_copy, std::nullopt))
-          shared.made = SnapshotMade{std::nullopt, failed->text};
-      });
-      if (!rest_until(std::chrono::steady_clock::now() + retry_)) return false;
+void CheckpointWriter::complain(const std::string& error) {
+  worker_.publish([&](Shared& shared) {
+    shared.complaint = error + "; the checkpoint is tried again, until then the log grows";
+    // Requests for a copy of the state fail now; they must not wait for free space.
+    if (const auto snapshot = std::exchange(shared.wanted_snapshot, std::nullopt)) {
+      shared.saved.emplace();
+      shared.saved->ticket = snapshot->second;
+      shared.saved->failure = error;
     }
-    failed = try_again(end);
-    if (!failed) return true;
-  }
+    if (std::exchange(shared.wanted_transfer_copy, std::nullopt))
+      shared.made = SnapshotMade{std::nullopt, error};
+  });
 }
 
 void CheckpointWriter::make_transfer_copy(std::string path) {

@@ -1,6 +1,6 @@
 // Writes checkpoints to the checkpoint store on its own thread, piece by piece. If the disk is full, it
-// retries until the checkpoint is written; the log isn't compacted until then. Any other error is final.
-// Between pieces and checkpoints it folds the store's runs.
+// retries until the piece is written, or gives a checkpoint of all rows up; the log isn't compacted until
+// then. Any other error is final. Between pieces and checkpoints it folds the store's runs.
 #pragma once
 
 #include <chrono>
@@ -9,7 +9,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "core/base/time.h"
 #include "core/base/types.h"
@@ -24,7 +23,8 @@ namespace patronus {
 class CheckpointWriter {
  public:
   struct Done {
-    std::string error;  // final; empty on success
+    std::string error;     // final; empty on success
+    bool is_lost = false;  // as in CheckpointTaken
   };
 
   // `notify` is called on the writer's thread when a result is ready; it must not block. `retry` is the pause
@@ -40,9 +40,6 @@ class CheckpointWriter {
   void submit(Checkpoint&& piece, Duration delay = {});
   // The result of the submitted piece; nullopt while it is being written. An error can come at any time.
   [[nodiscard]] std::optional<Done> take_done();
-  // How many pieces of a checkpoint of all rows are kept in case it must be written again; none once it is
-  // complete. Call it only after take_done(), before the next piece.
-  [[nodiscard]] size_t pieces_kept() const { return pieces_.size(); }
   // Writes the content of the checkpoint store to a snapshot file at `path`, for other nodes to fetch. A
   // submitted piece is written first. Only one such copy may be in progress.
   void make_transfer_copy(std::string path);
@@ -81,12 +78,11 @@ class CheckpointWriter {
   bool rest_until(std::chrono::steady_clock::time_point time);
   void take(Checkpoint&& piece);
   [[nodiscard]] std::optional<CheckpointError> write(Checkpoint&& piece);
-  [[nodiscard]] std::optional<CheckpointError> try_again(const CheckpointEnd& end);
+  [[nodiscard]] std::optional<CheckpointError> try_again(const std::optional<CheckpointEnd>& end);
   [[nodiscard]] std::optional<CheckpointError> begin_fresh();
   [[nodiscard]] std::optional<CheckpointError> take_over();
   void drop_fresh();
-  // Retries until the checkpoint is written. False if the writer stops first or an error is final.
-  bool insist(std::optional<CheckpointError> failed, const CheckpointEnd& end);
+  void complain(const std::string& error);
   // One step. Nothing is folded after an error, until the next checkpoint ends.
   Folded fold();
   // Folds as much as the pieces have made necessary.
@@ -108,8 +104,7 @@ class CheckpointWriter {
   CheckpointStore checkpoint_store_;
   // Replaces the checkpoint store once its first checkpoint is complete.
   std::optional<CheckpointStore> fresh_;
-  std::vector<Checkpoint> pieces_;  // for `fresh_`, which is deleted if the disk fills up
-  bool full_ = false;  // the current checkpoint failed; collect its other pieces and retry at the end
+  bool is_lost_ = false;  // the disk has filled up under `fresh_`, so the remaining pieces are dropped
   bool failed_ = false;
   std::optional<std::chrono::steady_clock::time_point> upkeep_at_;  // nullopt: none is due
   std::chrono::steady_clock::time_point rewrite_from_;              // no rewrite begins earlier

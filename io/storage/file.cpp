@@ -107,16 +107,20 @@ std::optional<std::string> File::read_all(std::string& into, size_t size_max) {
   into.clear();
   struct stat info{};
   if (::fstat(fd_, &info) != 0) return error_text("look at", path_);
-  into.resize(std::min(size_max, static_cast<size_t>(info.st_size)));
-  size_t at = 0;
-  while (at < into.size()) {
-    const ssize_t n = ::pread(fd_, into.data() + at, into.size() - at, static_cast<off_t>(at));
+  return read_at(0, std::min(size_max, static_cast<size_t>(info.st_size)), into);
+}
+
+std::optional<std::string> File::read_at(uint64_t offset, size_t count, std::string& into) const {
+  into.resize(count);
+  size_t got = 0;
+  while (got < count) {
+    const ssize_t n = ::pread(fd_, into.data() + got, count - got, static_cast<off_t>(offset + got));
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) return error_text("read", path_);
     if (n == 0) break;
-    at += static_cast<size_t>(n);
+    got += static_cast<size_t>(n);
   }
-  into.resize(at);
+  into.resize(got);
   return std::nullopt;
 }
 

@@ -43,6 +43,8 @@ class File {
   void close_in_steps();
   // Reads the whole file, at most size_max bytes.
   [[nodiscard]] std::optional<std::string> read_all(std::string& into, size_t size_max);
+  // Reads `count` bytes, or fewer if the file ends before.
+  [[nodiscard]] std::optional<std::string> read_at(uint64_t offset, size_t count, std::string& into) const;
   // False if another process holds it.
   [[nodiscard]] bool try_lock();
 

@@ -58,6 +58,8 @@ std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t
   if (judgement.verdict != BootVerdict::kFits) {
     return StateFault{StateFault::Kind::kMisfit, judgement.verdict, std::move(judgement.reason)};
   }
+  if (auto failed = load_entries(directory, about.end.base.index))
+    return StateFault{StateFault::Kind::kUnreadable, BootVerdict::kFits, std::move(*failed)};
   if (!about.end.base.index) return LoadedState{std::move(checkpoint_store), Store{}};
   std::variant<Store, StateFault> built = build(checkpoint_store, about, progress);
   if (auto* fault = std::get_if<StateFault>(&built)) return std::move(*fault);

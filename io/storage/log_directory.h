@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "core/raft/base.h"
 #include "core/wal/recovery.h"
@@ -23,11 +24,17 @@ struct LogDirectory {
 [[nodiscard]] std::variant<LogDirectory, std::string> lock_directory(const std::string& path);
 // Deletes everything in the directory, unless a process uses it. For a replica's own directory only.
 [[nodiscard]] std::optional<std::string> empty_directory(const std::string& path);
-// Reads the log into `directory.recovered`. If the verdict is kCorrupt, the files are unchanged. A new log
-// gets the incarnation `fresh`. A torn last batch is truncated: overwritten with zeros. Returns disk errors
-// only, as one line for the operator.
+// Reads the log into `directory.recovered`, without its entries. If the verdict is kCorrupt, the files are
+// unchanged. A new log gets the incarnation `fresh`. A torn last batch is truncated: overwritten with zeros.
+// Returns disk errors only, as one line for the operator.
 [[nodiscard]] std::optional<std::string> read_log(LogDirectory& directory, Incarnation fresh);
-// Locks the directory and reads the log. Here a corrupt log is an error too.
+// Adds the entries that a node with this checkpoint needs in memory.
+[[nodiscard]] std::optional<std::string> load_entries(LogDirectory& directory, Index checkpointed);
+// For any thread, also while the node runs.
+[[nodiscard]] std::variant<std::vector<Entry>, std::string> read_entries(const std::string& directory,
+                                                                         Incarnation incarnation,
+                                                                         const wal::Extent& extent);
+// Locks the directory and reads the whole log. Here a corrupt log is an error too.
 [[nodiscard]] std::variant<LogDirectory, std::string> open_log_directory(const std::string& path,
                                                                          Incarnation fresh);
 

@@ -4,7 +4,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <thread>
@@ -12,6 +11,7 @@
 
 #include "core/base/limits.h"
 #include "io/storage/limits.h"
+#include "io/storage/log_directory.h"
 #include "io/storage/snapshot/limits.h"
 #include "io/storage/snapshot_files.h"
 
@@ -37,6 +37,10 @@ void SnapshotWorker::made(const Snapshot& snapshot) { submit(Made{snapshot}, fal
 void SnapshotWorker::read(SendPart&& wanted) { submit(std::move(wanted), true); }
 void SnapshotWorker::keep(SnapshotPart&& part) { submit(std::move(part), false); }
 void SnapshotWorker::arrive(const Snapshot& snapshot) { submit(Arrive{snapshot}, false); }
+
+void SnapshotWorker::read_log(std::string directory, Incarnation incarnation, const wal::Extent& extent) {
+  submit(Entries{std::move(directory), incarnation, extent}, false);
+}
 
 bool SnapshotWorker::query(std::string directory, SnapshotQuery&& query) {
   bool is_accepted = false;
@@ -87,19 +91,15 @@ std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Made& made) {
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const SendPart& wanted) {
   Read read{wanted, {}};
   if (made_ != wanted.snapshot) return read;
-  read.bytes.resize(std::min<uint64_t>(limits::kTransferPartBytes, wanted.snapshot.bytes - wanted.offset));
-  size_t got = 0;
-  while (got < read.bytes.size()) {
-    const ssize_t n = ::pread(made_file_.fd(), read.bytes.data() + got, read.bytes.size() - got,
-                              static_cast<off_t>(wanted.offset + got));
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) {
-      read.bytes.clear();
-      break;
-    }
-    got += static_cast<size_t>(n);
-  }
+  const size_t count = std::min<uint64_t>(limits::kTransferPartBytes, wanted.snapshot.bytes - wanted.offset);
+  if (made_file_.read_at(wanted.offset, count, read.bytes) || read.bytes.size() < count) read.bytes.clear();
   return read;
+}
+
+std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Entries& wanted) {
+  auto read = read_entries(wanted.directory, wanted.incarnation, wanted.extent);
+  if (auto* failure = std::get_if<std::string>(&read)) return LogRead{{}, std::move(*failure)};
+  return LogRead{std::get<std::vector<Entry>>(std::move(read))};
 }
 
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const SnapshotPart& part) {
@@ -158,14 +158,9 @@ void SnapshotWorker::read_on(const Query& query, SnapshotAnswer& answer) {
   answer.found = {{wanted.id, index_in_snapshot_id(wanted.id).value_or(Index{}), 0, {}}};
   const auto read = [this](uint64_t offset,
                            size_t bytes_max) -> std::variant<std::string, SnapshotReading::Failed> {
-    std::string bytes(bytes_max, '\0');
-    while (true) {
-      const ssize_t n = ::pread(reading_file_.fd(), bytes.data(), bytes.size(), static_cast<off_t>(offset));
-      if (n < 0 && errno == EINTR) continue;
-      if (n < 0) return SnapshotReading::Failed{error_text("read", reading_file_.path())};
-      bytes.resize(static_cast<size_t>(n));
-      return bytes;
-    }
+    std::string bytes;
+    if (auto error = reading_file_.read_at(offset, bytes_max, bytes)) return SnapshotReading::Failed{*error};
+    return bytes;
   };
   reading_.answer(wanted, read, answer);
   if (answer.at_end || !answer.failure.empty() || !answer.damage.empty()) reading_file_.close();

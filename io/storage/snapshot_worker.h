@@ -1,5 +1,5 @@
 // Reads and writes snapshot files on its own thread, in the order of the requests: parts for other nodes,
-// parts received from them, and the snapshots that the node keeps.
+// parts received from them, and the snapshots that the node keeps. It also reads entries of the log back.
 #pragma once
 
 #include <deque>
@@ -10,6 +10,7 @@
 
 #include "core/node/effect.h"
 #include "core/node/event.h"
+#include "core/wal/extents.h"
 #include "io/base/worker.h"
 #include "io/storage/file.h"
 #include "io/storage/snapshot/snapshot_file.h"
@@ -28,7 +29,7 @@ class SnapshotWorker {
   struct Arrived {
     std::string failure;  // empty if the snapshot is durable under its final name
   };
-  using Done = std::variant<Read, PartWritten, Arrived, SnapshotAnswer>;
+  using Done = std::variant<Read, PartWritten, Arrived, SnapshotAnswer, LogRead>;
 
   // `notify` is called on the worker's thread when a result is ready; it must not block. One call may stand
   // for several results.
@@ -43,6 +44,7 @@ class SnapshotWorker {
   // Dropped if limits::kSnapshotJobsMax requests are queued; the other node asks again.
   void read(SendPart&& wanted);
   void keep(SnapshotPart&& part);
+  void read_log(std::string directory, Incarnation incarnation, const wal::Extent& extent);
   // Runs a query on the snapshots of the data directory. False if too many queries wait.
   [[nodiscard]] bool query(std::string directory, SnapshotQuery&& query);
   // Call this when all parts are written. Makes the file durable and renames it, so that the next start
@@ -62,7 +64,12 @@ class SnapshotWorker {
     std::string directory;
     SnapshotQuery query;
   };
-  using Job = std::variant<Made, SendPart, SnapshotPart, Arrive, Query>;
+  struct Entries {
+    std::string directory;
+    Incarnation incarnation;
+    wal::Extent extent;
+  };
+  using Job = std::variant<Made, SendPart, SnapshotPart, Arrive, Query, Entries>;
   struct Shared {
     std::deque<Job> queue;
     std::deque<Done> done;
@@ -76,6 +83,7 @@ class SnapshotWorker {
   std::optional<Done> execute(const SnapshotPart& part);
   std::optional<Done> execute(const Arrive& arrive);
   std::optional<Done> execute(const Query& query);
+  static std::optional<Done> execute(const Entries& wanted);
   void read_on(const Query& query, SnapshotAnswer& answer);
   std::optional<std::string> keep_now(const SnapshotPart& part);
   std::optional<std::string> arrive_now(const Snapshot& snapshot);

@@ -206,8 +206,9 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
   model::LogEntry result{.lease_ms = entry.stamp.lease_ms,
                          .wall_ms = entry.stamp.wall_ms,
                          .used_bytes = static_cast<int64_t>(std::max(state.bytes(), stepwise.bytes()))};
-  const auto audit_bytes = static_cast<int64_t>(state.tables().audit_log().bytes());
-  result.audit_growth = audit_bytes - std::exchange(audit_bytes_, audit_bytes);
+  const auto audit_bytes = static_cast<int64_t>(
+      state.version() < protocol::kReservedQuota ? state.tables().audit_log().bytes() : 0);
+  result.audit_growth = audit_bytes == 0 ? 0 : audit_bytes - std::exchange(audit_bytes_, audit_bytes);
   // A write that its node has given up is void if it arrives after later ones of that node. If another write
   // were, its response would fit no revision.
   if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused)

@@ -55,6 +55,8 @@ void CalmChecker::end(Instant now) const {
 }
 
 void CalmChecker::checkpoints_are_due(const Counts& now) const {
+  // There a few changed rows are enough for a checkpoint.
+  if (profile_.has_low(Ceiling::kBacklogBytes)) return;
   const CheckpointPace& pace = profile_.checkpoint_pace;
   for (size_t i = 0; i < hosts_.size(); ++i) {
     const uint64_t written = now.checkpoints[i] - before_.checkpoints[i];

@@ -24,6 +24,7 @@ constexpr size_t kEntriesMeanwhile = 50;
 constexpr size_t kBytesMeanwhile = 32 * limits::kKiB;
 // The segment that is written, the next one, and those that are about to be removed.
 constexpr size_t kSegmentsBesides = 4;
+constexpr int kExcessStepsMax = 10;
 
 }  // namespace
 
@@ -34,7 +35,31 @@ size_t MemoryChecker::askers() const {
          kGeneratorClients;
 }
 
-void MemoryChecker::after_step(const Host& host) const {
+// It counts the pools itself. One large entry may exceed a limit, and so may a long write.
+void MemoryChecker::check_budget(const Host& host) {
+  const Node& node = host.node();
+  const Log& log = node.raft().log();
+  const Index checkpointed = node.checkpoint_applied();
+  const Index applied = node.store().applied();
+  Excess& excess = excess_[host.id()];
+  if (excess.checkpointed != checkpointed || excess.applied > applied) excess = {checkpointed, applied};
+  const size_t cached = log.memory_of(log.base_index(), checkpointed);
+  excess.of_cache = cached > node.memory().cached_log_max() ? excess.of_cache + 1 : 0;
+  if (excess.of_cache > kExcessStepsMax)
+    throw Violation("memory",
+                    host.name() + " keeps " + std::to_string(cached) + " bytes of log that its disk has");
+  if (std::exchange(excess.applied, applied) == applied || !profile_.has_low(Ceiling::kBacklogBytes)) return;
+  const RowBacklog rows = node.store().memory().checkpoint;
+  const size_t backlog = rows.changed + rows.copying + log.memory_of(checkpointed, applied);
+  const bool is_excess = backlog > 2 * node.memory().backlog_max() && node.store().long_writes().empty();
+  excess.of_backlog = is_excess ? excess.of_backlog + 1 : 0;
+  if (excess.of_backlog > kExcessStepsMax)
+    throw Violation("memory", host.name() + " applies entries although " + std::to_string(backlog) +
+                                  " bytes wait for a checkpoint");
+}
+
+void MemoryChecker::after_step(const Host& host) {
+  check_budget(host);
   const Driver::Kept kept = host.kept();
   const size_t most = askers() * static_cast<size_t>(kRequestLife / kShortestPause);
   for (const auto& [count, bound, what] :
@@ -55,9 +80,10 @@ std::string MemoryChecker::kept_without_need(const Host& host) const {
   const auto verdicts =
       profile_.probes ? 4 * static_cast<size_t>(profile_.checkpoint_pace.interval / std::chrono::seconds(1))
                       : size_t{0};
+  const size_t entries = log.last_index().value - log.stored_base().value;
   const bool is_too_long =
-      log.size() > retention.tail_entries + kEntriesMeanwhile + verdicts ||
-      log.bytes() > retention.tail_bytes + profile_.checkpoint_pace.bytes + kBytesMeanwhile;
+      entries > retention.tail_entries + kEntriesMeanwhile + verdicts ||
+      log.stored_bytes() > retention.tail_bytes + profile_.checkpoint_pace.bytes + kBytesMeanwhile;
   // If disk epochs follow each other within milliseconds, they fill segments by themselves, behind the
   // retained entries. At production's pace, they fill one in three weeks.
   // What a node didn't get to remove, because it was struck while it started with a fetched state, stays
@@ -71,7 +97,8 @@ std::string MemoryChecker::kept_without_need(const Host& host) const {
         {kept.http_bytes, "bytes of HTTP requests and answers"},
         {kept.effects, "effects that wait for the log"},
         {pieces, "staged pieces"},
-        {is_too_long ? log.size() : 0, "entries of a log that everybody has"},
+        {is_too_long ? entries : 0, "entries of a log that everybody has"},
+        {log.stored().loaded_bytes(), "bytes of entries that were read back"},
         {host.disk().segments() > segments_max ? host.disk().segments() : 0, "segments of the log"}}) {
     if (count > 0) return std::to_string(count) + " " + what;
   }

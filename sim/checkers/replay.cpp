@@ -45,6 +45,7 @@ class EffectBytes {
     if (piece.end) encode(out_, *piece.end);
   }
   void add(const CompactLog& effect) { out_.u64(effect.through.value); }
+  void add(const ReadLog& effect) { out_.u64(effect.wanted.value); }
   void add(const MakeSnapshot&) {}
   void add(const Snapshot& snapshot) {
     out_.u64(snapshot.index.value);

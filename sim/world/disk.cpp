@@ -59,6 +59,16 @@ void Disk::read_back(const wal::Write& write) {
   }
 }
 
+std::optional<std::vector<Entry>> Disk::read(const wal::Extent& extent) const {
+  const auto& [segment, begin, end] = extent.place;
+  const auto found = content_.segments.find(segment);
+  if (found == content_.segments.end()) return std::nullopt;
+  auto entries =
+      wal::read_extent(extent, std::string_view(found->second).substr(begin, end - begin), incarnation_);
+  PATRONUS_ASSERT(entries.has_value(), "an extent says where its entries are");
+  return entries;
+}
+
 bool Disk::remove_one(uint64_t first_kept) {
   if (content_.segments.empty() || content_.segments.begin()->first >= first_kept) return false;
   content_.segments.erase(content_.segments.begin());

@@ -26,6 +26,9 @@ class Disk {
   // What synced() is about to make durable.
   const wal::Write& write_under_way() const { return *pending_; }
 
+  // nullopt if its segment was removed.
+  std::optional<std::vector<Entry>> read(const wal::Extent& extent) const;
+
   // Removes the first segment if it lies before `first_kept`. Returns false if there is nothing to remove.
   bool remove_one(uint64_t first_kept);
 

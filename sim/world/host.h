@@ -182,6 +182,7 @@ class Host final : private Ports {
     const auto at = snapshots_.find(id);
     return at == snapshots_.end() ? nullptr : &at->second.second;
   }
+  uint64_t log_reads() const { return log_reads_; }
   uint64_t segments_removed() const { return segments_removed_; }
   uint64_t installs() const { return installs_; }
   uint64_t struck_installs() const { return struck_installs_; }
@@ -266,6 +267,7 @@ class Host final : private Ports {
   std::string noted_outage() const override { return disk_.noted_outage(); }
   void write_to_disk(wal::Write&& write);
   void compact_log(uint64_t first_kept_segment) override;
+  void read_log(const wal::Extent& extent) override;
   void checkpoint(Checkpoint&& piece) override;
   void take_checkpoint();
   // host_archive.cpp
@@ -379,6 +381,7 @@ class Host final : private Ports {
   uint64_t words_ = 0;
   uint64_t checkpoints_ = 0;
   uint64_t log_bytes_ = 0;
+  uint64_t log_reads_ = 0;
   uint64_t segments_removed_ = 0;
   SnapshotTerms& snapshot_terms_;
   std::optional<std::pair<Snapshot, std::string>> snapshot_;  // made by this process

@@ -63,6 +63,16 @@ void Host::compact_log(uint64_t first_kept_segment) {
                 });
 }
 
+void Host::read_log(const wal::Extent& extent) {
+  events_.after(delays_.between(10us, 2ms) + disk_slowness_, [this, process = process_, extent] {
+    if (process != process_) return;
+    ++log_reads_;
+    std::optional<std::vector<Entry>> entries = disk_.read(extent);
+    const LogRead read = entries ? LogRead{std::move(*entries)} : LogRead{{}, "the segment is gone"};
+    run(process, [read](Driver& driver) { driver.log_read(LogRead(read)); });
+  });
+}
+
 void Host::checkpoint(Checkpoint&& piece) {
   disk_.take(std::move(piece));
   if (!disk_is_full_) return take_checkpoint();

@@ -1,6 +1,7 @@
 // The configuration with which a simulated machine starts its process.
 #include <algorithm>
 
+#include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "io/protocols/auth/join_token.h"
 #include "sim/workload/http_text.h"
@@ -74,7 +75,12 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   options.boot.epoch_interval = profile_.epoch_interval;
   options.boot.retention = profile_.log_retention;
   options.boot.responses = profile_.responses;
-  options.boot.entries = recovered.entries;
+  const size_t cached_max = CEILING(kCachedLogBytes, limits::kLogTailBytes);
+  options.boot.stored = recovered.extents.stored_before(options.boot.state.applied(), cached_max);
+  for (const Entry& entry : recovered.entries) {
+    if (options.boot.stored.empty() || entry.index > options.boot.stored.last())
+      options.boot.entries.push_back(entry);
+  }
   options.version = "sim";
   options.redis.version = options.version;
   if (profile_.generates) options.etcd_address = name_of_host(id_) + ":2379";
@@ -86,6 +92,7 @@ DriverOptions Host::options_of(const wal::Recovered& recovered, Store&& state) {
   }
   options.log_position = recovered.position;
   options.log_segments = recovered.segments;
+  options.log_extents = recovered.extents;
   options.segment_bytes = profile_.segment_bytes;
   options.request_timeout = profile_.request_timeout;
   options.settings = own_settings();

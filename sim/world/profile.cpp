@@ -211,6 +211,15 @@ void draw_long_deletions(Track& tape, Profile& p) {
     p.ceilings[static_cast<size_t>(Ceiling::kDeletedAtOnce)] = 1 + tape.choose(2);
 }
 
+// Memory is so short that the log leaves it at once, and that checkpoints hold entries back.
+void draw_memory(Track& tape, Profile& p) {
+  if (p.files) return;
+  const auto set = [&](Ceiling which, size_t limit) { p.ceilings[static_cast<size_t>(which)] = limit; };
+  if (tape.chance(500)) set(Ceiling::kCachedLogBytes, 1 + tape.choose(4'000));
+  if (tape.chance(300)) set(Ceiling::kBacklogBytes, 20'000 + tape.choose(100'000));
+  if (tape.chance(300)) set(Ceiling::kUnappliedBytes, 500 + tape.choose(10'000));
+}
+
 // Nodes are far from each other and clients ask often, so that several read rounds are under way at once.
 void draw_distance(Track& tape, Profile& p) {
   if (!tape.chance(200) || p.election_timeout < 100ms || p.latency_max > p.election_timeout / 20) return;
@@ -316,6 +325,7 @@ Profile draw_profile(Tape& tape) {
     draw_large_requests(tape.track("large-requests"), profile);
     profile.caches = !profile.clones && (profile.workers || tape.track("cacher-profile").chance(200));
     draw_long_deletions(tape.track("long-deletions"), profile);
+    draw_memory(tape.track("memory"), profile);
   }
   // Where committed entries are lost, a revision has more than one state.
   if (!profile.loses) profile.archive = draw_archive(tape.track("archive-profile"));
@@ -365,6 +375,8 @@ std::string Profile::describe() const {
   name(fills_quota, "full-quota");
   name(has_low(Ceiling::kUnitBytes), "large-requests");
   name(has_low(Ceiling::kDeletedAtOnce), "long-deletions");
+  name(has_low(Ceiling::kCachedLogBytes), "log-on-disk");
+  name(has_low(Ceiling::kBacklogBytes), "small-backlog");
   name(small_quotas, "small-quotas");
   name(workers, "workers");
   name(caches, "cacher");

@@ -1,6 +1,8 @@
 #include "core/node/requests/charge.h"
 
 #include <algorithm>
+#include <array>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -8,6 +10,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/hash.h"
 #include "core/base/mutant.h"
+#include "core/state/redis/text.h"
 #include "core/state/store.h"
 
 namespace patronus {
@@ -52,7 +55,40 @@ Work work_of_commands(const RedisOp& op, protocol::Version version) {
   return op.allowance > 0 ? op.allowance : limits::kRedisWorkMax;
 }
 
+bool only_deletes(const RedisOp& op) {
+  constexpr std::array<std::string_view, 4> kDeletions{"del", "unlink", "flushdb", "flushall"};
+  for (const redis::Unit& unit : op.units) {
+    redis::Unpacker commands(unit.commands.view());
+    for (redis::Words words = commands.next(); !words.empty(); words = commands.next()) {
+      if (std::ranges::none_of(kDeletions, [&](auto name) { return redis::is_word(words.front(), name); }))
+        return false;
+    }
+  }
+  return op.staged == 0;
+}
+
+bool only_deletes(const BatchOp& op) {
+  const auto deletes = [](const BatchStep& step) {
+    return step.kind == StepKind::kDelete || step.kind == StepKind::kDeletePrefix;
+  };
+  return std::ranges::all_of(op.then, deletes) &&
+         (!op.otherwise || std::ranges::all_of(*op.otherwise, deletes));
+}
+
 }  // namespace
+
+bool is_remedy(std::string_view command) {
+  const std::optional<Command> decoded = decode_command(command);
+  if (!decoded) return false;
+  const WriteOp& op = decoded->op;
+  if (const auto* commands = std::get_if<RedisOp>(&op)) return only_deletes(*commands);
+  if (const auto* batch = std::get_if<BatchOp>(&op)) return only_deletes(*batch);
+  if (const auto* account = std::get_if<AccountOp>(&op))
+    return std::holds_alternative<EndSessionsOp>(*account) || std::holds_alternative<DeleteUserOp>(*account);
+  return std::holds_alternative<DeleteOp>(op) || std::holds_alternative<ClearOp>(op) ||
+         std::holds_alternative<MemberOp>(op) ||
+         std::get_if<RemoveApplicationOp>(std::get_if<ApplicationOp>(&op)) != nullptr;
+}
 
 Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
   const Work entry = limits::kRequestWork + bytes / kLoggedBytesPerWork;
@@ -68,6 +104,8 @@ Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
 }
 
 Charge charge_of(const Command& command, size_t bytes, const Store& store) {
+  if (std::get_if<StageRowsOp>(std::get_if<RestoreOp>(&command.op)) != nullptr)
+    return {kRestoreAccount, limits::kRequestWork + bytes / kLoggedBytesPerWork};
   if (!command.authority) return {};
   return {hash64(store.registry().application_of(command.authority->user)),
           expected_work(command.op, bytes, store.version())};

@@ -1,8 +1,10 @@
 #include "core/node/requests/intake.h"
-#include "core/base/mutant.h"
 
 #include <algorithm>
 #include <utility>
+
+#include "core/base/mutant.h"
+#include "core/node/memory/limits.h"
 
 namespace patronus {
 namespace {
@@ -47,20 +49,53 @@ bool Intake::has_its_part(Instant now, uint64_t application) const {
          own->second >= std::max(kSharedWorkMin, static_cast<Work>(fastest_commit_ / kSharedStepTime));
 }
 
+bool Intake::must_wait(Instant now, uint64_t application) const {
+  const auto debt = debt_max_ == SIZE_MAX ? debts_.end() : debts_.find(application);
+  return (debt != debts_.end() && debt->second.earlier + debt->second.recent > debt_max_) ||
+         has_its_part(now, application);
+}
+
+void Intake::add_debt(size_t bytes) {
+  if (last_applied_ != 0) debts_[last_applied_].recent += bytes;
+}
+
+void Intake::age_debts() {
+  std::erase_if(debts_, [](const auto& one) { return one.second.recent == 0; });
+  for (auto& [application, debt] : debts_) debt = {debt.recent, 0};
+}
+
+size_t Intake::waiting_bytes() const {
+  size_t bytes = 0;
+  for (const auto& [application, queue] : queues_) bytes += queue.bytes;
+  return bytes;
+}
+
+Proposed Intake::add_entry(Now now, const Blob& command, bool is_of_reserve, Effects& out) {
+  const bool continues = is_of_reserve && continues_long_write(command.view());
+  const Proposed proposed = raft_.propose(now, EntryKind::kCommand, command, out,
+                                          is_of_reserve && corrects_time(command.view()), continues);
+  if (proposed == Proposed::kAccepted && !continues) remedy_bytes_ = 0;
+  if (proposed != Proposed::kFull) return proposed;
+  // A small entry is mostly a batch of its own on disk.
+  const size_t bytes = remedy_bytes_ + 2 * Entry::kHeaderBytes + command.size();
+  if (bytes > for_remedies_ || !is_remedy(command.view())) return proposed;
+  remedy_bytes_ = bytes;
+  return raft_.propose(now, EntryKind::kCommand, command, out, false, true);
+}
+
 Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& out) {
-  if (charge.work == 0)
-    return raft_.propose(now, EntryKind::kCommand, command, out, corrects_time(command.view()),
-                         continues_long_write(command.view()));
+  if (charge.work == 0) return add_entry(now, command, true, out);
   follow_term();
   if (raft_.is_transferring()) return Proposed::kTransferring;
   const uint64_t before = std::exchange(last_application_, charge.application);
   if (before != 0 && before != charge.application) shared_until_ = now.mono + kSharedPeriod;
-  if (queues_.empty() && fits_beside(admitted_work_, charge.work) &&
-      !has_its_part(now.mono, charge.application))
+  if (queues_.empty() && fits_beside(admitted_work_, charge.work) && !must_wait(now.mono, charge.application))
     return append(now, command, charge, out);
   Queue& queue = queues_[charge.application];
   if (queue.writes.empty()) queue.served = clock_;
-  if (queue.bytes >= limits::kProposalsUncommittedBytesMax) return Proposed::kBusy;
+  if (queue.bytes >= limits::kProposalsUncommittedBytesMax ||
+      (queue.bytes >= limits::kWaitingBytesMin && queue.bytes + waiting_bytes() >= waiting_max_))
+    return Proposed::kBusy;
   queue.bytes += command.size();
   queue.writes.push_back({command, charge.work, ++last_number_});
   origins_.insert(name_of_write(command));
@@ -69,7 +104,7 @@ Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& o
 }
 
 Proposed Intake::append(Now now, const Blob& command, Charge charge, Effects& out) {
-  const Proposed proposed = raft_.propose(now, EntryKind::kCommand, command, out, false);
+  const Proposed proposed = add_entry(now, command, false, out);
   if (proposed != Proposed::kAccepted) return proposed;
   const Work part = now.mono < shared_until_ ? std::max(charge.work, kSharedWriteWork) : 0;
   if (part > 0) under_way_[charge.application] += part;
@@ -79,8 +114,10 @@ Proposed Intake::append(Now now, const Blob& command, Charge charge, Effects& ou
 }
 
 void Intake::applied(Instant now, Index index, Work work) {
+  last_applied_ = 0;
   if (admitted_.empty() || admitted_.front().index != index) return;
   const auto [own_index, charge, since, part] = admitted_.front();
+  last_applied_ = charge.application;
   admitted_.pop_front();
   if (part > 0) {
     const auto own = under_way_.find(charge.application);
@@ -102,11 +139,11 @@ void Intake::step(Now now, Effects& out) {
   follow_term();
   while (!queues_.empty()) {
     const auto next = std::ranges::min_element(queues_, {}, [&](const auto& one) {
-      return std::pair(has_its_part(now.mono, one.first), one.second.next_ends());
+      return std::pair(must_wait(now.mono, one.first), one.second.next_ends());
     });
     auto& [application, queue] = *next;
     const Waiting& write = queue.writes.front();
-    if (!fits_beside(admitted_work_, write.work) || has_its_part(now.mono, application)) return;
+    if (!fits_beside(admitted_work_, write.work) || must_wait(now.mono, application)) return;
     const Proposed proposed = append(now, write.command, {application, write.work}, out);
     if (proposed != Proposed::kAccepted && proposed != Proposed::kFull) return;
     queue.served += write.work;

@@ -4,6 +4,8 @@
 //
 // While several applications write, each may only have about as much under way as a node can do during one
 // commit. That costs a busy application some throughput, but the others would wait behind more.
+//
+// Applications that have caused much of a large checkpoint backlog wait here too.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +23,7 @@ namespace patronus {
 
 class Intake {
  public:
-  explicit Intake(Raft& raft) : raft_(raft) {}
+  Intake(Raft& raft, const LogReserve& reserve) : raft_(raft), for_remedies_(reserve.margin / 2) {}
 
   // As Raft::propose(), but a write that is accepted may be appended later. It never is if the leadership
   // ends or the log fills before; its node then sends it again or gives up.
@@ -29,6 +31,15 @@ class Intake {
   // The entry has really taken so much. What exceeds its charge is charged too. Nothing is refunded, or cheap
   // writes with high charges could keep a large one out for long.
   void applied(Instant now, Index index, Work work);
+  // The checkpoint backlog has grown by so much. That is a debt of the last applied entry's application.
+  void add_debt(size_t bytes);
+  // A checkpoint is complete. Debts last until the second one, which has certainly paid them.
+  void age_debts();
+  // Applications with a larger debt wait.
+  void hold_debtors(size_t debt_max) { debt_max_ = debt_max; }
+  // An application's further writes are refused once it has as much waiting as is left of this.
+  void set_waiting_max(size_t bytes) { waiting_max_ = bytes; }
+  [[nodiscard]] size_t waiting_bytes() const;
   // Appends the writes for which there is room.
   void step(Now now, Effects& out);
   // True if a write with the same origin waits.
@@ -55,12 +66,21 @@ class Intake {
     Instant at;
     Work part = 0;  // in under_way_
   };
+  struct Debt {
+    size_t earlier = 0;
+    size_t recent = 0;  // since the last checkpoint was complete
+  };
 
   void follow_term();
+  [[nodiscard]] bool must_wait(Instant now, uint64_t application) const;
+  // As Raft::propose(), with a part of a full disk's margin for remedies.
+  [[nodiscard]] Proposed add_entry(Now now, const Blob& command, bool is_of_reserve, Effects& out);
   [[nodiscard]] bool has_its_part(Instant now, uint64_t application) const;
   [[nodiscard]] Proposed append(Now now, const Blob& command, Charge charge, Effects& out);
 
   Raft& raft_;
+  const size_t for_remedies_;
+  size_t remedy_bytes_ = 0;  // since the log has become full
   Term term_;
   std::map<uint64_t, Queue> queues_;                    // by application
   Work clock_ = 0;                                      // the most that any queue was served
@@ -74,6 +94,10 @@ class Intake {
   Duration fastest_commit_{};  // of the last period
   Duration fastest_since_{};
   Instant period_ends_;
+  uint64_t last_applied_ = 0;  // the application of the last applied entry; 0: none
+  std::map<uint64_t, Debt> debts_;
+  size_t debt_max_ = SIZE_MAX;
+  size_t waiting_max_ = SIZE_MAX;
 };
 
 }  // namespace patronus

@@ -15,6 +15,7 @@ constexpr Duration kJobTime = std::chrono::milliseconds(250);
 constexpr Work kExchangeWork = 400;  // for a message from a process, and its answer
 constexpr size_t kSweptChanges = 4'096;
 constexpr Duration kSweepInterval = std::chrono::milliseconds(1);
+constexpr Duration kShrinkInterval = std::chrono::seconds(1);  // until their memory is measured again
 constexpr std::string_view kProcessEnded = "ERR the process that ran the script has ended; nothing was done";
 
 std::string readers_of(const std::string& application) { return "the readers of " + application; }
@@ -58,7 +59,8 @@ ScriptRuns::Process* ScriptRuns::process_numbered(uint64_t number) {
 
 // The application's own, or else an empty place, or that of the process that has been idle longest.
 ScriptRuns::Process* ScriptRuns::free_process_for(std::string_view application) {
-  if (std::ranges::count_if(processes_, &Process::is_busy) >= limits::kScriptJobsMax) return nullptr;
+  const auto busy = std::ranges::count_if(processes_, &Process::is_busy);
+  if (std::cmp_greater_equal(busy, node_.memory.script_jobs_max())) return nullptr;
   return &*std::ranges::min_element(processes_, {}, [&](const Process& one) {
     return std::tuple(one.is_busy(), one.application != application, one.number != 0, one.job_ends);
   });
@@ -146,9 +148,20 @@ void ScriptRuns::sweep(Now now) {
   if (keys.changes() == 0 && keys.news().empty()) commons_.litter.pop_front();
 }
 
+// What idle processes keep is only a cache.
+void ScriptRuns::shrink(Now now, Effects& out) {
+  if (!node_.memory.has_large_scripts()) return;
+  for (Process& process : processes_) {
+    if (process.number == 0 || process.is_busy()) continue;
+    end_process(now, process, {}, out);
+    next_shrink_ = now.mono + kShrinkInterval;
+  }
+}
+
 void ScriptRuns::step(Now now, Effects& out) {
   follow_term(out);
   sweep(now);
+  if (node_.memory.of(MemoryPool::kScripts) > 0 && now.mono >= next_shrink_) shrink(now, out);
   if (lanes_.empty()) return;
   for (Process& process : processes_) {
     if (now.mono >= end_of_patience(process)) set_readers_aside(now, process, out);

@@ -61,11 +61,13 @@ class ScriptRuns : public Duty {
   void begin_job(Now now, const std::string& application, scripts::Lane& lane, Effects& out);
   // Frees a part of the litter.
   void sweep(Now now);
+  void shrink(Now now, Effects& out);
   // `error` is for the unit that it runs, if any.
   void end_process(Now now, Process& process, std::string_view error, Effects& out);
 
   scripts::LaneCommons commons_;
   Instant next_sweep_;
+  Instant next_shrink_;
   // By application. One whose readers have slow scripts has a second lane for those, which holds no writes.
   std::map<std::string, scripts::Lane, std::less<>> lanes_;
   std::string last_begun_;  // applications take turns if there are more than processes

@@ -90,6 +90,7 @@ class Accounts : public TableComponent<Accounts> {
   std::vector<const User*> users_after(std::string_view id, size_t limit) const;
   size_t user_count() const { return users_.size(); }
   size_t session_count() const { return sessions_.size(); }
+  size_t session_bytes() const { return sessions_.bytes(); }
 
   // Store::check() for an authority with a session.
   Outcome check(const Authority& authority, const Stamp& stamp) const;
@@ -136,9 +137,9 @@ class Accounts : public TableComponent<Accounts> {
   RowTable<RowKind::kSigningKeys, std::map<OnlyRow, SigningKeys>> keys_;
   SessionTable sessions_;
   RowTable<RowKind::kUser, std::map<std::string, User, std::less<>>> users_;
-  std::map<std::string, std::string, std::less<>> by_email_;  // email to id
+  std::map<std::string, std::string, std::less<>> by_email_;               // email to id
   std::map<std::pair<std::string, std::string>, std::string> by_subject_;  // issuer and subject to id
-  size_t admins_ = 0;                                         // enabled
+  size_t admins_ = 0;                                                      // enabled
   size_t bytes_ = 0;
 };
 

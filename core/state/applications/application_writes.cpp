@@ -79,7 +79,7 @@ WriteResult change(const RotateApplicationOp& op, Transaction& keys) {
     }
   }
   if (const Outcome added = add_token(op.token, keys); added != Outcome::kOk) return refused(added);
-  return keys.commit(kApiTokenNamespace, Share::kSystem).value_or(WriteResult());
+  return keys.commit(kApiTokenNamespace, share_of_revocation(keys.terms().version)).value_or(WriteResult());
 }
 
 // A later application of this name must not find them.

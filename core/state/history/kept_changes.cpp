@@ -8,11 +8,10 @@
 namespace patronus {
 namespace {
 
-constexpr int64_t kKeptChangesMs = 60'000;                   // of lease time, after the last of them
-constexpr std::ptrdiff_t kKeptEarlierChanges = 1'024;        // for watches that were about to get them
-constexpr size_t kKeptValuesBytesMax = 64 * limits::kMiB;    // then a change is kept without what it replaced
-constexpr size_t kKeptChangesBytesMax = 256 * limits::kMiB;  // then the oldest deletion is dropped
-constexpr size_t kKeptChangeBytes = 80;                      // besides key and values
+constexpr int64_t kKeptChangesMs = 60'000;             // of lease time, after the last of them
+constexpr std::ptrdiff_t kKeptEarlierChanges = 1'024;  // for watches that were about to get them
+constexpr size_t kKeptValuesShare = 4;   // beyond this part of the limit, a change lacks what it replaced
+constexpr size_t kKeptChangeBytes = 80;  // besides key and values
 constexpr size_t kKeptChangesFreedAtOnce = 1'024;
 
 }  // namespace
@@ -34,11 +33,16 @@ void KeptChanges::add_if_kept(std::string_view ns, const KeyChange& change) {
   if (at == all_.end()) return;
   at->second.until_lease_ms = lease_ms_ + kKeptChangesMs;
   append(at->second, change);
-  while (bytes_ > kKeptChangesBytesMax) discard(all_.begin());
+  set_bytes_max(bytes_max_);
+}
+
+void KeptChanges::set_bytes_max(size_t bytes_max) {
+  bytes_max_ = bytes_max;
+  while (bytes_ > bytes_max_) discard(all_.begin());
 }
 
 void KeptChanges::append(Kept& kept, KeyChange change) {
-  if (change.before && bytes_ > kKeptValuesBytesMax) change.forget_replaced();
+  if (change.before && bytes_ > bytes_max_ / kKeptValuesShare) change.forget_replaced();
   size_t bytes = kKeptChangeBytes + change.key().size();
   for (const Item* item : {&change.before, &change.after}) bytes += *item ? item->view().value.size() : 0;
   kept.bytes += bytes;

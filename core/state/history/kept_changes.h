@@ -19,6 +19,8 @@ namespace patronus {
 
 class KeptChanges {
  public:
+  static constexpr size_t kBytesMax = 256 * limits::kMiB;
+
   // Keeps the namespace's changes of this revision, which is the latest of `history`, or a later one.
   void begin(std::string_view ns, Index revision, const ChangeList& history, WorkMeter& meter);
   void add(std::string_view ns, const KeyChange& change) {
@@ -30,6 +32,9 @@ class KeptChanges {
   // Without a namespace, those of all.
   void drop(std::optional<std::string_view> ns);
   void expire(int64_t lease_ms);
+  [[nodiscard]] size_t bytes() const { return bytes_; }
+  // The oldest deletion is dropped while they take more.
+  void set_bytes_max(size_t bytes_max);
   // What is dropped is freed in steps.
   [[nodiscard]] bool has_garbage() const { return !garbage_.empty(); }
   void free_some(WorkMeter& meter);
@@ -50,6 +55,7 @@ class KeptChanges {
   All all_;
   std::deque<std::deque<KeyChange>> garbage_;
   size_t bytes_ = 0;
+  size_t bytes_max_ = kBytesMax;
   int64_t lease_ms_ = 0;
 };
 

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/history/keys_at.h"
+#include "core/state/kv/access_keys.h"
 #include "core/state/kv/compare.h"
 #include "core/state/kv/key_ranges.h"
 #include "core/state/kv/leases.h"
@@ -141,6 +142,7 @@ WriteResult BatchRun::run() {
 }
 
 Share BatchRun::share() const {
+  if (op_.ns == kJoinNamespace) return share_of_revocation(changes_.terms().version);
   return op_.ns == kConfigNamespace    ? Share::kUnlimited
          : is_system_namespace(op_.ns) ? Share::kSystem
          : all_are_leased_             ? Share::kLeased

@@ -25,6 +25,7 @@ inline constexpr std::string_view kKeySeparator("\0", 1);
 
 // What a key counts in the quota besides its bytes.
 inline constexpr size_t kKeyOverheadBytes = 192;
+inline constexpr size_t kUnusedKeyBytes = 128;  // the part of it that a key usually doesn't take in memory
 // What a key that expires counts in addition; and so does one that has a lease.
 inline constexpr size_t kExpiryOverheadBytes = 64;
 constexpr size_t key_cost(size_t key, size_t value, size_t content_type) {

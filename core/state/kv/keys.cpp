@@ -97,6 +97,12 @@ size_t Keys::system_count() const {
   return keys;
 }
 
+size_t Keys::memory_bytes() const {
+  const size_t unused = count_ * kUnusedKeyBytes + expiring_count_ * (kExpiryOverheadBytes * 3 / 4) +
+                        elements_.count() * (kElementOverheadBytes / 2);
+  return bytes_ - std::min(unused, bytes_ * 3 / 4);
+}
+
 size_t Keys::system_bytes() const {
   size_t bytes = 0;
   for (auto at = spaces_.lower_bound("_"); at != spaces_.end() && is_system_namespace(at->first); ++at)

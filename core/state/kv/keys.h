@@ -163,6 +163,8 @@ class Keys : public CustomComponent {
   uint64_t evicted(std::string_view ns) const;
 
   size_t quota_bytes() const { return bytes_; }
+  // An estimate of the memory that they take. The quota allows for more.
+  size_t memory_bytes() const;
   uint64_t hash() const {
     return hash_ + elements_.hash() + (restored_.revision ? hash64(serialized(restored_)) : 0);
   }

@@ -26,6 +26,10 @@ class LongJob {
   // Commits what it changes. The transaction has the revision of the first entry, and no caller. Returns the
   // operation's result after the last step.
   [[nodiscard]] virtual std::optional<WriteResult> step(Transaction& keys) = 0;
+  // What it has found room for in the cluster's quota, and has not written yet.
+  [[nodiscard]] virtual size_t reserved_bytes() const { return 0; }
+  // An estimate.
+  [[nodiscard]] virtual size_t memory_bytes() const { return 0; }
 };
 
 struct BegunJob {

@@ -53,6 +53,12 @@ bool StagedRequests::has_room_for(const StagePieceOp& op) const {
   return all + own <= limits::kStagedRequestsBytesMax;
 }
 
+size_t StagedRequests::announced_bytes() const {
+  size_t bytes = 0;
+  for (const auto& [id, request] : requests_.rows()) bytes += request.total_bytes;
+  return bytes;
+}
+
 WriteResult StagedRequests::apply(const StagePieceOp& op, Index, const Stamp& stamp) {
   const StagedRequest* known = requests_.find(op.request);
   StagedRequest request = known != nullptr ? *known : StagedRequest{op.application, op.total_bytes};

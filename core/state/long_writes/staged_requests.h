@@ -78,6 +78,9 @@ class StagedRequests : public TableComponent<StagedRequests> {
     return known != nullptr ? known->bytes : 0;
   }
   [[nodiscard]] size_t count() const { return requests_.size(); }
+  // Of all requests once they are complete.
+  [[nodiscard]] size_t announced_bytes() const;
+  [[nodiscard]] size_t bytes() const { return pieces_.bytes(); }
   // How many this process has dropped. It is not part of the state.
   [[nodiscard]] uint64_t dropped() const { return dropped_; }
 

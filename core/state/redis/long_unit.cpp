@@ -28,7 +28,8 @@ constexpr std::string_view kLateFlush =
     "nothing was done";
 // A change takes at least so many bytes of commands, unless one command makes many.
 constexpr size_t kBytesForChange = 16;
-constexpr Work kEvictionWork = 80;  // of a key
+constexpr size_t kTriedChangeBytes = 320;  // of memory, besides key and value
+constexpr Work kEvictionWork = 80;         // of a key
 
 // The commands run twice: on an overlay, to find out whether all of them can be done, and then on the keys.
 // Both runs see the same keys, time and rights, so they do the same.
@@ -42,6 +43,15 @@ class LongUnit final : public LongJob {
 
   [[nodiscard]] std::unique_ptr<LongJob> copy() const override { return std::make_unique<LongUnit>(*this); }
   [[nodiscard]] std::optional<WriteResult> step(Transaction& keys) override;
+  [[nodiscard]] size_t reserved_bytes() const override {
+    return is_refused_ || phase_ == Phase::kEvicting ? 0
+                                                     : static_cast<size_t>(std::max<int64_t>(unwritten_, 0));
+  }
+  [[nodiscard]] size_t memory_bytes() const override {
+    // The first run has a copy of what it has read of the commands.
+    const size_t copies = phase_ == Phase::kTrying || phase_ == Phase::kForgetting ? 2 : 1;
+    return copies * unit().bytes() + tried_.changes() * kTriedChangeBytes + reply_.capacity();
+  }
 
  private:
   enum class Phase : uint8_t { kTrying, kForgetting, kWriting, kEvicting };
@@ -83,6 +93,7 @@ class LongUnit final : public LongJob {
   Overlay tried_{nullptr};
   std::map<std::string, int64_t, std::less<>> growth_;  // of each namespace that it changes
   std::set<std::string, std::less<>> changed_;          // those in which it changes single keys
+  int64_t unwritten_ = 0;  // the most that it has added at any step, less what the second run has added
   size_t commands_ = 0;
   size_t reply_bytes_ = 0;
   uint64_t replies_hash_ = 0;
@@ -173,6 +184,7 @@ bool LongUnit::check_room(const Transaction& keys) {
     const bool evicts = budget.eviction != Eviction::kNone && used <= *budget.quota;
     if (static_cast<size_t>(more) + (evicts ? 0 : used) > *budget.quota) return refuse(kOutOfMemory);
   }
+  unwritten_ = std::max(unwritten_, all);
   return std::cmp_less_equal(all, keys.room().left_for(adds_ ? Share::kEdits : Share::kOrdinary)) ||
          refuse(kOutOfMemory);
 }
@@ -195,6 +207,7 @@ void LongUnit::try_some(Transaction& keys) {
 
 void LongUnit::write_some(Transaction& keys) {
   Overlay changes(&keys.keys());
+  unwritten_ += static_cast<int64_t>(keys.keys().quota_bytes());
   // The first run has succeeded with the same input.
   const bool is_done = !run_some(changes, keys.terms().version) || is_at_end();
   for (size_t number = 0; number < changes.changes(); ++number) {
@@ -211,6 +224,7 @@ void LongUnit::write_some(Transaction& keys) {
     keys.clear_earlier(change.ns, {});
   }
   keys.commit();
+  unwritten_ -= static_cast<int64_t>(keys.keys().quota_bytes());
   pass_news(changes, keys);
   if (is_done) phase_ = Phase::kEvicting;
 }

@@ -37,6 +37,8 @@ void ReplyWriter::number(int64_t value) { append_line(out_, ':', value); }
 
 void ReplyWriter::text(std::string_view bytes) {
   header('$', bytes.size());
+  // Otherwise the line's end would copy a large value once more.
+  if (bytes.size() > out_.capacity()) out_.reserve(out_.size() + bytes.size() + kLineEnd.size());
   out_ += bytes;
   out_ += kLineEnd;
 }

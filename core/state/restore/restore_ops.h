@@ -85,6 +85,9 @@ struct FinishRestoreOp {
   uint64_t rows = 0;
   uint64_t hash = 0;         // chained over the rows
   bool end_sessions = true;  // a restore of a selection ends none
+  // The quota under which the snapshot was taken; 0: unknown. With at least that quota, a cluster takes all
+  // of it, even if it is larger.
+  uint64_t snapshot_quota = 0;
 
   void serialize(auto& ar) {
     ar(id, limits::kRestoreIdBytesMax);
@@ -92,6 +95,7 @@ struct FinishRestoreOp {
     ar(rows);
     ar(hash);
     ar(end_sessions);
+    ar.added(protocol::kOwnQuotaRestores, snapshot_quota);
   }
   friend bool operator==(const FinishRestoreOp&, const FinishRestoreOp&) = default;
 };

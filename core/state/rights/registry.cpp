@@ -45,9 +45,13 @@ void Registry::note(std::string_view ns, std::string_view key, std::optional<std
   ++config_changes_;
   if (key != kClusterSettingsKey) return;
   cluster_settings_ = deserialized<ClusterSettings>(value.value_or("")).value_or(ClusterSettings{});
-  const std::string* text = cluster_settings_.find(kQuotaSetting);
+  quota_ = quota_set_in(cluster_settings_);
+}
+
+std::optional<size_t> quota_set_in(const ClusterSettings& settings) {
+  const std::string* text = settings.find(kQuotaSetting);
   const auto bytes = static_cast<size_t>(text == nullptr ? 0 : exact_number(*text).value_or(0));
-  quota_ = bytes > 0 && bytes <= limits::kQuotaBytesMax ? std::optional(bytes) : std::nullopt;
+  return bytes > 0 && bytes <= limits::kQuotaBytesMax ? std::optional(bytes) : std::nullopt;
 }
 
 const ApiToken* Registry::token(std::string_view id) const { return find_in(tokens_, id); }

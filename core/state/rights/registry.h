@@ -44,6 +44,9 @@ enum class Permission : uint8_t {
   kPrivate,
 };
 
+// The cluster's quota; nullopt: the default one.
+[[nodiscard]] std::optional<size_t> quota_set_in(const ClusterSettings& settings);
+
 // A quota with its rule of eviction: of one namespace, or of several namespaces of an application together.
 // Valid until the next entry, and as long as the name that it was asked for.
 struct Budget {

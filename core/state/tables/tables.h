@@ -159,6 +159,9 @@ class Tables : public TableComponent<Tables> {
   void note(AuditRecord record);
 
   size_t quota_bytes() const {
+    return memory_bytes() - (protocol_ >= protocol::kReservedQuota ? audit_.bytes() : 0);
+  }
+  size_t memory_bytes() const {
     return entity_bytes() + endpoints_.bytes() + paths_.bytes() + audit_.bytes() + selections_.bytes() +
            agents_.bytes();
   }

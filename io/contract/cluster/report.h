@@ -45,6 +45,24 @@ struct NodeTraffic {
   }
 };
 
+struct MemoryUse {
+  std::map<std::string, uint64_t> pools = {};
+  uint64_t needed_bytes = 0;
+  uint64_t unclaimed_bytes = 0;
+
+  [[nodiscard]] uint64_t used_bytes() const {
+    uint64_t bytes = 0;
+    for (const auto& [name, own] : pools) bytes += own;
+    return bytes;
+  }
+  Object table() {
+    return {"MemoryUse",
+            {{"pools", pools, "Bytes by pool, as in the metric patronus_memory_pool_bytes."},
+             {"needed_bytes", needed_bytes, "The lowest limit with which it can serve its present data."},
+             {"unclaimed_bytes", unclaimed_bytes, "What a restore may take."}}};
+  }
+};
+
 // The part of a replica's report that the leader passes on, since replicas have no links to each other.
 struct ShortReport {
   std::string zone = {};
@@ -71,6 +89,7 @@ struct NodeReport : ShortReport {
   std::optional<int64_t> disk_size_bytes = {};
   std::string file_system = {};
   uint64_t memory_bytes = 0;  // 0: unknown
+  std::optional<MemoryUse> memory = {};
   bool addresses_limited = false;
   bool scripts_unconfined = false;
   bool probes_cut_off = false;
@@ -88,6 +107,7 @@ struct NodeReport : ShortReport {
   std::optional<bool> has_backups = {};
   std::string backup_problem = {};
   std::string backup_advice = {};
+  std::string archive_gap = {};
   std::optional<BalancerList> balancers = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
@@ -102,7 +122,8 @@ struct NodeReport : ShortReport {
          {"disk_size_bytes", disk_size_bytes, kOptional},
          {"file_system", file_system, kOptional, "Of that disk, such as ext4."},
          {"memory_bytes", memory_bytes, kOptional,
-          "The machine's, or the control group's limit if that is lower."},
+          "Its limit: PATRONUS_MEMORY_LIMIT, or else that of its control group or machine."},
+         {"memory", memory, kOptional},
          {"addresses_limited", addresses_limited, kOptional,
           "It may reserve too few addresses for more than the default quota. Missing otherwise."},
          {"scripts_unconfined", scripts_unconfined, kOptional,
@@ -125,6 +146,8 @@ struct NodeReport : ShortReport {
          {"has_backups", has_backups, kOptional},
          {"backup_problem", backup_problem, kOrNull},
          {"backup_advice", backup_advice, kOptional, "Why a target of its copies has no archive."},
+         {"archive_gap", archive_gap, kOptional,
+          "Which archive has lost entries of the log within the last hour."},
          {"balancers", balancers, kOptional, "What it has heard itself. Missing if it knows of none."}},
         &table_of<ShortReport>()};
   }

@@ -11,6 +11,7 @@
 #include "core/base/protocol.h"
 #include "core/base/types.h"
 #include "core/node/health/health.h"
+#include "core/node/memory/budget.h"
 #include "core/raft/log_space.h"
 #include "core/raft/raft.h"
 #include "io/contract/cluster/cluster_status.h"
@@ -63,6 +64,7 @@ struct Status {
   bool needs_admin = false;         // there is no user yet, so the first administrator can be created
   bool signs_certificates = false;  // the cluster has an authority for nodes, as patronusctl setup creates it
   std::vector<NodeId> removed_with_certificate;  // that is still valid
+  MemoryBudget memory{};
   size_t log_bytes = 0;
   LogSpace room = LogSpace::kUnknown;
   Index log_first;           // the first entry that the log still has

@@ -18,7 +18,7 @@ struct DiskRoom {
 };
 
 struct NodeMemory {
-  uint64_t bytes = 0;                     // the machine's, or the control group's limit if that is lower
+  uint64_t bytes = 0;                     // its limit
   bool is_address_space_limited = false;  // it can map a checkpoint store only for the default quota
 };
 

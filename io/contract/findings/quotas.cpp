@@ -50,6 +50,27 @@ void look_at_near_quota(const contract::NearQuota& space, bool is_application,
       is_application ? contract::SubjectKind::kApplication : contract::SubjectKind::kNamespace, name};
 }
 
+std::optional<Finding> memory_pressure(const std::string& node, uint64_t limit,
+                                       const contract::MemoryUse& use) {
+  const Help help{"give the node more memory, or delete keys that aren't needed. This lists the namespaces",
+                  "patronusctl namespace list"};
+  const std::string of_limit = " of its limit of " + rounded_size(limit);
+  if (is_quota_near(use.used_bytes(), limit) && !use.pools.empty()) {
+    const auto& [pool, bytes] =
+        *std::ranges::max_element(use.pools, {}, [](const auto& one) { return one.second; });
+    return finding_of(Severity::kWarning, "memory_full", node,
+                      "node " + node + " uses " + rounded_size(use.used_bytes()) + of_limit +
+                          " of memory, and may be killed; the largest pool is " + pool + " with " +
+                          rounded_size(bytes),
+                      help);
+  }
+  if (!is_quota_near(use.needed_bytes, limit)) return std::nullopt;
+  return finding_of(Severity::kOk, "memory_fills", node,
+                    "node " + node + " needs " + rounded_size(use.needed_bytes) + of_limit +
+                        " of memory to serve its present data",
+                    help);
+}
+
 }  // namespace
 
 std::optional<NodeMemory> memory_in(const contract::NodeReport& report) {
@@ -81,6 +102,10 @@ void look_at_memory(const std::vector<Examined>& examined, const contract::Clust
   const std::optional<uint64_t> needed = status.memory_needed_bytes;
   for (const Examined& one : examined) {
     const std::optional<NodeMemory> memory = memory_in(one.report);
+    if (memory && one.report.memory) {
+      if (auto pressure = memory_pressure(one.node, memory->bytes, *one.report.memory))
+        findings.push_back(std::move(*pressure));
+    }
     if (!memory || !quota || !needed) continue;
     if (auto shortage = memory_shortage(one.node, *memory, *quota, *needed))
       findings.push_back(std::move(*shortage));

@@ -46,6 +46,14 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
                             "may be minutes old, because " + one.report.backup_advice,
                         "give the node access to the target, or run `patronusctl backup set TARGET`", ""});
   }
+  const auto has_gap = [](const Examined& one) { return !one.report.archive_gap.empty(); };
+  if (const auto one = std::ranges::find_if(examined, has_gap); one != examined.end()) {
+    findings.push_back(finding_of(
+        Severity::kOk, "archive_gap", "",
+        one->report.archive_gap + ". The times within the gap can't be restored; earlier and later ones can",
+        {"find out why the target was unreachable or the disks were full. This shows the archive",
+         "patronusctl backup status"}));
+  }
   const auto has_none = [](const Examined& one) { return one.has_backups == false; };
   if (examined.empty() || !std::ranges::all_of(examined, has_none)) return;
   findings.push_back({Severity::kOk, "no_backup", "",

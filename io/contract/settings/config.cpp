@@ -33,7 +33,7 @@ void read_protocol_max(Reading& in, Config& config) {
     in.wrong("PROTOCOL_MAX", text,
              "is not a version; use " + std::to_string(protocol::kOldest) + " to " +
                  std::to_string(protocol::kNewest));
-  } else if (protocol::is_retired(version)) {
+  } else if (version > protocol::kNewest && version <= protocol::kLastOfFirstRelease) {
     in.warn(
         "PROTOCOL_MAX", text,
         "is a version of the first release, to which there is no way back; it holds nothing, so remove it");

@@ -91,6 +91,7 @@ struct Config {
   std::optional<RestoreSetting> restore;
   Duration checkpoint_interval = limits::kCheckpointInterval;
   size_t log_retained_bytes = limits::kLogRetainedBytesMax;
+  size_t memory_limit = 0;  // 0: that of the control group or the machine
   Duration request_timeout = std::chrono::seconds(10);
   Duration drain_grace = std::chrono::seconds(3);
   std::string web_directory;  // the dashboard's files; empty for those in the program
@@ -239,6 +240,12 @@ struct Config {
          setting::size(log_retained_bytes, limits::kLogRetainedBytesMin, limits::kLogRetainedBytesMax),
          "how much of the log is kept for nodes that are down; a node that has missed more gets the whole "
          "state"},
+        {"MEMORY_LIMIT",
+         setting::size_or_none(memory_limit, limits::kMemoryLimitMin, limits::kMemoryLimitMax),
+         "how much memory the node may use, with its processes for scripts; it keeps less in caches and "
+         "slows "
+         "busy applications down to stay within it",
+         "the limit of its control group, or the machine's memory"},
     };
   }
 

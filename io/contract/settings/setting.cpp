@@ -92,6 +92,12 @@ SettingMember size(size_t& member, size_t min, size_t max) {
   return {format_size(member), range, read};
 }
 
+SettingMember size_or_none(size_t& member, size_t min, size_t max) {
+  SettingMember whole = size(member, min, max);
+  if (member == 0) whole.value = whole.if_unset = "";
+  return unless_empty(std::move(whole));
+}
+
 SettingMember number(size_t& member, size_t min, size_t max) {
   const std::string range = std::to_string(min) + " to " + std::to_string(max);
   return {

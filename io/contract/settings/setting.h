@@ -58,6 +58,8 @@ struct Bound {
 [[nodiscard]] SettingMember duration_or_none(Duration& member, const std::string& min,
                                              const std::string& max);
 [[nodiscard]] SettingMember size(size_t& member, size_t min, size_t max);
+// The member is 0 while it is not set.
+[[nodiscard]] SettingMember size_or_none(size_t& member, size_t min, size_t max);
 [[nodiscard]] SettingMember number(size_t& member, size_t min, size_t max);
 [[nodiscard]] SettingMember priority(uint8_t& member, uint8_t max);
 [[nodiscard]] SettingMember on_or_off(bool& member);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/node/memory/limits.h"
 
 namespace patronus {
 namespace {
@@ -15,10 +16,16 @@ namespace {
 constexpr int kBusySkipped = 8;
 // This part of the memory is freed at once, since that looks at all connections.
 constexpr size_t kFreedShare = 8;
+constexpr std::string_view kUnfinished = " that have not arrived in full, or wait,";
+constexpr std::string_view kUnread = "responses that clients do not read";
 
 bool has_no_room(size_t connections, size_t strangers, size_t limit) {
   return connections >= limit &&
          strangers >= std::clamp<size_t>(limit / limits::kNewcomersShare, 1, limits::kNewcomersMax);
+}
+
+std::string client_of(const ConnectionTable::Place& place) {
+  return place.application.empty() ? "@" + place.address : place.application;
 }
 
 }  // namespace
@@ -63,6 +70,27 @@ void ConnectionTable::remove(Place& place) {
   room_of(place).remove(conn);
   --*pool_of(place.protocol).count;
   places_.erase(conn);
+  reconsider(large_inputs_.remove(conn));
+}
+
+void ConnectionTable::reconsider(const std::vector<ConnId>& conns) {
+  for (const ConnId conn : conns) places_.at(conn).server->reconsider(conn);
+}
+
+// A pipeline whose replies aren't read yet has a limit of its own.
+bool ConnectionTable::has_turn(const Place& place, Instant active_at, Instant now) {
+  const bool is_crowded =
+      sum_of(&Pool::input) > std::min(bytes_max_ / limits::kCrowdedInputShare, limits::kCrowdedInputBytesMax);
+  if (place.output == 0 && place.input > (is_crowded ? limits::kCrowdedInputBytes : limits::kLargeInputBytes))
+    return large_inputs_.may_read(place.conn, client_of(place), active_at, now);
+  reconsider(large_inputs_.remove(place.conn));
+  return true;
+}
+
+void ConnectionTable::follow_budget(size_t bytes_max, size_t in_queues, Instant now) {
+  bytes_max_ = bytes_max;
+  in_queues_ = in_queues;
+  reconsider(large_inputs_.take_due(now));
 }
 
 ClientServer* ConnectionTable::server_of(ConnId conn) const {
@@ -153,15 +181,23 @@ void ConnectionTable::end_excess() {
     const bool is_input_full = pool.input > pool.limits.input_bytes ||
                                (&pool == pools_.data() && pool.input > 0 && BUGGIFY(kInputFull));
     if (is_input_full)
-      free_memory(pool, &Place::input, pool.input / kFreedShare,
-                  std::string(pool.requests) + " that have not arrived in full, or wait,");
+      free_memory(&pool, &Place::input, pool.input / kFreedShare,
+                  std::string(pool.requests) + std::string(kUnfinished));
     if (pool.output > pool.limits.output_bytes)
-      free_memory(pool, &Place::output, pool.output / kFreedShare, "responses that clients do not read");
+      free_memory(&pool, &Place::output, pool.output / kFreedShare, std::string(kUnread));
   }
+  // The queues have limits of their own, and connections always get a part.
+  if (held_bytes() <= std::max(bytes_max_ - std::min(bytes_max_, in_queues_), limits::kClientBytesMin))
+    return;
+  const size_t input = sum_of(&Pool::input);
+  const size_t output = sum_of(&Pool::output);
+  input > output
+      ? free_memory(nullptr, &Place::input, input / kFreedShare, "requests" + std::string(kUnfinished))
+      : free_memory(nullptr, &Place::output, output / kFreedShare, std::string(kUnread));
 }
 
 // The client that holds the most loses its largest connection, until enough is free.
-void ConnectionTable::free_memory(const Pool& pool, size_t Place::* held, size_t bytes,
+void ConnectionTable::free_memory(const Pool* pool, size_t Place::* held, size_t bytes,
                                   const std::string& what) {
   struct Client {
     size_t bytes = 0;
@@ -170,8 +206,8 @@ void ConnectionTable::free_memory(const Pool& pool, size_t Place::* held, size_t
   needs_look_ = true;  // this may not be enough
   std::map<std::string, Client> clients;
   for (const auto& [conn, place] : places_) {
-    if (&pool_of(place.protocol) != &pool || place.*held == 0) continue;
-    Client& client = clients[place.application.empty() ? "@" + place.address : place.application];
+    if ((pool != nullptr && &pool_of(place.protocol) != pool) || place.*held == 0) continue;
+    Client& client = clients[client_of(place)];
     client.bytes += place.*held;
     client.connections.emplace(-static_cast<int64_t>(place.*held), conn);
   }
@@ -203,9 +239,9 @@ void ConnectionTable::note(Shortage&& shortage) {
   shown_until_ = ports_.now().mono + limits::kShortageShown;
 }
 
-size_t ConnectionTable::held_bytes() const {
+size_t ConnectionTable::sum_of(size_t Pool::* held) const {
   size_t bytes = 0;
-  for (const Pool& pool : pools_) bytes += pool.input + pool.output;
+  for (const Pool& pool : pools_) bytes += pool.*held;
   return bytes;
 }
 

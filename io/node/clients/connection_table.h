@@ -4,6 +4,7 @@
 // can take all that the others leave, but must give it back.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -17,6 +18,7 @@
 
 #include "io/node/clients/client_limits.h"
 #include "io/node/clients/client_room.h"
+#include "io/node/clients/large_inputs.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/ports.h"
 #include "io/protocols/auth/remote.h"
@@ -36,6 +38,8 @@ class ClientServer {
   virtual void ended(ConnId conn) = 0;
   // Its client waits for something, so another connection is rather closed.
   [[nodiscard]] virtual bool is_busy(ConnId conn) const = 0;
+  // It may have become its turn to be read. The server asks may_read() again in its next flush.
+  virtual void reconsider(ConnId conn) = 0;
 };
 
 class ConnectionTable {
@@ -93,6 +97,19 @@ class ConnectionTable {
     pool_of(place.protocol).output += bytes - place.output;
     place.output = bytes;
   }
+  // False while it must wait for other connections of its client with much input. `active_at` is when it has
+  // last sent something or was served. Call it whenever its input has changed.
+  [[nodiscard]] bool may_read(const Place& place, Instant active_at, Instant now) {
+    return (place.input <= limits::kCrowdedInputBytes && large_inputs_.empty()) ||
+           has_turn(place, active_at, now);
+  }
+  // Clients may hold `bytes_max`, of which `in_queues` are outside their connections. Call it in each turn.
+  void follow_budget(size_t bytes_max, size_t in_queues, Instant now);
+  [[nodiscard]] Instant deadline() const { return large_inputs_.deadline(); }
+  // For all responses of one protocol.
+  [[nodiscard]] size_t output_max(const ProtocolLimits& own) const {
+    return std::min(own.output_bytes, bytes_max_);
+  }
   // Ends the connections that have lost their place, or hold too much memory. It may end any, so call it
   // when none is being served.
   void enforce() {
@@ -107,7 +124,7 @@ class ConnectionTable {
     return now < shown_until_ ? &shortage_ : nullptr;
   }
   [[nodiscard]] const ClientLimits& limits() const { return limits_; }
-  [[nodiscard]] size_t held_bytes() const;
+  [[nodiscard]] size_t held_bytes() const { return sum_of(&Pool::input) + sum_of(&Pool::output); }
 
  private:
   struct Pool {
@@ -136,7 +153,11 @@ class ConnectionTable {
   [[nodiscard]] Place& first_to_go(ClientRoom& room);
   [[nodiscard]] std::string text_of_limit(const Pool* full) const;
   void end_excess();
-  void free_memory(const Pool& pool, size_t Place::* held, size_t bytes, const std::string& what);
+  // Null stands for all pools.
+  void free_memory(const Pool* pool, size_t Place::* held, size_t bytes, const std::string& what);
+  [[nodiscard]] size_t sum_of(size_t Pool::* held) const;
+  [[nodiscard]] bool has_turn(const Place& place, Instant active_at, Instant now);
+  void reconsider(const std::vector<ConnId>& conns);
   void end(const Place& place);
 
   ClientLimits limits_;
@@ -147,6 +168,9 @@ class ConnectionTable {
   std::array<Pool, 3> pools_;
   std::unordered_map<ConnId, Place> places_;
   std::vector<ConnId> lost_;
+  LargeInputs large_inputs_;
+  size_t bytes_max_ = SIZE_MAX;
+  size_t in_queues_ = 0;
   bool needs_look_ = false;  // enforce() may find something
   Shortage shortage_;
   Instant shown_until_;

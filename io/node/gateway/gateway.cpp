@@ -199,6 +199,7 @@ void Gateway::answered(RequestId request, const Answer& answer, Now now) {
 Stamp Gateway::cluster_stamp(Now now) const { return node_.cluster_stamp(now); }
 bool Gateway::vouches(Now now) const { return node_.vouches(now); }
 bool Gateway::is_draining() const { return node_.is_draining(); }
+size_t Gateway::cache_bytes_max() const { return node_.memory().cache_max(); }
 const NodeId& Gateway::self() const { return node_.context().boot.id; }
 const ClusterId& Gateway::cluster_id() const { return node_.raft().hard_state().cluster_id; }
 NodeId Gateway::leader() const { return node_.raft().leader(); }

@@ -106,6 +106,8 @@ class Gateway {
   // The core's answer, once it may be seen.
   void answered(RequestId request, const Answer& answer, Now now);
   [[nodiscard]] size_t unanswered() const { return pending_.size() - unused_.size(); }
+  [[nodiscard]] size_t held_bytes() const { return writes_.bytes(); }
+  void set_memory_max(size_t bytes) { writes_.set_memory_max(bytes); }
   [[nodiscard]] Duration request_timeout() const { return request_timeout_; }
 
   [[nodiscard]] Watches& watches() { return watches_; }
@@ -121,6 +123,7 @@ class Gateway {
   [[nodiscard]] bool vouches(Now now) const;
   [[nodiscard]] bool runs_scripts() const;
   [[nodiscard]] bool is_draining() const;
+  [[nodiscard]] size_t cache_bytes_max() const;  // for one cache, by the budget of memory
   [[nodiscard]] uint64_t random_word() { return Reader(crypto_.random(sizeof(uint64_t))).u64(); }
   [[nodiscard]] const NodeId& self() const;
   [[nodiscard]] const ClusterId& cluster_id() const;

@@ -10,8 +10,13 @@ namespace patronus {
 
 WriteQueue::WriteQueue(size_t bytes_max, const WorkLimits& work_limits)
     : work_limits_(work_limits),
+      waiting_bytes_max_(limits::kWaitingWritesFactor * bytes_max),
       pending_(bytes_max),
-      waiting_room_(limits::kWaitingWritesFactor * bytes_max) {}
+      waiting_room_(waiting_bytes_max_) {}
+
+void WriteQueue::set_memory_max(size_t bytes) {
+  waiting_room_.set_most(std::min(waiting_bytes_max_, bytes / limits::kWaitingWritesShare));
+}
 
 bool WriteQueue::take(Claim& claim, Instant now) {
   if (now < work_limits_.ready_at(claim.account)) return false;

@@ -46,11 +46,16 @@ class WriteQueue {
   [[nodiscard]] std::optional<Waiting> take_next(Instant now);
   [[nodiscard]] bool empty() const { return waiting_.empty(); }
   [[nodiscard]] Instant deadline() const;
+  // Of the writes that wait, and of those that are under way.
+  [[nodiscard]] size_t bytes() const { return pending_.taken() + waiting_room_.taken(); }
+  // All clients may have so much memory.
+  void set_memory_max(size_t bytes);
 
  private:
   [[nodiscard]] bool take(Claim& claim, Instant now);
 
   const WorkLimits& work_limits_;
+  const size_t waiting_bytes_max_;
   Instant served_at_;  // of the last take_next() that found nothing
   WriteShares pending_;
   WriteShares waiting_room_;

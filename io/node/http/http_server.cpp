@@ -65,8 +65,11 @@ void HttpServer::received(ConnId conn, std::string_view bytes, Now now) {
   Conn& one = *at->second;
   one.http.feed(now.mono, bytes);
   table_.set_input(one.place, one.http.buffered_bytes());
+  one.heard_at = now.mono;
   one.touch();
   settle(one, now);
+  // At once, since much more may be read before the flush.
+  if (one.place.input > limits::kCrowdedInputBytes) pace_reading(one, now);
   table_.enforce();
 }
 
@@ -231,12 +234,13 @@ void HttpServer::flush_one(ConnId conn, Now now) {
     ended(conn);
     return;
   }
-  const bool pause = !one.http.wants_read();
-  if (pause != one.paused) {
-    one.paused = pause;
-    ports_.pause_reading(conn, pause);
-  }
+  pace_reading(one, now);
   settle(one, now);
+}
+
+void HttpServer::pace_reading(Conn& one, Now now) {
+  const bool pause = !table_.may_read(one.place, one.heard_at, now.mono) || !one.http.wants_read();
+  if (std::exchange(one.paused, pause) != pause) ports_.pause_reading(one.place.conn, pause);
 }
 
 void HttpServer::wake(Now now) {

@@ -31,6 +31,7 @@ class HttpServer final : public ClientServer {
   void written(ConnId conn, size_t bytes, Now now) override;
   void ended(ConnId conn) override;
   bool is_busy(ConnId conn) const override;
+  void reconsider(ConnId conn) override { conns_.at(conn)->touch(); }
   bool owns(ConnId conn) const { return conns_.contains(conn); }
 
   // Before Dispatcher::serve(): begins requests that have waited, as many as fit into this turn.
@@ -70,6 +71,7 @@ class HttpServer final : public ClientServer {
     Instant began;
     http::StreamId stream = {};  // of the latest request
     bool asked = false;          // has sent a request
+    Instant heard_at;
     bool paused = false;
     bool touched = false;      // is in touched_
     bool is_held = false;      // is in held_
@@ -93,6 +95,7 @@ class HttpServer final : public ClientServer {
   // Adds the headers that every answer has.
   void sign(http::Response& response, const std::string& request_id) const;
   http::Response refuse(const http::Refusal& refusal);
+  void pace_reading(Conn& one, Now now);
   void flush_one(ConnId conn, Now now);
   // Handles the connection's next request, if it has one and may send it now.
   void settle(Conn& one, Now now);

@@ -258,6 +258,18 @@ void process_families(Families& all, const ProcessFigures& process) {
           process.log_lines_dropped);
 }
 
+void memory_families(Families& all, const MemoryBudget& memory) {
+  gauge(all, "patronus_memory_budget_bytes", "Memory that the node may use; NaN: it knows no limit",
+        memory.limit() == MemoryBudget::kUnlimited ? kUnknown : static_cast<double>(memory.limit()));
+  MetricFamily& pools =
+      family(all, "patronus_memory_pool_bytes", "Memory that a part of the node uses", MetricType::Gauge);
+  for (const MemoryPool pool : kAllMemoryPools) {
+    ClientMetric& metric = pools.metric.emplace_back();
+    metric.label = {{"pool", std::string(memory_pool_name(pool))}};
+    metric.gauge.value = static_cast<double>(memory.of(pool));
+  }
+}
+
 void backup_families(Families& all, const BackupFigures& backup) {
   gauge(all, "patronus_backup_last_success_timestamp_seconds",
         "Unix time up to which every backup target has the changes; NaN: nothing is known to be there",
@@ -387,6 +399,7 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
         static_cast<double>(metrics.etcd_connections));
   namespace_families(all, namespaces);
   process_families(all, process);
+  memory_families(all, status.memory);
   tls_families(all, metrics, process);
   if (metrics.probes) probe_families(all, *metrics.probes);
   backup_families(all, backup);

@@ -69,7 +69,10 @@ struct Metrics {
 struct ProcessFigures {
   double cpu_seconds = 0;
   double resident_bytes = 0;
-  uint64_t memory_bytes = 0;  // the machine's, or the control group's limit if that is lower
+  uint64_t memory_bytes = 0;        // the limit: PATRONUS_MEMORY_LIMIT, the control group's, or the machine's
+  uint64_t anonymous_bytes = 0;     // the resident memory that no file backs
+  uint64_t script_bytes = 0;        // the same of the processes for scripts
+  uint64_t verification_bytes = 0;  // that replays of the archive have claimed
   bool confines_scripts = true;
   bool is_address_space_limited = false;  // it can map a checkpoint store only for the default quota
   double open_fds = 0;

@@ -48,11 +48,13 @@ void Driver::follow_archive() {
                  .secret = secrets_.record().active,
                  .now = now_.mono,
                  .cluster_time = node_.cluster_stamp(now_)});
-  const std::optional<Index> through = archiver.needs_log_after(node_.raft().log());
-  if (std::exchange(archived_through_, through) != through) report(ArchivedThrough{through});
-  if (!archiver.take_checkpoint_wish()) return;
-  report(CopyWanted{});
-  step(Wake{});
+  const Log& log = node_.raft().log();
+  const ArchivedThrough through{archiver.needs_log_after(log), archiver.stored_needs(log)};
+  const bool waits_anew = !through.needed.empty() && through.needed != archived_through_.needed;
+  if (std::exchange(archived_through_, through) != through) report(through);
+  const bool wishes_checkpoint = archiver.take_checkpoint_wish();
+  if (wishes_checkpoint) report(CopyWanted{});
+  if (wishes_checkpoint || waits_anew) step(Wake{});
 }
 
 }  // namespace patronus

@@ -61,6 +61,8 @@ void Driver::follow_shortage() {
 void Driver::set_process_figures(const ProcessFigures& figures) {
   now_ = ports_.now();
   process_ = figures;
+  if (figures.disk) report(DiskFree{static_cast<size_t>(figures.disk->free_bytes)});
+  follow_memory(true);
   follow_shortage();
 }
 

@@ -78,14 +78,14 @@ void Driver::checkpoint_damaged(std::string&& reason) {
   step(CheckpointDamaged{std::move(reason)});
 }
 
-void Driver::checkpoint_taken() {
+void Driver::checkpoint_taken(bool is_lost) {
   now_ = ports_.now();
-  checkpoint_waits_ = false;
-  if (checkpoint_ends_) {
+  checkpoint_waits_ = is_lost;
+  if (checkpoint_ends_ && !is_lost) {
     metrics_.checkpoints.observe(now_.mono - *checkpoint_since_);
     checkpoint_since_.reset();
   }
-  step(CheckpointTaken{});
+  step(CheckpointTaken{is_lost});
 }
 
 void Driver::part_read(const SendPart& wanted, std::string&& bytes) {

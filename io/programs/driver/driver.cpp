@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/assert.h"
-#include "core/base/buggify.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "io/base/limits.h"
@@ -16,9 +14,6 @@ namespace {
 
 // The list of a step's effects keeps room for so many.
 constexpr size_t kEffectsKept = 1'024;
-
-// A write to the log that takes longer than this makes the node unready.
-constexpr Duration kLogWritePatience = std::chrono::seconds(5);
 
 // The driver knows when a burst of events ends.
 Boot with_flushes(Boot&& boot) {
@@ -59,6 +54,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),
       segments_(options.log_segments),
+      extents_(std::move(options.log_extents)),
       segment_bytes_(options.segment_bytes),
       batch_bytes_max_(
           std::min(limits::kWalBatchBytesMax, options.segment_bytes - limits::kWalSegmentHeaderBytes)),
@@ -208,10 +204,8 @@ void Driver::perform(Effect&& effect) {
     ports_.checkpoint(std::move(*checkpoint));
   } else if (auto* project = std::get_if<Project>(&effect)) {
     ports_.project(std::move(*project));
-  } else if (perform_snapshot(effect)) {
+  } else if (perform_snapshot(effect) || perform_log(effect)) {
     return;
-  } else if (const auto* cut = std::get_if<CompactLog>(&effect)) {
-    if (const std::optional<uint64_t> first = segments_.release(cut->through)) ports_.compact_log(*first);
   } else if (auto* send = std::get_if<Send>(&effect)) {
     const PersistId after = send->after;
     if (gate_.open_for(after)) {
@@ -254,80 +248,6 @@ void Driver::pass(Gate::Gated&& effect) {
     const auto& reply = std::get<Reply>(effect);
     gateway_.answered(reply.request, reply.answer, now_);
   }
-}
-
-// Group commit: everything that arrived during the last write is written with one write and one sync.
-void Driver::write_log() {
-  if (writing_ || to_write_.empty() || stopped_) return;
-  std::vector<Persist> batch;
-  // While there is no next segment, write only what still fits into the current one.
-  const size_t left = segment_bytes_ - std::min<size_t>(segment_bytes_, encoder_.position().offset);
-  const size_t bytes_max = log_is_full_ ? std::min(batch_bytes_max_, left) : batch_bytes_max_;
-  size_t bytes = wal::kBatchHeaderBytes + wal::kAlignment + wal::kHardRecordBytesMax;
-  size_t records = 0;
-  while (!to_write_.empty()) {
-    const size_t more = wal::batch_bytes(to_write_.front());
-    records += 1 + to_write_.front().entries.size();
-    const bool full =
-        bytes + more > bytes_max || records > limits::kWalRecordsPerBatchMax || BUGGIFY(kOneWriteBatch);
-    if (full && !batch.empty()) break;
-    bytes += more;
-    batch.push_back(std::move(to_write_.front()));
-    to_write_.pop_front();
-  }
-  wal::Write write = encoder_.encode(batch);
-  writing_ = Writing{write.through, write.segment, write.new_segment.has_value(), write.last_entry};
-  writing_since_ = now_.mono;
-  report(LogWriteBegan{});
-  metrics_.wal_bytes += write.bytes.size();
-  ports_.write_log(std::move(write));
-}
-
-void Driver::log_written(Duration took) {
-  now_ = ports_.now();
-  PATRONUS_ASSERT(writing_.has_value(), "a write that is done was under way");
-  const PersistId through = writing_->through;
-  segments_.written(writing_->segment, writing_->new_segment, writing_->last_entry);
-  writing_.reset();
-  metrics_.wal_fsync.observe(took);
-  recorder_.wrote_log(took);
-  report(ComponentReport{"wal"});
-  if (!std::exchange(boot_is_durable_, true)) links_.start(now_.mono);
-  later_.push_back(WriteDone{through, took});
-  performing_ = true;
-  for (Gate::Gated& effect : gate_.release(through)) pass(std::move(effect));
-  process_events();
-}
-
-void Driver::log_is_full(bool full) {
-  now_ = ports_.now();
-  log_is_full_ = full;
-  step(Wake{});
-}
-
-// Bytes left in the last segment, minus those already waiting to be written. nullopt if there will be another
-// segment.
-std::optional<size_t> Driver::log_space() const {
-  if (!log_is_full_) return std::nullopt;
-  // The write needs a new segment, which doesn't exist yet.
-  if (writing_ && writing_->new_segment) return 0;
-  size_t wanted = 0;
-  for (const Persist& persist : to_write_) wanted += wal::kBatchHeaderBytes + wal::batch_bytes(persist);
-  const size_t left = segment_bytes_ - std::min<size_t>(segment_bytes_, encoder_.position().offset);
-  return left - std::min(left, wanted);
-}
-
-void Driver::check_log_health() {
-  if (writing_ && now_.mono - writing_since_ > kLogWritePatience) {
-    report(ComponentReport{"wal", false, "a write to the log takes longer than five seconds"});
-  }
-}
-
-void Driver::note_commit() {
-  const Raft& raft = node_.raft();
-  if (raft.applicable() <= noted_commit_) return;
-  noted_commit_ = raft.applicable();
-  ports_.note_commit({noted_commit_, raft.log().term_at(noted_commit_).value_or(Term{})});
 }
 
 void Driver::force_new_cluster() {
@@ -390,6 +310,7 @@ void Driver::flush() {
   keep_signing_key();
   record_events();
   follow_shortage();
+  follow_memory(false);
   drain_if_leaving();
   if (draining_) continue_drain();
   if (boot_is_durable_) update_peer_targets();
@@ -428,13 +349,11 @@ void Driver::flush() {
   }
   Instant next = std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
                            redis_.deadline(), etcd_.deadline(), activity_.deadline(), archive_deadline()});
-  next = std::min(next, services_.notifier.deadline());
+  next = std::min({next, services_.notifier.deadline(), log_health_deadline(), clients_.deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);
   if (snapshot_ && !snapshot_->begun) next = std::min(next, snapshot_->deadline);
-  if (writing_)
-    next = std::min(next, std::max(writing_since_ + kLogWritePatience, now_.mono) + kLogWritePatience);
   if (draining_ && !draining_->left) {
     const bool waits_for_the_cluster = draining_->until_removed && now_.mono >= draining_->listener_closes;
     if (!waits_for_the_cluster)

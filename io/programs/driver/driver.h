@@ -39,6 +39,7 @@ struct DriverOptions {
   bool may_be_listed = false;         // one of `peers` may be this node, see Config
   wal::Position log_position;
   std::vector<wal::SegmentInfo> log_segments;
+  wal::Extents log_extents;
   size_t segment_bytes = limits::kWalSegmentBytes;
   Duration request_timeout{};
   bool advertises_https = false;  // boot.api_address speaks HTTPS
@@ -88,8 +89,10 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   void log_written(Duration took);
   // True if the disk has no room for the next segment of the log; false once it has room again.
   void log_is_full(bool full);
-  // The last piece given to Ports::checkpoint() was taken.
-  void checkpoint_taken();
+  // The result of Ports::read_log().
+  void log_read(LogRead&& read);
+  // The last piece given to Ports::checkpoint() was taken. For `is_lost`, see CheckpointTaken.
+  void checkpoint_taken(bool is_lost = false);
   // The current checkpoint waits for disk space. A node that shuts down doesn't wait for it.
   void checkpoint_waits() { checkpoint_waits_ = true; }
   // The last piece given to Ports::project(), for the dashboard's database, was taken.
@@ -235,12 +238,19 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   // Sends a message or answers a client.
   void pass(Gate::Gated&& effect);
   void flush_node();
-  void write_log();
-  std::optional<size_t> log_space() const;
-  void check_log_health();
-  void note_commit();
   void update_peer_targets();
   void report_search();
+  // log.cpp
+  void write_log();
+  // Performs an effect that concerns entries on disk; returns false for other effects.
+  bool perform_log(Effect& effect);
+  std::optional<size_t> log_space() const;
+  void check_log_health();
+  Instant log_health_deadline() const;
+  void note_commit();
+  // memory.cpp
+  // Tells the node what the shell holds, and the shell what it may hold. `is_measured`: process_ is fresh.
+  void follow_memory(bool is_measured);
   // archive.cpp
   Instant archive_deadline() const;
   void follow_archive();
@@ -294,6 +304,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   Gate gate_;
   wal::Encoder encoder_;
   wal::SegmentIndex segments_;
+  wal::Extents extents_;
   size_t segment_bytes_;
   bool log_is_full_ = false;
   size_t batch_bytes_max_;  // a batch never spans segments
@@ -308,9 +319,10 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   std::deque<Persist> to_write_;
   struct Writing {
     PersistId through;
-    uint64_t segment = 0;
+    wal::Place place;
     bool new_segment = false;
     Index last_entry;
+    std::vector<Persist> batch;
   };
   std::optional<Writing> writing_;
   Instant writing_since_;
@@ -327,7 +339,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   std::optional<std::string> removed_;  // the reason to give when the process stops
   bool is_copy_ = false;
   Index noted_commit_;
-  std::optional<Index> archived_through_;          // as last reported to the node
+  ArchivedThrough archived_through_;               // as last reported to the node
   std::pair<size_t, uint64_t> deny_list_version_;  // changes if the deny list may have
   Node::TargetsVersion targets_;
   bool may_be_listed_;

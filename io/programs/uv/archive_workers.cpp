@@ -7,7 +7,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <cerrno>
 #include <chrono>
 #include <filesystem>
 #include <future>
@@ -38,14 +37,8 @@ std::string base_copy_path(const std::string& directory) { return directory + "/
 std::string replay_path(const std::string& directory) { return snapshots_place(directory) + "/replayed"; }
 
 Fault read_exactly(const File& file, uint64_t offset, size_t count, std::string& bytes) {
-  bytes.resize(count);
-  for (size_t got = 0; got < count;) {
-    const ssize_t n = ::pread(file.fd(), bytes.data() + got, count - got, static_cast<off_t>(offset + got));
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return error_text("read", file.path());
-    got += static_cast<size_t>(n);
-  }
-  return std::nullopt;
+  if (Fault fault = file.read_at(offset, count, bytes)) return fault;
+  return bytes.size() == count ? Fault() : "can't read " + file.path() + ": it ends too early";
 }
 
 // The file has no name any more, so its space is freed with the source, also after a crash.
@@ -71,6 +64,7 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
               archive::ReadAhead& objects)
       : owner_(owner), ticket_(ticket), stop_(stop), objects_(objects) {}
   ~NodeMachine() override {
+    (void)owner_.claim_memory(claim_, 0);
     if (snapshot_.is_open()) (void)remove_file(snapshot_.path());
   }
   NodeMachine(const NodeMachine&) = delete;
@@ -123,7 +117,10 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
                   next_progress_ = now + kProgressInterval;
                   owner_.publish({ticket_, archive::Progress{line}});
                 },
-            .has_memory = [](uint64_t bytes) { return bytes <= free_memory(); }};
+            .has_memory =
+                [this](uint64_t bytes) {
+                  return bytes <= claim_ || (bytes <= free_memory() && owner_.claim_memory(claim_, bytes));
+                }};
   }
 
   void expect(std::vector<std::string> names) override { objects_.expect(std::move(names)); }
@@ -135,6 +132,7 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
   archive::ReadAhead& objects_;
   File snapshot_;
   uint64_t written_ = 0;
+  uint64_t claim_ = 0;  // of memory
   std::chrono::steady_clock::time_point next_progress_;
 };
 
@@ -227,6 +225,19 @@ void ArchiveWorkers::submit(archive::Job&& job) {
 
 void ArchiveWorkers::cancel(uint32_t lane) {
   if (const auto found = lanes_.find(lane); found != lanes_.end()) found->second->cancel();
+}
+
+uint64_t ArchiveWorkers::offer_memory(uint64_t bytes_max) {
+  const std::scoped_lock lock(mutex_);
+  claimed_max_ = bytes_max;
+  return claimed_;
+}
+
+bool ArchiveWorkers::claim_memory(uint64_t& claim, uint64_t bytes) {
+  const std::scoped_lock lock(mutex_);
+  if (bytes > claim && claimed_ - claim + bytes > claimed_max_) return false;
+  claimed_ = claimed_ - std::exchange(claim, bytes) + bytes;
+  return true;
 }
 
 void ArchiveWorkers::publish(archive::JobResult&& result) {

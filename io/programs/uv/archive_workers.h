@@ -29,18 +29,24 @@ class ArchiveWorkers {
   // The lane's present jobs end soon. Their results may still come.
   void cancel(uint32_t lane);
   [[nodiscard]] std::optional<archive::JobResult> take_result();
+  // All replays together may claim so much memory. Returns what they have claimed.
+  uint64_t offer_memory(uint64_t bytes_max);
 
  private:
   class Lane;
   class NodeMachine;
 
   void publish(archive::JobResult&& result);
+  // Changes a job's claim. False, and nothing changes, if there is too little memory.
+  [[nodiscard]] bool claim_memory(uint64_t& claim, uint64_t bytes);
 
   const std::string directory_;
   CheckpointWriter& checkpoints_;
   const std::function<void()> notify_;
   std::mutex mutex_;
   std::deque<archive::JobResult> results_;
+  uint64_t claimed_ = 0;
+  uint64_t claimed_max_ = 0;
   std::map<uint32_t, std::unique_ptr<Lane>> lanes_;  // last, since their threads use the other members
 };
 

@@ -1,5 +1,8 @@
 #include "io/programs/uv/memory_limit.h"
 
+#include <unistd.h>
+#include <uv.h>
+
 #include <algorithm>
 #include <sstream>
 #include <utility>
@@ -43,6 +46,20 @@ std::optional<uint64_t> control_group_memory(const std::string& root) {
   return lowest;
 }
 
+uint64_t memory_limit(uint64_t setting) {
+  return setting > 0 ? setting : std::min(uv_get_total_memory(), control_group_memory().value_or(UINT64_MAX));
+}
+
+uint64_t anonymous_memory(pid_t process) {
+  // In pages.
+  uint64_t size = 0;
+  uint64_t resident = 0;
+  uint64_t of_files = 0;
+  std::istringstream(kernel_file("/proc/" + std::to_string(process) + "/statm")) >> size >> resident >>
+      of_files;
+  return (resident - std::min(resident, of_files)) * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
 uint64_t free_memory() {
   // A line such as "MemAvailable:   23456 kB".
   const auto kibibytes = [](const char* path, std::string_view name) -> std::optional<uint64_t> {
@@ -55,7 +72,7 @@ uint64_t free_memory() {
     return number * limits::kKiB;
   };
   const uint64_t limit = control_group_memory().value_or(UINT64_MAX);
-  const uint64_t used = kibibytes("/proc/self/status", "RssAnon:").value_or(0);
+  const uint64_t used = anonymous_memory(::getpid());
   return std::min(kibibytes("/proc/meminfo", "MemAvailable:").value_or(UINT64_MAX),
                   limit - std::min(limit, used));
 }

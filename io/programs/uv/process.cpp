@@ -4,9 +4,9 @@
 #include <sys/resource.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 #include <uv.h>
 
-#include <algorithm>
 #include <cerrno>
 #include <ctime>
 
@@ -59,7 +59,7 @@ ProcessFigures process_figures(const std::string& data_dir) {
   }
   size_t resident = 0;
   if (uv_resident_set_memory(&resident) == 0) figures.resident_bytes = static_cast<double>(resident);
-  figures.memory_bytes = std::min(uv_get_total_memory(), control_group_memory().value_or(UINT64_MAX));
+  figures.anonymous_bytes = anonymous_memory(::getpid());
   figures.confines_scripts = can_confine_scripts();
   figures.is_address_space_limited = checkpoint_map_bytes() < limits::kWideCheckpointMapBytes;
   struct statvfs disk{};

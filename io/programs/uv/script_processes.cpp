@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "core/node/scripts/messages.h"
+#include "io/programs/uv/memory_limit.h"
 #include "io/programs/uv/script_child.h"
 
 namespace patronus::uv {
@@ -116,6 +117,12 @@ void ScriptProcesses::end(uint64_t process) {
     tidy_soon();
   }
   children_.erase(at);
+}
+
+uint64_t ScriptProcesses::memory_bytes() const {
+  uint64_t bytes = 0;
+  for (const auto& [number, child] : children_) bytes += child.pid > 0 ? anonymous_memory(child.pid) : 0;
+  return bytes;
 }
 
 void ScriptProcesses::start(uint64_t process, Child& child) {

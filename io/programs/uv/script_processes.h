@@ -30,6 +30,7 @@ class ScriptProcesses {
   // As Ports::tell_scripts() and end_scripts().
   void tell(uint64_t process, std::string_view message);
   void end(uint64_t process);
+  [[nodiscard]] uint64_t memory_bytes() const;
 
  private:
   struct Child {

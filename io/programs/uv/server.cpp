@@ -9,6 +9,7 @@
 #include "io/base/limits.h"
 #include "io/base/short_slice.h"
 #include "io/programs/uv/log.h"
+#include "io/programs/uv/memory_limit.h"
 #include "io/programs/uv/process.h"
 #include "io/programs/uv/process_limits.h"
 #include "io/storage/address_space.h"
@@ -57,16 +58,19 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.boot.pace.interval = config.checkpoint_interval;
   options.boot.retention.bytes_max = config.log_retained_bytes;
   options.boot.retention.tail_bytes = std::min(limits::kLogTailBytes, config.log_retained_bytes / 2);
+  options.boot.memory_limit = memory_limit(config.memory_limit);
   options.boot.seed = seed;
   options.boot.hard = std::move(recovered.hard);
   options.boot.state = std::move(state);
   options.boot.entries = std::move(recovered.entries);
+  options.boot.stored = std::move(recovered.stored);
   options.version = std::move(version);
   options.peers = config.peers;
   options.peers_name = config.peers_name;
   options.may_be_listed = config.may_be_listed;
   options.log_position = recovered.position;
   options.log_segments = std::move(recovered.segments);
+  options.log_extents = std::move(recovered.extents);
   options.request_timeout = config.request_timeout;
   options.web_directory = config.web_directory;
   options.ctl_command = config.ctl_command;
@@ -279,6 +283,9 @@ void Server::start_handles() {
 
 void Server::refresh_figures() {
   ProcessFigures figures = process_figures(directory_.path);
+  figures.memory_bytes = memory_limit(config_.memory_limit);
+  figures.script_bytes = scripts_->memory_bytes();
+  figures.verification_bytes = offer_memory_to_archive();
   add_tls_figures(figures);
   add_database_figures(figures);
   driver_->set_process_figures(figures);
@@ -383,6 +390,8 @@ void Server::on_transfers_done() {
       driver_->part_read(read->wanted, std::move(read->bytes));
     } else if (auto* kept = std::get_if<PartWritten>(&*done)) {
       driver_->part_kept(std::move(*kept));
+    } else if (auto* entries = std::get_if<LogRead>(&*done)) {
+      driver_->log_read(std::move(*entries));
     } else if (auto* answer = std::get_if<SnapshotAnswer>(&*done)) {
       driver_->snapshot_answered(std::move(*answer));
     } else {

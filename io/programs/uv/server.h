@@ -85,6 +85,9 @@ class Server final : private Ports, private TlsStreams::Listener {
   void end_scripts(uint64_t process) override { scripts_->end(process); }
   void write_log(wal::Write&& write) override;
   void compact_log(uint64_t first_kept_segment) override { writer_->cut(first_kept_segment); }
+  void read_log(const wal::Extent& extent) override {
+    transfers_of_state_->read_log(directory_.path, driver_->node().raft().incarnation(), extent);
+  }
   void checkpoint(Checkpoint&& piece) override;
   void project(Project&& piece) override { database_->submit(std::move(piece)); }
   void make_transfer_copy() override {
@@ -137,6 +140,8 @@ class Server final : private Ports, private TlsStreams::Listener {
   // It may end connections, so the driver must not be running.
   void switch_listeners();
   void switch_listener(ListenPort listen_port, SwitchedListener& listener, const std::string& setting);
+  // In server_archive.cpp. Returns what its replays have claimed.
+  uint64_t offer_memory_to_archive();
   void start_handles();
   void refresh_figures();
   void start_signals();

@@ -22,7 +22,13 @@ void Server::run_archive_job(archive::Job&& job) {
     archive_ = std::make_unique<ArchiveWorkers>(directory_.path, *checkpoint_store_,
                                                 [this] { uv_async_send(archive_done_->get()); });
   }
+  (void)offer_memory_to_archive();
   archive_->submit(std::move(job));
+}
+
+uint64_t Server::offer_memory_to_archive() {
+  const MemoryBudget& budget = driver_->node().memory();
+  return archive_ ? archive_->offer_memory(budget.unclaimed() + budget.of(MemoryPool::kVerification)) : 0;
 }
 
 void Server::cancel_archive_jobs(uint32_t lane) {

@@ -35,7 +35,7 @@ void Server::on_checkpoint_done() {
   if (!done->error.empty()) {
     fail_at_once(done->error + "; the disk can't be trusted any more, the node stops");
   }
-  driver_->checkpoint_taken();
+  driver_->checkpoint_taken(done->is_lost);
   needs_flush_ = true;
 }
 

@@ -176,6 +176,14 @@ std::optional<Index> Archiver::needs_log_after(const Log& log) const {
   return lowest;
 }
 
+std::vector<Index> Archiver::stored_needs(const Log& log) const {
+  std::vector<Index> needed;
+  for (const Destination& one : destinations_) {
+    if (const std::optional<Index> index = one.archiver->stored_need(log)) needed.push_back(*index);
+  }
+  return needed;
+}
+
 bool Archiver::take_checkpoint_wish() {
   bool is_wished = false;
   for (Destination& one : destinations_) is_wished = one.archiver->take_checkpoint_wish() || is_wished;

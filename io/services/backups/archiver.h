@@ -37,7 +37,10 @@ class Archiver {
   void take(archive::JobResult&& result);
   // As in TargetArchiver, for all targets.
   [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
+  [[nodiscard]] std::vector<Index> stored_needs(const Log& log) const;
   [[nodiscard]] bool take_checkpoint_wish();
+  // Entries were read back.
+  void look_soon() { next_step_ = {}; }
 
   const ClusterId& cluster() const { return cluster_; }
   [[nodiscard]] std::vector<contract::ArchiveStatus> status() const;

@@ -122,6 +122,16 @@ std::string backup_advice(const BackupView& view) {
   return "";
 }
 
+std::string recent_archive_gap(const BackupView& view, int64_t now_ms) {
+  constexpr int64_t kShownMs = 3'600'000;
+  for (const contract::ArchiveStatus& archive : archives_of(view)) {
+    const int64_t end_ms = archive.last_gap_before.unix_ms;
+    if (end_ms != 0 && now_ms - end_ms < kShownMs)
+      return "the archive at " + archive.name + " has a gap that ends at " + rfc3339(end_ms);
+  }
+  return "";
+}
+
 BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {
   BackupFigures figures;
   if (!has_backups(view)) return figures;

@@ -25,6 +25,9 @@ struct BackupView {
 // Why a target of the copies has no archive; empty if all have one.
 [[nodiscard]] std::string backup_advice(const BackupView& view);
 
+// Which archive has begun again after a gap within the last hour, and when; empty if none has.
+[[nodiscard]] std::string recent_archive_gap(const BackupView& view, int64_t now_ms);
+
 // Why there are no copies, or what is wrong with them; empty if all is well.
 [[nodiscard]] std::string backup_problem(const BackupView& view, int64_t now_ms);
 

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 
+#include "core/node/memory/limits.h"
 #include "core/node/node.h"
 #include "io/base/time_text.h"
+#include "io/base/values/size.h"
 #include "io/contract/backups/snapshots.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
@@ -162,6 +164,8 @@ void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
   }
   if (!looked.at_end || !looked.content) return;
   if (const auto problem = misfit(*looked.content)) return answer(problem_response(*problem, origin));
+  if (const auto problem = lack_of_memory(*looked.content, now))
+    return answer(problem_response(*problem, origin));
   if (asked_->wish.dry_run) return answer(dry_run(*looked.content, now));
   start(*looked.content, now);
 }
@@ -175,6 +179,24 @@ std::optional<Problem> RestoreHandler::misfit(const SnapshotContent& content) co
                                                 " and this is cluster " +
                                                 node_.raft().hard_state().cluster_id.hex() +
                                                 "; if that is meant, say \"other_cluster\": true");
+}
+
+// Each node builds the snapshot's keys beside the present ones.
+std::optional<Problem> RestoreHandler::lack_of_memory(const SnapshotContent& content, Now now) const {
+  const size_t needed = node_.store().memory_to_restore(content.staged_bytes, content.cost, content.keys);
+  // A small one fits into what every node keeps free.
+  if (needed <= limits::kMemoryHeadroomMin / 6) return std::nullopt;
+  for (const auto& [id, report] : reports_(now)) {
+    if (!report.memory || needed <= report.memory->unclaimed_bytes) continue;
+    return Problem::conflict(
+        "not_enough_memory",
+        "this restore needs " + rounded_size(needed) + " of memory on each node, and node " + id + " has " +
+            rounded_size(report.memory->unclaimed_bytes) + " left of its limit of " +
+            rounded_size(report.memory_bytes) +
+            "; nothing was changed. Give the nodes more memory, or restore one application "
+            "at a time");
+  }
+  return std::nullopt;
 }
 
 bool RestoreHandler::is_own(const ClusterId& cluster) const {
@@ -218,7 +240,9 @@ void RestoreHandler::start(const SnapshotContent& content, Now now) {
   const BeginRestoreOp begun{id,           content.snapshot.index, content.snapshot.hash, content.cluster,
                              content.rows, target_.selection};
   const bool is_whole = target_.selection.empty();
-  const FinishRestoreOp finish{id, content.rows, content.rows_hash, is_whole && !asked_->wish.keep_sessions};
+  const FinishRestoreOp finish{
+      id, content.rows, content.rows_hash, is_whole && !asked_->wish.keep_sessions,
+      is_whole && target_.version >= protocol::kOwnQuotaRestores ? content.quota : 0};
   run_.emplace(begun, finish, now.mono);
   reading_begun_ = false;
   const std::string rest = is_whole ? ", " + std::to_string(content.sites) + " sites and " +
@@ -364,8 +388,8 @@ const Operation kRestoreOperations[] = {
          "since, and results of probes. All sessions end except the caller's, unless keep_sessions is given. "
          "With namespaces or app, only the keys of those namespaces are replaced, and no session ends. "
          "With dry_run the snapshot is only checked. A snapshot of another cluster needs other_cluster. 409: "
-         "another restore is in progress, the snapshot is another cluster's, or a copy would be more open "
-         "than its original.",
+         "another restore is in progress, the snapshot is another cluster's, a copy would be more open "
+         "than its original, or a node lacks the memory.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include "io/contract/backups/snapshots.h"
+#include "io/contract/cluster/report.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/problem.h"
@@ -29,7 +31,11 @@ namespace patronus::api {
 
 class RestoreHandler final : public Job {
  public:
-  RestoreHandler(const Node& node, auth::Crypto& crypto) : node_(node), crypto_(crypto) {}
+  // The latest report of each node.
+  using Reports = std::function<std::map<NodeId, contract::NodeReport>(Now now)>;
+
+  RestoreHandler(const Node& node, auth::Crypto& crypto, Reports reports)
+      : node_(node), crypto_(crypto), reports_(std::move(reports)) {}
 
   // POST /snapshots/restore, by an administrator. Returns a refusal at once, or nullopt while the snapshot is
   // checked; take_answer() then has the answer.
@@ -70,6 +76,7 @@ class RestoreHandler final : public Job {
   std::optional<Problem> obstacle(Now now) const;
   void checked(const SnapshotAnswer& answer, Now now);
   std::optional<Problem> misfit(const SnapshotContent& content) const;
+  std::optional<Problem> lack_of_memory(const SnapshotContent& content, Now now) const;
   bool is_own(const ClusterId& cluster) const;
   void start(const SnapshotContent& content, Now now);
   void answer(http::Response&& response);
@@ -78,6 +85,7 @@ class RestoreHandler final : public Job {
 
   const Node& node_;
   auth::Crypto& crypto_;
+  Reports reports_;
   std::optional<Asked> asked_;  // set while its snapshot is checked and restored
   RestoreTarget target_;        // as it was when the restore was asked for
   std::optional<RestoreRun> run_;

@@ -1,6 +1,7 @@
 #include "io/services/backups/target_archiver.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "io/services/backups/offsite/limits.h"
@@ -9,7 +10,7 @@ namespace patronus::api {
 namespace {
 
 // The log has all entries after this one.
-bool can_continue_after(Index index, const Log& log) { return index && index >= log.base_index(); }
+bool can_continue_after(Index index, const Log& log) { return index && index >= log.stored_base(); }
 
 Duration doubled(Duration pause, Duration least, Duration most) { return std::clamp(2 * pause, least, most); }
 
@@ -21,7 +22,7 @@ TargetArchiver::TargetArchiver(backup::Target target, bool needs_copies, const A
       needs_copies_(needs_copies),
       pace_(pace),
       started_(node.now),
-      released_through_(node.log.base_index()),
+      released_through_(node.log.stored_base()),
       now_(node.now) {}
 
 std::optional<archive::Task> TargetArchiver::next(Lane lane, const ArchivedNode& node) {
@@ -52,7 +53,7 @@ void TargetArchiver::follow(const ArchivedNode& node) {
   // The archive has everything from before the first entry that it lacks.
   if (has(node.applied)) {
     covered_ms_ = node.cluster_time.wall_ms;
-  } else if (head_ < node.applied && head_ >= node.log.base_index()) {
+  } else if (head_ < node.applied && node.log.is_loaded(head_.next())) {
     covered_ms_ = node.log.at(head_.next()).stamp.wall_ms;
   } else if (head_ == listed_.index) {
     covered_ms_ = listed_.wall_ms;
@@ -70,9 +71,16 @@ void TargetArchiver::check_history(const ArchivedNode& node) {
     ahead_since_ = node.now;
   }
   // Both ends count: another node may have continued the log after the gap, and not yet stored a base.
-  for (const auto& [end, wall_ms] :
-       {std::pair(listed_.index, listed_.wall_ms), std::pair(tip(), tip_ ? tip_->wall_ms : 0)}) {
-    if (end <= foreign_through_ || end <= node.log.base_index() || end > node.applied) continue;
+  to_compare_.reset();
+  for (const auto& [end, wall_ms, compared] :
+       {std::tuple(listed_.index, listed_.wall_ms, &compared_.front()),
+        std::tuple(tip(), tip_ ? tip_->wall_ms : 0, &compared_.back())}) {
+    if (end <= foreign_through_ || end <= node.log.stored_base() || end > node.applied) continue;
+    if (!node.log.is_loaded(end)) {
+      if (end != *compared) to_compare_ = end;
+      continue;
+    }
+    *compared = end;
     if (node.log.at(end).stamp.wall_ms == wall_ms) continue;
     foreign_through_ = end;
     head_ = {};
@@ -96,7 +104,7 @@ Instant TargetArchiver::next_survey(const ArchivedNode& node) const {
 std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& node) {
   if (log_task_since_ || node.now < log_retry_at_) return std::nullopt;
   // A survey can wait for the append that is due, unless it must say where that begins.
-  const bool may_append = uploads(node) && !must_survey_ && !ahead_since_;
+  const bool may_append = uploads(node) && !must_survey_ && !ahead_since_ && !to_compare_;
   if (may_append) choose_start(node);
   const bool is_hurried = sent_ && *sent_ < hurried_through_;
   const bool is_due =
@@ -107,7 +115,7 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
     head_at_survey_ = head_;
     return archive::Survey{listed_, needs_copies_ && !surveyed_};
   }
-  if (!is_due) return std::nullopt;
+  if (!is_due || !node.log.is_loaded(sent_->next())) return std::nullopt;
   archive::Segment segment;
   segment.before = {*sent_, node.log.term_at(*sent_).value_or(Term{}), sent_hash_};
   segment.entries =
@@ -132,7 +140,7 @@ void TargetArchiver::choose_start(const ArchivedNode& node) {
   const Index unbroken = head_ ? std::min(head_, tip()) : tip();
   if (sent_ && *sent_ >= unbroken && can_continue_after(*sent_, node.log)) return;
   // One entry is left out after another history, so that nothing joins the two.
-  sent_ = std::max({unbroken, node.log.base_index(), foreign_through_.next()});
+  sent_ = std::max({unbroken, node.log.stored_base(), foreign_through_.next()});
   sent_hash_.reset();
   run_start_ = *sent_;
   base_from_.reset();
@@ -318,9 +326,15 @@ std::optional<Index> TargetArchiver::needs_log_after(const Log& log) const {
   // A target that only another container can reach must not keep the log for good.
   if (needs_copies_ && !through) return std::nullopt;
   // The log has lost entries that were to be kept. The archive has a gap, which later entries can't close.
-  if (log.base_index() > std::max(released_through_, through)) return std::nullopt;
+  if (log.stored_base() > std::max(released_through_, through)) return std::nullopt;
   // One entry more, to compare it with the archive's last one.
   return through.prev();
+}
+
+std::optional<Index> TargetArchiver::stored_need(const Log& log) const {
+  if (to_compare_) return to_compare_;
+  const Index next = (appending_ ? appending_->index : sent_.value_or(log.last_index())).next();
+  return next <= log.base_index() ? std::optional(next) : std::nullopt;
 }
 
 std::string TargetArchiver::problem() const {

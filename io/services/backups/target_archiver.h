@@ -4,6 +4,7 @@
 // It has one task at a time in each of two lanes, so that a large base doesn't delay the log.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -46,6 +47,8 @@ class TargetArchiver {
   void finish(Lane lane, archive::JobResult&& result, const ArchivedNode& node);
   // The log must keep the entries after this one; nullopt if none are of use.
   [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
+  // The entry that it needs next, if that has left memory.
+  [[nodiscard]] std::optional<Index> stored_need(const Log& log) const;
   // True once for each base that needs a checkpoint.
   [[nodiscard]] bool take_checkpoint_wish();
 
@@ -110,6 +113,8 @@ class TargetArchiver {
   Index head_;  // by the lists, and by what this node has stored since
   std::optional<Doubt> doubt_;
   Index foreign_through_;               // up to here the archive has another history than this node's log
+  std::array<Index, 2> compared_;       // ends of the archive that have the log's history
+  std::optional<Index> to_compare_;     // another one, whose entry must be read back first
   std::optional<Instant> ahead_since_;  // the archive has entries that this node lacks
 
   // Who uploads.

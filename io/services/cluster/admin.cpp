@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "io/base/values/size.h"
 #include "io/contract/cluster/admin.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/call.h"
@@ -33,7 +34,8 @@ Problem transfer_problem(const std::string& target, TransferFailure failure) {
     case TransferFailure::kLagging:
       return Problem::conflict("node_lagging", node + " lacks more than " +
                                                    std::to_string(limits::kTransferLagEntriesMax) +
-                                                   " entries; wait until it has caught up");
+                                                   " entries or " + format_size(limits::kLagBytesMax) +
+                                                   "; wait until it has caught up");
     case TransferFailure::kDraining:
       return Problem::conflict("node_draining", node + " drains; POST /api/v1/admin/undrain there first");
     case TransferFailure::kNobody:

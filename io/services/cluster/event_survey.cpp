@@ -30,7 +30,8 @@ events::Survey survey_findings(const ClusterService& node, Now now) {
   events::Survey survey{.is_upgrading = status.upgrade_held};
   for (findings::Finding& finding : findings_in(node.self, status, reports, now.wall.unix_ms)) {
     survey.is_upgrading = survey.is_upgrading || finding.code == "mixed_versions";
-    if (finding.severity == findings::Severity::kOk ||
+    // A gap can't be mended, so its finding is only advice. But somebody must learn of it.
+    if ((finding.severity == findings::Severity::kOk && finding.code != "archive_gap") ||
         std::ranges::count(kFindingsWithoutEvent, finding.code) > 0)
       continue;
     const bool is_critical = finding.severity == findings::Severity::kCritical;

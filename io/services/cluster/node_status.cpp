@@ -317,7 +317,8 @@ Status status_of(const Node& node, Now now) {
   status.needs_admin = status.cluster_id && store.accounts().user_count() == 0;
   status.signs_certificates = store.get(kJoinNamespace, api::kAuthorityKey).has_value();
   status.removed_with_certificate = api::removed_with_valid_keys(store, now.wall.unix_ms / 1000);
-  status.log_bytes = raft.log().bytes();
+  status.memory = node.memory();
+  status.log_bytes = raft.log().stored_bytes();
   status.room = raft.room();
   status.protocol = node.cluster_protocol();
   status.cluster_version = store.version();
@@ -326,7 +327,7 @@ Status status_of(const Node& node, Now now) {
   status.divergences = store.kv().count(kDivergenceNamespace);
   status.work = node.store().meter().done();
   status.malformed_entries = node.context().malformed_entries;
-  status.log_first = raft.log().base_index().next();
+  status.log_first = raft.log().stored_base().next();
   status.checkpoint_applied = node.checkpoint_applied();
   if (node.context().boot.has_database) status.database_applied = node.database().applied();
   status.elections_total = store.leader_changes();

@@ -42,6 +42,12 @@ void add_machine(contract::NodeReport& report, const ProcessFigures& figures) {
   report.addresses_limited = figures.is_address_space_limited;
 }
 
+contract::MemoryUse use_of(const MemoryBudget& budget) {
+  contract::MemoryUse use{.needed_bytes = budget.needed(), .unclaimed_bytes = budget.unclaimed()};
+  for (const MemoryPool pool : kAllMemoryPools) use.pools.emplace(memory_pool_name(pool), budget.of(pool));
+  return use;
+}
+
 void add_replicas(contract::NodeReport& report, const ClusterService& node, Now now) {
   constexpr size_t kBytesMax = 160 + limits::kNodeIdBytesMax;  // of each
   const auto& replicas = node.state.replicas().all();
@@ -60,10 +66,12 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   contract::NodeReport report;
   for (ComponentView& one : components_of(node.core, now)) report.components.push_back({std::move(one)});
   add_machine(report, figures);
+  if (figures.memory_bytes > 0) report.memory = use_of(node.core.memory());
   report.has_backups = has_backups(node.backup);
   // A cluster without off-site copies may want none.
   if (has_backups(node.backup)) report.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
   report.backup_advice = backup_advice(node.backup);
+  report.archive_gap = recent_archive_gap(node.backup, node.cluster_stamp(now).wall_ms);
   report.zone = node.zone;
   report.replica = node.core.context().boot.is_replica;
   report.draining = node.core.is_draining();

@@ -166,7 +166,7 @@ void Server::pass_on(Message&& message, Now now) {
   const auto own = backlog_.find(application);
   if (own == backlog_.end() && !for_messages_.is_spent()) return deliver(message, now);
   // An application may have as much as is left for the others.
-  if (own == backlog_.end() || own->second + backlog_bytes_ <= table_.limits().redis.output_bytes)
+  if (own == backlog_.end() || own->second + backlog_bytes_ <= table_.output_max(table_.limits().redis))
     return queue(std::move(message));
   if (!std::exchange(announced_[application].has_dropped_all, true))
     drop_subscribers(application, std::nullopt);
@@ -226,7 +226,7 @@ void Server::deliver(const Message& message, Now now) {
       one.closes = !gateway_.confirm(one.session.caller, now) || !may_read(application);
       if (one.closes || (message.ns != application && !may_read(message.ns))) continue;
       one.is_overrun = one.output.size() + one.place.output > limits::kRedisSubscriberBytesMax ||
-                       announced.bytes > table_.limits().redis.output_bytes;
+                       announced.bytes > table_.output_max(table_.limits().redis);
       if (one.is_overrun) continue;
       announced.bytes += message.text.size() + name.size();
       gateway_.meter().add(limits::kRedisDeliveryWork + work_of_bytes(message.text.size() + name.size()));

@@ -49,6 +49,10 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   one.client.heard_at = now.mono;
   one.reader.feed(bytes);
   work(conn, one, now);
+  // At once, since much more may be read before the flush.
+  if (one.place.input > limits::kCrowdedInputBytes && !table_.may_read(one.place, now.mono, now.mono) &&
+      !std::exchange(one.is_paused, true))
+    ports_.pause_reading(conn, true);
   touch(conn, one);
   table_.enforce();
 }
@@ -77,7 +81,6 @@ void Server::ended(ConnId conn) {
   tracker_.remove(one);
   table_.remove(one.place);
   conns_.erase(at);
-  touch_all(large_inputs_.remove(conn));
 }
 
 void Server::written(ConnId conn, size_t bytes, Now) {
@@ -91,19 +94,14 @@ void Server::touch(ConnId conn, Conn& one) {
   if (!std::exchange(one.is_touched, true)) touched_.push_back(conn);
 }
 
-void Server::touch_all(const std::vector<ConnId>& conns) {
-  for (const ConnId conn : conns) touch(conn, *conns_.at(conn));
-}
-
-// A pipeline whose replies aren't read yet has a limit of its own.
-bool Server::has_turn_to_read(ConnId conn, Conn& one, Now now) {
-  if (one.place.input > limits::kRedisCommandBytesMax + limits::kMiB && one.place.output == 0) {
-    // It isn't silent while the cluster works on its request, however long that takes.
-    const Instant active_at = one.is_busy ? now.mono + limits::kLongWritePatience : one.client.heard_at;
-    return large_inputs_.may_read(conn, one.place.application, active_at, now.mono);
-  }
-  if (!large_inputs_.empty()) touch_all(large_inputs_.remove(conn));
-  return true;
+void Server::pace_reading(ConnId conn, Conn& one, Now now) {
+  // It isn't silent while the cluster works on its request, however long that takes.
+  const Instant active_at = one.is_busy ? now.mono + limits::kLongWritePatience : one.client.heard_at;
+  const bool waits = one.is_occupied() || one.is_held || one.place.output > 0 || one.is_touched;
+  const size_t enough = one.place.output > 0 ? limits::kRedisPipelineBytesMax : limits::kRedisInputEnough;
+  const bool pause =
+      !table_.may_read(one.place, active_at, now.mono) || (waits && one.reader.buffered_bytes() > enough);
+  if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);
 }
 
 void Server::recount(Conn& one) {
@@ -132,7 +130,6 @@ void Server::flush(Now now) {
     finish(read->request, std::move(read->result), now);
   }
   serve_held(now);
-  touch_all(large_inputs_.take_due(now.mono));
   // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
   for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
   table_.enforce();
@@ -142,7 +139,7 @@ void Server::flush(Now now) {
 Instant Server::deadline() const {
   if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() || !messages_.empty())
     return Instant{};
-  Instant next = std::min({holder_.deadline(), large_inputs_.deadline(), tracker_.deadline()});
+  Instant next = std::min(holder_.deadline(), tracker_.deadline());
   if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
   if (has_monitoring()) next = std::min(next, next_monitor_look_);
   const auto idle =
@@ -190,10 +187,7 @@ void Server::flush_one(ConnId conn, Now now) {
     ports_.close(conn);
     return ended(conn);
   }
-  const bool waits = one.is_occupied() || one.is_held || one.place.output > 0 || one.is_touched;
-  const size_t enough = one.place.output > 0 ? limits::kRedisPipelineBytesMax : limits::kRedisInputEnough;
-  const bool pause = !has_turn_to_read(conn, one, now) || (waits && one.reader.buffered_bytes() > enough);
-  if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(conn, pause);
+  pace_reading(conn, one, now);
 }
 
 void Server::close_listener() {

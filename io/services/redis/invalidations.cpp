@@ -11,6 +11,11 @@ namespace {
 
 constexpr std::string_view kInvalidationChannel = "__redis__:invalidate";
 
+// The keys and the backlog share the room of one cache.
+size_t within_budget(size_t limit, const Gateway& gateway) {
+  return std::clamp(gateway.cache_bytes_max() / 2, limits::kTrackingBytesMin, limit);
+}
+
 size_t backlog_bytes_of(std::string_view name) { return name.size() + limits::kTrackingOverheadBytes; }
 
 // Redis 7.0 tracks these instead of the keys that a script reads, so clients may rely on them.
@@ -70,7 +75,8 @@ void Tracker::remember(uint64_t number, const KeyRead& read, uint64_t seen, Now 
   group.keys.add(TrackedKeys::name_of(read.database, read.key), number, seen);
   // An application may have as much as is left for the others. One that has more shrinks with each read.
   const size_t target = before - std::min(before, group.keys.bytes() - before);
-  while (2 * group.keys.bytes() + others > limits::kTrackedKeysBytesMax && group.keys.bytes() > target) {
+  const size_t bytes_max = within_budget(limits::kTrackedKeysBytesMax, gateway_);
+  while (2 * group.keys.bytes() + others > bytes_max && group.keys.bytes() > target) {
     gateway_.meter().add(limits::kRedisChangeWork);
     const TrackedKeys::Read victim = group.keys.next_victim();
     if (const auto reader = listeners_.find(victim->first.second); reader != listeners_.end())
@@ -105,7 +111,8 @@ void Tracker::take_changes(Now now) {
       group.backlog_bytes += backlog_bytes_of(name);
       backlog_bytes_ += backlog_bytes_of(name);
       group.backlog.push_back({change.number, std::move(name), change.is_requested, now.mono});
-      const bool is_full = group.backlog_bytes + backlog_bytes_ > limits::kTrackingBacklogBytesMax;
+      const bool is_full =
+          group.backlog_bytes + backlog_bytes_ > within_budget(limits::kTrackingBacklogBytesMax, gateway_);
       if (!change.item || is_full) collapse(group);
     }
   }

@@ -13,8 +13,6 @@ namespace patronus::limits {
 inline constexpr size_t kRedisWordsMax = 2'100'000;  // of a command
 // A write with more words is staged, since it may be more work than one entry can do.
 inline constexpr size_t kRedisWordsAtOnce = 30'000;
-inline constexpr ptrdiff_t kRedisLargeInputsMax = 2;  // connections of an application (large_inputs.h)
-inline constexpr Duration kRedisLargeSilence = 1s;
 inline constexpr uint64_t kRedisParsingWork = 32;       // for a command, besides its bytes
 inline constexpr size_t kRedisOutputEnough = kMiB;      // then the next command waits until the client reads
 inline constexpr size_t kRedisInputEnough = 64 * kKiB;  // then the node stops reading while a command runs
@@ -64,6 +62,7 @@ inline constexpr size_t kTrackedPrefixesMax = 250;  // of one connection
 inline constexpr size_t kTrackedPrefixBytesMax = kKiB;
 // With more changes that wait to be passed on, or with older ones, all keys are invalidated instead.
 inline constexpr size_t kTrackingBacklogBytesMax = 64 * kMiB;
+inline constexpr size_t kTrackingBytesMin = 8 * kMiB;  // however little the budget of memory leaves
 inline constexpr Duration kTrackingDelayMax = 1s;
 // Between checks of the clients' rights and targets, and of whether the node is cut off.
 inline constexpr Duration kTrackingLook = 250ms;

@@ -31,7 +31,6 @@
 #include "io/node/ports.h"
 #include "io/services/redis/connection.h"
 #include "io/services/redis/holder.h"
-#include "io/services/redis/large_inputs.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/tracker.h"
 
@@ -54,6 +53,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   void written(ConnId conn, size_t bytes, Now now) override;
   void ended(ConnId conn) override;
   bool is_busy(ConnId conn) const override;
+  void reconsider(ConnId conn) override { touch(conn, *conns_.at(conn)); }
 
   // Passes what an entry has published to this node's subscribers, as far as that fits into this turn.
   void announce(const std::vector<News>& all, Now now);
@@ -74,6 +74,9 @@ class Server final : public ClientServer, private Gateway::Codec {
   void set_address(Address address) { options_.address = std::move(address); }
   // Unanswered requests to the core.
   size_t unanswered() const { return unanswered_; }
+  // Of messages that wait to be passed on, and of what client tracking remembers.
+  size_t queued_bytes() const { return backlog_bytes_ + tapped_bytes_; }
+  size_t tracking_bytes() const { return tracker_.bytes(); }
   Instant deadline() const;
 
  private:
@@ -263,9 +266,8 @@ class Server final : public ClientServer, private Gateway::Codec {
   void recount(Conn& one);
   // True if a pop is under way, or not delivered yet.
   bool has_pops() const;
-  // False while it must wait for other connections with large requests.
-  [[nodiscard]] bool has_turn_to_read(ConnId conn, Conn& one, Now now);
-  void touch_all(const std::vector<ConnId>& conns);
+  // Pauses reading while the connection has enough input, or must wait for others with much of it.
+  void pace_reading(ConnId conn, Conn& one, Now now);
   void flush_one(ConnId conn, Now now);
 
   Options options_;
@@ -286,7 +288,6 @@ class Server final : public ClientServer, private Gateway::Codec {
   RoundRobin<ConnId> held_;
   TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;  // they count as unanswered
-  LargeInputs large_inputs_;
   bool is_draining_ = false;
 
   Failovers failovers_;

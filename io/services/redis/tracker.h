@@ -58,6 +58,7 @@ class Tracker {
   // Call it in each turn, after the replies to the entries that were applied.
   void serve(Now now);
   [[nodiscard]] Instant deadline() const;
+  [[nodiscard]] size_t bytes() const { return key_bytes_ + prefix_bytes_ + backlog_bytes_; }
 
   // redirects.cpp
   // True if this node has a client with the id, and that may get the invalidations of `source`.

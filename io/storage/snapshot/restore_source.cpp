@@ -12,11 +12,14 @@
 #include "core/state/kv/key_rows.h"
 #include "core/state/quota.h"
 #include "core/state/rights/application.h"
+#include "core/state/rights/registry.h"
 #include "core/state/rows.h"
 #include "io/storage/snapshot/limits.h"
 
 namespace patronus {
 namespace {
+
+constexpr const char* kAboveQuota = "its keys take more than the quota of the state";
 
 bool needs_third_version(const Tables& tables) {
   static_assert(protocol::kUnknownCosts == protocol::kSiteRouting);
@@ -48,7 +51,15 @@ std::optional<std::string> RestoreSource::finish() {
   if (auto fault = decoder_.finish()) return fault;
   if (target_.version < protocol::kSiteRouting && needs_third_version(tables_))
     return "it has sites or policies that this cluster can store only once all its nodes are upgraded";
-  return close_piece();
+  if (auto fault = close_piece()) return fault;
+  // Only a state that outgrew its own quota may exceed this one.
+  const bool is_too_large =
+      own_quota() > target_.quota && sum_.cost > staging_limit(target_.quota, protocol::kQuotaByGrowth);
+  return is_too_large ? std::optional<std::string>(kAboveQuota) : std::nullopt;
+}
+
+size_t RestoreSource::own_quota() const {
+  return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax));
 }
 
 std::optional<std::string> RestoreSource::add(std::string_view key, std::string_view value) {
@@ -100,6 +111,11 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
   if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings)
     return add_settings(key, value);
   if (name.ns == kApplicationNamespace) return add_application(key, value);
+  if (name.ns == kConfigNamespace) {
+    const std::optional<KeyView> row = decode_key_row(key, value);
+    if (row && row->key == kClusterSettingsKey)
+      quota_ = quota_set_in(deserialized<ClusterSettings>(row->value).value_or(ClusterSettings{}));
+  }
   if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
   const auto selected = selected_keys_.find(name.ns);
   if (!is_whole() && selected == selected_keys_.end()) return std::nullopt;
@@ -161,8 +177,8 @@ std::optional<std::string> RestoreSource::put(const StagedRow& row) {
 std::optional<std::string> RestoreSource::close_piece() {
   if (piece_.count == 0) return std::nullopt;
   if (!sum_.add(piece_.rows)) return "its keys are not in order";
-  if (sum_.cost > staging_limit(target_.quota, target_.version))
-    return "its keys take more than the quota of the state";
+  if (sum_.cost > staging_limit(target_.quota, target_.version)) return kAboveQuota;
+  staged_bytes_ += piece_.rows.size();
   if (keep_pieces_) {
     done_.push_back(std::exchange(piece_, {}));
   } else {
@@ -187,6 +203,9 @@ SnapshotContent RestoreSource::content() const {
   content.leased = leased_;
   content.selected_keys = selected_keys_;
   content.selected_settings = selected_settings_;
+  content.staged_bytes = staged_bytes_;
+  content.cost = sum_.cost;
+  content.quota = own_quota();
   return content;
 }
 

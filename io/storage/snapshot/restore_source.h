@@ -52,6 +52,7 @@ class RestoreSource {
   std::optional<std::string> add_key(std::string_view key, std::string_view value);
   std::optional<std::string> add_settings(std::string_view key, std::string_view value);
   std::optional<std::string> add_application(std::string_view key, std::string_view value);
+  size_t own_quota() const;
   bool is_whole() const { return target_.selection.empty(); }
   // The count that the key belongs to if it is left out; null if it is restored.
   uint64_t* left_out_as(const KeyView& row);
@@ -67,6 +68,8 @@ class RestoreSource {
   StagedSum sum_;
   uint64_t keys_ = 0;
   uint64_t leased_ = 0;
+  uint64_t staged_bytes_ = 0;
+  std::optional<size_t> quota_;  // that the snapshot sets
   KeysLeftOut left_out_;
   decltype(SnapshotContent::selected_keys) selected_keys_;  // has all namespaces of the selection
   decltype(SnapshotContent::selected_settings) selected_settings_;

@@ -74,6 +74,9 @@ struct SnapshotContent {
   // Only with a selection; by the snapshot's namespace.
   std::map<std::string, uint64_t, std::less<>> selected_keys = {};
   std::map<std::string, NamespaceSettings, std::less<>> selected_settings = {};
+  uint64_t staged_bytes = 0;
+  uint64_t cost = 0;   // of the staged rows, in the quota
+  uint64_t quota = 0;  // of its cluster
 
   friend bool operator==(const SnapshotContent&, const SnapshotContent&) = default;
 };

@@ -112,14 +112,15 @@ void DiskTrials::fill(size_t left) {
   if (with_room() > left) fail("full disks still take entries");
 }
 
-// Writes are refused at once and never wait for room. Reads and sessions don't need any.
+// Writes are refused at once and never wait for room. Deletions have a reserve, and reads and sessions need
+// none.
 void DiskTrials::expect_refusals() {
   for (const Host* one : nodes_) {
     const Instant since = events_.now();
     expect_problem(ask(put(one->id(), "late", "x")), 507, "log_full", "a write with full disks");
     if (const Duration took = events_.now() - since; took > most_for(10, 4))
       fail("that all disks are full is said only after " + said(took));
-    expect(ask(ask_as_admin(one->id(), "DELETE", "/api/v1/state/exam/fill")), 507, "a deletion");
+    expect(ask(ask_as_admin(one->id(), "DELETE", "/api/v1/state/exam/absent")), 404, "a deletion");
     expect(ask(get(one->id(), "/api/v1/state/exam/fill")), 200, "a read with full disks");
     expect(ask(get(one->id(), "/api/v1/auth/me")), 200, "a token with full disks");
     const User root{"", std::string(kSimEmail), std::string(kSimPassword)};

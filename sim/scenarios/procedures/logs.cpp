@@ -118,8 +118,8 @@ void LogTrials::expect_short_logs() {
   for (const Host* one : nodes_) {
     const auto is_short = [&] {
       const Log& log = one->node().raft().log();
-      return log.size() <= profile_.log_retention.tail_entries &&
-             log.bytes() <= profile_.log_retention.tail_bytes && one->disk().segments() <= 4;
+      return log.last_index().value - log.stored_base().value <= profile_.log_retention.tail_entries &&
+             log.stored_bytes() <= profile_.log_retention.tail_bytes && one->disk().segments() <= 4;
     };
     if (!within(10s, is_short))
       fail(one->name() + " keeps " + std::to_string(one->node().raft().log().size()) + " entries in " +
@@ -138,8 +138,8 @@ void LogTrials::old_entries_make_room() {
   write_without(away, 16);
   for (const HostId other : others(away.id())) {
     const Log& log = host(other).node().raft().log();
-    if (log.base_index() > had && log.bytes() <= kKeptBytes)
-      fail(host(other).name() + " removes entries up to " + std::to_string(log.base_index().value) +
+    if (log.stored_base() > had && log.stored_bytes() <= kKeptBytes)
+      fail(host(other).name() + " removes entries up to " + std::to_string(log.stored_base().value) +
            ", and " + away.name() + " has only " + std::to_string(had.value));
   }
   away.start();

@@ -247,7 +247,7 @@ void SnapshotTrials::what_does_not_fit_is_not_sent_again() {
   Host& one = host(others(leader()->id())[0]);
   one.crash(true);
   const Index last{one.disk().durable_terms().size()};
-  const auto needs_all = [&] { return leader()->node().raft().log().base_index() > last; };
+  const auto needs_all = [&] { return leader()->node().raft().log().stored_base() > last; };
   for (int i = 0; i < 400 && !needs_all(); ++i)
     (void)ask(put(leader()->id(), "fill" + std::to_string(i % 5), std::string(200, 'f')));
   if (!needs_all()) throw GiveUp{};

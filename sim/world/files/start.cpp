@@ -1,4 +1,5 @@
 // Opens or quarantines a real data directory, and compares it with a simulated one.
+#include <algorithm>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -32,7 +33,10 @@ void compare_recovered(const wal::Recovered& found, const wal::Recovered& wanted
   demand_same(found.verdict == wanted.verdict, "whether the log ends with a torn write");
   demand_same(found.incarnation == wanted.incarnation, "the directory's incarnation");
   demand_same(found.hard == wanted.hard, "term, vote or disk epochs");
-  demand_same(found.entries == wanted.entries, "the log's entries");
+  demand_same(found.extents.all() == wanted.extents.all(), "where the log's entries are");
+  const Index stored = found.stored.empty() ? Index{} : found.stored.last();
+  const auto first = std::ranges::upper_bound(wanted.entries, stored, {}, &Entry::index);
+  demand_same(found.entries == std::vector(first, wanted.entries.end()), "the log's entries");
   demand_same(found.segments == wanted.segments, "what the log's segments hold");
   demand_same(found.position == wanted.position, "where the log goes on");
 }

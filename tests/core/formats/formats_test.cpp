@@ -54,7 +54,7 @@ TEST(Encodings, EveryVersionHasAFixture) {
   std::set<int> versions;
   for (const Lines& fixture : fixtures()) versions.insert(version_of(fixture));
   for (protocol::Version version = protocol::kOldest; version <= protocol::kNewest; ++version)
-    EXPECT_NE(versions.contains(version), protocol::is_retired(version)) << version;
+    EXPECT_TRUE(versions.contains(version)) << version;
 }
 
 TEST(Encodings, AreWrittenAndComputedAsTheirReleaseDid) {

@@ -17,6 +17,9 @@
 #if __has_include("core/node/requests/intake.h")
 #define HAS_VERSION_3
 #endif
+#if __has_include("core/node/memory/budget.h")
+#define HAS_VERSION_4
+#endif
 
 namespace patronus::formats {
 
@@ -198,6 +201,9 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
 #endif
 #ifdef HAS_VERSION_3
   if (version >= 3) add_operations_of_version_3(all);
+#endif
+#ifdef HAS_VERSION_4
+  if (version >= 4) all.emplace_back("FinishRestoreOp", RestoreOp{FinishRestoreOp{"id", 55, 56, true, 190}});
 #endif
   return all;
 }

@@ -38,11 +38,20 @@ class RaftCompaction : public ::testing::Test {
   void cut(size_t i) {
     cluster_->step(i, [&](Raft& raft, RaftOutput&) {
       raft.set_applied(raft.applicable());
-      while (compact_log(raft, retention_, raft.applicable(), held_after_, archived_)) {
+      while (compact_log(raft, cluster_->now(), retention_,
+                         {raft.applicable(), held_after_, archived_, free_disk_})) {
       }
     });
   }
-  void take_down(size_t i) { (*cluster_)[i].down = true; }
+  void store(size_t i) {
+    Raft& raft = cluster_->raft(i);
+    raft.set_applied(raft.applicable());
+    EXPECT_FALSE(store_log(raft, retention_, raft.applicable(), 0));
+  }
+  void take_down(size_t i) {
+    (*cluster_)[i].down = true;
+    cluster_->run(2s);
+  }
 
   EpochStore epochs_{Incarnation{1}, 1, Blob()};
   MemberReports reports_{0, epochs_};
@@ -50,6 +59,7 @@ class RaftCompaction : public ::testing::Test {
   LogRetention retention_ = kNoTail;
   std::optional<Index> held_after_;
   std::optional<Index> archived_;
+  std::optional<size_t> free_disk_;
   size_t leader_ = 0;
   size_t other_ = 0;
   size_t third_ = 0;
@@ -98,8 +108,8 @@ TEST_F(RaftCompaction, NothingAfterTheCheckpointIsRemoved) {
   begin(kNoTail, 10);
   cluster_->step(leader_, [&](Raft& raft, RaftOutput&) {
     raft.set_applied(raft.applicable());
-    EXPECT_TRUE(compact_log(raft, retention_, Index{4}, std::nullopt));
-    EXPECT_FALSE(compact_log(raft, retention_, Index{4}, std::nullopt));
+    EXPECT_TRUE(compact_log(raft, cluster_->now(), retention_, {Index{4}}));
+    EXPECT_FALSE(compact_log(raft, cluster_->now(), retention_, {Index{4}}));
   });
   EXPECT_EQ(cluster_->raft(leader_).log().base_index(), Index{4});
 }
@@ -162,6 +172,74 @@ TEST_F(RaftCompaction, AboveTheLimitEntriesThatAMemberLacksAreRemoved) {
   EXPECT_EQ(cluster_->raft(third_).leader(), RaftCluster::name(leader_));
   propose(3);
   EXPECT_EQ(cluster_->raft(other_).log().last_index(), cluster_->raft(leader_).log().last_index());
+}
+
+TEST_F(RaftCompaction, AnAbsentMemberGetsHalfOfTheDiskAndNothingOfAFullOne) {
+  begin(kNoTail, 3);
+  take_down(third_);
+  propose(50);
+  const Log& log = cluster_->raft(leader_).log();
+  free_disk_ = 1'000;
+  cut(leader_);
+  EXPECT_LT(log.stored_bytes(), 50 * 100U);
+  EXPECT_GT(log.stored_bytes(), 0U);
+  cluster_->raft(leader_).set_log_space(limits::kLogMarginBytes);
+  cut(leader_);
+  EXPECT_EQ(log.stored_bytes(), 0U);
+}
+
+TEST_F(RaftCompaction, EntriesThatAPresentMemberLacksStayAboveTheLimit) {
+  begin({0, 0, 1000}, 3);
+  cluster_->run(300ms);
+  const Index had = cluster_->raft(third_).log().last_index();
+  cluster_->passes = [&](size_t, size_t to, const RaftMessage& message) {
+    return to != third_ || !std::holds_alternative<AppendRequest>(message.body);
+  };
+  propose(50);
+  cluster_->run(2s);
+  cut(leader_);
+  EXPECT_EQ(cluster_->raft(leader_).log().stored_base(), had);
+}
+
+TEST_F(RaftCompaction, AMemberCatchesUpFromEntriesThatAreReadBack) {
+  begin(kNoTail, 3);
+  const Index had = cluster_->raft(third_).log().last_index();
+  take_down(third_);
+  propose(20);
+  cut(leader_);
+  store(leader_);
+  Raft& leader = cluster_->raft(leader_);
+  EXPECT_EQ(leader.log().size(), 0U);
+  EXPECT_EQ(leader.log().stored_base(), had);
+  cluster_->boot(third_);
+  cluster_->run(3s);
+  EXPECT_TRUE(members_without_snapshot(leader, cluster_->now()).empty());
+  std::vector<Index> needed;
+  leader.add_stored_needs(needed);
+  ASSERT_EQ(needed, std::vector{had.next()});
+  cluster_->step(leader_, [&](Raft& raft, RaftOutput& out) {
+    raft.load(cluster_->now(), std::vector((*cluster_)[leader_].log), out);
+  });
+  cluster_->run(1s);
+  EXPECT_EQ(cluster_->raft(third_).commit(), leader.commit());
+}
+
+TEST_F(RaftCompaction, AnOverloadedFollowerFallsBehindAndDelaysOnlyAMajorityThatNeedsIt) {
+  begin(kNoTail, 3);
+  const auto set_overloaded = [&](size_t i, bool is) {
+    cluster_->step(i, [&](Raft& raft, RaftOutput& out) { raft.set_overloaded(is, out); });
+    cluster_->deliver();
+  };
+  const Raft& leader = cluster_->raft(leader_);
+  set_overloaded(third_, true);
+  propose(100);
+  EXPECT_EQ(leader.commit(), leader.log().last_index());
+  EXPECT_LT(cluster_->raft(third_).log().last_index(), Index{50});
+  set_overloaded(other_, true);
+  propose(1);
+  EXPECT_LT(leader.commit(), leader.log().last_index());
+  set_overloaded(third_, false);
+  EXPECT_EQ(leader.commit(), leader.log().last_index());
 }
 
 // While a member receives a snapshot, the entries after the snapshot are kept, even above the limit.
@@ -283,7 +361,7 @@ TEST_F(RaftCompaction, AClusterContinuesFromItsCheckpoints) {
   begin(kNoTail, 20);
   cluster_->run(300ms);
   for (size_t i = 0; i < 3; ++i) {
-    take_down(i);
+    (*cluster_)[i].down = true;
     (*cluster_)[i].checkpoint_store = Index{5 + 5 * i};
   }
   for (size_t i = 0; i < 3; ++i) cluster_->boot(i);
@@ -306,7 +384,7 @@ TEST_F(RaftCompaction, AFollowerRemovesOnlyWhatIsAppliedAndWasCommittedAtTheRepo
   Heartbeat heartbeat{{}, {}, Index{6}, {}, {}, {}, follower.leader_report()};
   (void)cluster_->tell(other_, leader_, follower.term(), heartbeat);
   follower.set_applied(Index{3});
-  EXPECT_TRUE(compact_log(follower, retention_, Index{9}, std::nullopt));
+  EXPECT_TRUE(compact_log(follower, cluster_->now(), retention_, {Index{9}}));
   EXPECT_EQ(follower.log().base_index(), Index{3});
   cut(other_);
   EXPECT_EQ(follower.log().base_index(), Index{6});

@@ -163,7 +163,7 @@ Recovered recovered_with(uint64_t first, uint64_t last, Term term) {
   recovered.hard.term = term;
   recovered.segments = {{first == 1 ? 1U : 4U, Index{last}}};
   for (uint64_t i = first; i <= last; ++i)
-    recovered.entries.push_back({Index{i}, term, EntryKind::kCommand, {}, {}});
+    recovered.extents.add({Index{i}, term, EntryKind::kCommand, {}, {}}, {});
   return recovered;
 }
 

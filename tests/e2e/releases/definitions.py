@@ -14,8 +14,8 @@ FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "
         "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kGrowthStep", "kFetchedAhead",
         "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax",
         "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork",
-        "kKeptChangesMs", "kKeptEarlierChanges", "kKeptValuesBytesMax", "kKeptChangesBytesMax", "kKeptChangeBytes",
-        "kKeptChangesFreedAtOnce",
+        "kKeptChangesMs", "kKeptEarlierChanges", "kKeptValuesShare", "kBytesMax", "kKeptChangeBytes",
+        "kKeptChangesFreedAtOnce", "kUnusedKeyBytes", "kCarriedKeyBytes", "kTriedChangeBytes", "kMemoryOverheadBytes", "kRowKeyOverheadBytes",
         "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep"}
 NEVER_ENCODED = {"EditOutcome"}
 

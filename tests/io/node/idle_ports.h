@@ -18,6 +18,7 @@ class IdlePorts : public Ports {
   void stop_listening(ListenPort) override {}
   void write_log(wal::Write&&) override {}
   void compact_log(uint64_t) override {}
+  void read_log(const wal::Extent&) override {}
   void checkpoint(Checkpoint&&) override {}
   void project(Project&&) override {}
   void make_transfer_copy() override {}

@@ -271,12 +271,11 @@ class LoadState : public ::testing::Test {
                 !checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}));
   }
   void apply(EntryKind kind, std::string payload) {
-    recovered_.entries.push_back({store_.applied().next(), Term{1}, kind, {}, Blob(std::move(payload))});
-    (void)store_.apply(recovered_.entries.back());
+    (void)store_.apply({store_.applied().next(), Term{1}, kind, {}, Blob(std::move(payload))});
     recovered_.verdict = wal::Verdict::kWhole;
     recovered_.incarnation = kDirectory;
     recovered_.hard.term = Term{1};
-    recovered_.segments = {{1, store_.applied()}};
+    recovered_.segments = {{2, Index{}}};  // all entries were compacted
   }
   std::variant<LoadedState, StateFault> load() {
     LogDirectory log{directory_.path(), {}, recovered_};

@@ -138,8 +138,8 @@ TEST(CheckpointWriter, WaitsForSpace) {
   EXPECT_FALSE(writer.take_done().has_value());
 }
 
-// The same if the process can't open more files.
-TEST(CheckpointWriter, WaitsForFileDescriptors) {
+// It keeps no rows of a checkpoint of all rows, so the node must send that again.
+TEST(CheckpointWriter, SurvivesALackOfFileDescriptors) {
   const TemporaryDirectory directory;
   Waker waker;
   std::optional<CheckpointWriter> writer;
@@ -150,11 +150,13 @@ TEST(CheckpointWriter, WaitsForFileDescriptors) {
   std::optional<std::string> complaint;
   ASSERT_TRUE(waker.wait([&] { return (complaint = writer->take_complaint()).has_value(); }));
   EXPECT_NE(complaint->find("Too many open files"), std::string::npos) << *complaint;
-  EXPECT_FALSE(writer->take_done().has_value());
-  none.reset();
   std::optional<CheckpointWriter::Done> done;
   ASSERT_TRUE(waker.wait([&] { return (done = writer->take_done()).has_value(); }));
-  EXPECT_EQ(done->error, "");
+  EXPECT_TRUE(done->error.empty() && done->is_lost);
+  none.reset();
+  writer->submit({{{"new", RowValue{"v", {}}}}, end_at(1), true});
+  ASSERT_TRUE(waker.wait([&] { return (done = writer->take_done()).has_value(); }));
+  EXPECT_TRUE(done->error.empty() && !done->is_lost);
   writer.reset();
   CheckpointStore checkpoint_store = open(directory.checkpoint_store());
   EXPECT_EQ(rows_of(checkpoint_store), (std::map<std::string, std::string>{{"new", "v"}}));
@@ -230,18 +232,31 @@ TEST_F(CheckpointCopies, LeaveNoRowsInMemory) {
 }
 
 TEST_F(CheckpointCopies, FailAtOnceWhileACheckpointWaitsForSpace) {
-  for (const bool all : {false, true}) {
-    const Store state = stored_states::state_of(all ? 5 : 9);
-    {
-      const FullDisk full(all ? directory.path() + "/image.new" : directory.checkpoint_store());
-      submit(state, all);
-      test::eventually([&] { return writer.take_complaint(); });
-      expect_no_copies(false);
-    }
-    EXPECT_EQ(done().error, "");
-    EXPECT_EQ(writer.pieces_kept(), 0U);
-    expect_copies(state);
+  const Store state = stored_states::state_of(9);
+  {
+    const FullDisk full(directory.checkpoint_store());
+    submit(state, false);
+    test::eventually([&] { return writer.take_complaint(); });
+    expect_no_copies(false);
   }
+  EXPECT_EQ(done().error, "");
+  expect_copies(state);
+}
+
+TEST_F(CheckpointCopies, AreOfTheLastCheckpointIfOneOfAllRowsIsLost) {
+  const Store earlier = stored_states::state_of(9);
+  const Store later = stored_states::state_of(5);
+  submit(earlier, false);
+  EXPECT_EQ(done().error, "");
+  {
+    const FullDisk full(directory.path() + "/image.new");
+    submit(later, true);
+    EXPECT_TRUE(done().is_lost);
+  }
+  expect_copies(earlier);
+  submit(later, true);
+  EXPECT_FALSE(done().is_lost);
+  expect_copies(later);
 }
 
 TEST_F(CheckpointCopies, TellAFullDiskFromADamagedStore) {

@@ -51,7 +51,10 @@ void Server::received(ConnId conn, std::string_view bytes, Now now) {
   follow_events(one, now);
   advance_calls(now);
   one.touch();
+  one.heard_at = now.mono;
   recount(one);
+  // At once, since much more may be read before the flush.
+  if (one.place.input > limits::kCrowdedInputBytes) pace_reading(one, now);
   table_.enforce();
 }
 
@@ -168,8 +171,12 @@ void Server::flush_one(Conn& one, Now now) {
   follow_events(one, now);
   if (one.connection.wants_close()) return close(one.id);
   recount(one);
-  if (const bool pause = !one.connection.wants_read(); std::exchange(one.is_paused, pause) != pause)
-    ports_.pause_reading(one.id, pause);
+  pace_reading(one, now);
+}
+
+void Server::pace_reading(Conn& one, Now now) {
+  const bool pause = !table_.may_read(one.place, one.heard_at, now.mono) || !one.connection.wants_read();
+  if (std::exchange(one.is_paused, pause) != pause) ports_.pause_reading(one.id, pause);
 }
 
 void Server::recount(Conn& one) {

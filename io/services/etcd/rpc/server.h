@@ -33,6 +33,7 @@ class Server final : public ClientServer {
   void written(ConnId conn, size_t bytes, Now now) override;
   void ended(ConnId conn) override;
   [[nodiscard]] bool is_busy(ConnId conn) const override { return !conns_.at(conn)->calls.empty(); }
+  void reconsider(ConnId conn) override { conns_.at(conn)->touch(); }
   [[nodiscard]] bool owns(ConnId conn) const { return conns_.contains(conn); }
 
   // Before Dispatcher::serve(): begins calls that have waited, and acts on times and on a drain.
@@ -78,6 +79,7 @@ class Server final : public ClientServer {
     size_t unwritten = 0;                 // bytes given to the port that are not sent yet
     bool is_touched = false;              // it is in touched_
     bool is_queued = false;               // it is in queue_
+    Instant heard_at;
     bool is_paused = false;
   };
 
@@ -87,6 +89,7 @@ class Server final : public ClientServer {
   void advance_calls(Now now);
   void flush_one(Conn& one, Now now);
   void recount(Conn& one);
+  void pace_reading(Conn& one, Now now);
   void scan(Now now);
   void send_away(Conn& one, Now now);
   void close(ConnId conn);

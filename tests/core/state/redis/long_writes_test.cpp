@@ -157,6 +157,26 @@ TEST_P(LongWrites, WhatDoesNotFitDoesNothing) {
   EXPECT_EQ(run_long(repeated("SET k# v; DEL k#;")).substr(0, 5), "*8000") << "only the growth counts";
 }
 
+TEST_P(LongWrites, FromVersionFourTheyReserveTheQuotaThatTheyNeed) {
+  constexpr size_t kQuota = 1'200'000;
+  put_system(kConfigNamespace, std::string(kClusterSettingsKey),
+             serialized(ClusterSettings{{{std::string(kQuotaSetting), std::to_string(kQuota)}}, {}}));
+  const auto two_at_once = [&] {
+    for (const char* application : {"a", "b"}) begin(unit_of("MSET" + repeated(" k# v")), application);
+    while (!store.long_writes().empty()) {
+      for (size_t i = 0; i < store.long_writes().size(); ++i)
+        apply(LongStepOp{store.long_writes()[i].revision});
+    }
+    const size_t keys = store.kv().count("a") + store.kv().count("b");
+    for (const char* ns : {"a", "b"}) write(ClearOp{ns});
+    tidy();
+    return keys;
+  };
+  EXPECT_EQ(two_at_once(), 2 * kMany) << "old entries replay as they did";
+  write(RaiseVersionOp{protocol::kReservedQuota});
+  EXPECT_EQ(two_at_once(), kMany);
+}
+
 TEST_P(LongWrites, ACacheEvictsAfterwards) {
   constexpr size_t kQuota = 900'000;
   set("r", {.quota_bytes = kQuota, .eviction = Eviction::kOldest});

@@ -138,6 +138,20 @@ TEST(Findings, NameANodeWithTooLittleMemoryForTheQuota) {
   EXPECT_TRUE(with(384, NodeMemory{4096 * kMiB, true}).empty());
 }
 
+TEST(Findings, NameANodeThatIsShortOfMemory) {
+  const auto with = [](uint64_t data_mib, uint64_t needed_mib) {
+    Examined one = node("n1", kThree);
+    one.report.memory_bytes = 1'000 * limits::kMiB;
+    one.report.memory = {{{"data", data_mib * limits::kMiB}, {"log", limits::kMiB}},
+                         needed_mib * limits::kMiB};
+    return find({one});
+  };
+  EXPECT_TRUE(with(600, 800).empty());
+  EXPECT_TRUE(finds(with(700, 950), Severity::kOk, "n1 needs 950 MiB", "more memory"));
+  EXPECT_TRUE(
+      finds(with(920, 1'100), Severity::kWarning, "the largest pool is data with 920 MiB", "more memory"));
+}
+
 TEST(Findings, RemindOfAnUpgradeThatIsHeld) {
   const std::string held = R"(,"upgrade_held":true,"protocol":2,"cluster_version":)";
   EXPECT_TRUE(

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <chrono>
 #include <map>
 #include <set>
 #include <string>
@@ -41,6 +42,7 @@ class Connections : public testing::Test, private ClientServer {
   ConnectionTable table{{.http = {32, 100, 100}, .redis = {32, 100, 100}, .connections = 48}, ports, metrics};
   std::map<ConnId, ConnectionTable::Place*> open;
   std::set<ConnId> busy;
+  std::set<ConnId> reconsidered;
 
  private:
   void accept(ConnId, const Remote&, Now) override {}
@@ -49,6 +51,7 @@ class Connections : public testing::Test, private ClientServer {
   void written(ConnId, size_t, Now) override {}
   void ended(ConnId conn) override { table.remove(*open.extract(conn).mapped()); }
   [[nodiscard]] bool is_busy(ConnId conn) const override { return busy.contains(conn); }
+  void reconsider(ConnId conn) override { reconsidered.insert(conn); }
 
   ConnId last_ = 0;
 };
@@ -113,6 +116,34 @@ TEST_F(Connections, MemoryCountsForTheApplicationOrTheClientBehindAProxy) {
   table.enforce();
   EXPECT_TRUE(open.contains(quiet) && !open.contains(lent));
   EXPECT_EQ(table.held_bytes(), 85U);
+}
+
+TEST_F(Connections, TwoWithMuchInputAreReadAtATimeOfEachApplication) {
+  const Instant now = Instant{} + std::chrono::seconds(5);
+  const auto may_read = [&](ConnId conn, Instant at) { return table.may_read(*open[conn], now, at); };
+  for (const char* application : {"a", "a", "a", "a", "b"}) connect(application);
+  for (const auto& [conn, place] : open) table.set_input(*place, limits::kLargeInputBytes + 1);
+  for (const ConnId conn : {1U, 2U, 3U, 4U, 5U})
+    EXPECT_EQ(may_read(conn, now), conn < 3 || conn == 5) << conn;
+  table.set_input(*open[1], 0);
+  EXPECT_TRUE(may_read(1, now));
+  EXPECT_TRUE(reconsidered.contains(3));
+  EXPECT_TRUE(may_read(3, now));
+  EXPECT_FALSE(may_read(4, now));
+  EXPECT_TRUE(may_read(4, now + limits::kLargeInputSilence)) << "the others send nothing";
+}
+
+TEST_F(Connections, SmallerInputsTakeTurnsWhenMemoryIsShort) {
+  const Instant now = Instant{} + std::chrono::seconds(5);
+  for (int i = 0; i < 3; ++i) connect("a");
+  for (const auto& [conn, place] : open) table.set_input(*place, limits::kMiB);
+  const auto read = [&] {
+    return std::ranges::count_if(open,
+                                 [&](const auto& one) { return table.may_read(*one.second, now, now); });
+  };
+  EXPECT_EQ(read(), 3);
+  table.follow_budget(8 * limits::kMiB, 0, now);
+  EXPECT_EQ(read(), 2);
 }
 
 }  // namespace

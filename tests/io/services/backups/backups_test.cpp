@@ -108,9 +108,7 @@ TEST(Backups, NumbersOfRequestsOnlyGrow) {
   }
   const auto verify = ask_backup(BackupTask::kVerify, view, last, Index{8}, kNow);
   EXPECT_GT(std::get<backup::Requests>(verify).verify, view.report->verify_done);
-  EXPECT_EQ(
-      std::get<Problem>(ask_backup(BackupTask::kCopy, {}, last, Index{8}, kNow)).status,
-      503);
+  EXPECT_EQ(std::get<Problem>(ask_backup(BackupTask::kCopy, {}, last, Index{8}, kNow)).status, 503);
 }
 
 }  // namespace

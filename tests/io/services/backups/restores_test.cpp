@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include <map>
 #include <string>
 #include <utility>
 
@@ -125,7 +126,8 @@ class Restores : public ::testing::Test {
   }
 
   test::ApiNode api_;
-  RestoreHandler handler_{*api_.node, api_.crypto};
+  std::map<NodeId, contract::NodeReport> reports_;
+  RestoreHandler handler_{*api_.node, api_.crypto, [this](Now) { return reports_; }};
   Now now_ = api_.node.now();
   uint64_t number_ = 0;  // of requests and tickets
 };
@@ -139,6 +141,18 @@ TEST_F(Restores, AFileWithAFaultOrOfAnotherClusterIsRefused) {
   const test::ApiAnswer plan = ask(R"(,"other_cluster":true,"dry_run":true)", foreign);
   EXPECT_EQ(plan.text("same_cluster"), "false");
   EXPECT_EQ(plan.text("cluster_id"), foreign.content->cluster.hex());
+}
+
+TEST_F(Restores, OneThatANodeHasNoMemoryForIsRefused) {
+  SnapshotAnswer file = intact();
+  file.content->staged_bytes = file.content->cost = 100 * limits::kMiB;
+  reports_["small"].memory = contract::MemoryUse{.unclaimed_bytes = 150 * limits::kMiB};
+  const test::ApiAnswer refusal = ask("", file);
+  EXPECT_EQ(refusal.outcome(), "409 not_enough_memory");
+  EXPECT_NE(refusal.text("detail").find("node small has 150 MiB"), std::string::npos);
+  EXPECT_FALSE(handler_.next_write(RequestId{++number_}, now_));
+  reports_["small"].memory->unclaimed_bytes = 250 * limits::kMiB;
+  EXPECT_EQ(ask("", file).status, 202);
 }
 
 TEST_F(Restores, ASelectionThatIsUnclearIsRefused) {

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <string>
 
-#include "io/services/redis/large_inputs.h"
 #include "tests/io/services/redis/redis_fixture.h"
 
 namespace patronus::redis::fixture {
@@ -46,18 +45,6 @@ TEST_F(StagedUnits, AShortTransactionWithMuchWorkRunsInSteps) {
 TEST_F(StagedUnitsOfVersionTwo, AreRefused) {
   EXPECT_NE(send(two_large_values()).find("until the upgrade of all nodes is finished"), std::string::npos);
   EXPECT_EQ(say("EXISTS a b"), number(0));
-}
-
-TEST(LargeInputs, TwoOfAnApplicationAreReadAtATime) {
-  LargeInputs inputs;
-  const Instant now = Instant{} + std::chrono::seconds(5);
-  for (const ConnId conn : {1U, 2U}) EXPECT_TRUE(inputs.may_read(conn, "a", now, now));
-  for (const ConnId conn : {3U, 4U}) EXPECT_FALSE(inputs.may_read(conn, "a", now, now));
-  EXPECT_TRUE(inputs.may_read(5, "b", now, now));
-  EXPECT_EQ(inputs.remove(1), (std::vector<ConnId>{3, 4}));
-  EXPECT_TRUE(inputs.may_read(3, "a", now, now));
-  EXPECT_FALSE(inputs.may_read(4, "a", now, now));
-  EXPECT_TRUE(inputs.may_read(4, "a", now, now + limits::kRedisLargeSilence)) << "the others send nothing";
 }
 
 }  // namespace

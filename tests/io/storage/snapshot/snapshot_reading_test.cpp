@@ -79,6 +79,7 @@ TEST_F(SnapshotReadingTest, GivesASummaryAndThenTheKeysInFullPieces) {
       piece = ask(kRows, found.empty());
       ASSERT_EQ(piece.failure + piece.damage, "");
       ASSERT_EQ(piece.rows, std::min(kPieceRows, keys - found.size()));
+      expected.staged_bytes += piece.bytes.size();
       StagedReader in(piece.bytes);
       while (const auto row = in.next()) {
         found.push_back(std::string(row->ns) + " " + std::string(row->key) + " " +
@@ -90,6 +91,8 @@ TEST_F(SnapshotReadingTest, GivesASummaryAndThenTheKeysInFullPieces) {
     }
     EXPECT_EQ(found, saved);
     expected.rows_hash = sum.hash;
+    expected.cost = sum.cost;
+    expected.quota = limits::kStateBytesMax;
     EXPECT_EQ(checked.content, expected) << checked.content->left_out.text();
   }
 }

@@ -1,0 +1,45 @@
+// Counts the pools of the node's budget, and slows down whatever outruns the checkpoints. As their backlog
+// nears its limit, a checkpoint begins; then it hurries; then the leader holds back the applications that
+// cause the backlog; and at the limit this node applies no more entries until some of it is written.
+#pragma once
+
+#include <cstddef>
+
+#include "core/node/checkpointer.h"
+#include "core/node/context.h"
+
+namespace patronus {
+
+class MemoryKeeper : public Duty {
+ public:
+  MemoryKeeper(NodeContext& node, Checkpointer& checkpointer) : Duty(node), checkpointer_(checkpointer) {}
+
+  // Call it whenever a pool may have shrunk.
+  void count();
+  // An entry has taken so much work.
+  void applied(Work work) {
+    uncounted_ += work;
+    if (uncounted_ >= count_work_) count_growth();
+  }
+  void on_report(const MemoryHeld& held);
+
+  [[nodiscard]] bool pauses_apply() const { return is_full_ && checkpointer_.can_go_on(store_); }
+  // True if applications wait for a checkpoint, or would if this node led.
+  [[nodiscard]] bool is_backlogged() const { return is_backlogged_; }
+
+  [[nodiscard]] size_t cached_log_max() const { return cached_log_max_; }
+
+  void step(Now now, Effects& out);
+
+ private:
+  void count_growth();
+
+  Checkpointer& checkpointer_;
+  Work uncounted_ = 0;
+  Work count_work_ = 0;
+  size_t cached_log_max_ = 0;  // these three are as of the last count
+  bool is_backlogged_ = false;
+  bool is_full_ = false;
+};
+
+}  // namespace patronus
