@@ -27,10 +27,11 @@ bool has_successor(const View& view, const Member& member) {
 
 // A member with a successor has lost its disk, and one in `to_rebuild` is about to discard its data, even if
 // it was heard a moment ago. One whose disk is full still answers, but can't store the next configuration.
-bool counts_as_healthy(const View& view, const Member& member) {
+bool counts_as_healthy(const View& view, const Member& member, bool needs_room = true) {
   const MemberHealth health = health_of(view, member.id);
-  return health.healthy && health.has_reported && (health.has_room || MUTANT(kCountFullDisks)) &&
-         !has_successor(view, member) && !view.to_rebuild.contains(member.id);
+  return health.healthy && health.has_reported &&
+         (health.has_room || !needs_room || MUTANT(kCountFullDisks)) && !has_successor(view, member) &&
+         !view.to_rebuild.contains(member.id);
 }
 
 // Voters of a configuration, and how many of them are healthy.
@@ -147,11 +148,13 @@ Step take_out(const View& view, const Member& member, const Member* successor) {
 bool may_remove(const View& view, const NodeId& id, bool force) {
   const Member* doomed = view.configuration->find(id);
   if (doomed == nullptr || !doomed->votes() || MUTANT(kRemoveUnguarded)) return true;
+  // The others are needed anyway if this one is down, so their full disks are no reason to keep it.
+  const bool needs_room = !health_of(view, id).silent;
   Count next;   // in the next configuration
   Count later;  // after all pending removals
   for (const Member& member : view.configuration->members) {
     if (member.id == id || !votes_in(Half::kIncoming, member.state)) continue;
-    const bool healthy = counts_as_healthy(view, member);
+    const bool healthy = counts_as_healthy(view, member, needs_room);
     next.add(healthy);
     if (is_wanted(view, member)) later.add(healthy);
   }

@@ -47,6 +47,7 @@ x-node: &node
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+  # This memory serves a quota of up to 1194 MiB (docs/guides/size-the-machines.md).
   mem_limit: 2g
 
 x-backup: &backup

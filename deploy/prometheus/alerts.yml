@@ -292,6 +292,16 @@ groups:
             Delete keys that aren't needed, or give them a time to live. `patronusctl namespace list` shows who takes the space, and
             `patronusctl config set quota_bytes SIZE` raises the quota.
 
+      - alert: MemoryNearlyFull
+        expr: sum without (pool) (patronus_memory_pool_bytes) / patronus_memory_budget_bytes > 0.9
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory, and may be killed"
+          description: >-
+            `patronusctl doctor` names the largest pool. Give the node more memory, or delete keys that aren't needed.
+
       # A namespace that evicts is always full. Only such a namespace has the counter.
       - alert: NamespaceNearlyFull
         expr: >-

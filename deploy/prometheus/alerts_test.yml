@@ -249,6 +249,19 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="QuotaFull",alertstate="firing",severity="critical"}', value: 1}
 
+  - name: a node's memory fills up
+    interval: 1m
+    input_series:
+      - {series: 'patronus_memory_budget_bytes{instance="a"}', values: 1000x19}
+      - {series: 'patronus_memory_pool_bytes{instance="a",pool="data"}', values: 800x19}
+      - {series: 'patronus_memory_pool_bytes{instance="a",pool="clients"}', values: 90x9 110x9}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertname="MemoryNearlyFull"}'}
+      - eval_time: 13m
+        expr: ALERTS{alertname="MemoryNearlyFull"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="MemoryNearlyFull",alertstate="firing",severity="warning",instance="a"}', value: 1}
+
   - name: a namespace fills up, and a full cache is no problem
     interval: 1m
     input_series:

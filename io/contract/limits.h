@@ -65,15 +65,10 @@ static_assert(kRedisDatabases <= 100);
 static_assert(kGroupsOfUserMax * (kGroupNameBytesMax + 1) <= kHttpHeaderBytesMax / 4, "Remote-Groups fits");
 
 // The memory that a node needs when the cluster's quota and the namespaces' own history budgets are used up.
-struct MemoryRule {
-  uint64_t percent = 0;  // of the quota and these budgets
-  uint64_t besides_bytes = 0;
-
-  [[nodiscard]] constexpr uint64_t needed_for(uint64_t bytes) const {
-    return bytes * percent / 100 + besides_bytes;
-  }
-};
-inline constexpr MemoryRule kNodeMemory{150, 256 * kMiB};
+// The work of clients needs the same room below the default quota as at it.
+[[nodiscard]] constexpr uint64_t node_memory_for(uint64_t bytes) {
+  return bytes + (bytes > kStateBytesMax ? bytes : kStateBytesMax) / 2 + 256 * kMiB;
+}
 
 // Namespaces in metrics and in the cluster's status.
 inline constexpr size_t kMeasuredNamespaces = 32;      // the largest of those without settings,

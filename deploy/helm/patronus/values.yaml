@@ -13,6 +13,7 @@ storage:
   className: ""
 
 # No limit for the CPU: a leader that is throttled misses heartbeats and is replaced.
+# This memory serves a quota of up to 1194 MiB (docs/guides/size-the-machines.md).
 resources:
   requests:
     cpu: 500m

@@ -58,7 +58,7 @@ std::optional<Finding> memory_pressure(const std::string& node, uint64_t limit,
   if (is_quota_near(use.used_bytes(), limit) && !use.pools.empty()) {
     const auto& [pool, bytes] =
         *std::ranges::max_element(use.pools, {}, [](const auto& one) { return one.second; });
-    return finding_of(Severity::kWarning, "memory_full", node,
+    return finding_of(Severity::kOk, "memory_full", node,
                       "node " + node + " uses " + rounded_size(use.used_bytes()) + of_limit +
                           " of memory, and may be killed; the largest pool is " + pool + " with " +
                           rounded_size(bytes),

@@ -80,7 +80,7 @@ bool was_quota(const StateView& store, uint64_t quota) {
 
 // Why some member may be unable to hold this quota; nullopt if all have reported that they can.
 std::optional<Problem> refuse_higher_quota(const SettingsService& node, uint64_t quota, Now now) {
-  const uint64_t needed = limits::kNodeMemory.needed_for(quota + history_budgets(node.state.registry()));
+  const uint64_t needed = limits::node_memory_for(quota + history_budgets(node.state.registry()));
   const ReportsById reports = all_reports(node.cluster, now);
   for (const auto& [id, report] : reports) {
     const std::optional<findings::NodeMemory> memory = findings::memory_in(report);

@@ -248,6 +248,14 @@ TEST(Membership, AVoterWithAFullDiskCantReplaceAnother) {
   const MutantGuard guard(Mutant::kCountFullDisks);
   EXPECT_TRUE(world.may_remove("c"));
 }
+TEST(Membership, FullDisksDontKeepAVoterThatIsDown) {
+  World world({"a", "b", "c"});
+  world.view.configuration = &world.configuration;
+  world.view.health["a"].has_room = world.view.health["b"].has_room = false;
+  world.view.health["c"] = {.silent = true};
+  EXPECT_TRUE(world.may_remove("c"));
+  EXPECT_FALSE(world.may_remove("b"));
+}
 TEST(Membership, ANewLeaderWaitsToLearnWhoHasRoom) {
   World world({"a", "b", "c"});
   world.view.health["b"].has_reported = false;

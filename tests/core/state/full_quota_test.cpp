@@ -32,9 +32,11 @@ class UsedUpQuota : public Tenants {
     const std::string id = std::to_string(store.applied().value);
     write(RestoreOp{BeginRestoreOp{id, store.applied(), 2, {{1, 2}}, content.rows}});
     uint64_t number = 0;
-    while (auto piece = source.take()) write(RestoreOp{StageRowsOp{id, ++number, Blob(std::move(piece->rows))}});
+    while (auto piece = source.take())
+      write(RestoreOp{StageRowsOp{id, ++number, Blob(std::move(piece->rows))}});
     const uint64_t quota = store.version() >= protocol::kOwnQuotaRestores ? content.quota : 0;
-    const Outcome outcome = write(RestoreOp{FinishRestoreOp{id, content.rows, content.rows_hash, false, quota}}).outcome;
+    const Outcome outcome =
+        write(RestoreOp{FinishRestoreOp{id, content.rows, content.rows_hash, false, quota}}).outcome;
     write(RestoreOp{DropStagedOp{id, false}});
     return outcome;
   }

@@ -23,11 +23,11 @@ RC_GTEST_PROP(Extents, HaveTheEntriesThatWereNotReplaced, ()) {
   history.write_some(*rc::gen::inRange<size_t>(1, 30));
   std::vector<SegmentBytes> headers;
   for (uint64_t segment = 1; segment <= history.disk.last(); ++segment)
-    headers.push_back({segment, std::string_view(history.disk.at(segment)).substr(0, limits::kWalSegmentHeaderBytes)});
+    headers.push_back(
+        {segment, std::string_view(history.disk.at(segment)).substr(0, limits::kWalSegmentHeaderBytes)});
   std::string only;
-  const Recovered log = recover(headers, [&](uint64_t segment) -> std::string_view {
-    return only = history.disk.at(segment);
-  });
+  const Recovered log =
+      recover(headers, [&](uint64_t segment) -> std::string_view { return only = history.disk.at(segment); });
   RC_ASSERT(log.entries.empty());
   RC_ASSERT(log.position == history.disk.recovered().position);
   std::vector<Entry> entries;

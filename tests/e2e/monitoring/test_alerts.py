@@ -260,7 +260,7 @@ class Alerts(SharedClusterCase):
 
     def test_a_full_quota(self) -> None:
         """In a cluster of its own, since a small disk can't take it."""
-        with Cluster(size=1, tls=False).start() as other:
+        with Cluster(size=1, tls=False, settings={"PATRONUS_MEMORY_LIMIT": "400MiB"}).start() as other:
             node = other.nodes[0]
             keys = itertools.count()
 
@@ -282,13 +282,16 @@ class Alerts(SharedClusterCase):
             self.assertIn("quota_fills", findings())
             fill_to(0.98)
             self.assertIn("quota_full", findings())
+            self.assertIn("memory_full", findings())
             self.assertTrue(node.status()["degraded"])
             metrics = node.ask("GET", "/metrics").body.decode()
             for name in ("cluster_state_size_bytes", "patronus_state_quota_bytes", 'patronus_namespace_bytes{name="small"}',
+                         "patronus_memory_budget_bytes", 'patronus_memory_pool_bytes{pool="data"}',
                          'patronus_namespace_quota_bytes{name="small"}', 'patronus_application_bytes{application="shop"}',
                          'patronus_application_quota_bytes{application="shop"}', 'patronus_application_evicts{application="shop"}'):
                 self.assertIn(f"\n{name} ", metrics)
-        self.saw("what NamespaceNearlyFull, ApplicationNearlyFull, QuotaNearlyFull and QuotaFull read; alerts_test.yml has the rules")
+        self.saw("what NamespaceNearlyFull, ApplicationNearlyFull, QuotaNearlyFull, QuotaFull and MemoryNearlyFull read; "
+                 "alerts_test.yml has the rules")
 
     def test_a_full_disk(self) -> None:
         if self.disk is None:

@@ -10,7 +10,7 @@ import { installed, log_command, start_command } from "./installation.js";
 import { invitation_card, invitation_needs, invite } from "./invitations.js";
 import { behind, condition, disks, node_table, outcome, verdict, why_no_transfer, zone_outlook } from "./status.js";
 import { tolerance, transfer } from "./transfer.js";
-import { button, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
+import { button, bytes, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
 
 // Actions on nodes.
 
@@ -212,6 +212,7 @@ function node_view(status, node) {
         ),
       ),
       components(),
+      memory(app.data.node?.value?.report),
     ),
     range_buttons(),
     charts(({ others }) => [
@@ -255,6 +256,31 @@ function certificate(report) {
   const days = Math.floor((Math.min(...report.certificate_ends) * 1000 - Date.now()) / 86_400_000);
   if (days < 0) return state("critical", "expired: “To do” on the Overview has the command");
   return state(days < RENEW_DAYS ? "warning" : "ok", `expires in ${count(days, "day")}`);
+}
+
+const POOLS = {
+  data: "Data",
+  history: "Histories of keys",
+  restore: "A restore",
+  staged_writes: "Large writes",
+  log: "Writes in progress",
+  scripts: "Lua scripts",
+  verification: "Checks of backups",
+  checkpoint: "Changes for the next checkpoint",
+  clients: "Requests and responses",
+  log_cache: "Cache of the log",
+  deletions: "Deletions for watches",
+  tracking: "Client tracking",
+  other: "Everything else",
+};
+
+function memory(report) {
+  if (!report?.memory) return null;
+  const pools = Object.entries(report.memory.pools).sort((a, b) => b[1] - a[1]);
+  const used = pools.reduce((sum, [, size]) => sum + size, 0);
+  const total = state(used > 0.9 * report.memory_bytes ? "warning" : "ok", `${bytes(used)} of ${bytes(report.memory_bytes)}`);
+  const rows = pools.filter(([, size]) => size > 0).map(([name, size]) => [POOLS[name] ?? name, bytes(size)]);
+  return card("Memory", h("div", { class: "body" }, facts([["In use", total], ...rows])));
 }
 
 const COMPONENTS = {

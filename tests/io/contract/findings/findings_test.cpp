@@ -148,8 +148,7 @@ TEST(Findings, NameANodeThatIsShortOfMemory) {
   };
   EXPECT_TRUE(with(600, 800).empty());
   EXPECT_TRUE(finds(with(700, 950), Severity::kOk, "n1 needs 950 MiB", "more memory"));
-  EXPECT_TRUE(
-      finds(with(920, 1'100), Severity::kWarning, "the largest pool is data with 920 MiB", "more memory"));
+  EXPECT_TRUE(finds(with(920, 1'100), Severity::kOk, "the largest pool is data with 920 MiB", "more memory"));
 }
 
 TEST(Findings, RemindOfAnUpgradeThatIsHeld) {
