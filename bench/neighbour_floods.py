@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import collections
+import contextlib
 import http.client
 import threading
 import time
@@ -60,7 +61,8 @@ class Greedy:
         def both() -> str:
             threading.excepthook = lambda _: None  # The node disconnects those that can't keep up.
             for number in range(self.connections):
-                threading.Thread(target=run, args=(begin(number),), daemon=True).start()
+                with contextlib.suppress(ConnectionError):  # In the mix, it may do so at once.
+                    threading.Thread(target=run, args=(begin(number),), daemon=True).start()
             return flood()
         return both
 

@@ -85,6 +85,8 @@ class Quiet:
         """Each flood gets a process of its own, so that its threads don't delay these."""
         def run(flood: Flood, told: Any) -> None:
             end_with_parent()
+            if len(floods) > 1:
+                os.nice(10)  # So many clients would otherwise take the processors from the nodes.
             told.send(flood())
 
         running = []
@@ -214,7 +216,7 @@ class Neighbours:
 
 
 def fullest(row: dict[str, Any]) -> dict[str, Any]:
-    return dict(max(row["memory"].values(), key=lambda node: node["peak_mib"]))
+    return dict(max(row["memory"].values(), key=lambda node: int(node["peak_mib"])))
 
 
 def print_table(results: dict[str, Any]) -> None:

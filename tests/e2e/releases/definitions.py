@@ -15,7 +15,8 @@ FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "
         "kMessageKinds", "kDigits", "kLeafBytes", "kChildrenMax", "kRedisCursorsMax", "kRedisCursorSearchMax",
         "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork",
         "kKeptChangesMs", "kKeptEarlierChanges", "kKeptValuesShare", "kBytesMax", "kKeptChangeBytes",
-        "kKeptChangesFreedAtOnce", "kUnusedKeyBytes", "kCarriedKeyBytes", "kTriedChangeBytes", "kMemoryOverheadBytes", "kRowKeyOverheadBytes",
+        "kKeptChangesFreedAtOnce", "kUnusedKeyBytes", "kCarriedKeyBytes", "kTriedChangeBytes", "kMemoryOverheadBytes",
+        "kRowKeyOverheadBytes",
         "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep"}
 NEVER_ENCODED = {"EditOutcome"}
 

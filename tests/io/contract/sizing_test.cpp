@@ -21,8 +21,10 @@ bool has(const std::string& file, const std::string& text) {
 std::string in_mib(uint64_t bytes) { return std::to_string(bytes / kMiB) + " MiB"; }
 
 TEST(Sizing, TheManualHasTheFormulasResults) {
-  for (const uint64_t quota : {64 * kMiB, limits::kStateBytesMax, 1'024 * kMiB, 2'048 * kMiB, limits::kQuotaBytesMax})
-    EXPECT_TRUE(has("docs/guides/size-the-machines.md", "| " + in_mib(quota) + " | " + in_mib(limits::node_memory_for(quota)) + " |"))
+  for (const uint64_t quota :
+       {64 * kMiB, limits::kStateBytesMax, 1'024 * kMiB, 2'048 * kMiB, limits::kQuotaBytesMax})
+    EXPECT_TRUE(has("docs/guides/size-the-machines.md",
+                    "| " + in_mib(quota) + " | " + in_mib(limits::node_memory_for(quota)) + " |"))
         << in_mib(quota);
 }
 
