@@ -82,7 +82,7 @@ void Driver::log_written(Duration took) {
   recorder_.wrote_log(took);
   report(ComponentReport{"wal"});
   if (!std::exchange(boot_is_durable_, true)) links_.start(now_.mono);
-  later_.push_back(WriteDone{through, took});
+  later_.emplace_back(WriteDone{through, took});
   performing_ = true;
   for (Gate::Gated& effect : gate_.release(through)) pass(std::move(effect));
   process_events();

@@ -163,10 +163,8 @@ TEST_P(LongWrites, FromVersionFourTheyReserveTheQuotaThatTheyNeed) {
              serialized(ClusterSettings{{{std::string(kQuotaSetting), std::to_string(kQuota)}}, {}}));
   const auto two_at_once = [&] {
     for (const char* application : {"a", "b"}) begin(unit_of("MSET" + repeated(" k# v")), application);
-    while (!store.long_writes().empty()) {
-      for (size_t i = 0; i < store.long_writes().size(); ++i)
-        apply(LongStepOp{store.long_writes()[i].revision});
-    }
+    for (size_t turn = 0; !store.long_writes().empty(); ++turn)
+      apply(LongStepOp{store.long_writes()[turn % store.long_writes().size()].revision});
     const size_t keys = store.kv().count("a") + store.kv().count("b");
     for (const char* ns : {"a", "b"}) write(ClearOp{ns});
     tidy();
