@@ -160,11 +160,16 @@ class Balanced(Case):
             # The answer about a node's weight also says that it is up.
             for node in cluster.nodes:
                 cluster.balancer.command(f"disable agent patronus/{node.name}")
-            for backend in ("patronus_leader", "patronus_live", "patronus"):
-                for node in cluster.nodes:
-                    cluster.balancer.command(f"disable health {backend}/{node.name}")
-                    cluster.balancer.command(f"set server {backend}/{node.name} health down")
-                self.assertEqual({state.split()[0] for state in cluster.balancer.states(backend).values()}, {"DOWN"})
+
+            def take_down() -> bool:
+                """A check that is under way can bring a node up once more."""
+                backends = ("patronus_leader", "patronus_live", "patronus")
+                for server in (f"{backend}/{node.name}" for backend in backends for node in cluster.nodes):
+                    cluster.balancer.command(f"disable health {server}")
+                    cluster.balancer.command(f"set server {server} health down")
+                return {state.split()[0] for backend in backends for state in cluster.balancer.states(backend).values()} == {"DOWN"}
+
+            wait_for("HAProxy to take all nodes for dead", take_down)
             for number in range(6):
                 self.assertEqual(self.assert_status(client.get("app", "key"), 200).body, b"value")
                 self.assert_status(client.put("app", f"bare{number}", b"value"), 201)

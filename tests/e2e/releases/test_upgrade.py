@@ -34,12 +34,12 @@ class Upgrade(Ctl):
                     refused = run_at(cluster.nodes, home, "upgrade", "finish")
                     self.ok(refused, CONFLICT)
                     self.assertIn(f"node {node} speaks only version 1", refused.stderr)
-                    self.restart(cluster, node, "3")
+                    self.restart(cluster, node, "4")
                     writers.wait_for_more(100)
                 wait_for("all to be upgraded", lambda: upgrade("status") == (1, True, "held"))
                 self.assertIn("upgrade finish", self.ok(run_at(cluster.nodes, home, "doctor")))
                 table = self.ok(run_at(cluster.nodes, home, "upgrade", "status"))
-                self.assertEqual(upgrade("finish"), (3, False, "done"))
+                self.assertEqual(upgrade("finish"), (4, False, "done"))
                 writers.wait_for_more(100)
                 # The setting doesn't take back what the node has stored.
                 cluster.wait_ready()
@@ -48,7 +48,7 @@ class Upgrade(Ctl):
                 writes = writers.finish()
             for node in cluster.nodes:
                 check_stored(node, writes)
-                self.assertEqual(node.status()["cluster_version"], 3)
+                self.assertEqual(node.status()["cluster_version"], 4)
             self.saw(f"{len(writes)} writes, none lost or refused; while it was held:\n{table}")
 
     def test_an_upgrade_can_be_finished_below_the_newest_version(self) -> None:
