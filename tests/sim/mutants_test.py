@@ -162,7 +162,6 @@ CAUGHT = [
     ("ignore-backlog", "an application outruns the checkpoints until the node is out of memory"),
     ("keep-log-in-memory", "the log for an absent node fills the memory of the others"),
     ("ack-while-overloaded", "a slow follower collects entries until it is out of memory"),
-    ("upkeep-only-when-idle", "leases don't end while an application keeps the leader busy"),
     ("never-read-back", "a node that was away never catches up"),
     ("restore-misses-writes", "a restore brings back leases and tokens that ended while it was staged"),
     ("checkpoint-keeps-replaced", "after a restore, a restart finds the keys from before it"),

@@ -8,6 +8,7 @@
 
 #include "tests/core/node/lone_node.h"
 #include "tests/core/state/redis_units.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::intake_test {
 namespace {
@@ -105,6 +106,18 @@ TEST_F(IntakeTest, OtherEventsOfATurnApplyNothingOnceItsBudgetIsSpent) {
   EXPECT_LE(node.deadline(), node_.now().mono);
   node.step(node_.now(), Wake{}, effects);
   EXPECT_EQ(node.store().applied(), before.next().next());
+}
+
+TEST_F(IntakeTest, ALeaderDoesItsUpkeepWhileCommittedEntriesWait) {
+  for (int i = 0; i < 3; ++i)
+    send('q', PutOp{"quiet", "k", Blob(std::string(limits::kWideValueBytesMax, 'v')), "", {}});
+  Node& node = *node_;
+  Effects effects;
+  node.step(node_.now(), WriteDone{written_}, effects);
+  ASSERT_LT(node.store().applied(), node.raft().commit());
+  EXPECT_TRUE(node.knows_as_leader());
+  const test::MutantGuard guard(Mutant::kUpkeepOnlyWhenIdle);
+  EXPECT_FALSE(node.knows_as_leader());
 }
 
 }  // namespace
