@@ -13,7 +13,7 @@ std::string described(const Snapshot& snapshot) {
          std::to_string(snapshot.bytes) + " bytes)";
 }
 
-// True if the member no longer needs a snapshot of `base`: it has the log up to there and lacks little,
+// True if the member can do without a snapshot of `base`: it has the log up to there and lacks little,
 // or it isn't this leader's any more.
 bool continues_from_log(const Raft& raft, const NodeId& member, Index base, const LogRetention& retention) {
   const auto* leader = std::get_if<Leader>(&raft.role());

@@ -18,7 +18,7 @@ namespace patronus {
 class LargeInputs {
  public:
   // The connection has much input. `active_at` is when it has last sent something or was served. False if it
-  // must not be read for now.
+  // must wait for its turn.
   [[nodiscard]] bool may_read(ConnId conn, std::string_view client, Instant active_at, Instant now);
   // Returns those that should ask again.
   [[nodiscard]] std::vector<ConnId> remove(ConnId conn);
