@@ -75,10 +75,11 @@ class Greedy:
 
     def until_at_rest(self) -> None:
         """Until the nodes have removed what is deleted. The quiet application alone takes less of a processor."""
+        nodes = self.cluster.nodes[:self.cluster.serving]
         while True:
-            before = self.cluster.cpu_seconds()
+            before = [node.cpu_seconds() for node in nodes]
             time.sleep(2)
-            if max(late - early for early, late in zip(before, self.cluster.cpu_seconds())) < 0.3:
+            if max(node.cpu_seconds() - early for early, node in zip(before, nodes)) < 0.3:
                 return
 
 
@@ -207,7 +208,7 @@ def expiry(greedy: Greedy) -> Flood:
     time.sleep(max(0.0, end - 1 - time.time()))
 
     def flood() -> str:
-        while greedy.cluster.admin("GET", "/cluster/status")["state_bytes"] > MIB:
+        while greedy.cluster.admin("GET", "/namespaces/greedy")["usage"]["keys"] > 0:
             time.sleep(0.5)
         return f"{count} keys"
     return flood
