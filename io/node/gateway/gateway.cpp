@@ -25,6 +25,22 @@ std::optional<uint64_t> work_percent_of(const StateView& store, std::string_view
   return stored != nullptr ? stored->work_percent : std::nullopt;
 }
 
+template <typename T>
+size_t memory_of(const std::vector<T>& list) {
+  return list.capacity() * sizeof(T);
+}
+
+// A step with a short key takes ten times as much memory as it has bytes in a request.
+size_t memory_of_steps(const WriteOp& op) {
+  const auto* batch = std::get_if<BatchOp>(&op);
+  if (batch == nullptr) return 0;
+  size_t bytes = memory_of(batch->compare) + memory_of(batch->then) + memory_of(batch->branches);
+  if (batch->otherwise) bytes += memory_of(*batch->otherwise);
+  for (const BatchBranch& branch : batch->branches)
+    bytes += memory_of(branch.compare) + memory_of(branch.then) + memory_of(branch.otherwise);
+  return bytes;
+}
+
 void forget_removed_limit(WorkLimits& work_limits, const StateView& store, std::string_view application) {
   if (!work_limits.empty() && !work_percent_of(store, application)) work_limits.forget(application);
 }
@@ -80,7 +96,7 @@ void Gateway::submit_counted(Asker asker, ClientWrite&& write, const std::string
                              Now now) {
   Pending& pending = take_place(asker);
   WriteQueue::Claim& claim = pending.claim;
-  claim.bytes = bytes;
+  claim.bytes = bytes + memory_of_steps(write.op);
   claim.work = expected_work(write.op, bytes, store().version());
   claim.account = application_of(user);
   if (claim.work == 0) claim.account += " reserve";

@@ -149,6 +149,13 @@ TEST_F(GatewayTest, AUsersWritesCountInAllProtocolsUntilTheyAreAnswered) {
   EXPECT_EQ(redis_.refusals, 0);
 }
 
+TEST_F(GatewayTest, ABatchCountsAsWhatItsStepsTakeInMemory) {
+  BatchOp batch{"app", {}, {}, {}};
+  batch.then.resize(1'000);
+  EXPECT_TRUE(write(http_, "u", batch, 10'000));
+  EXPECT_GE(gateway_.held_bytes(), 1'000 * sizeof(BatchStep));
+}
+
 TEST_F(GatewayTest, TokensOfOneApplicationShareItsWorkButNotItsReserve) {
   const Blob token(encode(ApiToken{"bot", UserRole::kOperator, {}, 0, 0, "u", "shop"}));
   for (const char* id : {"a", "b"})
