@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "bench/histogram.h"
-#include "io/storage/append_times.h"
+#include "io/storage/log/append_times.h"
 
 namespace patronus::bench {
 namespace {

@@ -26,9 +26,9 @@
 
 #include "core/base/random.h"
 #include "core/node/node.h"
-#include "io/storage/checkpoint_writer.h"
+#include "io/storage/checkpoint/checkpoint_writer.h"
+#include "io/storage/checkpoint/load_state.h"
 #include "io/storage/limits.h"
-#include "io/storage/load_state.h"
 
 namespace {
 

@@ -47,9 +47,10 @@ patronus_library(secrets protocols/auth/openssl_crypto protocols/auth/password p
   protocols/auth/password_workers PRIVATE OpenSSL::Crypto lib::argon2 PUBLIC patronus_auth Threads::Threads)
 
 # ---- storage
-patronus_library(history storage/history/* PUBLIC patronus_core)
+patronus_library(history storage/history/* WITHOUT "history_file|history_worker" PUBLIC patronus_core)
 patronus_library(snapshot storage/snapshot/* PUBLIC patronus_core)
-patronus_library(storage storage/* PUBLIC patronus_snapshot patronus_history patronus_io_base lib::lmdb lib::sqlite)
+patronus_library(storage storage/* storage/checkpoint/* storage/database/* storage/directory/* storage/history/history_* storage/log/*
+  storage/transfer/* PUBLIC patronus_snapshot patronus_history patronus_io_base lib::lmdb lib::sqlite)
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
 # The archive's format and its tasks do no I/O, so the simulator has them too.

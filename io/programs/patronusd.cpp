@@ -29,10 +29,10 @@
 #include "io/programs/uv/server.h"
 #include "io/programs/uv/service_notifier.h"
 #include "io/services/backups/offsite/restore_at_start.h"
-#include "io/storage/address_space.h"
-#include "io/storage/data_directory.h"
+#include "io/storage/checkpoint/address_space.h"
+#include "io/storage/directory/data_directory.h"
+#include "io/storage/directory/skip_revisions.h"
 #include "io/storage/limits.h"
-#include "io/storage/skip_revisions.h"
 
 namespace patronus {
 namespace {

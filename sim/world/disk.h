@@ -68,7 +68,7 @@ class Disk {
     content_ = other.content_;
     incarnation_ = other.incarnation_;
   }
-  // The commit note (io/storage/commit_note.h).
+  // The commit note (io/storage/log/commit_note.h).
   void note_commit(const EntryId& entry) { content_.commit = entry; }
   const EntryId& noted_commit() const { return content_.commit; }
   void note_outage(std::string note) { content_.outage = std::move(note); }

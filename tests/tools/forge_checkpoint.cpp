@@ -9,8 +9,8 @@
 
 #include "core/base/limits.h"
 #include "core/state/store.h"
-#include "io/storage/checkpoint_store.h"
-#include "io/storage/load_state.h"
+#include "io/storage/checkpoint/checkpoint_store.h"
+#include "io/storage/checkpoint/load_state.h"
 
 namespace patronus {
 namespace {

@@ -17,9 +17,9 @@
 #include "io/base/worker.h"
 #include "io/programs/uv/memory_limit.h"
 #include "io/storage/archive/read_ahead.h"
+#include "io/storage/checkpoint/load_state.h"
+#include "io/storage/checkpoint/snapshot_files.h"
 #include "io/storage/file.h"
-#include "io/storage/load_state.h"
-#include "io/storage/snapshot_files.h"
 
 namespace patronus::uv {
 namespace {

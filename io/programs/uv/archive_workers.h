@@ -11,7 +11,7 @@
 #include <string>
 
 #include "io/storage/archive/tasks.h"
-#include "io/storage/checkpoint_writer.h"
+#include "io/storage/checkpoint/checkpoint_writer.h"
 
 namespace patronus::uv {
 

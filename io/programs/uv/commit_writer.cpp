@@ -5,7 +5,7 @@
 
 #include "core/base/time.h"
 #include "io/base/limits.h"
-#include "io/storage/commit_note.h"
+#include "io/storage/log/commit_note.h"
 
 namespace patronus::uv {
 

@@ -1,5 +1,5 @@
-// Keeps the commit note (io/storage/commit_note.h) up to date, on a thread of libuv's pool: the event loop
-// must not wait for a disk.
+// Keeps the commit note (io/storage/log/commit_note.h) up to date, on a thread of libuv's pool: the event
+// loop must not wait for a disk.
 #pragma once
 
 #include <uv.h>

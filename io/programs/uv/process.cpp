@@ -15,7 +15,7 @@
 #include "io/programs/uv/memory_limit.h"
 #include "io/programs/uv/process_limits.h"
 #include "io/programs/uv/script_child.h"
-#include "io/storage/address_space.h"
+#include "io/storage/checkpoint/address_space.h"
 #include "io/storage/limits.h"
 
 namespace patronus::uv {

@@ -12,10 +12,10 @@
 #include "io/programs/uv/memory_limit.h"
 #include "io/programs/uv/process.h"
 #include "io/programs/uv/process_limits.h"
-#include "io/storage/address_space.h"
-#include "io/storage/bootstrap_note.h"
-#include "io/storage/commit_note.h"
+#include "io/storage/checkpoint/address_space.h"
+#include "io/storage/directory/bootstrap_note.h"
 #include "io/storage/limits.h"
+#include "io/storage/log/commit_note.h"
 
 namespace patronus::uv {
 namespace {

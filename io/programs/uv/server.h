@@ -23,13 +23,13 @@
 #include "io/programs/uv/watchdog.h"
 #include "io/programs/uv/web_client.h"
 #include "io/protocols/auth/password_workers.h"
-#include "io/storage/checkpoint_throttle.h"
-#include "io/storage/checkpoint_writer.h"
-#include "io/storage/data_directory.h"
-#include "io/storage/database_writer.h"
-#include "io/storage/history_worker.h"
-#include "io/storage/log_writer.h"
-#include "io/storage/snapshot_worker.h"
+#include "io/storage/checkpoint/checkpoint_throttle.h"
+#include "io/storage/checkpoint/checkpoint_writer.h"
+#include "io/storage/database/database_writer.h"
+#include "io/storage/directory/data_directory.h"
+#include "io/storage/history/history_worker.h"
+#include "io/storage/log/log_writer.h"
+#include "io/storage/transfer/snapshot_worker.h"
 
 namespace patronus::uv {
 

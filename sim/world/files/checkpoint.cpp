@@ -6,7 +6,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/storage/checkpoint_store.h"
+#include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/snapshot/format.h"
 #include "sim/world/violation.h"
 

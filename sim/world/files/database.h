@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/state/tables/tables.h"
-#include "io/storage/database_writer.h"
+#include "io/storage/database/database_writer.h"
 #include "sim/world/files/bell.h"
 #include "sim/world/tape.h"
 

@@ -4,8 +4,8 @@
 #include <mutex>
 
 #include "core/wal/format.h"
-#include "io/storage/log_directory.h"
-#include "io/storage/segments.h"
+#include "io/storage/log/log_directory.h"
+#include "io/storage/log/segments.h"
 #include "sim/world/files/bell.h"
 #include "sim/world/files/checkpoint.h"
 #include "sim/world/files/content.h"

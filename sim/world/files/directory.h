@@ -5,7 +5,7 @@
 #include <variant>
 
 #include "core/wal/recovery.h"
-#include "io/storage/data_directory.h"
+#include "io/storage/directory/data_directory.h"
 
 namespace patronus::sim {
 

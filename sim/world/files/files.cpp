@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "io/storage/snapshot_files.h"
+#include "io/storage/checkpoint/snapshot_files.h"
 #include "sim/hooks/hooks.h"
 #include "sim/world/files/checkpoint.h"
 #include "sim/world/files/content.h"

@@ -17,8 +17,8 @@
 
 #include "core/state/store.h"
 #include "core/wal/recovery.h"
-#include "io/storage/checkpoint_writer.h"
-#include "io/storage/data_directory.h"
+#include "io/storage/checkpoint/checkpoint_writer.h"
+#include "io/storage/directory/data_directory.h"
 #include "sim/world/database.h"
 #include "sim/world/disk.h"
 #include "sim/world/files/bell.h"

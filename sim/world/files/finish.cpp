@@ -4,7 +4,7 @@
 #include <deque>
 #include <utility>
 
-#include "io/storage/snapshot_files.h"
+#include "io/storage/checkpoint/snapshot_files.h"
 #include "sim/world/files/checkpoint.h"
 #include "sim/world/files/files.h"
 #include "sim/world/files/restores.h"

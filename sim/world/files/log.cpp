@@ -6,7 +6,7 @@
 #include <optional>
 #include <system_error>
 
-#include "io/storage/log_directory.h"
+#include "io/storage/log/log_directory.h"
 #include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"
 #include "sim/world/violation.h"

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "io/storage/log_writer.h"
+#include "io/storage/log/log_writer.h"
 #include "sim/world/disk.h"
 #include "sim/world/files/bell.h"
 #include "sim/world/tape.h"

@@ -8,7 +8,7 @@
 
 #include "core/snapshot/snapshot.h"
 #include "core/state/checkpoint.h"
-#include "io/storage/data_directory.h"
+#include "io/storage/directory/data_directory.h"
 #include "sim/world/tape.h"
 
 namespace patronus::sim {

@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
+#include "io/storage/checkpoint/snapshot_files.h"
 #include "io/storage/snapshot/limits.h"
 #include "io/storage/snapshot/snapshot_reading.h"
-#include "io/storage/snapshot_files.h"
 #include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-#include "io/storage/snapshot_worker.h"
+#include "io/storage/transfer/snapshot_worker.h"
 #include "sim/world/files/bell.h"
 #include "sim/world/tape.h"
 

@@ -5,11 +5,11 @@
 #include <vector>
 
 #include "core/wal/judgement.h"
-#include "io/storage/bootstrap_note.h"
+#include "io/storage/checkpoint/load_state.h"
+#include "io/storage/checkpoint/transfer_files.h"
+#include "io/storage/directory/bootstrap_note.h"
+#include "io/storage/directory/rebuild.h"
 #include "io/storage/limits.h"
-#include "io/storage/load_state.h"
-#include "io/storage/rebuild.h"
-#include "io/storage/transfer_files.h"
 #include "sim/world/files/checkpoint.h"
 #include "sim/world/files/content.h"
 #include "sim/world/files/directory.h"

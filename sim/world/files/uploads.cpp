@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "io/storage/snapshot_files.h"
+#include "io/storage/checkpoint/snapshot_files.h"
 #include "sim/hooks/hooks.h"
 #include "sim/world/files/content.h"
 #include "sim/world/files/snapshots.h"

@@ -11,8 +11,8 @@
 #include <string>
 
 #include "core/base/limits.h"
-#include "io/storage/checkpoint_store.h"
-#include "io/storage/load_state.h"
+#include "io/storage/checkpoint/checkpoint_store.h"
+#include "io/storage/checkpoint/load_state.h"
 #include "tests/no_descriptors.h"
 
 namespace patronus::checkpoint_rows {

@@ -10,7 +10,7 @@
 
 #include "core/node/effect.h"
 #include "core/state/store.h"
-#include "io/storage/database.h"
+#include "io/storage/database/database.h"
 
 namespace patronus::test {
 

@@ -13,9 +13,9 @@
 
 #include "core/base/limits.h"
 #include "core/wal/format.h"
-#include "io/storage/log_directory.h"
-#include "io/storage/log_writer.h"
-#include "io/storage/segments.h"
+#include "io/storage/log/log_directory.h"
+#include "io/storage/log/log_writer.h"
+#include "io/storage/log/segments.h"
 #include "tests/io/storage/plain_files.h"
 
 namespace patronus::log_files {

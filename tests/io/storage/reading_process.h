@@ -11,7 +11,7 @@
 #include <optional>
 #include <string>
 
-#include "io/storage/checkpoint_store.h"
+#include "io/storage/checkpoint/checkpoint_store.h"
 
 namespace patronus::test {
 

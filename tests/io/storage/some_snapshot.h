@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/state/store.h"
+#include "io/storage/checkpoint/snapshot_files.h"
 #include "io/storage/snapshot/format.h"
-#include "io/storage/snapshot_files.h"
 
 namespace patronus {
 

@@ -18,8 +18,8 @@
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/storage/directory/restore.h"
 #include "io/storage/file.h"
-#include "io/storage/restore.h"
 #include "io/storage/snapshot/limits.h"
 #include "io/storage/snapshot/snapshot_file.h"
 

@@ -18,8 +18,8 @@
 #include "io/services/backups/offsite/claim.h"
 #include "io/services/backups/offsite/find_member.h"
 #include "io/services/backups/offsite/restore_lost.h"
-#include "io/storage/bootstrap_note.h"
-#include "io/storage/rebuild.h"
+#include "io/storage/directory/bootstrap_note.h"
+#include "io/storage/directory/rebuild.h"
 
 namespace patronus::ctl {
 namespace {

@@ -23,8 +23,8 @@
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/storage/directory/restore.h"
 #include "io/storage/file.h"
-#include "io/storage/restore.h"
 
 namespace patronus::ctl {
 namespace {

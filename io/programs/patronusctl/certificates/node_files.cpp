@@ -12,7 +12,7 @@
 #include "io/base/values/address.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/uv/own_addresses.h"
-#include "io/storage/bootstrap_note.h"
+#include "io/storage/directory/bootstrap_note.h"
 
 namespace patronus::ctl {
 namespace {

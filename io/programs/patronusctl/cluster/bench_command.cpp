@@ -13,7 +13,7 @@
 #include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/stop.h"
-#include "io/storage/append_times.h"
+#include "io/storage/log/append_times.h"
 
 namespace patronus::ctl {
 namespace {

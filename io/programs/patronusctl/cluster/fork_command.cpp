@@ -16,7 +16,7 @@
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/limits.h"
 #include "io/storage/archive/target.h"
-#include "io/storage/fork.h"
+#include "io/storage/directory/fork.h"
 
 namespace patronus::ctl {
 namespace {

@@ -9,13 +9,13 @@
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/state_check.h"
 #include "io/services/backups/offsite/states.h"
-#include "io/storage/address_space.h"
-#include "io/storage/bootstrap_note.h"
-#include "io/storage/checkpoint_store.h"
+#include "io/storage/checkpoint/address_space.h"
+#include "io/storage/checkpoint/checkpoint_store.h"
+#include "io/storage/checkpoint/load_state.h"
+#include "io/storage/checkpoint/transfer_files.h"
+#include "io/storage/directory/bootstrap_note.h"
 #include "io/storage/limits.h"
-#include "io/storage/load_state.h"
 #include "io/storage/snapshot/snapshot_file.h"
-#include "io/storage/transfer_files.h"
 
 namespace patronus::backup {
 namespace {

@@ -10,7 +10,7 @@
 #include "io/services/backups/offsite/child.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/storage/archive/target.h"
-#include "io/storage/bootstrap_note.h"
+#include "io/storage/directory/bootstrap_note.h"
 
 namespace patronus::backup {
 namespace {

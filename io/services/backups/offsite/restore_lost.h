@@ -12,7 +12,7 @@
 
 #include "core/base/types.h"
 #include "io/storage/archive/target.h"
-#include "io/storage/restore.h"
+#include "io/storage/directory/restore.h"
 
 namespace patronus::backup {
 

@@ -15,7 +15,7 @@
 #include "io/services/backups/offsite/verify_keys.h"
 #include "io/storage/archive/file_objects.h"
 #include "io/storage/archive/names.h"
-#include "io/storage/load_state.h"
+#include "io/storage/checkpoint/load_state.h"
 #include "tests/io/storage/stored_states.h"
 
 namespace patronus::backup::states_test {

@@ -1,0 +1,136 @@
+#include "io/storage/database/database_writer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/storage/limits.h"
+
+namespace patronus {
+
+DatabaseWriter::DatabaseWriter(Options options, DatabaseLock&& lock, std::function<void()> notify)
+    : options_(std::move(options)), lock_(std::move(lock)), worker_(std::move(notify), [this] { run(); }) {}
+
+void DatabaseWriter::submit(Project&& piece) {
+  // A piece that is still here belongs to an earlier opening of the database, and the core knows that it
+  // ended.
+  worker_.submit([&](Shared& shared) { shared.submitted = std::move(piece); });
+}
+
+std::optional<DatabaseWriter::Answer> DatabaseWriter::take_answer() {
+  return worker_.locked([](Shared& shared) -> std::optional<Answer> {
+    if (shared.answers.empty()) return std::nullopt;
+    Answer first = std::move(shared.answers.front());
+    shared.answers.pop_front();
+    return first;
+  });
+}
+
+DatabaseFigures DatabaseWriter::figures() const {
+  return worker_.locked([](const Shared& shared) { return shared.figures; });
+}
+
+void DatabaseWriter::answer(Answer&& one) {
+  const auto is_intact = [](const Answer& a) {
+    const auto* report = std::get_if<DatabaseReport>(&a);
+    return report != nullptr && report->state == DatabaseState::kIntact;
+  };
+  const bool is_new = worker_.locked([&](Shared& shared) {
+    if (!shared.answers.empty() && is_intact(shared.answers.back()) && is_intact(one)) return false;
+    shared.answers.push_back(std::move(one));
+    return true;
+  });
+  if (is_new) worker_.notify();
+}
+
+void DatabaseWriter::run() {
+  while (true) {
+    if (!database_ && Clock::now() >= retry_at_) open();
+    const auto has_piece = [](const Shared& shared) { return shared.submitted.has_value(); };
+    if (!worker_.wait_until(database_ ? next_check_ : retry_at_, has_piece)) return;
+    std::optional<Project> piece = worker_.take(&Shared::submitted);
+    if (piece && database_ && piece->opening == opening_) take(std::move(*piece));
+    if (database_ && Clock::now() >= next_check_) check();
+  }
+}
+
+void DatabaseWriter::open() {
+  std::variant<Database, DatabaseError> opened = Database::open(options_.path);
+  if (auto* failed = std::get_if<DatabaseError>(&opened)) {
+    // DatabaseLock::take() refused files of other programs at the start, so this one appeared later and may
+    // be quarantined.
+    if (failed->fault == DatabaseFault::kForeign) failed->fault = DatabaseFault::kDamaged;
+    return give_up(std::move(*failed));
+  }
+  database_.emplace(std::move(std::get<Database>(opened)));
+  if (auto failed = database_->check_all(worker_.is_stopping())) {
+    if (failed->fault != DatabaseFault::kStopped) give_up(std::move(*failed));
+    return;
+  }
+  next_check_ = Clock::now() + options_.look_interval;
+  next_whole_check_ = Clock::now() + options_.check_interval;
+  answer(DatabaseReport{DatabaseState::kOpened, ++opening_, ""});
+}
+
+void DatabaseWriter::take(Project&& piece) {
+  if (auto failed = write(piece)) return give_up(std::move(*failed));
+  if (piece.end) {
+    worker_.locked([this](Shared& shared) {
+      ++shared.figures.transactions;
+      shared.figures.bytes = database_->bytes();
+    });
+  }
+  answer(Projected{piece.opening});
+}
+
+std::optional<DatabaseError> DatabaseWriter::write(const Project& piece) {
+  if (piece.begins) {
+    if (auto failed = database_->begin(piece.all)) return failed;
+  }
+  if (auto failed = database_->put(piece.rows)) return failed;
+  if (!piece.end) return std::nullopt;
+  const auto wall = std::chrono::system_clock::now().time_since_epoch();
+  return database_->commit(*piece.end, options_.node_id,
+                           std::chrono::duration_cast<std::chrono::milliseconds>(wall).count());
+}
+
+void DatabaseWriter::check() {
+  std::optional<DatabaseError> failed = database_->check();
+  const bool is_suspected = !failed && database_->is_suspected();
+  if (!failed && !is_suspected && Clock::now() >= next_whole_check_) {
+    failed = database_->check_all(worker_.is_stopping());
+    next_whole_check_ = Clock::now() + options_.check_interval;
+  }
+  next_check_ = Clock::now() + (is_suspected ? limits::kDatabaseSuspicionPause : options_.look_interval);
+  if (!failed) {
+    if (!is_suspected) answer(DatabaseReport{DatabaseState::kIntact, opening_, ""});
+  } else if (failed->fault == DatabaseFault::kDamaged) {
+    give_up(std::move(*failed));
+  }
+  // A check that couldn't run says nothing about the database; the next one follows soon.
+}
+
+void DatabaseWriter::give_up(DatabaseError&& error) {
+  // Report first, so that load balancers stop sending requests to this node.
+  const DatabaseState state =
+      error.fault == DatabaseFault::kLags ? DatabaseState::kLags : DatabaseState::kDamaged;
+  database_.reset();
+  retry_at_ = Clock::now() + options_.retry;
+  answer(DatabaseReport{state, opening_, error.text});
+  if (error.fault != DatabaseFault::kDamaged) return;
+  const DatabaseQuarantine aside = quarantine_database(options_.path);
+  if (!aside.failure.empty())
+    return answer(DatabaseReport{state, opening_, error.text + "; " + aside.failure});
+  worker_.locked([](Shared& shared) { ++shared.figures.rebuilt; });
+  answer(Quarantine{error.text + "; " +
+                    (aside.name.empty() ? "nothing was left of it" : "set aside as " + aside.name) +
+                    ", and made again from the state"});
+  const Clock::time_point now = Clock::now();
+  const bool is_soon =
+      last_quarantine_ != Clock::time_point{} && now - last_quarantine_ < limits::kDatabasePauseMin + pause_;
+  pause_ = is_soon ? std::clamp<Duration>(2 * pause_, limits::kDatabasePauseMin, limits::kDatabasePauseMax)
+                   : Duration{};
+  last_quarantine_ = now;
+  retry_at_ = now + pause_;
+}
+
+}  // namespace patronus

@@ -1,0 +1,157 @@
+#include "io/storage/directory/data_directory.h"
+
+#include <utility>
+
+#include "core/node/belonging/epoch_store.h"
+#include "io/storage/checkpoint/transfer_files.h"
+#include "io/storage/directory/bootstrap_note.h"
+
+namespace patronus {
+namespace {
+
+// Why the node can't start from the directory as it is.
+struct Distrust {
+  std::string reason;
+  bool checkpoint_alone = false;  // the log contains everything, so only the checkpoint store is quarantined
+  ClusterId cluster;
+};
+using Attempt = std::variant<OpenedData, Distrust, std::string>;
+
+std::string no_trust(const std::string& path, const std::string& reason, const std::string& instead) {
+  return reason + "; this node can't trust " + path + " and does not start: " + instead;
+}
+
+std::string how_to_migrate(const std::string& path) {
+  return "the first release of Patronus (0.0.1) wrote " + path +
+         ", and this one takes its data from a snapshot. Nothing was changed. 1. Start the cluster with that "
+         "release, stop its clients, and run `patronusctl snapshot save FILE`. 2. Stop all nodes, and move "
+         "their "
+         "data directories and databases away. 3. With this release, run `patronusctl snapshot restore FILE "
+         "--keep-sessions --data-dir " +
+         path + "` on one node, start it, and then the others";
+}
+
+bool is_whole_without_checkpoint(const wal::Recovered& recovered) {
+  const bool has_log = recovered.verdict == wal::Verdict::kWhole || recovered.verdict == wal::Verdict::kTorn;
+  return has_log && judge_boot(recovered, {}).verdict == BootVerdict::kFits;
+}
+
+// The cluster of the checkpoint store; zero if it can't be read.
+ClusterId cluster_of_checkpoint(const OpenData& how) {
+  const std::string path = checkpoint_path(how.path);
+  if (check_readable(path, how.map_bytes)) return {};
+  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, how.map_bytes);
+  auto* checkpoint_store = std::get_if<CheckpointStore>(&opened);
+  if (checkpoint_store == nullptr) return {};
+  const std::variant<std::optional<CheckpointInfo>, CheckpointError> about = checkpoint_store->about();
+  const auto* read = std::get_if<std::optional<CheckpointInfo>>(&about);
+  if (read == nullptr || !*read || !(*read)->end.base.configuration) return {};
+  return (*read)->end.base.configuration->cluster_id;
+}
+
+Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optional<RebuildNote>& note,
+                const std::optional<ClusterId>& founds) {
+  if (auto failed = read_log(directory, how.incarnation())) return std::move(*failed);
+  const wal::Recovered& recovered = directory.recovered;
+  if (recovered.verdict == wal::Verdict::kCorrupt) {
+    if (wal::is_of_first_release(recovered.newer_format.value_or(0))) return how_to_migrate(how.path);
+    if (recovered.newer_format) return "the log in " + how.path + " can't be read: " + recovered.reason;
+    const std::string reason = "the log in " + how.path + " is damaged (" + recovered.reason + ")";
+    return Distrust{reason, false,
+                    recovered.hard.cluster_id ? recovered.hard.cluster_id : cluster_of_checkpoint(how)};
+  }
+  // Its checksum is right, so the disk isn't to blame, and the node must not start as if it had no epoch:
+  // then nobody would notice a disk that was rolled back.
+  if (!decode_epochs(recovered.hard.record.view()))
+    return "this version of patronusd can't read the record of disk epochs in " + how.path +
+           "; start the version that wrote it, or move the directory away: then the other nodes send "
+           "this one everything again";
+  if (recovered.verdict == wal::Verdict::kTorn) how.say(recovered.reason);
+  const bool begins_from_it = founds && recovered.hard.cluster_id != *founds;
+  const Arrival arrival = install_arrived(how.path, recovered.incarnation, recovered.hard.cluster_id,
+                                          begins_from_it, how.map_bytes, how.progress, how.say);
+  if (!arrival.error.empty()) return arrival.error + "; check the disk and its free space";
+  std::variant<LoadedState, StateFault> state = load_state(directory, how.map_bytes, how.progress);
+  if (auto* fault = std::get_if<StateFault>(&state)) {
+    if (fault->kind == StateFault::Kind::kNewer)
+      return fault->reason + "; it is too late to undo the upgrade, so start that version again";
+    if (fault->kind == StateFault::Kind::kUnreadable)
+      return fault->reason + "; check the disk and its free space";
+    const ClusterId cluster =
+        recovered.hard.cluster_id ? recovered.hard.cluster_id : cluster_of_checkpoint(how);
+    // An intact checkpoint store that doesn't match the log can mean that the log has lost entries and votes.
+    const bool damaged = fault->kind == StateFault::Kind::kDamaged;
+    return Distrust{fault->reason, damaged && is_whole_without_checkpoint(recovered), cluster};
+  }
+  OpenedData data{std::move(directory), std::move(std::get<LoadedState>(state)), note, {}};
+  data.state_refused = arrival.refused;
+  return data;
+}
+
+// Sets forces_new_cluster, unless the node has bootstrapped that cluster already; then removes the note. An
+// empty directory is an error, since there is no data to continue from.
+std::optional<std::string> take_founding_note(const OpenData& how, OpenedData& opened) {
+  std::variant<std::optional<ClusterId>, std::string> note = read_founding_note(how.path);
+  if (auto* failed = std::get_if<std::string>(&note)) return std::move(*failed);
+  opened.forces_new_cluster = std::get<std::optional<ClusterId>>(note);
+  if (!opened.forces_new_cluster) return std::nullopt;
+  const wal::Recovered& recovered = opened.directory.recovered;
+  if (recovered.hard.cluster_id != *opened.forces_new_cluster) {
+    if (opened.state.store.applied() || !recovered.entries.empty()) return std::nullopt;
+    return how.path +
+           " shall begin a cluster and has nothing of one; restore the snapshot again, into an empty one";
+  }
+  opened.forces_new_cluster.reset();
+  return remove_founding_note(how.path);
+}
+
+std::optional<std::string> take_first_node_note(const OpenData& how, OpenedData& opened) {
+  if (!has_first_node_note(how.path)) return std::nullopt;
+  opened.founds_first = !opened.directory.recovered.hard.cluster_id;
+  return opened.founds_first ? std::nullopt : remove_first_node_note(how.path);
+}
+
+}  // namespace
+
+std::variant<OpenedData, std::string> open_data(const OpenData& how) {
+  std::variant<LogDirectory, std::string> locked = lock_directory(how.path);
+  if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
+  auto& directory = std::get<LogDirectory>(locked);
+  // At most two quarantines: of the checkpoint store, then of everything. An empty directory can be opened
+  // unless the disk fails.
+  for (int left = 2;; --left) {
+    std::variant<std::optional<RebuildNote>, std::string> note = read_rebuild_note(how.path);
+    if (auto* failed = std::get_if<std::string>(&note))
+      return *failed + "; check the disk and its free space";
+    std::variant<std::optional<ClusterId>, std::string> founds = read_founding_note(how.path);
+    if (auto* failed = std::get_if<std::string>(&founds))
+      return *failed + "; check the disk and its free space";
+    Attempt result = attempt(how, directory, std::get<std::optional<RebuildNote>>(note),
+                             std::get<std::optional<ClusterId>>(founds));
+    if (auto* failed = std::get_if<std::string>(&result)) return std::move(*failed);
+    if (auto* opened = std::get_if<OpenedData>(&result)) {
+      const bool joined = opened->rebuild && opened->directory.recovered.hard.cluster_id;
+      if (joined) {
+        if (auto failed = remove_rebuild_note(how.path))
+          return *failed + "; check the disk and its free space";
+        opened->rebuild.reset();
+      }
+      if (auto failed = take_founding_note(how, *opened)) return std::move(*failed);
+      if (auto failed = take_first_node_note(how, *opened)) return std::move(*failed);
+      return std::move(*opened);
+    }
+    const auto& distrust = std::get<Distrust>(result);
+    if (!distrust.checkpoint_alone && !how.has_peers)
+      return no_trust(how.path, distrust.reason,
+                      "no other node has what it holds; check the disk, restore the directory from a copy");
+    if (left == 0) return no_trust(how.path, distrust.reason, "check the disk");
+    const QuarantineResult aside =
+        distrust.checkpoint_alone ? quarantine_checkpoints(how.path) : quarantine(how.path, distrust.cluster);
+    if (!aside.failure.empty()) return no_trust(how.path, distrust.reason, aside.failure);
+    how.say(distrust.reason + "; it is set aside as " + aside.name + ", and " +
+            (distrust.checkpoint_alone ? "the state comes from the log, which is whole"
+                                       : "this node begins empty, to be given everything by the others"));
+  }
+}
+
+}  // namespace patronus

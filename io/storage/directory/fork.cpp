@@ -1,0 +1,103 @@
+#include "io/storage/directory/fork.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include "core/state/kv/access_keys.h"
+#include "core/state/rows.h"
+#include "io/storage/checkpoint/address_space.h"
+#include "io/storage/directory/bootstrap_note.h"
+#include "io/storage/directory/data_directory.h"
+#include "io/storage/directory/skip_revisions.h"
+#include "io/storage/limits.h"
+#include "io/storage/log/commit_note.h"
+
+namespace patronus {
+namespace {
+
+bool stays_with_original(std::string_view row) {
+  const auto kind = static_cast<RowKind>(row.front());
+  return kind == RowKind::kSession || kind == RowKind::kSigningKeys || kind == RowKind::kStoredResponse ||
+         kind == RowKind::kFormer || is_access_row(row);
+}
+
+bool is_file_of_node(const std::string& name) {
+  constexpr std::array<std::string_view, 18> kPrefixes{
+      "dashboard.db", ".dashboard.db", "append-times-", "wal-",          "next.tmp",   "image.",
+      "artefact.",    "snapshot",      "history.db",    "aside-",        "rebuild",    "founds",
+      "first-node",   "restoring",     "LOCK",          kCommitNoteName, kAddressFile, kOutageFile};
+  return name == "lost+found" ||
+         std::ranges::any_of(kPrefixes, [&](std::string_view prefix) { return name.starts_with(prefix); });
+}
+
+// All files of the directory are deleted, so they must all be a node's.
+std::optional<std::string> check_is_of_node(const std::string& directory) {
+  std::error_code error;
+  if (!std::filesystem::exists(checkpoint_path(directory), error))
+    return directory + " is not the data directory of a node; name the copy by --data-dir";
+  for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
+       at.increment(error)) {
+    if (!is_file_of_node(at->path().filename().string()))
+      return at->path().string() +
+             " would be deleted with the copy's data; keep it outside the data directory";
+  }
+  return std::nullopt;
+}
+
+// Marks the directory as incomplete, and forgets where the original's nodes are.
+std::optional<std::string> give_up_copy(const std::string& directory, const ClusterId& cluster) {
+  if (auto failed = write_restore_note(directory, cluster)) return failed;
+  std::error_code ignored;
+  std::filesystem::remove(std::filesystem::path(directory) / kAddressFile, ignored);
+  return std::nullopt;
+}
+
+std::variant<StateContent, std::string> take_state(const RestoreOptions& options) {
+  OpenData how;
+  how.path = options.directory;
+  how.map_bytes = checkpoint_map_bytes();
+  how.incarnation = [&options] { return options.incarnation; };
+  how.progress = [](uint64_t, uint64_t) {};
+  how.say = [](const std::string&) {};
+  std::variant<OpenedData, std::string> opened = open_data(how);
+  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+  auto& data = std::get<OpenedData>(opened);
+  Store& store = data.state.store;
+  if (auto failed = apply_all(data.directory.recovered.entries, store)) return std::move(*failed);
+  StateContent content{store.checkpoint_end(), {}};
+  if (!content.end.base.configuration) return options.directory + " has no data of a cluster";
+  // The new cluster remembers the one that it continues. That must be none that exists.
+  content.end.base.configuration->cluster_id =
+      ClusterId{{options.incarnation.value, options.incarnation.value}};
+  store.for_each_row([&](std::string_view key, const RowValue& value) {
+    if (!stays_with_original(key)) content.rows.emplace_back(key, value.text());
+  });
+  if (auto failed = give_up_copy(options.directory, options.cluster)) return std::move(*failed);
+  return content;
+}
+
+}  // namespace
+
+std::variant<SnapshotSummary, std::string> fork_directory(const RestoreOptions& options) {
+  if (auto failed = check_is_of_node(options.directory)) return std::move(*failed);
+  std::variant<StateContent, std::string> state = take_state(options);
+  if (auto* failed = std::get_if<std::string>(&state)) return std::move(*failed);
+  return restore_state(std::move(std::get<StateContent>(state)), options);
+}
+
+std::optional<std::string> join_fork(const std::string& directory, const ClusterId& cluster) {
+  if (auto failed = check_is_of_node(directory)) return failed;
+  {
+    std::variant<LogDirectory, std::string> locked = lock_directory(directory);
+    if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
+    if (auto failed = give_up_copy(directory, cluster)) return failed;
+  }
+  if (auto failed = drop_interrupted_restore(directory)) return failed;
+  return write_rebuild_note(directory, {cluster});
+}
+
+}  // namespace patronus

@@ -1,0 +1,162 @@
+#include "io/storage/directory/restore_merge.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "core/state/kv/access_keys.h"
+#include "core/state/kv/key_rows.h"
+#include "core/state/store.h"
+
+namespace patronus {
+namespace {
+
+std::set<std::string> sites_without_a_later_key(const StateContent& snapshot, const Tables& later) {
+  std::set<std::string> ids;
+  for (const auto& [key, value] : snapshot.rows) {
+    const std::optional<Site> then = decode_site_row(key, value);
+    const Site* now = then ? later.site(then->id) : nullptr;
+    if (now != nullptr && now->fields.key_generation <= then->fields.key_generation) ids.insert(now->id);
+  }
+  return ids;
+}
+
+// For a row of the snapshot, which may be older than the sites and policies of the database.
+bool is_outdated_table_row(std::string_view key, const Tables& later,
+                           const std::set<std::string>& same_keys) {
+  switch (static_cast<RowKind>(key.front())) {
+    case RowKind::kSelection:
+      return !later.pair_by_key(key.substr(1));
+    case RowKind::kSiteAgent:  // one that is revoked or replaced leaves its site with a new probe key
+      return !same_keys.contains(std::string(key.substr(1)));
+    case RowKind::kSiteInvitation:  // it may have been used or withdrawn
+    case RowKind::kPairRoutes:      // agents report them again
+      return true;
+    default:
+      return false;
+  }
+}
+
+Base base_of(const DatabaseContent& database, const std::optional<StateContent>& snapshot,
+             const NodeId& founder, Incarnation incarnation) {
+  if (!snapshot) {
+    Base base{database.index, database.term, database.stamp, database.index,
+              Configuration{database.cluster, {}}};
+    base.configuration->members.push_back({founder, incarnation, "", "", MemberState::kVoter});
+    return base;
+  }
+  Base base = snapshot->end.base;
+  base.index = database.index;
+  base.term = std::max(base.term, database.term);
+  base.stamp.lease_ms = std::max(base.stamp.lease_ms, database.stamp.lease_ms);
+  base.stamp.wall_ms = std::max(base.stamp.wall_ms, database.stamp.wall_ms);
+  return base;
+}
+
+bool is_settings_row(std::string_view key) {
+  return is_access_row(key) && key_name(key).ns == kSettingsNamespace;
+}
+
+// For each namespace of the applications in these rows: the key of its settings' row, and the application's
+// key.
+std::map<std::string, KeyView> owned_namespaces(const StateRows& rows) {
+  std::map<std::string, KeyView> owned;
+  std::string settings_key;
+  for (const auto& [key, value] : rows) {
+    const bool is_application = is_access_row(key) && key_name(key).ns == kApplicationNamespace;
+    const std::optional<KeyView> row = is_application ? decode_key_row(key, value) : std::nullopt;
+    if (!row) continue;
+    for (const std::string& ns : namespaces_of_application(row->key, row->value)) {
+      name_row(kSettingsNamespace, ns, settings_key);
+      owned.emplace(settings_key, *row);
+    }
+  }
+  return owned;
+}
+
+// The snapshot's applications may have been removed since. So their namespaces that have keys but no settings
+// get some that make them private.
+void add_private_settings(StateRows& snapshot) {
+  std::map<std::string, KeyView> owned = owned_namespaces(snapshot);
+  std::set<std::string_view> with_keys;
+  for (const auto& [key, value] : snapshot) {
+    if (is_key_row(key)) with_keys.insert(key_name(key).ns);
+    if (is_settings_row(key)) owned.erase(key);
+  }
+  const std::string closed = serialized(NamespaceSettings{.is_private = true});
+  StateRows added;
+  for (auto& [key, row] : owned) {
+    row.key = key_name(key).key;
+    row.value = closed;
+    if (with_keys.contains(row.key)) added.emplace_back(key, encode_key_row(row).text());
+  }
+  snapshot.insert(snapshot.end(), added.begin(), added.end());
+}
+
+protocol::Version version_of(const DatabaseContent& database) {
+  const auto row =
+      std::ranges::find(database.rows, row_key(RowKind::kProtocol), &StateRows::value_type::first);
+  return row == database.rows.end() ? protocol::kOldest : Reader(row->second).u16();
+}
+
+}  // namespace
+
+std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
+                                                     std::optional<StateContent>&& snapshot,
+                                                     const NodeId& founder, Incarnation incarnation) {
+  if (!database.cluster || !database.index) return "the database is of no cluster";
+  if (version_of(database) > protocol::kNewest)
+    return "a later version of patronusd has written the database";
+  if (!snapshot && (!is_node_id(founder) || !incarnation)) return "'" + founder + "' is no node's id";
+  if (snapshot && snapshot->end.base.configuration->cluster_id != database.cluster)
+    return "database and snapshot are of different clusters";
+  if (snapshot && snapshot->end.base.index > database.index)
+    return "the snapshot is of a later entry than the database";
+  StateContent merged;
+  merged.end.base = base_of(database, snapshot, founder, incarnation);
+  const bool has_access_keys = version_of(database) >= protocol::kAccessInDatabase;
+  const bool has_histories = version_of(database) >= protocol::kNamespaces;
+  const auto is_in_database = [&](std::string_view key) {
+    return is_projected(key) || (has_access_keys && is_access_row(key));
+  };
+  for (auto& row : database.rows) {
+    if (row.first.empty() || !is_in_database(row.first))
+      return "the database holds a row of the state that does not belong there";
+    merged.rows.push_back(std::move(row));
+  }
+  std::sort(merged.rows.begin(), merged.rows.end());
+  std::set<std::string> configured;
+  Tables tables;
+  for (const auto& [key, value] : merged.rows) {
+    if (is_settings_row(key)) configured.insert(key);
+    const auto kind = static_cast<RowKind>(key.front());
+    if (kind != RowKind::kSite && kind != RowKind::kPolicy) continue;
+    if (auto fault = tables.load_row(key, value, {merged.end.base.index})) return std::move(*fault);
+  }
+  if (snapshot) {
+    for (const auto& [key, application] : owned_namespaces(merged.rows)) configured.insert(key);
+    add_private_settings(snapshot->rows);
+    const std::set<std::string> same_keys = sites_without_a_later_key(*snapshot, tables);
+    for (auto& row : snapshot->rows) {
+      const auto kind = static_cast<RowKind>(row.first.front());
+      // Between snapshot and database, the cluster may have been upgraded.
+      const bool is_outdated =
+          (kind == RowKind::kChange && has_histories) || is_outdated_table_row(row.first, tables, same_keys);
+      // The keys of a namespace that was removed since then return, and must be as private as they were.
+      const bool is_needed = is_settings_row(row.first) && !configured.contains(row.first);
+      if (is_needed || (!is_in_database(row.first) && kind != RowKind::kSession && !is_outdated))
+        merged.rows.push_back(std::move(row));
+    }
+  }
+  std::sort(merged.rows.begin(), merged.rows.end());
+  StoreLoader loader(merged.end.base);
+  for (const auto& [key, value] : merged.rows) {
+    if (auto fault = loader.add(key, value)) return std::move(*fault);
+  }
+  std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
+  if (auto* fault = std::get_if<std::string>(&store)) return std::move(*fault);
+  merged.end = std::get<Store>(store).checkpoint_end();
+  return merged;
+}
+
+}  // namespace patronus

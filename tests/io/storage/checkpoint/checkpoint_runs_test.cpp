@@ -1,0 +1,436 @@
+// The checkpoint store with sorted runs, compared with a plain map: at each step of appending and folding it
+// holds exactly the last published checkpoint, also after a crash or a full disk, and its file stays small.
+#include <gtest/gtest.h>
+
+#include <rapidcheck/gtest.h>
+
+#include <lmdb.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/protocol.h"
+#include "core/base/random.h"
+#include "io/storage/checkpoint/checkpoint_store.h"
+#include "io/storage/checkpoint/checkpoint_writer.h"
+#include "io/storage/limits.h"
+#include "sim/hooks/hooks.h"
+#include "tests/io/storage/checkpoint_rows.h"
+#include "tests/io/storage/plain_files.h"
+
+namespace patronus::checkpoint_runs_test {
+namespace {
+
+using namespace checkpoint_rows;
+using limits::kKiB;
+using limits::kMiB;
+using Failure = std::optional<CheckpointError>;
+
+constexpr protocol::Version kWithRuns = protocol::kSortedRuns;
+constexpr protocol::Version kWithoutRuns = kWithRuns - 1;
+
+CheckpointEnd end_of(uint64_t index, protocol::Version version = kWithRuns) {
+  CheckpointEnd end = end_at(index);
+  end.version = version;
+  return end;
+}
+
+// Rows in no order, some of them twice, and a share of deletions.
+std::vector<Row> random_rows(Random& random, size_t count, uint64_t keys, size_t value_bytes_max,
+                             uint64_t deleted_percent = 20) {
+  std::vector<Row> rows(count);
+  for (Row& row : rows) {
+    const uint64_t number = random.below(keys);
+    row.key = "row " + std::to_string(number);
+    if (number % 50 == 0) row.key.resize(limits::kRowKeyBytesMax, '.');
+    if (random.below(100) < deleted_percent) continue;
+    const auto letter = static_cast<char>('a' + random.below(26));
+    row.value = random.below(20) == 0 ? RowValue{}
+                                      : RowValue{std::to_string(random.below(1'000)),
+                                                 Blob(std::string(random.below(value_bytes_max), letter))};
+  }
+  return rows;
+}
+
+void change(Rows& model, const std::vector<Row>& rows) {
+  for (const Row& row : rows) {
+    if (row.value) {
+      model.insert_or_assign(row.key, row.value->text());
+    } else {
+      model.erase(row.key);
+    }
+  }
+}
+
+uint64_t bytes_of(const Rows& model) {
+  uint64_t bytes = 0;
+  for (const auto& [key, value] : model) bytes += key.size() + value.size();
+  return bytes;
+}
+
+bool publish(CheckpointStore& store, const std::vector<Row>& rows, const CheckpointEnd& end) {
+  return !store.begin() && !store.write(rows) && !store.commit(kDirectory, end);
+}
+
+// Returns the number of steps.
+size_t fold_all(CheckpointStore& store) {
+  size_t steps = 0;
+  while (std::get<Folded>(store.fold()) != Folded::kNothing) ++steps;
+  return steps;
+}
+
+// The first field of the description, by which earlier releases decide whether they can read the file.
+uint32_t format_of(const std::string& path) {
+  MDB_env* environment = nullptr;
+  MDB_txn* transaction = nullptr;
+  MDB_dbi table = 0;
+  MDB_val key = lmdb_value("about");
+  MDB_val value{};
+  // Without a lock, since this process may have the file open already.
+  const bool failed = mdb_env_create(&environment) || mdb_env_set_maxdbs(environment, 1) ||
+                      mdb_env_open(environment, path.c_str(), MDB_NOSUBDIR | MDB_RDONLY | MDB_NOLOCK, 0600) ||
+                      mdb_txn_begin(environment, nullptr, MDB_RDONLY, &transaction) ||
+                      mdb_dbi_open(transaction, "about", 0, &table) ||
+                      mdb_get(transaction, table, &key, &value);
+  const uint32_t format = failed ? 0 : Reader(lmdb_view(value)).u32();
+  mdb_txn_abort(transaction);
+  mdb_env_close(environment);
+  return format;
+}
+
+RC_GTEST_PROP(CheckpointRunsProperty, HoldTheLastCheckpoint, (uint64_t seed)) {
+  const TemporaryDirectory directory;
+  Random random(seed);
+  std::optional<CheckpointStore> store(open(directory.checkpoint_store()));
+  Rows model;
+  for (uint64_t index = 1; index <= 6; ++index) {
+    const std::vector<Row> rows = random_rows(random, random.below(40), 30, 40 * kKiB, random.below(100));
+    RC_ASSERT(publish(*store, rows, end_of(index)));
+    change(model, rows);
+    if (random.below(4) == 0) {
+      store.reset();
+      store.emplace(open(directory.checkpoint_store()));
+    }
+    if (random.below(2) == 0) (void)fold_all(*store);
+    const bool same = rows_of(*store) == model;
+    RC_ASSERT(same);
+  }
+}
+
+// Takes a store through checkpoints and folds, one transaction at a time.
+class Steps {
+ public:
+  // `is_full`: the disk is full at the first attempt of each step.
+  explicit Steps(bool is_full) : is_full_(is_full) {}
+
+  void live(protocol::Version version, const std::function<void()>& after_each) {
+    after_each_ = after_each;
+    for (uint64_t index = 1; index <= 4; ++index) {
+      Rows next = published_;
+      step([&] { return store_.begin(); });
+      for (int piece = 0; piece < 8; ++piece) {
+        std::vector<Row> rows = random_rows(random_, 40, 400, 50 * kKiB, index == 4 ? 70 : 10);
+        if (index == 2 && piece == 0) rows = {{"large", RowValue{"", Blob(std::string(2 * kMiB, 'x'))}}};
+        change(next, rows);
+        store_.add(std::move(rows));
+        step([&] { return store_.append_down_to(2 * kMiB); });
+        if (piece % 3 == 0) fold();
+      }
+      step([&] { return store_.append_down_to(kMiB); });
+      step([&] {
+        const Failure failed = store_.commit(kDirectory, end_of(index, version));
+        if (!failed) end_ = end_of(index, version);
+        if (!failed) published_ = next;
+        return failed;
+      });
+    }
+    while (fold()) ASSERT_LT(folds_, 100U);
+    EXPECT_EQ(folds_ > 5, version == kWithRuns) << folds_;
+    EXPECT_EQ(refusals_ > 0, is_full_);
+  }
+
+  // Each transaction is synced, so the file is what a power failure would leave. A node goes on from there.
+  void crash() {
+    const TemporaryDirectory other;
+    std::filesystem::copy_file(directory_.checkpoint_store(), other.checkpoint_store());
+    ASSERT_FALSE(check_readable(other.checkpoint_store(), kMapBytes));
+    CheckpointStore store = open(other.checkpoint_store());
+    expect_published(store);
+    Rows model = published_;
+    const std::vector<Row> rows = random_rows(random_, 20, 400, kKiB);
+    change(model, rows);
+    ASSERT_TRUE(publish(store, rows, end_of(9)));
+    (void)fold_all(store);
+    EXPECT_TRUE(rows_of(store) == model) << "step " << steps_;
+  }
+
+ private:
+  void expect_published(CheckpointStore& store) const {
+    const std::optional<CheckpointInfo> found = about(store);
+    EXPECT_TRUE((found ? std::optional(found->end) : std::nullopt) == end_) << "step " << steps_;
+    EXPECT_TRUE(rows_of(store) == published_) << "step " << steps_;
+  }
+  void step(const std::function<Failure()>& work) {
+    std::optional<FullDisk> full;
+    if (is_full_) full.emplace(directory_.checkpoint_store());
+    ++steps_;
+    if (const Failure failed = work()) {
+      ASSERT_TRUE(full && failed->fault == CheckpointFault::kFull) << failed->text;
+      ++refusals_;
+      expect_published(store_);
+      full.reset();
+      ASSERT_FALSE(work());
+    }
+    expect_published(store_);
+    after_each_();
+  }
+  bool fold() {
+    bool has_folded = false;
+    step([&]() -> Failure {
+      const std::variant<Folded, CheckpointError> folded = store_.fold();
+      if (const auto* failed = std::get_if<CheckpointError>(&folded)) return *failed;
+      has_folded = std::get<Folded>(folded) != Folded::kNothing;
+      return std::nullopt;
+    });
+    folds_ += has_folded ? 1 : 0;
+    return has_folded;
+  }
+
+  const bool is_full_;
+  const TemporaryDirectory directory_;
+  CheckpointStore store_ = open(directory_.checkpoint_store());
+  Random random_{7};
+  std::function<void()> after_each_;
+  Rows published_;
+  std::optional<CheckpointEnd> end_;
+  uint64_t steps_ = 0;
+  uint64_t folds_ = 0;
+  uint64_t refusals_ = 0;
+};
+
+TEST(CheckpointRuns, SurviveACrashAtEveryStep) {
+  Steps steps(false);
+  steps.live(kWithRuns, [&] { steps.crash(); });
+}
+
+// Each step fails when it has done all but commit.
+TEST(CheckpointRuns, SurviveAFullDiskAtEveryStep) {
+  for (const protocol::Version version : {kWithRuns, kWithoutRuns}) Steps(true).live(version, [] {});
+}
+
+// Here LMDB itself fails, in the middle of a transaction.
+TEST(CheckpointRuns, SurviveTheEndOfTheMap) {
+  for (size_t map_bytes = 2 * kMiB; map_bytes < 4 * kMiB; map_bytes += 300 * kKiB) {
+    const TemporaryDirectory directory;
+    Random random(map_bytes);
+    CheckpointStore store = open(directory.checkpoint_store(), map_bytes);
+    Rows model;
+    for (uint64_t index = 1;; ++index) {
+      const std::vector<Row> rows = random_rows(random, 30, 20 * index, 30 * kKiB);
+      ASSERT_FALSE(store.begin() || store.write(rows));
+      if (const Failure failed = store.commit(kDirectory, end_of(index))) {
+        EXPECT_EQ(failed->fault, CheckpointFault::kFull);
+        break;
+      }
+      change(model, rows);
+      (void)store.fold();
+    }
+    EXPECT_TRUE(rows_of(store) == model);
+  }
+}
+
+TEST(CheckpointRuns, OfAbandonedCheckpointsKeepNoSpace) {
+  const TemporaryDirectory directory;
+  Random random(1);
+  for (int i = 0; i < 6; ++i) {
+    CheckpointStore store = open(directory.checkpoint_store());
+    ASSERT_FALSE(store.begin() || store.write(random_rows(random, 100, 1'000, 40 * kKiB, 0)) ||
+                 store.append_down_to(0));
+  }
+  EXPECT_LT(std::filesystem::file_size(directory.checkpoint_store()), 6 * kMiB);
+}
+
+TEST(CheckpointRuns, ArePublishedOnlyFromTheirVersionOn) {
+  const TemporaryDirectory directory;
+  Random random(2);
+  CheckpointStore store = open(directory.checkpoint_store());
+  Rows model;
+  const std::vector<Row> rows = random_rows(random, 400, 1'000, 40 * kKiB);
+  change(model, rows);
+  ASSERT_TRUE(publish(store, rows, end_of(1, kWithoutRuns)));
+  EXPECT_EQ(about(store)->rows, model.size()) << "all are in the table";
+  EXPECT_EQ(format_of(directory.checkpoint_store()), 3U);
+  EXPECT_FALSE(store.should_be_rewritten());
+  ASSERT_TRUE(publish(store, {}, end_of(2)));
+  ASSERT_TRUE(store.should_be_rewritten());
+  const TemporaryDirectory other;
+  CheckpointStore copy = open(other.checkpoint_store());
+  ASSERT_FALSE(store.copy_to(copy, [] { return false; }));
+  EXPECT_EQ(format_of(other.checkpoint_store()), 4U);
+  EXPECT_EQ(about(copy), (CheckpointInfo{kDirectory, end_of(2), 0, false}));
+  EXPECT_TRUE(rows_of(copy) == model);
+  EXPECT_FALSE(copy.should_be_rewritten());
+}
+
+// The large first run stays, so the fold must keep the deletions of its rows.
+TEST(CheckpointRuns, ThatAreTooManyAreFolded) {
+  const TemporaryDirectory directory;
+  Random random(3);
+  CheckpointStore store = open(directory.checkpoint_store());
+  Rows model;
+  size_t steps = 0;
+  for (uint64_t index = 1; index <= limits::kRunsUnfoldedMax + 5; ++index) {
+    const std::vector<Row> rows =
+        index == 1 ? random_rows(random, 1'000, 1'000, 6 * kKiB) : random_rows(random, 2, 1'000, 100, 50);
+    change(model, rows);
+    ASSERT_TRUE(publish(store, rows, end_of(index)));
+    steps += fold_all(store);
+  }
+  EXPECT_EQ(steps, 1U);
+  EXPECT_TRUE(rows_of(store) == model);
+}
+
+TEST(CheckpointRuns, EstimateTheirLiveBytes) {
+  Random random(4);
+  LiveBytes live;
+  std::vector<uint64_t> sizes(20'000);
+  for (int i = 0; i < 100'000; ++i) {
+    const uint64_t key = random.below(sizes.size());
+    sizes[key] = random.below(4) == 0 ? 0 : key % 1'000 == 0 ? 100'000 : 100;
+    live.appended(std::to_string(key), sizes[key]);
+  }
+  double bytes = 0;
+  for (const uint64_t size : sizes) bytes += static_cast<double>(size);
+  EXPECT_NEAR(static_cast<double>(live.estimate()), bytes, bytes / 8);
+}
+
+// With garbage anywhere in the file, the result is the rows that were written, or damage.
+TEST(CheckpointRuns, DetectGarbage) {
+  const TemporaryDirectory directory;
+  const std::string path = directory.checkpoint_store();
+  Random random(5);
+  Rows model;
+  for (uint64_t index = 1; index <= 3; ++index) {
+    CheckpointStore store = open(path);
+    const std::vector<Row> rows = random_rows(random, 100, 300, 2 * kKiB);
+    change(model, rows);
+    ASSERT_TRUE(publish(store, rows, end_of(index)));
+  }
+  const std::string intact = test::content_of(path);
+  int detected = 0;
+  // The first two pages say which transaction is the last.
+  for (size_t at = 8 * kKiB; at + 64 < intact.size(); at += 4 * kKiB) {
+    std::string bytes = intact;
+    const size_t from = at + (random.below(2) == 0 ? 0 : random.below(4 * kKiB - 64));
+    for (size_t i = 0; i < 64; ++i) bytes[from + i] = static_cast<char>(random.below(256));
+    test::put_file(path, bytes);
+    if (check_readable(path, kMapBytes)) continue;
+    std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_to_read(path, kMapBytes);
+    auto* store = std::get_if<CheckpointStore>(&opened);
+    if (store == nullptr) continue;
+    Rows rows;
+    const Failure failed = store->read([&](std::string_view key, std::string_view value) {
+      rows.emplace(key, value);
+      return std::optional<std::string>();
+    });
+    // Without a description it is a new store, which the log doesn't fit.
+    EXPECT_TRUE(failed ? failed->fault == CheckpointFault::kDamaged : rows == model || !about(*store))
+        << from;
+    detected += failed ? 1 : 0;
+  }
+  EXPECT_GT(detected, 30);
+}
+
+class CheckpointUpkeep : public testing::Test {
+ protected:
+  void write(const std::vector<Row>& rows, protocol::Version version = kWithRuns) {
+    change(model, rows);
+    ++index;
+    for (size_t from = 0; from < rows.size(); from += 100) {
+      const size_t to = std::min(rows.size(), from + 100);
+      writer->submit(
+          {{rows.begin() + static_cast<ptrdiff_t>(from), rows.begin() + static_cast<ptrdiff_t>(to)},
+           to == rows.size() ? std::optional(end_of(index, version)) : std::nullopt});
+      ASSERT_EQ(test::eventually([&] { return writer->take_done(); })->error, "");
+    }
+  }
+  static std::vector<Row> every(size_t nth, const std::optional<RowValue>& value) {
+    std::vector<Row> rows;
+    for (size_t key = 1'000; key < 3'000; key += nth) rows.push_back({std::to_string(key), value});
+    return rows;
+  }
+  uint64_t file_bytes() const { return std::filesystem::file_size(path); }
+  void expect_model() {
+    writer.reset();
+    CheckpointStore store = open(path);
+    EXPECT_TRUE(rows_of(store) == model);
+  }
+
+  const TemporaryDirectory directory;
+  const std::string path = directory.checkpoint_store();
+  const RowValue value{"", Blob(std::string(5'000, 'v'))};
+  std::optional<CheckpointWriter> writer{std::in_place, path, kMapBytes, open(path), kDirectory, 1ms, [] {}};
+  Rows model;
+  uint64_t index = 0;
+};
+
+TEST_F(CheckpointUpkeep, KeepsTheFileBelowThreeTimesTheRows) {
+  for (const size_t nth : {1U, 3U, 5U, 1U, 1U, 2U, 7U, 1U, 2U, 2U, 1U}) {
+    write(every(nth, value));
+    EXPECT_LT(file_bytes(), 3 * bytes_of(model)) << index;
+  }
+  expect_model();
+}
+
+TEST_F(CheckpointUpkeep, ShortensTheFileAfterDeletions) {
+  write(every(1, value));
+  write(every(1, value));
+  std::vector<Row> deleted = every(1, std::nullopt);
+  deleted.resize(deleted.size() - 10);
+  write(deleted);
+  test::eventually([&] { return file_bytes() < kMiB; });
+  write(every(100, value));
+  expect_model();
+}
+
+TEST_F(CheckpointUpkeep, MovesTheTableToRunsWhenTheVersionRises) {
+  write(every(10, value), kWithoutRuns);
+  write(every(7, value));
+  test::eventually([&] { return format_of(path) == 4; });
+  write(every(20, std::nullopt));
+  expect_model();
+}
+
+TEST_F(CheckpointUpkeep, ReportsAFailedRewriteAndDoesNotRepeatItAtOnce) {
+  write(every(10, value), kWithoutRuns);
+  {
+    const FullDisk full(directory.path() + "/image.new");
+    write(every(20, value));
+    test::eventually([&] { return writer->take_warning(); });
+  }
+  for (int i = 0; i < 5; ++i) write(every(20, value));
+  EXPECT_FALSE(writer->take_complaint());
+  expect_model();
+  EXPECT_EQ(format_of(path), 3U);
+}
+
+TEST_F(CheckpointUpkeep, ReportsDamageThatAFoldFinds) {
+  // A small block would be in a page of the tree, of which the file has old copies too.
+  write({{"0", RowValue{"will rot", value.tail}}});
+  write(every(10, value));
+  std::fstream(path, std::ios::in | std::ios::out | std::ios::binary)
+      .seekp(static_cast<std::streamoff>(test::content_of(path).find("will rot")))
+      .put('W');
+  write(every(10, value));
+  EXPECT_NE(test::eventually([&] { return writer->take_damage(); })->find("checksum"), std::string::npos);
+}
+
+}  // namespace
+}  // namespace patronus::checkpoint_runs_test
