@@ -8,10 +8,10 @@
 #include <variant>
 #include <vector>
 
-#include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/limits.h"
 #include "io/protocols/auth/remote.h"
+#include "io/protocols/auth/tokens/bearer.h"
 
 namespace {
 

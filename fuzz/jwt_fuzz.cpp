@@ -8,9 +8,9 @@
 #include <variant>
 
 #include "io/base/json/base64.h"
-#include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/limits.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "sim/world/sim_crypto.h"
 
 namespace {

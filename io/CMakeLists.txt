@@ -41,10 +41,11 @@ patronus_library(xlsx protocols/sheets/xlsx/* PRIVATE lib::expat lib::minizip li
 patronus_library(tls protocols/tls/* PRIVATE patronus_json PUBLIC OpenSSL::SSL OpenSSL::Crypto patronus_core patronus_io_base)
 
 # The first is shared with the simulator. The second has what only production uses: system randomness, and threads that hash passwords.
-patronus_library(auth protocols/auth/* protocols/oidc/* WITHOUT "openssl_crypto|password|password_queue|password_workers"
+patronus_library(auth protocols/auth/* protocols/auth/*/* protocols/oidc/*
+  WITHOUT "openssl_crypto|password|password_queue|password_workers"
   PRIVATE OpenSSL::Crypto PUBLIC patronus_core patronus_json patronus_http)
-patronus_library(secrets protocols/auth/openssl_crypto protocols/auth/password protocols/auth/password_queue
-  protocols/auth/password_workers PRIVATE OpenSSL::Crypto lib::argon2 PUBLIC patronus_auth Threads::Threads)
+patronus_library(secrets protocols/auth/openssl_crypto protocols/auth/passwords/password protocols/auth/passwords/password_queue
+  protocols/auth/passwords/password_workers PRIVATE OpenSSL::Crypto lib::argon2 PUBLIC patronus_auth Threads::Threads)
 
 # ---- storage
 patronus_library(history storage/history/* WITHOUT "history_file|history_worker" PUBLIC patronus_core)
@@ -106,11 +107,11 @@ patronus_library(backup ${OFFSITE}/* WITHOUT "child|mailbox|restore_at_start"
 patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_services)
 
 # patronusctl uses the event loop too, and checks the settings and certificates of a node.
-patronus_library(loop programs/uv/line_writer programs/uv/loop programs/uv/name_look_up programs/uv/own_addresses programs/uv/udp
-  programs/uv/watchdog PUBLIC lib::libuv patronus_sdwan)
+patronus_library(loop programs/uv/line_writer programs/uv/loop programs/uv/net/name_look_up programs/uv/net/own_addresses
+  programs/uv/net/udp programs/uv/watchdog PUBLIC lib::libuv patronus_sdwan)
 patronus_library(node_settings programs/uv/certificates programs/uv/node_settings programs/uv/tls_node_issuer
   PUBLIC patronus_loop patronus_tls)
-patronus_library(uv programs/uv/*
+patronus_library(uv programs/uv/* programs/uv/*/*
   WITHOUT "certificates|line_writer|loop|name_look_up|node_settings|own_addresses|tls_node_issuer|udp|watchdog"
   PRIVATE patronus_process patronus_scripts patronus_curl patronus_objects PUBLIC patronus_node_settings patronus_secrets patronus_driver patronus_storage)
 patronus_library(dev programs/dev/*

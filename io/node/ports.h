@@ -18,7 +18,7 @@
 #include "io/base/values/address.h"
 #include "io/base/web_request.h"
 #include "io/contract/settings/live_settings.h"
-#include "io/protocols/auth/password_job.h"
+#include "io/protocols/auth/passwords/password_job.h"
 #include "io/storage/history/query.h"
 #include "io/storage/snapshot/snapshot_file.h"
 

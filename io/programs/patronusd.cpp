@@ -26,7 +26,7 @@
 #include "io/programs/uv/node_settings.h"
 #include "io/programs/uv/process.h"
 #include "io/programs/uv/script_child.h"
-#include "io/programs/uv/server.h"
+#include "io/programs/uv/server/server.h"
 #include "io/programs/uv/service_notifier.h"
 #include "io/services/backups/offsite/restore_at_start.h"
 #include "io/storage/checkpoint/address_space.h"

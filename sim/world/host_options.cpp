@@ -3,7 +3,7 @@
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 #include "sim/workload/http_text.h"
 #include "sim/world/host.h"
 #include "sim/world/sim_crypto.h"

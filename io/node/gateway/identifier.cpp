@@ -10,10 +10,10 @@
 #include "core/node/node.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/settings/live_settings.h"
-#include "io/protocols/auth/api_token_text.h"
-#include "io/protocols/auth/jwt.h"
-#include "io/protocols/auth/recovery_token.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
+#include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 
 namespace patronus {
 namespace {

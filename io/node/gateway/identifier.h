@@ -11,7 +11,7 @@
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/credentials.h"
 #include "io/protocols/auth/crypto.h"
-#include "io/protocols/auth/token_cache.h"
+#include "io/protocols/auth/tokens/token_cache.h"
 
 namespace patronus {
 

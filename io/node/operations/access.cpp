@@ -5,10 +5,10 @@
 #include <vector>
 
 #include "io/node/operations/operations.h"
-#include "io/protocols/auth/api_token_text.h"
 #include "io/protocols/auth/application_login.h"
-#include "io/protocols/auth/bearer.h"
-#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
+#include "io/protocols/auth/tokens/bearer.h"
+#include "io/protocols/auth/tokens/session_cookie.h"
 #include "io/protocols/http/syntax.h"
 
 namespace patronus::api {

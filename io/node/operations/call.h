@@ -17,7 +17,7 @@
 #include "io/node/operations/problem.h"
 #include "io/node/ports.h"
 #include "io/node/streams/stream.h"
-#include "io/protocols/auth/password_job.h"
+#include "io/protocols/auth/passwords/password_job.h"
 #include "io/protocols/http/message.h"
 #include "io/storage/history/query.h"
 #include "io/storage/snapshot/snapshot_file.h"

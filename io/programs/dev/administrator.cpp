@@ -14,7 +14,7 @@
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/loopback.h"
 #include "io/protocols/auth/openssl_crypto.h"
-#include "io/protocols/auth/setup_token.h"
+#include "io/protocols/auth/tokens/setup_token.h"
 #include "io/storage/archive/target.h"
 
 namespace patronus::dev {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "io/programs/uv/own_addresses.h"
+#include "io/programs/uv/net/own_addresses.h"
 #include "io/programs/uv/tls_node_issuer.h"
 
 namespace patronus::uv {

@@ -9,8 +9,8 @@
 
 #include "io/programs/driver/driver.h"
 #include "io/programs/uv/loop.h"
-#include "io/programs/uv/name_look_up.h"
-#include "io/programs/uv/udp.h"
+#include "io/programs/uv/net/name_look_up.h"
+#include "io/programs/uv/net/udp.h"
 #include "io/services/sdwan/probes/engine.h"
 #include "io/services/sdwan/probes/limits.h"
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 
 #include "io/base/json/base64.h"
-#include "io/protocols/auth/api_token_text.h"
-#include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/cookies.h"
-#include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/limits.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
+#include "io/protocols/auth/tokens/bearer.h"
+#include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/http/syntax.h"
 
 namespace patronus::auth {

@@ -12,9 +12,9 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/base/types.h"
-#include "io/protocols/auth/key_ring.h"
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/secret.h"
+#include "io/protocols/auth/tokens/key_ring.h"
 
 namespace patronus::auth {
 namespace {

@@ -10,7 +10,7 @@
 #include "io/base/unicode.h"
 #include "io/node/gateway/identifier.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/invitation.h"
+#include "io/protocols/auth/tokens/invitation.h"
 #include "io/services/accounts/service.h"
 
 namespace patronus::api {

@@ -14,7 +14,7 @@
 #include "io/contract/accounts/sessions.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
-#include "io/protocols/auth/password_rule.h"
+#include "io/protocols/auth/passwords/password_rule.h"
 #include "io/protocols/auth/remote.h"
 #include "io/services/accounts/service.h"
 

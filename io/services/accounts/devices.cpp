@@ -13,8 +13,8 @@
 #include "io/protocols/auth/challenge.h"
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/public_keys.h"
-#include "io/protocols/auth/refresh_token.h"
 #include "io/protocols/auth/secret.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/service.h"
 

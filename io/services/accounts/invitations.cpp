@@ -8,9 +8,9 @@
 #include "io/node/operations/body.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/invitation.h"
 #include "io/protocols/auth/limits.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/invitation.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/accounts.h"
 #include "io/services/accounts/service.h"
 

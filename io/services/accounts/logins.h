@@ -10,9 +10,9 @@
 #include "io/node/operations/problem.h"
 #include "io/node/ports.h"
 #include "io/protocols/auth/crypto.h"
-#include "io/protocols/auth/key_ring.h"
-#include "io/protocols/auth/login_guard.h"
+#include "io/protocols/auth/passwords/login_guard.h"
 #include "io/protocols/auth/remote.h"
+#include "io/protocols/auth/tokens/key_ring.h"
 #include "io/protocols/http/message.h"
 
 namespace patronus::api {

@@ -9,10 +9,10 @@
 #include "io/contract/limits.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/cookies.h"
-#include "io/protocols/auth/jwt.h"
 #include "io/protocols/auth/public_keys.h"
-#include "io/protocols/auth/refresh_token.h"
-#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
+#include "io/protocols/auth/tokens/session_cookie.h"
 #include "io/services/accounts/service.h"
 
 namespace patronus::api {

@@ -11,7 +11,7 @@
 #include "io/contract/accounts/sso.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/accounts/service.h"
 

@@ -20,7 +20,7 @@
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/challenge.h"
 #include "io/protocols/auth/cookies.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/oidc/admission.h"
 #include "io/protocols/oidc/tokens.h"
 #include "io/services/accounts/provider_users.h"

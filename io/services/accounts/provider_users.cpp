@@ -11,7 +11,7 @@
 #include "io/contract/limits.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/oidc/admission.h"
 #include "io/services/accounts/service.h"
 

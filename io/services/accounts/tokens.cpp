@@ -16,7 +16,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/protocols/auth/api_token_text.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/services/accounts/service.h"
 #include "io/services/keys/namespace_survey.h"
 

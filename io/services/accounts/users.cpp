@@ -8,7 +8,7 @@
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/accounts/accounts.h"
 #include "io/services/accounts/service.h"
 

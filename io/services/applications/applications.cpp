@@ -16,7 +16,7 @@
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/node/operations/tables.h"
-#include "io/protocols/auth/api_token_text.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/services/accounts/tokens.h"
 #include "io/services/applications/catalogue.h"
 #include "io/services/applications/claims.h"

@@ -11,7 +11,7 @@
 #include "io/node/operations/responses.h"
 #include "io/node/operations/view.h"
 #include "io/protocols/auth/application_login.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/applications/login_pages.h"
 
 namespace patronus::api {

@@ -13,7 +13,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/backups/restore_selection.h"
 #include "io/services/backups/service.h"
 

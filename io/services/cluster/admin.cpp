@@ -10,9 +10,9 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/bearer.h"
-#include "io/protocols/auth/recovery_token.h"
 #include "io/protocols/auth/secret.h"
+#include "io/protocols/auth/tokens/bearer.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
 #include "io/services/cluster/service.h"
 
 namespace patronus::api {

@@ -12,7 +12,7 @@
 #include "io/base/json/base64.h"
 #include "io/contract/sdwan/agents.h"
 #include "io/node/operations/tables.h"
-#include "io/protocols/auth/site_invitation.h"
+#include "io/protocols/auth/tokens/site_invitation.h"
 #include "io/services/sdwan/site_agent.h"
 
 namespace patronus::api {

@@ -10,7 +10,7 @@
 #include "io/node/operations/conditions.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {

@@ -17,7 +17,7 @@
 #include "io/contract/sdwan/site_texts.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"

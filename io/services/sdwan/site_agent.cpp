@@ -18,8 +18,8 @@
 #include "io/contract/sdwan/site_agent.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
-#include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/secret.h"
+#include "io/protocols/auth/tokens/bearer.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {

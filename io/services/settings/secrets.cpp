@@ -13,7 +13,7 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
-#include "io/protocols/auth/key_ring.h"
+#include "io/protocols/auth/tokens/key_ring.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/backups/archive_targets.h"
 #include "io/services/backups/archiver.h"

@@ -11,7 +11,7 @@
 
 namespace patronus {
 
-// The last known addresses of other nodes (io/programs/uv/address_book.h). They don't count as data.
+// The last known addresses of other nodes (io/programs/uv/net/address_book.h). They don't count as data.
 inline constexpr std::string_view kAddressFile = "addresses";
 // The outage that this node has reported (io/services/notifications/outage_watch.h). It isn't data either.
 inline constexpr std::string_view kOutageFile = "outage";

@@ -3,7 +3,7 @@
 #include "core/node/message.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/members.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 #include "sim/scenarios/procedures/apart.h"
 
 namespace patronus::sim {

@@ -2,7 +2,7 @@
 // to the log.
 #include "core/base/limits.h"
 #include "io/base/values/limits.h"
-#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/tokens/session_cookie.h"
 #include "sim/scenarios/procedures/people.h"
 #include "sim/world/sim_crypto.h"
 

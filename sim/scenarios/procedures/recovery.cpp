@@ -6,7 +6,7 @@
 #include "core/base/limits.h"
 #include "io/base/json/members.h"
 #include "io/base/limits.h"
-#include "io/protocols/auth/recovery_token.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
 #include "sim/scenarios/procedures/apart.h"
 #include "sim/world/sim_crypto.h"
 #include "sim/world/sim_issuer.h"

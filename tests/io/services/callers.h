@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "core/state/accounts/api_token.h"
-#include "io/protocols/auth/api_token_text.h"
-#include "io/protocols/auth/refresh_token.h"
-#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
+#include "io/protocols/auth/tokens/session_cookie.h"
 #include "sim/model/permissions.h"
 #include "tests/io/services/api_node.h"
 

@@ -6,10 +6,10 @@
 
 #include "io/base/json/base64.h"
 #include "io/protocols/auth/application_login.h"
-#include "io/protocols/auth/join_token.h"
 #include "io/protocols/auth/one_time_codes.h"
-#include "io/protocols/auth/recovery_token.h"
-#include "io/protocols/auth/renewal_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
+#include "io/protocols/auth/tokens/renewal_token.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/endpoints.h"

@@ -13,7 +13,7 @@
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/openssl_crypto.h"
-#include "io/protocols/auth/setup_token.h"
+#include "io/protocols/auth/tokens/setup_token.h"
 #include "io/storage/archive/target.h"
 
 namespace patronus::ctl {

@@ -5,7 +5,7 @@
 
 #include "core/base/time.h"
 #include "io/programs/patronusctl/agent/directory.h"
-#include "io/protocols/auth/site_invitation.h"
+#include "io/protocols/auth/tokens/site_invitation.h"
 
 namespace patronus::ctl::agent {
 

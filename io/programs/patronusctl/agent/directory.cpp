@@ -12,7 +12,7 @@
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
-#include "io/programs/uv/own_addresses.h"
+#include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/tls/asn1.h"
 
 namespace patronus::ctl::agent {

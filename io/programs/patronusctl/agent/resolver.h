@@ -12,7 +12,7 @@
 #include "core/base/limits.h"
 #include "io/base/values/address.h"
 #include "io/programs/patronusctl/sdwan/responder_socket.h"
-#include "io/programs/uv/name_look_up.h"
+#include "io/programs/uv/net/name_look_up.h"
 #include "io/services/sdwan/probes/limits.h"
 #include "io/services/sdwan/probes/names.h"
 

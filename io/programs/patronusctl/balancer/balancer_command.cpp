@@ -23,7 +23,7 @@
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/cluster/renew.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 
 namespace patronus::ctl {
 namespace balancer {

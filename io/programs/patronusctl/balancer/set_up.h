@@ -7,7 +7,7 @@
 
 #include "core/base/time.h"
 #include "io/programs/patronusctl/base/output.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 
 namespace patronus::ctl::balancer {
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "io/programs/patronusctl/client/cluster.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 
 namespace patronus::ctl::balancer {
 

@@ -11,7 +11,7 @@
 
 #include "io/base/values/address.h"
 #include "io/programs/patronusctl/base/files.h"
-#include "io/programs/uv/own_addresses.h"
+#include "io/programs/uv/net/own_addresses.h"
 #include "io/storage/directory/bootstrap_note.h"
 
 namespace patronus::ctl {

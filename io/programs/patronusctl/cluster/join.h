@@ -11,7 +11,7 @@
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/http_client.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 #include "io/protocols/tls/openssl.h"
 #include "io/protocols/tls/signing_request.h"
 

@@ -17,7 +17,7 @@
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/cluster/checklist.h"
-#include "io/programs/uv/own_addresses.h"
+#include "io/programs/uv/net/own_addresses.h"
 
 namespace patronus::ctl {
 namespace {

@@ -9,7 +9,7 @@
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/openssl_crypto.h"
-#include "io/protocols/auth/recovery_token.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
 
 namespace patronus::ctl {
 namespace {

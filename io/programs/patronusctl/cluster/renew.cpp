@@ -18,9 +18,9 @@
 #include "io/programs/patronusctl/certificates/validity.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
-#include "io/programs/uv/own_addresses.h"
+#include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/openssl_crypto.h"
-#include "io/protocols/auth/renewal_token.h"
+#include "io/protocols/auth/tokens/renewal_token.h"
 #include "io/protocols/tls/certificate.h"
 #include "io/protocols/tls/signing_request.h"
 

@@ -19,7 +19,7 @@
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/sdwan/tables.h"
-#include "io/protocols/auth/site_invitation.h"
+#include "io/protocols/auth/tokens/site_invitation.h"
 #include "io/protocols/tls/certificate.h"
 
 namespace patronus::ctl {

@@ -31,9 +31,9 @@
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/renew.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
-#include "io/programs/uv/own_addresses.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/remote.h"
+#include "io/protocols/auth/tokens/join_token.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/signing_request.h"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "io/node/operations/relay.h"
-#include "io/protocols/auth/jwt.h"
-#include "io/protocols/auth/key_ring.h"
+#include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/key_ring.h"
 #include "io/services/services.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"

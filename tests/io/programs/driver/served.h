@@ -9,8 +9,8 @@
 
 #include "core/state/accounts/api_token.h"
 #include "io/programs/driver/driver.h"
-#include "io/protocols/auth/api_token_text.h"
 #include "io/protocols/auth/openssl_crypto.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "tests/io/node/idle_ports.h"
 
 namespace patronus::test {

@@ -6,9 +6,9 @@
 #include <string>
 #include <vector>
 
-#include "io/protocols/auth/api_token_text.h"
-#include "io/protocols/auth/refresh_token.h"
-#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
+#include "io/protocols/auth/tokens/session_cookie.h"
 #include "sim/world/sim_crypto.h"
 
 namespace patronus::auth::application_login_test {

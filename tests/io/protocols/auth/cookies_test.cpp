@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "core/base/assert.h"
-#include "io/protocols/auth/bearer.h"
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/limits.h"
+#include "io/protocols/auth/tokens/bearer.h"
 
 namespace patronus::auth::cookies_test {
 namespace {

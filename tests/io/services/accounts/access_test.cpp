@@ -6,8 +6,8 @@
 
 #include "core/base/limits.h"
 #include "io/node/gateway/identifier.h"
-#include "io/protocols/auth/jwt.h"
-#include "io/protocols/auth/key_ring.h"
+#include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/key_ring.h"
 #include "io/services/cluster/node_status.h"
 #include "sim/world/sim_crypto.h"
 #include "tests/core/node/lone_node.h"

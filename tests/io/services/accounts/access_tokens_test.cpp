@@ -7,7 +7,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/json/base64.h"
-#include "io/protocols/auth/jwt.h"
+#include "io/protocols/auth/tokens/jwt.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::access_tokens_test {

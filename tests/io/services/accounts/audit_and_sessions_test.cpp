@@ -5,7 +5,7 @@
 
 #include "core/base/limits.h"
 #include "io/base/json/members.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "tests/io/services/api_node.h"
 #include "tests/mutant_guard.h"
 

@@ -7,7 +7,7 @@
 
 #include "io/base/text.h"
 #include "io/protocols/auth/one_time_codes.h"
-#include "io/protocols/auth/recovery_token.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
 #include "io/protocols/auth/webauthn.h"
 #include "sim/workload/authenticator.h"
 #include "tests/io/services/api_node.h"

@@ -6,9 +6,9 @@
 
 #include "core/base/limits.h"
 #include "io/protocols/auth/limits.h"
-#include "io/protocols/auth/recovery_token.h"
-#include "io/protocols/auth/refresh_token.h"
-#include "io/protocols/auth/session_cookie.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
+#include "io/protocols/auth/tokens/session_cookie.h"
 #include "tests/io/services/api_node.h"
 #include "tests/mutant_guard.h"
 

@@ -3,8 +3,8 @@
 
 #include <string>
 
-#include "io/protocols/auth/recovery_token.h"
-#include "io/protocols/auth/refresh_token.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
+#include "io/protocols/auth/tokens/refresh_token.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::outage_access_test {

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "io/node/operations/settings_keys.h"
-#include "io/protocols/auth/api_token_text.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::token_scopes_test {

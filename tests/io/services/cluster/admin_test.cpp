@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "io/node/operations/operations.h"
-#include "io/protocols/auth/recovery_token.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
 #include "tests/io/services/api_node.h"
 
 namespace patronus::api::admin_test {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/base/text.h"
-#include "io/protocols/auth/join_token.h"
+#include "io/protocols/auth/tokens/join_token.h"
 #include "io/services/cluster/joins.h"
 
 namespace patronus::test {

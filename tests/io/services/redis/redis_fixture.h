@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/state/accounts/api_token.h"
-#include "io/protocols/auth/api_token_text.h"
+#include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/services/redis/server.h"
 #include "sim/world/script_process.h"
 #include "sim/world/sim_crypto.h"

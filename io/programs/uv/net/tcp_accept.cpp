@@ -1,0 +1,131 @@
+// Accepts connections, with limits for their number and rate.
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "io/base/limits.h"
+#include "io/programs/uv/loop.h"
+#include "io/programs/uv/net/tcp_stream.h"
+
+namespace patronus::uv {
+namespace {
+
+constexpr int kBacklog = 1024;
+
+Remote remote_of(const uv_tcp_t* tcp, bool is_secure) {
+  sockaddr_storage from{};
+  int size = sizeof(from);
+  if (uv_tcp_getpeername(tcp, reinterpret_cast<sockaddr*>(&from), &size) != 0) return {"", is_secure};
+  // Both families have the port at the same place.
+  return {.ip = ip_text(from),
+          .secure = is_secure,
+          .port = ntohs(reinterpret_cast<sockaddr_in*>(&from)->sin_port)};
+}
+
+}  // namespace
+
+void TcpStreams::stop_listening(ListenPort listen_port) {
+  std::erase_if(listening_, [&](Listening* listening) {
+    if (listening->listen_port != listen_port) return false;
+    const auto closed = [](uv_handle_t* handle) {
+      auto* gone = static_cast<Listening*>(handle->data);
+      if (--gone->handles == 0) delete gone;
+    };
+    uv_close(reinterpret_cast<uv_handle_t*>(&listening->tcp), closed);
+    uv_close(reinterpret_cast<uv_handle_t*>(&listening->resume), closed);
+    return true;
+  });
+}
+
+void TcpStreams::disconnect_all(ListenPort listen_port) {
+  std::vector<ConnId> all;
+  for (const auto& [conn, stream] : streams_) {
+    if (stream->listen_port == listen_port) all.push_back(conn);
+  }
+  // The listener may close other streams when it hears of one.
+  for (const ConnId conn : all) {
+    if (Stream* stream = find(conn)) ended(stream, LinkEnd::kReset);
+  }
+}
+
+std::optional<std::string> TcpStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
+  auto* listening = new Listening;
+  uv_tcp_init(loop_, &listening->tcp);
+  uv_timer_init(loop_, &listening->resume);
+  listening->tcp.data = listening;
+  listening->resume.data = listening;
+  listening->owner = this;
+  listening->listen_port = listen_port;
+  listening->secure = secure;
+  listening_.push_back(listening);
+  sockaddr_storage where{};
+  const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
+  const bool numeric = uv_ip4_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&where)) == 0 ||
+                       uv_ip6_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&where)) == 0;
+  if (!numeric) return "'" + address.text() + "' can't be listened on; give an IP address";
+  int code = uv_tcp_bind(&listening->tcp, reinterpret_cast<const sockaddr*>(&where), 0);
+  if (code == 0) {
+    code = uv_listen(reinterpret_cast<uv_stream_t*>(&listening->tcp), kBacklog,
+                     [](uv_stream_t* server, int status) {
+                       auto* at = static_cast<Listening*>(server->data);
+                       if (status == 0) at->owner->on_connection(at);
+                       if (status == UV_EMFILE || status == UV_ENFILE) at->owner->free_descriptor();
+                     });
+  }
+  if (code != 0) return "'" + address.text() + "' can't be listened on: " + error_name(code);
+  return std::nullopt;
+}
+
+// libuv accepts connections as long as there are any. A connection that isn't accepted stops it, so this one
+// is accepted in the loop's next iteration.
+void TcpStreams::on_connection(Listening* at) {
+  const uint64_t turn = uv_now(loop_);
+  if (std::exchange(at->turn, turn) != turn) at->accepted = 0;
+  if (at->accepted < limits::kAcceptsPerTurn) return accept(at);
+  uv_timer_start(
+      &at->resume,
+      [](uv_timer_t* timer) {
+        auto* waiting = static_cast<Listening*>(timer->data);
+        waiting->accepted = 0;
+        waiting->owner->accept(waiting);
+      },
+      0, 0);
+}
+
+void TcpStreams::accept(Listening* at) {
+  ++at->accepted;
+  Stream* stream = add(0, at->listen_port);
+  const int code =
+      uv_accept(reinterpret_cast<uv_stream_t*>(&at->tcp), reinterpret_cast<uv_stream_t*>(&stream->tcp));
+  if (code != 0 || (at->listen_port != ListenPort::kPeer && !has_room_for_clients())) return release(stream);
+  tune(&stream->tcp, at->listen_port);
+  const Remote remote = remote_of(&stream->tcp, at->secure);
+  stream->conn = listener_.on_accepted(at->listen_port, remote);
+  if (stream->conn == 0) return release(stream);
+  if (at->listen_port == ListenPort::kRedis || at->listen_port == ListenPort::kEtcd)
+    stream->beginning = std::make_unique<Stream::Beginning>(Stream::Beginning{remote});
+  streams_[stream->conn] = stream;
+  start_reading(stream);
+}
+
+// As long as accept() finds no free descriptor, libuv calls it again and again, and the event loop stands
+// still. So this frees that of a client. If there are none, the watchdog ends the node.
+void TcpStreams::free_descriptor() {
+  const auto is_client = [](const auto& one) { return one.second->listen_port != ListenPort::kPeer; };
+  const auto oldest = std::find_if(finishing_.begin(), finishing_.end(), is_client);
+  if (oldest != finishing_.end()) return release(oldest->second);
+  const auto newest = std::find_if(streams_.rbegin(), streams_.rend(), is_client);
+  if (newest != streams_.rend()) ended(newest->second, LinkEnd::kReset);
+}
+
+// Counts the stream that was just accepted.
+bool TcpStreams::has_room_for_clients() {
+  for (auto at = finishing_.begin(); clients_ > clients_max_ && at != finishing_.end();) {
+    Stream* stream = (at++)->second;
+    if (stream->listen_port != ListenPort::kPeer) release(stream);
+  }
+  return clients_ <= clients_max_;
+}
+
+}  // namespace patronus::uv

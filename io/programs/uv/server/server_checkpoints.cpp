@@ -1,0 +1,42 @@
+// The server's part for checkpoints: pieces for their thread, and its results.
+#include "io/programs/uv/log.h"
+#include "io/programs/uv/server/server.h"
+
+namespace patronus::uv {
+
+void Server::checkpoint(Checkpoint&& piece) {
+  const Duration delay = throttle_.delay_of(piece, monotonic());
+  checkpoint_store_->submit(std::move(piece), delay);
+}
+
+void Server::on_checkpoint_done() {
+  if (const std::optional<std::string> complaint = checkpoint_store_->take_complaint()) {
+    log_line(LogLevel::kWarn, "checkpoint", *complaint);
+    driver_->checkpoint_waits();
+    needs_flush_ = true;
+  }
+  if (const std::optional<std::string> warning = checkpoint_store_->take_warning())
+    log_line(LogLevel::kWarn, "checkpoint", *warning);
+  if (std::optional<std::string> damage = checkpoint_store_->take_damage()) {
+    driver_->checkpoint_damaged(std::move(*damage));
+    needs_flush_ = true;
+  }
+  if (std::optional<SnapshotMade> made = checkpoint_store_->take_transfer_copy()) {
+    if (made->snapshot) transfers_of_state_->made(*made->snapshot);
+    driver_->snapshot_made(std::move(*made));
+    needs_flush_ = true;
+  }
+  if (std::optional<SnapshotAnswer> saved = checkpoint_store_->take_snapshot()) {
+    driver_->snapshot_answered(std::move(*saved));
+    needs_flush_ = true;
+  }
+  const std::optional<CheckpointWriter::Done> done = checkpoint_store_->take_done();
+  if (!done) return;
+  if (!done->error.empty()) {
+    fail_at_once(done->error + "; the disk can't be trusted any more, the node stops");
+  }
+  driver_->checkpoint_taken(done->is_lost);
+  needs_flush_ = true;
+}
+
+}  // namespace patronus::uv

@@ -1,0 +1,36 @@
+// The server's part for the node's history.
+#include <algorithm>
+
+#include "io/programs/uv/log.h"
+#include "io/programs/uv/server/server.h"
+
+namespace patronus::uv {
+
+void Server::begin_history() {
+  history_done_ = std::make_unique<Handle<uv_async_t>>();
+  uv_async_init(loop_.get(), history_done_->get(),
+                [](uv_async_t* handle) { Handle<uv_async_t>::call(handle); });
+  history_done_->on([this] { on_history_done(); });
+  history_ = std::make_unique<HistoryWorker>(directory_.path + "/history.db",
+                                             [this] { uv_async_send(history_done_->get()); });
+}
+
+// Once a second. How late that is shows how long the event loop was busy.
+void Server::record_history() {
+  const Now time = now();
+  const Duration late = last_record_ ? time.mono - *last_record_ - std::chrono::seconds(1) : Duration{};
+  last_record_ = time.mono;
+  const WallTime cluster_time{driver_->node().cluster_stamp(time).wall_ms};
+  history_->record(driver_->take_history(std::max(late, Duration{})), cluster_time);
+}
+
+void Server::on_history_done() {
+  if (const std::optional<std::string> notice = history_->take_notice())
+    log_line(LogLevel::kWarn, "history", *notice);
+  while (const std::optional<history::Answer> answer = history_->take_answer()) {
+    driver_->history_answered(*answer);
+    needs_flush_ = true;
+  }
+}
+
+}  // namespace patronus::uv

@@ -1,0 +1,99 @@
+// Settings that change while the node runs: its own file after SIGHUP, and what the cluster shares.
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/contract/settings/config.h"
+#include "io/programs/uv/log.h"
+#include "io/programs/uv/server/server.h"
+#include "io/protocols/auth/openssl_crypto.h"
+
+namespace patronus::uv {
+namespace {
+
+// For CertificateReloader, so that the event loop doesn't wait for the files.
+struct SettingsWatch {
+  SettingSources sources;
+
+  [[nodiscard]] std::optional<std::shared_ptr<const NodeSettings>> look(int64_t, tls::AskedBy asked) const {
+    if (asked != tls::AskedBy::kOperator) return std::nullopt;
+    return std::make_shared<const NodeSettings>(read_node_settings(sources, WithCertificates::kNo));
+  }
+};
+
+std::vector<std::string> restart_only_changes(const Config& running, const Config& read) {
+  const SettingTexts live = texts_of({});
+  const auto before = understood_settings(running);
+  std::vector<std::string> variables;
+  for (const auto& one : understood_settings(read)) {
+    const bool is_live = live.contains(setting_name(one.first)) || one.first == "PATRONUS_CLUSTER_SECRET";
+    if (!is_live && std::ranges::find(before, one) == before.end()) variables.push_back(one.first);
+  }
+  return variables;
+}
+
+// The secret in use may exist nowhere but in the nodes' memory, so a reload must not drop it.
+std::optional<std::string> lost_secret(Driver& driver, const std::vector<auth::ClusterSecret>& secrets) {
+  auth::Crypto& active = driver.secrets().active();
+  const std::string fingerprint = auth::fingerprint_of(active);
+  const auto is_active = [&](const auth::ClusterSecret& one) {
+    return auth::fingerprint_of(*one.crypto) == fingerprint;
+  };
+  if (!auth::opens_signing_key(active, driver.node().store().accounts()) ||
+      std::ranges::any_of(secrets, is_active))
+    return std::nullopt;
+  return "the settings lack the cluster secret that is in use (" + fingerprint +
+         "); put it back, and add a new one as a further line. Don't restart the node before";
+}
+
+}  // namespace
+
+std::vector<auth::ClusterSecret> cluster_secrets_of(const Config& config) {
+  std::vector<auth::ClusterSecret> secrets;
+  secrets.reserve(config.cluster_secrets.size());
+  for (const std::string& bytes : config.cluster_secrets)
+    secrets.push_back({format_cluster_secret(bytes), std::make_unique<auth::OpensslCrypto>(bytes)});
+  return secrets;
+}
+
+void Server::watch_settings(SettingSources sources) {
+  reloader_->add(SettingsWatch{std::move(sources)},
+                 [this](const std::shared_ptr<const NodeSettings>& read) { take_settings(*read); });
+}
+
+void Server::take_settings(const NodeSettings& read) {
+  needs_flush_ = true;
+  if (!read.errors.empty()) {
+    for (const std::string& error : read.errors)
+      log_line(LogLevel::kError, "reload", error + "; no setting was changed");
+    return driver_->note_reload({{}, read.errors.front()});
+  }
+  std::vector<auth::ClusterSecret> secrets = cluster_secrets_of(read.config);
+  if (const std::optional<std::string> error = lost_secret(*driver_, secrets)) {
+    log_line(LogLevel::kError, "reload", *error + "; no setting was changed");
+    return driver_->note_reload({{}, *error});
+  }
+  driver_->reload(read.config.live, std::move(secrets));
+  if (std::exchange(config_.cluster_secrets, read.config.cluster_secrets) != read.config.cluster_secrets) {
+    std::string names;
+    for (const std::string& one : driver_->secrets().fingerprints())
+      names += (names.empty() ? "" : ", ") + one;
+    log_line(LogLevel::kInfo, "reload", "the fingerprints of this node's cluster secrets are " + names);
+    prober_->derive_keys_again();
+  }
+  std::vector<std::string> pending = restart_only_changes(config_, read.config);
+  for (const std::string& variable : pending)
+    log_line(LogLevel::kWarn, "reload", variable + " has changed, which takes effect when the node restarts");
+  driver_->note_reload({std::move(pending), ""});
+}
+
+void Server::settings_changed(const LiveSettings& settings) {
+  set_log_level(settings.log_level);
+  prober_->set_pace(settings.probe_interval, settings.probe_rate);
+  take_listener_settings(settings);
+}
+
+}  // namespace patronus::uv

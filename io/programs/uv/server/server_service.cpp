@@ -1,0 +1,72 @@
+// The server as a systemd service: notifications, and reload on SIGHUP.
+#include <algorithm>
+#include <csignal>
+
+#include "io/programs/uv/log.h"
+#include "io/programs/uv/server/server.h"
+
+namespace patronus::uv {
+
+// READY=1 means that this node answers health checks and peers, not that it is ready for clients. The first
+// node of a cluster becomes ready only with the others, and systemd would kill it after its start timeout.
+void Server::start_service() {
+  hang_up_ = std::make_unique<Handle<uv_signal_t>>();
+  uv_signal_init(loop_.get(), hang_up_->get());
+  hang_up_->on([this] { on_hang_up(); });
+  uv_signal_start(
+      hang_up_->get(), [](uv_signal_t* handle, int) { Handle<uv_signal_t>::call(handle); }, SIGHUP);
+  service_.ready();
+  if (!service_.watchdog_timeout()) return;
+  heartbeat_ = std::make_unique<Handle<uv_timer_t>>();
+  uv_timer_init(loop_.get(), heartbeat_->get());
+  heartbeat_->on([this] { service_.heartbeat(); });
+  const auto interval_ms =
+      static_cast<uint64_t>(std::max<int64_t>(1, in_ms(*service_.watchdog_timeout() / 4)));
+  uv_timer_start(
+      heartbeat_->get(), [](uv_timer_t* handle) { Handle<uv_timer_t>::call(handle); }, 0, interval_ms);
+}
+
+void Server::show_progress() {
+  watchdog_.pat();
+  const std::optional<Duration> timeout = service_.watchdog_timeout();
+  if (!timeout || monotonic() < next_progress_) return;
+  next_progress_ = monotonic() + *timeout / 4;
+  service_.heartbeat();
+}
+
+void Server::end_service() {
+  hang_up_.reset();
+  // Ignore SIGHUP until the restarted program handles it, since the default would end the process.
+  std::signal(SIGHUP, SIG_IGN);
+  if (begins_again_ && !draining_)
+    service_.before_restart(quarantines_ ? "starts again with an empty data directory, which other nodes fill"
+                                         : "starts again with another state");
+}
+
+void Server::refresh_service() {
+  const Status status = status_of(driver_->node(), now());
+  const std::string line = service_status(status);
+  service_.status(line);
+  // Compare only the components, since the reasons contain numbers that change all the time.
+  std::string faults = status.draining ? "draining" : "";
+  for (const ComponentView& component : status.components) {
+    if (!component.allows_ready()) faults += " " + component.name;
+  }
+  if (readiness_ == faults) return;
+  readiness_ = std::move(faults);
+  log_line(status.ready ? LogLevel::kInfo : LogLevel::kWarn, status.ready ? "ready" : "unready", line);
+}
+
+void Server::on_hang_up() {
+  // A stopping node needs no new certificates, and must not report READY=1.
+  if (draining_) return;
+  log_line(LogLevel::kInfo, "reload",
+           "SIGHUP received; reads the settings again, and certificates and revoked ones if their files have "
+           "changed");
+  service_.reloading();
+  reloader_->look_for_operator([this] {
+    if (!draining_) service_.ready();
+  });
+}
+
+}  // namespace patronus::uv

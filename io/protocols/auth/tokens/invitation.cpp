@@ -1,0 +1,44 @@
+#include "io/protocols/auth/tokens/invitation.h"
+
+#include <charconv>
+
+#include "io/base/json/base64.h"
+#include "io/protocols/auth/secret.h"
+
+namespace patronus::auth {
+namespace {
+
+constexpr std::string_view kInvitationMark = "$invitation$";
+constexpr size_t kInvitationSecretBytes = 24;  // need no padding
+
+// The hash doesn't depend on the cluster secret, so a link outlasts its replacement.
+std::string stored_invitation(std::string_view token, int64_t expires_wall_ms, Crypto& crypto) {
+  return std::string(kInvitationMark) + std::to_string(expires_wall_ms) + "$" +
+         json::base64url_encode(crypto.keyed_mac(kInvitationMark, token));
+}
+
+}  // namespace
+
+Invitation make_invitation(std::string_view user_id, int64_t expires_wall_ms, Crypto& crypto) {
+  const std::string token =
+      std::string(user_id) + "." + json::base64url_encode(crypto.random(kInvitationSecretBytes));
+  return {token, stored_invitation(token, expires_wall_ms, crypto)};
+}
+
+std::string_view invited_user(std::string_view token) { return token.substr(0, token.rfind('.')); }
+
+std::optional<int64_t> invitation_end(std::string_view stored) {
+  if (!stored.starts_with(kInvitationMark)) return std::nullopt;
+  stored.remove_prefix(kInvitationMark.size());
+  int64_t end = 0;
+  if (std::from_chars(stored.data(), stored.data() + stored.size(), end).ec != std::errc())
+    return std::nullopt;
+  return end;
+}
+
+bool is_invitation_of(std::string_view token, std::string_view stored, Crypto& crypto) {
+  const std::optional<int64_t> end = invitation_end(stored);
+  return end && equal_secret(stored, stored_invitation(token, *end, crypto));
+}
+
+}  // namespace patronus::auth

@@ -1,0 +1,45 @@
+#include "io/protocols/auth/tokens/join_token.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "core/base/limits.h"
+#include "io/base/json/base64.h"
+
+namespace patronus::auth {
+namespace {
+
+constexpr const char* kNoToken =
+    "is not a join token; copy the whole line that patronusctl node invite prints";
+
+}  // namespace
+
+std::string format_join_token(const JoinToken& token) {
+  std::string text = json::base64url_encode(token.secret) + "." + json::base64url_encode(token.pin) + "@";
+  for (const std::string& endpoint : token.endpoints) text += (text.back() == '@' ? "" : ",") + endpoint;
+  return text;
+}
+
+std::variant<JoinToken, std::string> parse_join_token(std::string_view text) {
+  const size_t dot = text.find('.');
+  const size_t at = text.find('@');
+  if (dot == std::string_view::npos || at == std::string_view::npos || dot > at) return kNoToken;
+  const std::optional<std::string> secret = json::base64url_decode(text.substr(0, dot));
+  const std::optional<std::string> pin = json::base64url_decode(text.substr(dot + 1, at - dot - 1));
+  if (!secret || secret->size() != kJoinSecretBytes || !pin || pin->size() != kPinBytes) return kNoToken;
+  JoinToken token{*secret, *pin, {}};
+  for (std::string_view rest = text.substr(at + 1); !rest.empty();) {
+    const size_t comma = std::min(rest.find(','), rest.size());
+    if (comma == 0 || token.endpoints.size() == limits::kMembersMax) return kNoToken;
+    token.endpoints.emplace_back(rest.substr(0, comma));
+    rest.remove_prefix(std::min(comma + 1, rest.size()));
+  }
+  if (token.endpoints.empty()) return kNoToken;
+  return token;
+}
+
+std::string join_token_id(std::string_view secret, Crypto& crypto) {
+  return json::base64url_encode(crypto.mac("join-token", secret));
+}
+
+}  // namespace patronus::auth

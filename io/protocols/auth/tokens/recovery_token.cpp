@@ -1,0 +1,27 @@
+#include "io/protocols/auth/tokens/recovery_token.h"
+
+#include "io/base/json/base64.h"
+
+namespace patronus::auth {
+
+std::string recovery_token(std::string_view cluster_id, Crypto& crypto) {
+  return json::base64url_encode(crypto.mac("recovery", cluster_id));
+}
+
+std::string founding_token(std::string_view cluster_id, std::string_view node, uint64_t last_term,
+                           uint64_t last_index, Crypto& crypto) {
+  std::string what(cluster_id);
+  what += '|';
+  what += node;
+  what += '|' + std::to_string(last_term) + '|' + std::to_string(last_index);
+  return json::base64url_encode(crypto.mac("founding", what));
+}
+
+std::string user_recovery_token(std::string_view cluster_id, std::string_view body, Crypto& crypto) {
+  std::string what(cluster_id);
+  what += '|';
+  what += body;
+  return json::base64url_encode(crypto.mac("user-recovery", what));
+}
+
+}  // namespace patronus::auth
