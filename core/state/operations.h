@@ -11,7 +11,7 @@
 #include "core/state/accounts/account_ops.h"
 #include "core/state/applications/application_ops.h"
 #include "core/state/kv/key_ops.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "core/state/long_writes/long_ops.h"
 #include "core/state/members/member_ops.h"
 #include "core/state/members/replica_ops.h"

@@ -91,7 +91,7 @@ enum class Outcome : uint8_t {
   kNameTaken = 26,
   kInUse = 27,
   kNoSuchSite = 28,
-  // For leases and locks (core/state/kv/lease_ops.h).
+  // For leases and locks (core/state/kv/leases/lease_ops.h).
   kNoSuchLease = 29,
   kLockHeld = 30,    // by somebody else
   kLockLost = 31,    // nobody holds the lock with this fencing token, so the batch did nothing

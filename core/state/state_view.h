@@ -16,7 +16,7 @@
 #include "core/state/idempotency/deduplication.h"
 #include "core/state/idempotency/keyed_writes.h"
 #include "core/state/kv/keys.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/listing.h"
 #include "core/state/long_writes/staged_requests.h"
 #include "core/state/members/leader_history.h"

@@ -5,8 +5,8 @@
 
 #include "core/base/mutant.h"
 #include "core/state/audit/audit.h"
-#include "core/state/kv/lease_ends.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/lease_ends.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/writes.h"
 #include "core/state/redis/long_unit.h"
 #include "core/state/redis/writes.h"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/state/kv/elements.h"
+#include "core/state/kv/collections/elements.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rows.h"
 #include "io/storage/snapshot/format.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/holdings.h"
 #include "sim/workload/wire.h"
 #include "sim/world/violation.h"

@@ -9,7 +9,7 @@
 #include "core/base/number_text.h"
 #include "core/base/work.h"
 #include "core/node/scripts/limits.h"
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/redis_ops.h"
 
 namespace patronus::scripts {

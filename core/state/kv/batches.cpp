@@ -11,7 +11,7 @@
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/compare.h"
 #include "core/state/kv/key_ranges.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/limits.h"
 #include "core/state/kv/long_deletion.h"
 #include "core/state/kv/writes.h"

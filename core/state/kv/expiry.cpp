@@ -5,8 +5,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/lease_ends.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/lease_ends.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/long_deletion.h"
 #include "core/state/kv/writes.h"
 

@@ -47,7 +47,7 @@ inline constexpr std::string_view kGroupNamespace = "_groups";
 inline constexpr std::string_view kSettingsNamespace = "_namespaces";
 // For each application of Redis clients, the letters of notify-keyspace-events.
 inline constexpr std::string_view kKeyEventsNamespace = "_redis_events";
-// The scripts of Redis clients (core/state/redis/script_cache.cpp).
+// The scripts of Redis clients (core/state/redis/families/script_cache.cpp).
 inline constexpr std::string_view kScriptsNamespace = "_redis_scripts";
 // Processes that hold something for Redis clients (core/state/redis/holdings.h).
 inline constexpr std::string_view kHoldersNamespace = "_redis_holders";

@@ -15,7 +15,7 @@
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
 #include "core/base/types.h"
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 #include "core/state/kv/item.h"
 #include "core/state/rows.h"
 

@@ -7,7 +7,7 @@
 #include "core/base/mutant.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/access_keys.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/quota.h"
 
 namespace patronus {

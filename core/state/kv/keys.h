@@ -20,7 +20,7 @@
 #include "core/base/work.h"
 #include "core/raft/entry.h"
 #include "core/state/component.h"
-#include "core/state/kv/elements.h"
+#include "core/state/kv/collections/elements.h"
 #include "core/state/kv/item.h"
 #include "core/state/kv/key_range.h"
 #include "core/state/kv/key_rows.h"

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/mutant.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/writes.h"
 
 namespace patronus {

@@ -7,7 +7,7 @@
 #include <optional>
 
 #include "core/state/kv/key_ops.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "core/state/kv/transaction.h"
 #include "core/state/restore/staging.h"
 #include "core/state/result.h"

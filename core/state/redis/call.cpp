@@ -5,8 +5,8 @@
 
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
-#include "core/state/kv/leases.h"
-#include "core/state/kv/stream_rows.h"
+#include "core/state/kv/collections/stream_rows.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/redis/holdings.h"
 
 namespace patronus::redis {

@@ -4,8 +4,8 @@
 
 #include "core/base/bytes.h"
 #include "core/base/protocol.h"
+#include "core/state/kv/collections/stream_rows.h"
 #include "core/state/kv/key_range.h"
-#include "core/state/kv/stream_rows.h"
 #include "core/state/redis/collections.h"
 #include "core/state/redis/values.h"
 #include "core/state/rows.h"

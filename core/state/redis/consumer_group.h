@@ -1,5 +1,6 @@
 // A consumer group of a stream. Its rows are elements of the stream, so whatever copies, counts or deletes
-// the key includes them. Each name begins with a byte that no entry's does (core/state/kv/stream_rows.h):
+// the key includes them. Each name begins with a byte that no entry's does
+// (core/state/kv/collections/stream_rows.h):
 //
 //   name of the row                         value
 //   0xf0, the group's name                  its number
@@ -22,7 +23,7 @@
 #include <vector>
 
 #include "core/state/redis/call.h"
-#include "core/state/redis/streams.h"
+#include "core/state/redis/families/streams.h"
 
 namespace patronus::redis {
 

@@ -9,8 +9,8 @@
 #include "core/base/number_text.h"
 #include "core/base/protocol.h"
 #include "core/state/redis/consumer_group.h"
+#include "core/state/redis/families/streams.h"
 #include "core/state/redis/holdings.h"
-#include "core/state/redis/streams.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {

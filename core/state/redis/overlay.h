@@ -15,7 +15,7 @@
 
 #include "core/base/protocol.h"
 #include "core/base/work.h"
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 #include "core/state/kv/keys.h"
 #include "core/state/news.h"
 

@@ -1,5 +1,5 @@
 // The value of a key that is a string to Redis clients: a plain value, or a long string, which is stored in
-// parts (core/state/kv/long_string.h).
+// parts (core/state/kv/collections/long_string.h).
 #pragma once
 
 #include <cstddef>
@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/call.h"
 
 namespace patronus::redis {

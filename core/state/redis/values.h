@@ -1,12 +1,12 @@
-// How the elements of collections are encoded (core/state/kv/collection.h), for commands that read several
-// types, and for the HTTP API. They accept any bytes.
+// How the elements of collections are encoded (core/state/kv/collections/collection.h), for commands that
+// read several types, and for the HTTP API. They accept any bytes.
 #pragma once
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 
 namespace patronus::redis {
 

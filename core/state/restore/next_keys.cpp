@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "core/base/mutant.h"
-#include "core/state/kv/leases.h"
-#include "core/state/kv/stream_rows.h"
+#include "core/state/kv/collections/stream_rows.h"
+#include "core/state/kv/leases/leases.h"
 
 namespace patronus {
 namespace {

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "core/state/accounts/api_token.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "core/state/rights/application.h"
 #include "core/state/rights/cluster_settings.h"
 #include "core/state/rights/namespace_settings.h"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 
 namespace patronus {
 namespace {

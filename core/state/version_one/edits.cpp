@@ -5,7 +5,7 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/writes.h"
 #include "core/state/version_one/room.h"
 

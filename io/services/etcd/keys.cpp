@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/node/operations/operations.h"
 #include "io/services/etcd/call.h"

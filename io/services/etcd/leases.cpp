@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "io/node/operations/operations.h"
 #include "io/services/etcd/call.h"
 #include "io/services/etcd/limits.h"

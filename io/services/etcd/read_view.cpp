@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 
 namespace patronus::etcd {
 
@@ -13,7 +13,7 @@ ReadView::ReadView(const StateView& store, std::string_view ns)
   may_hide_ = !due.empty() && due.begin()->first <= lease_ms_;
 }
 
-// A lease of core/state/kv/lease_ends.h lives until an entry ends it together with its keys.
+// A lease of core/state/kv/leases/lease_ends.h lives until an entry ends it together with its keys.
 void ReadView::keep() {
   for (const Item& lease : store_->kv().space(kLeaseNamespace).expiring) {
     if (lease.expires_lease_ms() > lease_ms_) break;

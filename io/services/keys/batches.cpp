@@ -5,7 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/json.h"
 #include "io/base/json/utf8.h"

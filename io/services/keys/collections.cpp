@@ -5,10 +5,10 @@
 #include <optional>
 #include <string>
 
-#include "core/state/kv/collection.h"
-#include "core/state/kv/stream_rows.h"
+#include "core/state/kv/collections/collection.h"
+#include "core/state/kv/collections/stream_rows.h"
+#include "core/state/redis/families/streams.h"
 #include "core/state/redis/redis_ops.h"
-#include "core/state/redis/streams.h"
 #include "core/state/redis/text.h"
 #include "core/state/redis/values.h"
 #include "io/base/json/base64.h"

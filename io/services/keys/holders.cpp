@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/state/kv/leases.h"
-#include "core/state/kv/lock_place.h"
+#include "core/state/kv/leases/leases.h"
+#include "core/state/kv/leases/lock_place.h"
 #include "io/base/json/base64.h"
 #include "io/contract/keys/locks.h"
 #include "io/contract/limits.h"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <string>
 
-#include "core/state/kv/collection.h"
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/collection.h"
+#include "core/state/kv/collections/long_string.h"
 
 namespace patronus::api {
 

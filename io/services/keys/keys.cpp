@@ -5,7 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 #include "io/base/json/base64.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/conditions.h"

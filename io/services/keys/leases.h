@@ -5,7 +5,7 @@
 #include <string>
 
 #include "core/state/command.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "io/node/gateway/gateway.h"
 #include "io/node/operations/operation.h"
 #include "io/node/operations/problem.h"

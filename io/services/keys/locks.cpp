@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/state/kv/lock_place.h"
+#include "core/state/kv/leases/lock_place.h"
 #include "io/base/json/base64.h"
 #include "io/contract/keys/locks.h"
 #include "io/contract/limits.h"

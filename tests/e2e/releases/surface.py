@@ -107,7 +107,7 @@ def _tables(root: Path) -> Iterator[str]:
                                    ("redis", "io/services/redis/command_table.cpp", r'\{"([a-z]+)", k'),
                                    ("redis", "io/services/redis/command_table.cpp", r'(?:about\(|\{\{)"([a-z]+)",'),
                                    *(("redis", file, r'\{"([a-z_|]+)",\s+(?:\w+,|\[\])')
-                                     for file in sorted((root / "core/state/redis").glob("*.cpp"))),
+                                     for file in sorted((root / "core/state/redis").rglob("*.cpp"))),
                                    ("grpc", "io/services/etcd/rpc/methods.cpp", r'\{"(/[\w./]+)", "/'),
                                    ("patronusctl exit", "io/programs/patronusctl/base/exit_codes.h", r"int (k\w+ = \d+);"),
                                    ("patronusd exit", "io/base/exit_codes.h", r"int (k\w+ = \d+);")):

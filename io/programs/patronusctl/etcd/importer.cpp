@@ -13,7 +13,7 @@
 
 #include "core/base/limits.h"
 #include "core/state/kv/key_ops.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "io/base/json/writer.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/stop.h"

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/hash.h"
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 #include "core/state/redis/text.h"
 #include "io/programs/patronusctl/redis/limits.h"
 

@@ -2,7 +2,7 @@
 
 #include "core/base/hash.h"
 #include "core/state/kv/key_rows.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 #include "io/storage/snapshot/first_release.h"
 
 namespace patronus::backup {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/state/kv/elements.h"
+#include "core/state/kv/collections/elements.h"
 #include "io/storage/snapshot/restore_source.h"
 #include "tests/core/state/redis_units.h"
 #include "tests/core/state/store_copies.h"

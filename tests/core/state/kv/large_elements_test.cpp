@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "core/base/ceiling.h"
-#include "core/state/kv/element_parts.h"
-#include "core/state/kv/elements.h"
+#include "core/state/kv/collections/element_parts.h"
+#include "core/state/kv/collections/elements.h"
 #include "core/state/redis/run.h"
 #include "core/state/redis/writes.h"
 #include "io/storage/snapshot/restore_source.h"

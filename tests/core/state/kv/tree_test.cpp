@@ -1,4 +1,4 @@
-#include "core/state/kv/tree.h"
+#include "core/state/kv/collections/tree.h"
 
 #include <gtest/gtest.h>
 

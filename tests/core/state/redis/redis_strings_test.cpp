@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/hyperloglog.h"
 #include "core/state/redis/run.h"
 #include "core/state/restore/staged_rows.h"

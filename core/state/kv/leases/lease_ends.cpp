@@ -1,4 +1,4 @@
-#include "core/state/kv/lease_ends.h"
+#include "core/state/kv/leases/lease_ends.h"
 
 #include <algorithm>
 #include <memory>
@@ -9,7 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 #include "core/state/kv/limits.h"
 #include "core/state/kv/long_deletion.h"
 #include "core/state/kv/long_job.h"

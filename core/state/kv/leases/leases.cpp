@@ -1,11 +1,11 @@
-#include "core/state/kv/leases.h"
+#include "core/state/kv/leases/leases.h"
 
 #include <algorithm>
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/lock_place.h"
+#include "core/state/kv/leases/lock_place.h"
 
 namespace patronus {
 

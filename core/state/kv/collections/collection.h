@@ -23,8 +23,8 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/state/kv/collections/tree.h"
 #include "core/state/kv/item.h"
-#include "core/state/kv/tree.h"
 
 namespace patronus {
 

@@ -5,7 +5,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/families/sorted_sets.h"
 #include "core/state/redis/stored_string.h"
 #include "core/state/redis/values.h"
 

@@ -1,10 +1,10 @@
-#include "core/state/kv/element_parts.h"
+#include "core/state/kv/collections/element_parts.h"
 
 #include <algorithm>
 #include <cstdint>
 #include <utility>
 
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 
 namespace patronus {
 namespace {

@@ -1,11 +1,11 @@
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 
 #include <array>
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 
 namespace patronus {
 namespace {

@@ -12,8 +12,8 @@
 
 #include "core/base/work.h"
 #include "core/state/component.h"
-#include "core/state/kv/collection.h"
-#include "core/state/kv/element_parts.h"
+#include "core/state/kv/collections/collection.h"
+#include "core/state/kv/collections/element_parts.h"
 
 namespace patronus {
 

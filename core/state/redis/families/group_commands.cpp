@@ -7,7 +7,7 @@
 
 #include "core/base/protocol.h"
 #include "core/state/redis/consumer_group.h"
-#include "core/state/redis/streams.h"
+#include "core/state/redis/families/streams.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {

@@ -4,9 +4,9 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
-#include "core/state/kv/lease_ends.h"
-#include "core/state/kv/leases.h"
-#include "core/state/kv/lock_place.h"
+#include "core/state/kv/leases/lease_ends.h"
+#include "core/state/kv/leases/leases.h"
+#include "core/state/kv/leases/lock_place.h"
 #include "core/state/kv/writes.h"
 
 namespace patronus {

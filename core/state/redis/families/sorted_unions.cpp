@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/families/sorted_sets.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {

@@ -6,7 +6,7 @@
 #include "core/state/kv/key_rows.h"
 #include "core/state/redis/call.h"
 #include "core/state/redis/expiries.h"
-#include "core/state/redis/streams.h"
+#include "core/state/redis/families/streams.h"
 #include "core/state/rows.h"
 
 namespace patronus::redis {

@@ -1,4 +1,4 @@
-#include "core/state/kv/elements.h"
+#include "core/state/kv/collections/elements.h"
 
 #include <functional>
 #include <utility>

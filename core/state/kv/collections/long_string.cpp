@@ -1,9 +1,9 @@
-#include "core/state/kv/long_string.h"
+#include "core/state/kv/collections/long_string.h"
 
 #include <algorithm>
 
 #include "core/base/work.h"
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 #include "core/state/kv/keys.h"
 
 namespace patronus {

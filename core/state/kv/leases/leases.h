@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "core/state/kv/keys.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 
 namespace patronus {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/base/types.h"
-#include "core/state/kv/lease_ops.h"
+#include "core/state/kv/leases/lease_ops.h"
 
 namespace patronus {
 

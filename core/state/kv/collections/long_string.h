@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/state/kv/collections/tree.h"
 #include "core/state/kv/item.h"
-#include "core/state/kv/tree.h"
 
 namespace patronus {
 

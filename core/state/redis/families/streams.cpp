@@ -1,5 +1,5 @@
 // Commands for streams. An entry's value is its fields and their values, packed like a command.
-#include "core/state/redis/streams.h"
+#include "core/state/redis/families/streams.h"
 
 #include <algorithm>
 #include <charconv>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "core/base/bytes.h"
-#include "core/state/kv/stream_rows.h"
+#include "core/state/kv/collections/stream_rows.h"
 #include "core/state/redis/collections.h"
 #include "core/state/redis/consumer_group.h"
 #include "core/state/redis/values.h"

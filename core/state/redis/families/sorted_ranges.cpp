@@ -3,7 +3,7 @@
 #include <optional>
 #include <string>
 
-#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/families/sorted_sets.h"
 #include "core/state/redis/values.h"
 #include "core/state/rows.h"
 

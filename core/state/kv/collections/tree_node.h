@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "core/base/bytes.h"
-#include "core/state/kv/tree.h"
+#include "core/state/kv/collections/tree.h"
 
 namespace patronus {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <string_view>
 
-#include "core/state/kv/collection.h"
+#include "core/state/kv/collections/collection.h"
 
 namespace patronus {
 

@@ -1,4 +1,4 @@
-#include "core/state/kv/tree.h"
+#include "core/state/kv/collections/tree.h"
 
 #include <algorithm>
 #include <array>
@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
-#include "core/state/kv/tree_node.h"
+#include "core/state/kv/collections/tree_node.h"
 
 namespace patronus {
 namespace tree_nodes {

@@ -1,5 +1,5 @@
 // Commands for single members of sorted sets, and pops.
-#include "core/state/redis/sorted_sets.h"
+#include "core/state/redis/families/sorted_sets.h"
 
 #include <algorithm>
 #include <cmath>
