@@ -118,7 +118,7 @@ patronus_library(dev programs/dev/*
   PRIVATE patronus_curl patronus_node_settings patronus_offsite patronus_secrets PUBLIC patronus_contract patronus_storage)
 
 # patronusctl without its main(), so that tests can use it.
-patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* WITHOUT main
+patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/agents/*/* WITHOUT main
   PRIVATE patronus_process patronus_curl patronus_redis lib::libpq ${CMAKE_DL_LIBS}
   PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_secrets patronus_sheets)
 

@@ -11,7 +11,7 @@ from scripts import modules_of, text_of
 CODE = r"(?!.*\.md$)"
 BUILD = r"CMake|Makefile$|deploy/(build\.sh|cached_clang\.sh|deps)|tests/unsanitized\.txt|fuzz/uncounted\.txt"
 PRODUCT = rf"{BUILD}|{CODE}(core|io)/"
-SIMULATOR = rf"(?!io/programs/patronusctl/)({PRODUCT})|{CODE}sim/"
+SIMULATOR = rf"(?!io/programs/(agents|patronusctl)/)({PRODUCT})|{CODE}sim/"
 FUZZERS = rf"{SIMULATOR}|fuzz/|tests/.*\.h$"
 # What the tests of patronusctl, the containers and the packages may read beside the scripts that they import.
 BESIDE_SCRIPTS = rf"{CODE}(deploy|sim/hooks|tests/(?!e2e/\w+/\w+\.py$|suite/|lint/|.*(_test\.cpp|\.h)$))|LICENSE|\.dockerignore"

@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "io/programs/patronusctl/balancer/acme.h"
+#include "io/programs/agents/balancer/acme.h"
 #include "io/programs/patronusctl/balancer/haproxy.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/openssl.h"

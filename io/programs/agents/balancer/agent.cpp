@@ -1,0 +1,186 @@
+#include "io/programs/agents/balancer/agent.h"
+
+#include <chrono>
+#include <functional>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "io/base/version.h"
+#include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/cluster/balancer_limits.h"
+#include "io/contract/codec.h"
+#include "io/programs/agents/balancer/acme.h"
+#include "io/programs/agents/balancer/reporters.h"
+#include "io/programs/patronusctl/balancer/enrolment.h"
+#include "io/programs/patronusctl/balancer/follow.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/balancer/plan.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/protocols/tls/asn1.h"
+
+namespace patronus::ctl::balancer {
+namespace {
+
+using AgentClock = std::chrono::steady_clock;
+
+constexpr std::chrono::milliseconds kAgentTurn{500};
+constexpr std::chrono::seconds kAgentAskPatience{5};
+// Without a change in the cluster, the files are compared this often: the machine may have changed.
+constexpr std::chrono::seconds kFollowAgainAfter{5};
+// An authority near its end gives certificates that are due at once.
+constexpr std::chrono::hours kOwnAgainAfter{24};
+
+// Adds the message of a failure to the problems, so that the other steps are still done.
+void attempt_step(std::vector<std::string>& problems, const std::function<void()>& step) {
+  try {
+    step();
+  } catch (const Stop& stop) {
+    problems.push_back(stop.message);
+  }
+}
+
+class Agent {
+ public:
+  explicit Agent(const Enrolment& self) : self_(self), known_(stored_configuration()), reporters_(self) {}
+
+  // Returns false once this load balancer has been removed.
+  bool turn() {
+    const std::optional<HaproxyState> haproxy = haproxy_state();
+    reporters_.report(node_addresses(known_), report_of(haproxy));
+    const Reporters::Heard heard = reporters_.heard();
+    if (heard.is_removed) {
+      const File lock = lock_own_files();
+      leave_cluster();
+      return false;
+    }
+    const Nodes nodes{heard.addresses, kAgentAskPatience};
+    const std::optional<Wanted> newest = newest_of(heard.answers, known_);
+    std::vector<std::string> problems;
+    if (const std::optional<std::string> fault = newest ? fault_of(*newest) : std::nullopt) {
+      problems.push_back(*fault);
+    } else if (newest) {
+      known_ = *newest;
+      follow(nodes, haproxy.has_value());
+      attempt_step(problems, [&] { acme_.advance(self_, nodes, known_.acme_due); });
+    }
+    problems.insert(problems.end(), followed_.problems.begin(), followed_.problems.end());
+    error_.clear();
+    for (const std::string& one : problems) error_ += (error_.empty() ? "" : "; ") + one;
+    log_state(
+        heard.answers.empty() && !heard.failure.empty() ? "no node answers, so all stays as it is" : error_,
+        heard.answers.empty() ? heard.failure : "");
+    return true;
+  }
+
+ private:
+  File lock_own_files() const {
+    File lock = lock_files();
+    if (stored_enrolment(kEnrolmentFile).value_or(Enrolment{}).credential != self_.credential)
+      throw Stop{kError, "this load balancer has been set up again"};
+    return lock;
+  }
+
+  void follow(const Nodes& nodes, bool haproxy_runs) {
+    Wanted content = known_;
+    content.revision = {};
+    std::string text = contract::to_json(content);
+    if (text == followed_text_ && AgentClock::now() < follow_at_) return;
+    const File lock = lock_own_files();
+    Followed result{{}, followed_.redis_port, {}};
+    Fetched fetched;
+    attempt_step(result.problems, [&] { follow_with_keepalived(self_, known_, result); });
+    attempt_step(result.problems, [&] {
+      const bool may_ask = known_.certificate_names != own_names_ || AgentClock::now() >= own_at_;
+      if (may_ask && lacks_own_certificate(known_)) fetched.own = fetch_own_certificate(self_, nodes);
+    });
+    attempt_step(result.problems, [&] {
+      if (lacks_shared_certificate(known_)) fetched.shared = fetch_shared_certificate(self_, nodes);
+    });
+    attempt_step(result.problems, [&] {
+      write_haproxy_files(self_, known_, fetched, result);
+      if (fetched.own) {
+        own_names_ = fetched.own->configuration.certificate_names;
+        own_at_ = AgentClock::now() + kOwnAgainAfter;
+      }
+      if (haproxy_runs && is_there(kHaproxyReloadDue)) reload_haproxy();
+    });
+    for (const auto& [path, about] : result.written)
+      print_error(std::string(path).append(": ").append(about));
+    followed_ = std::move(result);
+    followed_text_ = std::move(text);
+    follow_at_ = AgentClock::now() + kFollowAgainAfter;
+  }
+
+  contract::BalancerReport report_of(const std::optional<HaproxyState>& haproxy) {
+    contract::BalancerReport report{
+        .revision = known_.revision,
+        .haproxy_runs = haproxy.has_value(),
+        .ready_nodes = haproxy ? haproxy->ready_nodes : 0,
+        .holds_address = interface_with(interfaces_here(), known_.virtual_address) != nullptr,
+        .redis_port = followed_.redis_port,
+        .version = kProgramVersion,
+        .error = tls::printable(error_).substr(0, limits::kBalancerErrorBytesMax)};
+    if (!haproxy) return report;
+    // A worker keeps its certificates.
+    if (const std::string key = haproxy->worker + " " + known_.host; !shown_ || key != shown_for_) {
+      shown_ = certificate_shown(https_listener(read_small_file(kHaproxyDefaults).content), known_.host);
+      shown_for_ = key;
+    }
+    if (shown_) {
+      report.certificate = contract::CertificateView{shown_->fingerprint,
+                                                     shown_->issuer,
+                                                     shown_->names,
+                                                     {shown_->not_before * 1000},
+                                                     {shown_->not_after * 1000}};
+    }
+    return report;
+  }
+
+  void log_state(const std::string& state, const std::string& detail) {
+    if (state == logged_) return;
+    logged_ = state;
+    if (state.empty())
+      print_error("follows the cluster again");
+    else
+      print_warning(detail.empty() ? state : state + " (" + detail + ")");
+  }
+
+  const Enrolment self_;
+  Wanted known_;
+  Reporters reporters_;
+  AcmeOrder acme_;
+
+  Followed followed_;
+  std::string followed_text_;
+  AgentClock::time_point follow_at_;
+  std::vector<std::string> own_names_;  // of the certificate that this process has last fetched
+  AgentClock::time_point own_at_;
+
+  std::optional<tls::ServedInfo> shown_;
+  std::string shown_for_;
+  std::string error_;
+  std::string logged_;
+};
+
+}  // namespace
+
+void run_agent() {
+  const std::optional<Enrolment> self = stored_enrolment(kEnrolmentFile);
+  if (!self || stored_configuration().nodes.empty())
+    throw Stop{kError, "this machine is no enrolled load balancer; run patronusctl balancer setup"};
+  print_error("reports to the nodes as the load balancer " + self->name);
+  Agent agent(*self);
+  while (agent.turn()) std::this_thread::sleep_for(kAgentTurn);
+  print_error(
+      "the cluster has removed this load balancer, so it no longer takes the virtual address; stop HAProxy "
+      "with systemctl disable --now haproxy, or enrol it again with patronusctl balancer setup");
+}
+
+}  // namespace patronus::ctl::balancer

@@ -1,0 +1,180 @@
+// patronusctl balancer setup, renew, run and drain: the verbs that work on a load balancer's machine.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <fstream>
+#include <optional>
+#include <sstream>
+#include <string>
+
+#include "io/contract/settings/config.h"
+#include "io/programs/agents/balancer/agent.h"
+#include "io/programs/patronusctl/balancer/enrolment.h"
+#include "io/programs/patronusctl/balancer/follow.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
+#include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/balancer/plan.h"
+#include "io/programs/patronusctl/balancer/set_up.h"
+#include "io/programs/patronusctl/balancer/unenrolled.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/cluster/renew.h"
+#include "io/programs/patronusctl/cluster/start_node.h"
+#include "io/protocols/auth/tokens/join_token.h"
+
+namespace patronus::ctl {
+namespace balancer {
+namespace {
+
+struct BalancerGiven {
+  Front front;
+  std::string token;
+};
+
+// The node isn't restarted, since the cluster may not be able to spare it now.
+void leave_redis_port_to_haproxy(const std::string& config_file) {
+  const Config config = read_node(config_file);
+  if (config.redis_own_port != 0 || config.has_own_redis_address) return;
+  std::ofstream file(config_file, std::ios::app);
+  if (!(file << "\n" << kNodeSettings << std::flush))
+    throw Stop{kError, "'" + config_file + "' can't be written"};
+  print_warning("this load balancer can serve Redis clients only after systemctl restart patronusd");
+}
+
+int set_up_beside_node(const Connection& connection, const Front& front) {
+  const std::string config_file = NodePlace().config_file();
+  if (!is_there(config_file)) {
+    throw Stop{
+        kUsage,
+        "this machine has no node, so it needs --join with a token from patronusctl node invite --kind "
+        "balancer"};
+  }
+  if (!has_systemd()) throw Stop{kError, "without systemd, a load balancer needs --join and --host"};
+  check_programs(!front.virtual_address.empty());
+  or_stop(busy_port());
+  start_node(config_file);
+  report(enrol_beside_node(front, config_file, connection.request_timeout()), connection.format);
+  leave_redis_port_to_haproxy(config_file);
+  return kOk;
+}
+
+int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
+  const Front& front = given.front;
+  check_front(front);
+  if (given.token.empty()) return set_up_beside_node(connection, front);
+  const auto token = or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+  if (!is_there(kHaproxyDirectory))
+    throw Stop{kError, "HAProxy is not installed here; run apt-get install haproxy"};
+  const std::optional<std::string> obstacle =
+      has_systemd() ? too_old(token, connection.request_timeout()) : "this machine doesn't run systemd";
+  if (obstacle) {
+    if (!front.virtual_address.empty())
+      throw Stop{kConflict, "there can't be a virtual address: " + *obstacle};
+    if (front.host.empty()) throw Stop{kUsage, "--host is required, since " + *obstacle};
+    return set_up_unenrolled(connection, token, front.host, front.names);
+  }
+  check_programs(!front.virtual_address.empty());
+  or_stop(busy_port());
+  report(enrol_with_token(front, token, connection.request_timeout()), connection.format);
+  return kOk;
+}
+
+// Does at once what the agent does within seconds.
+int renew_enrolled(const Connection& connection, const Enrolment& self, bool always) {
+  const File lock = lock_files();
+  const Wanted known = stored_configuration();
+  const Nodes nodes{node_addresses(known), connection.request_timeout()};
+  Fetched fetched{.own = fetch_own_certificate(self, nodes)};
+  const std::optional<Wanted> cluster = newest_of({fetched.own->configuration}, known);
+  if (!cluster) throw Stop{kError, "the node that has answered is behind the others; try again"};
+  if (!always && !lacks_own_certificate(*cluster)) fetched.own.reset();
+  if (lacks_shared_certificate(*cluster)) fetched.shared = fetch_shared_certificate(self, nodes);
+  Followed result;
+  write_haproxy_files(self, *cluster, fetched, result);
+  if (is_there(kHaproxyReloadDue)) reload_haproxy();
+  follow_with_keepalived(self, *cluster, result);
+  for (const std::string& problem : result.problems) print_warning(problem);
+  if (result.written.empty()) result.written.emplace_back(kNodesFile, "nothing has changed");
+  report(result.written, connection.format);
+  return kOk;
+}
+
+int renew_balancer(const Connection& connection, const bool& always) {
+  const std::optional<Enrolment> self = stored_enrolment(kEnrolmentFile);
+  return self ? renew_enrolled(connection, *self, always) : renew_unenrolled(connection, always);
+}
+
+using ServiceVerb = void (*)();
+constexpr ServiceVerb kRunAgent = run_agent;
+constexpr ServiceVerb kDrainAddress = drain_address;
+
+int run_service_verb(const Connection&, const ServiceVerb& verb) {
+  verb();
+  return kOk;
+}
+
+}  // namespace
+}  // namespace balancer
+
+std::string with_our_configuration(const std::string& defaults) {
+  std::string text;
+  std::istringstream lines(defaults);
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_ours =
+        line.starts_with("CONFIG=") || line.starts_with("EXTRAOPTS=") || line.starts_with("FRONT_USER=");
+    if (!is_ours) text += line + "\n";
+  }
+  return text +
+         "CONFIG=/etc/haproxy/patronus.cfg\n"
+         "EXTRAOPTS=\"-S /run/haproxy-master.sock -f /usr/share/patronus/haproxy/haproxy.cfg\"\n"
+         "FRONT_USER=haproxy\n";
+}
+
+void add_balancer_commands(const Verb& top) {
+  const Verb verbs = top.group("balancer", "The load balancers, their address and their certificate.");
+  auto& given = top.keep<balancer::BalancerGiven>();
+  balancer::Front& front = given.front;
+  verbs.add(
+      "setup",
+      "Makes this machine a load balancer: enrols it, and starts HAProxy and the agent. A node's machine "
+      "needs "
+      "no token.",
+      {balancer::set_up_balancer, given},
+      {{"--join", given.token, "a token that patronusctl node invite printed"},
+       {"--host", front.host,
+        "the name that clients use, such as dashboard.example.org [that of the other load balancers]"},
+       Option("--name", front.names,
+              "another name or address of this load balancer alone; may be repeated. balancer set --name "
+              "adds one for all")
+           .repeated(),
+       {"--virtual-address", front.virtual_address,
+        "an unused IP address that moves between the load balancers [that of the others]"},
+       {"--address", front.address, "this machine's IP address [the one from which it reaches the nodes]"},
+       {"--as", front.name, "the load balancer's name in the cluster [that of its node, or the host's]"}});
+
+  auto& always = top.keep<bool>();
+  verbs.add("renew",
+            "Updates this load balancer from the cluster: the list of nodes, their ports for Redis and etcd, "
+            "and the revoked certificates. Renews its certificate if that expires within 120 days. Reloads "
+            "HAProxy if something has changed. The agent does the same within seconds; without an agent, the "
+            "package's systemd timer does it every day.",
+            {balancer::renew_balancer, always},
+            {{"--now", always, "renew the certificate now, even if it doesn't expire soon"}});
+
+  verbs.add(
+      "run",
+      "The agent: reports to the nodes, and keeps HAProxy, keepalived and the certificates as the cluster "
+      "wants them. The service patronus-agent runs it.",
+      {balancer::run_service_verb, balancer::kRunAgent});
+  verbs
+      .add("drain",
+           "Closes the open connections to the virtual address, and holds back new ones until five seconds "
+           "after that. The service patronus-keepalived runs it when it stops.",
+           {balancer::run_service_verb, balancer::kDrainAddress})
+      .hide();
+}
+
+}  // namespace patronus::ctl

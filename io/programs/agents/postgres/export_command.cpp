@@ -1,0 +1,217 @@
+// patronusctl export postgres: its options, its output, and how it ends.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <pthread.h>
+
+#include <algorithm>
+#include <chrono>
+#include <csignal>
+#include <ctime>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/state/kv/key_ops.h"
+#include "io/base/json/writer.h"
+#include "io/base/limits.h"
+#include "io/base/text.h"
+#include "io/base/values/address.h"
+#include "io/base/values/duration.h"
+#include "io/programs/agents/postgres/exporter.h"
+#include "io/programs/agents/postgres/failure.h"
+#include "io/programs/agents/postgres/limits.h"
+#include "io/programs/agents/postgres/lock.h"
+#include "io/programs/agents/postgres/metrics.h"
+#include "io/programs/agents/postgres/schema.h"
+#include "io/programs/agents/postgres/tables.h"
+#include "io/programs/agents/postgres/url.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/client/verbs.h"
+
+namespace patronus::ctl {
+namespace postgres {
+namespace {
+
+struct ExportArguments {
+  std::string url;
+  std::string schema = "patronus";
+  std::vector<std::string> namespaces;
+  std::string replaced;
+  bool follows = false;
+  std::string interval = "1s";
+  std::string ttl = "15s";
+  std::string metrics_address;
+};
+
+Duration duration_argument(const std::string& option, const std::string& text, Duration min) {
+  const std::optional<Duration> duration = parse_duration(text);
+  if (duration && *duration >= min) return *duration;
+  throw Failure::lasting(
+      option + " '" + text + "' is no time of at least " + format_duration(min) + ", such as 30s", kUsage);
+}
+
+// Such names need no quotes in the users' queries.
+bool is_plain_name(const std::string& name) {
+  constexpr size_t kNameBytesMax = 63;
+  return name.size() <= kNameBytesMax && name.find_first_of("0123456789") != 0 && !name.starts_with("pg_") &&
+         name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_") == std::string::npos;
+}
+
+ExportOptions options_of(const ExportArguments& given, const Connection& connection) {
+  const auto refuse = [](const std::string& why) { throw Failure::lasting(why, kUsage); };
+  ExportOptions options;
+  options.url = trimmed(given.url);
+  if (const std::optional<std::string> fault = url_fault(options.url)) refuse(*fault);
+  options.schema = given.schema;
+  if (!is_plain_name(options.schema))
+    refuse("--schema takes up to 63 small letters, digits and _, and can't begin with a digit or pg_");
+  for (const std::string& list : given.namespaces) {
+    for (const std::string& ns : list_items(list)) {
+      if (const auto fault = namespace_fault(ns)) refuse("--namespace '" + ns + "': " + *fault);
+      options.namespaces.insert(ns);
+    }
+  }
+  if (options.namespaces.size() > limits::kExportNamespacesMax) {
+    refuse("a schema takes at most " + std::to_string(limits::kExportNamespacesMax) +
+           " namespaces; export the others to another --schema");
+  }
+  options.replaced = trimmed(given.replaced);
+  options.follows = given.follows;
+  options.interval = duration_argument("--interval", given.interval, limits::kExportIntervalMin);
+  options.timeout = connection.request_timeout();
+  return options;
+}
+
+RowCounts counts_of(const RoundResult& round, const ExportTable& table) {
+  const auto found = round.changed.find(table.name);
+  return found == round.changed.end() ? RowCounts{} : found->second;
+}
+
+void print_round_as_json(const RoundResult& round, const ExportOptions& options) {
+  std::string text;
+  json::Writer out(text);
+  out.begin_object().field("cluster_id", round.cluster_id).field("schema", options.schema);
+  out.field("revision", round.revision).begin_object("tables");
+  for (const ExportTable* table : export_tables()) {
+    const RowCounts counts = counts_of(round, *table);
+    out.begin_object(table->name).field("written", counts.written).field("deleted", counts.deleted).end();
+  }
+  out.finish();
+  print_line(text);
+}
+
+// People see the first round after each start or failure. Programs also see each round that changed a row.
+void print_round(const RoundResult& round, const ExportOptions& options, Format format) {
+  const bool has_changes = std::ranges::any_of(
+      round.changed, [](const auto& table) { return table.second.written + table.second.deleted > 0; });
+  const std::string reached = "the " + round.place + " is at revision " + std::to_string(round.revision);
+  if (format == Format::kJson) {
+    if (round.is_first || has_changes) print_round_as_json(round, options);
+  } else if (options.follows) {
+    if (round.is_first) print_line(reached + "; following changes");
+  } else {
+    Table rows;
+    for (const ExportTable* table : export_tables()) {
+      const RowCounts counts = counts_of(round, *table);
+      rows.push_back(
+          {std::string(table->name), std::to_string(counts.written), std::to_string(counts.deleted)});
+    }
+    print_table({"TABLE", "WRITTEN", "DELETED"}, rows);
+    print_line(reached);
+  }
+  flush_output();
+}
+
+// Call it before any thread starts, so that only await_stop_signal() takes them.
+sigset_t block_stop_signals() {
+  sigset_t signals;
+  sigemptyset(&signals);
+  for (const int number : {SIGINT, SIGTERM, SIGHUP}) {
+    // A blocked signal would arrive although it is ignored, as SIGHUP is under nohup.
+    struct sigaction action{};
+    if (::sigaction(number, nullptr, &action) == 0 && action.sa_handler != SIG_IGN)
+      sigaddset(&signals, number);
+  }
+  ::pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+  return signals;
+}
+
+// The process may end at any point of a round: PostgreSQL rolls the transaction back.
+void await_stop_signal(const std::stop_token& stop, const sigset_t& signals, ExportLock& lock, bool follows) {
+  constexpr timespec kSlice{0, 100'000'000};
+  constexpr int kEndedBySignal = 128;  // as shells report it
+  while (!stop.stop_requested()) {
+    const int number = ::sigtimedwait(&signals, nullptr, &kSlice);
+    if (number > 0) lock.release_and_exit(follows ? kOk : kEndedBySignal + number);
+  }
+}
+
+int export_to_postgres(Cluster& cluster, const Connection& connection, const ExportArguments& given) {
+  const ExportOptions options = options_of(given, connection);
+  const Duration ttl = duration_argument("--ttl", given.ttl, limits::kExportTtlMin);
+  const sigset_t signals = block_stop_signals();
+  ExportMetrics metrics;
+  std::optional<MetricsListener> listener;
+  if (!given.metrics_address.empty()) {
+    const std::optional<Address> address = parse_address(given.metrics_address, "127.0.0.1");
+    if (!address) {
+      throw Failure::lasting(
+          "--metrics-addr '" + given.metrics_address + "' is no address; use for example 127.0.0.1:9191",
+          kUsage);
+    }
+    listener.emplace(*address, metrics);
+  }
+  ExportLock lock(connection, std::chrono::ceil<std::chrono::seconds>(ttl));
+  const std::jthread stopper(
+      [&](const std::stop_token& stop) { await_stop_signal(stop, signals, lock, options.follows); });
+  return Exporter(cluster, options, lock, metrics).run([&](const RoundResult& round) {
+    print_round(round, options, cluster.format());
+  });
+}
+
+}  // namespace
+}  // namespace postgres
+
+void add_export_commands(const Verb& top) {
+  auto& given = top.keep<postgres::ExportArguments>();
+  const Verb group = top.group("export", "Keeps a copy of the cluster's data in another database.");
+  group.add(
+      "postgres",
+      "Brings a PostgreSQL schema up to date with sites, endpoints, policies, paths, users, the "
+      "audit log and chosen namespaces. No password hash or secret of the cluster is copied. Needs "
+      "an administrator's rights and libpq.",
+      {postgres::export_to_postgres, given},
+      {Option("URL", given.url,
+              "postgres://USER@HOST:5432/DATABASE; of several hosts, separated by commas, the primary is "
+              "used. The password may be in PGPASSWORD or ~/.pgpass")
+           .env("PATRONUS_EXPORT_URL")
+           .required(),
+       Option("--follow", given.follows,
+              "go on until stopped, also through failovers. If several exporters run, one works and the "
+              "others wait"),
+       Option("--namespace", given.namespaces,
+              "also copy its keys; may be repeated. The rows of other namespaces are deleted")
+           .env("PATRONUS_EXPORT_NAMESPACES"),
+       Option("--schema", given.schema, "where the tables are; it is created if necessary")
+           .env("PATRONUS_EXPORT_SCHEMA")
+           .with_default(),
+       Option("--replace", given.replaced,
+              "if the schema is a copy of the cluster with this id, overwrite it")
+           .env("PATRONUS_EXPORT_REPLACE"),
+       Option("--interval", given.interval, "the pause between two transactions of --follow")
+           .env("PATRONUS_EXPORT_INTERVAL")
+           .with_default(),
+       Option("--ttl", given.ttl, "how long other exporters wait if this one dies; at least 5s")
+           .env("PATRONUS_EXPORT_TTL")
+           .with_default(),
+       Option("--metrics-addr", given.metrics_address,
+              "where Prometheus reads /metrics, such as 127.0.0.1:9191 [nowhere]")
+           .env("PATRONUS_EXPORT_METRICS_ADDR")});
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,137 @@
+#include "io/programs/agents/postgres/exporter.h"
+
+#include <cstddef>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "io/contract/accounts/users.h"
+#include "io/contract/cluster/export_record.h"
+#include "io/programs/agents/postgres/dashboard_copy.h"
+#include "io/programs/agents/postgres/failure.h"
+#include "io/programs/agents/postgres/key_copy.h"
+#include "io/programs/agents/postgres/limits.h"
+#include "io/programs/agents/postgres/source.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/client/calls.h"
+
+namespace patronus::ctl::postgres {
+namespace {
+
+using ExportClock = std::chrono::steady_clock;
+
+// The database may have the only copy of what a lost cluster knew, so a person decides.
+Failure needs_replace(const std::string& cause, const ExportState& state) {
+  return Failure::lasting(cause + "; to overwrite its rows, the audit log too, add --replace " +
+                              state.cluster_id + ", or name another --schema to keep them",
+                          kConflict);
+}
+
+}  // namespace
+
+int Exporter::run(const Report& report) {
+  while (true) {
+    try {
+      connect_and_export(report);
+      lock_.release();
+      return kOk;
+    } catch (const Failure& failure) {
+      metrics_.is_active = false;
+      ++metrics_.failures;
+      // Another exporter may reach what this one can't.
+      lock_.release();
+      if (!options_.follows || failure.is_lasting) {
+        print_error(failure.message);
+        return failure.code;
+      }
+      if (last_failure_ != failure.message ||
+          ExportClock::now() - last_failure_printed_ >= limits::kExportReminder) {
+        last_failure_ = failure.message;
+        last_failure_printed_ = ExportClock::now();
+        print_error(last_failure_ + "; trying again");
+      }
+    }
+    std::this_thread::sleep_for(limits::kExportRetry);
+  }
+}
+
+void Exporter::connect_and_export(const Report& report) {
+  const std::string cluster_id = cluster_id_of(cluster_);
+  // A caller without the rights must not create the schema, or take the lock from one who has them.
+  (void)read_pages(cluster_, to(contract::kListAudit).query("limit", "1").path,
+                   [](const auto&) { return false; });
+  Schema schema(options_.url, options_.schema, cluster_id, options_.timeout);
+  const Claim claim = await_lock(schema, cluster_id);
+  schema.claim(claim, options_.replaced);
+  metrics_.is_active = true;
+  Time reported;
+  for (bool is_first = true;; is_first = false) {
+    const RoundResult round = export_round(schema, claim, is_first);
+    report(round);
+    last_failure_.clear();
+    if (!options_.follows) return;
+    if (is_first || ExportClock::now() - reported >= kExportRecordInterval) {
+      lock_.write_report(cluster_, round.place, round.revision, options_.interval);
+      reported = ExportClock::now();
+    }
+    std::this_thread::sleep_for(options_.interval);
+  }
+}
+
+Claim Exporter::await_lock(Schema& schema, const std::string& cluster_id) {
+  for (bool is_first = true;; is_first = false) {
+    const Time began = ExportClock::now();
+    const ExportState state = schema.state();
+    if (state.cluster_id != cluster_id && state.cluster_id != options_.replaced) {
+      throw needs_replace("the " + schema.place() + " is a copy of the cluster " + state.cluster_id +
+                              ", and this is " + cluster_id +
+                              " (a restored or recovered cluster has a new id)",
+                          state);
+    }
+    metrics_.revision = state.revision;
+    if (state.age) metrics_.complete_at = began - *state.age;
+    const Duration wait = is_first ? Duration{} : limits::kExportLockWait;
+    if (const std::optional<uint64_t> token = lock_.acquire(cluster_, state.id, wait))
+      return {state.id, cluster_id, *token};
+    const std::string held = "another exporter" +
+                             (state.exporter.empty() ? "" : ", on " + state.exporter + ",") +
+                             " has the lock of the " + schema.place();
+    if (!options_.follows) throw Failure::lasting(held + "; if it has died, wait for its --ttl", kConflict);
+    if (is_first) print_error(held + "; waiting to take over");
+    last_failure_.clear();
+    // A node that drains answers at once.
+    if (!is_first) std::this_thread::sleep_until(began + limits::kExportRetry);
+  }
+}
+
+RoundResult Exporter::export_round(Schema& schema, const Claim& claim, bool is_first) {
+  const Time began = ExportClock::now();
+  ExportState stored = schema.begin(claim);
+  const Marker marker = lock_.write_marker(cluster_);
+  if (stored.revision >= marker.revision) {
+    if (options_.replaced != claim.cluster_id) {
+      throw needs_replace("the " + schema.place() + " has revision " + std::to_string(stored.revision) +
+                              ", and the cluster only " + std::to_string(marker.revision) +
+                              ", so the nodes' disks were set back",
+                          stored);
+    }
+    stored.revision = 0;
+  }
+  const bool has_news = export_audit(cluster_, schema, marker.revision, stored.revision == 0);
+  // After a failover the database may lack the results of probes that the last read brought.
+  if (has_news || is_first || began - dashboard_read_ >= limits::kExportProbeInterval) {
+    export_dashboard(cluster_, schema);
+    dashboard_read_ = began;
+  }
+  const size_t copies = export_keys(cluster_, schema, stored, options_.namespaces, marker);
+  if (cluster_id_of(cluster_) != claim.cluster_id)
+    throw Failure::passing("the endpoints lead to another cluster than at the start; nothing was written");
+  ChangedRows changed = schema.commit(marker.revision, options_.namespaces);
+  metrics_.complete_at = began;
+  metrics_.revision = marker.revision;
+  metrics_.copies += copies;
+  return {schema.place(), claim.cluster_id, marker.revision, std::move(changed), is_first};
+}
+
+}  // namespace patronus::ctl::postgres

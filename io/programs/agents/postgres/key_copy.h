@@ -1,0 +1,20 @@
+// Brings the table `keys` to one revision of the cluster, within a round's transaction.
+#pragma once
+
+#include <cstddef>
+#include <set>
+#include <string>
+
+#include "io/programs/agents/postgres/schema.h"
+#include "io/programs/agents/postgres/source.h"
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl::postgres {
+
+// Applies the changes between the stored revision and the marker. A namespace that is new, or whose history
+// is too short for that, is copied as it was at the marker. Deletes the namespaces that aren't wanted.
+// Returns how many were copied. Throws Failure.
+size_t export_keys(Cluster& cluster, Schema& schema, const ExportState& stored,
+                   const std::set<std::string>& wanted, const Marker& marker);
+
+}  // namespace patronus::ctl::postgres

@@ -1,0 +1,118 @@
+#include "io/programs/agents/postgres/lock.h"
+
+#include <cstdlib>
+#include <string_view>
+
+#include "io/base/percent.h"
+#include "io/base/values/duration.h"
+#include "io/contract/cluster/export_record.h"
+#include "io/contract/keys/keys.h"
+#include "io/contract/keys/locks.h"
+#include "io/programs/agents/postgres/failure.h"
+#include "io/programs/agents/postgres/limits.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/shown.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/http_client.h"
+
+namespace patronus::ctl::postgres {
+namespace {
+
+constexpr int kRenewalsPerTtl = 5;
+
+Connection for_renewals(Connection connection, Duration ttl) {
+  connection.timeout = format_duration(ttl / kRenewalsPerTtl);
+  return connection;
+}
+
+}  // namespace
+
+ExportLock::ExportLock(const Connection& connection, std::chrono::seconds ttl)
+    : connection_(for_renewals(connection, ttl)),
+      ttl_(ttl),
+      renewer_([this](const std::stop_token& stop) { renew_until(stop); }) {}
+
+std::string ExportLock::lease() {
+  const std::scoped_lock guard(mutex_);
+  return lease_;
+}
+
+void ExportLock::forget_lease() {
+  const std::scoped_lock guard(mutex_);
+  lease_.clear();
+}
+
+std::optional<uint64_t> ExportLock::acquire(Cluster& cluster, const std::string& name, Duration wait) {
+  if (lease().empty()) {
+    const auto reply = attempt(cluster, to(contract::kGrantLease).with({ttl_.count()}).repeatable());
+    if (reply.status != 201) throw failure_of(reply);
+    const std::scoped_lock guard(mutex_);
+    lease_ = shown(reply->id);
+  }
+  name_ = name;
+  auto request = to(contract::kAcquireLock, kExportNamespace, name).repeatable();
+  request.with({.lease = lease(), .wait_seconds = std::chrono::ceil<std::chrono::seconds>(wait).count()});
+  request.patience = 2 * wait;
+  const HttpReply reply = cluster.ask(request);
+  if (reply.status == 200) return token_ = integer_of(json_of(reply), "fencing_token");
+  if (problem_of(reply).code == "lock_held") return std::nullopt;
+  throw failure_of(reply);
+}
+
+Marker ExportLock::write_marker(Cluster& cluster) {
+  const std::string key = std::string(kExportNamespace) + "/" + percent_encoded(name_);
+  auto request = to(contract::kPutKey, kExportNamespace, name_).repeatable();
+  request.path += "?lease=" + lease() + "&lock=" + key;
+  request.body = "{}";
+  const HttpReply reply = cluster.ask(request.query("fencing_token", shown(token_)));
+  if (reply.status == 404 || reply.status == 412)
+    throw Failure::passing("the lock " + key + " was lost; nothing was written", kConflict);
+  if (reply.status != 200 && reply.status != 201) throw failure_of(reply);
+  return {std::string(kExportNamespace), name_, integer_of(json_of(reply), "mod_revision")};
+}
+
+// If it fails, the next one is written some seconds later.
+void ExportLock::write_report(Cluster& cluster, const std::string& place, uint64_t revision,
+                              Duration interval) {
+  // The lock's name ends with a table's oid, which a restored database changes.
+  const std::string key = std::string(kExportRecordPrefix) + name_.substr(0, name_.find('-'));
+  auto request = to(contract::kPutKey, kExportNamespace, key).repeatable();
+  request.body = contract::to_json(ExportRecord{place, static_cast<int64_t>(revision), in_ms(interval)});
+  (void)cluster.ask(request.query("ttl_seconds", shown(in_ms(kExportRecordLife) / 1000)));
+}
+
+bool ExportLock::end_lease(const std::string& lease) const {
+  if (lease.empty()) return true;
+  // A client of its own, since another thread may call this.
+  Cluster cluster(connection_);
+  cluster.end_by(std::chrono::steady_clock::now() + limits::kExportReleaseTimeout);
+  const HttpReply reply = cluster.ask(to(contract::kEndLease, lease).repeatable());
+  return reply.status == 204 || reply.status == 404;
+}
+
+void ExportLock::release() {
+  if (end_lease(lease())) forget_lease();
+}
+
+void ExportLock::release_and_exit(int code) {
+  // The mutex stays locked, so that no other thread takes the lock again.
+  mutex_.lock();
+  (void)end_lease(lease_);
+  std::_Exit(code);
+}
+
+// A failed renewal needs no handling here: if the lease ends, the next marker is refused.
+void ExportLock::renew_until(const std::stop_token& stop) {
+  Cluster cluster(connection_);
+  const std::stop_callback cancel(stop, [&] { cluster.end_by(std::chrono::steady_clock::now()); });
+  std::unique_lock guard(mutex_);
+  while (!stopped_.wait_for(guard, stop, Duration(ttl_) / kRenewalsPerTtl,
+                            [&] { return stop.stop_requested(); })) {
+    const std::string lease = lease_;
+    guard.unlock();
+    if (!lease.empty()) (void)cluster.ask(to(contract::kRenewLease, lease).repeatable());
+    guard.lock();
+  }
+}
+
+}  // namespace patronus::ctl::postgres

@@ -1,0 +1,116 @@
+#include "io/programs/agents/postgres/metrics.h"
+
+#include <netdb.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstddef>
+#include <memory>
+#include <string_view>
+#include <system_error>
+
+#include "io/programs/agents/postgres/failure.h"
+#include "io/programs/agents/postgres/limits.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+
+namespace patronus::ctl::postgres {
+namespace {
+
+int listen_at(const Address& address) {
+  const auto failure = [&](const std::string& cause) {
+    return Failure::lasting("--metrics-addr: can't listen at " + address.text() + ": " + cause, kError);
+  };
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const int error =
+          ::getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found))
+    throw failure(::gai_strerror(error));
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> owner(found, ::freeaddrinfo);
+  const int socket = ::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const int on = 1;
+  if (socket >= 0 && ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
+      ::bind(socket, found->ai_addr, found->ai_addrlen) == 0 && ::listen(socket, SOMAXCONN) == 0)
+    return socket;
+  const std::string cause = std::generic_category().message(errno);
+  if (socket >= 0) ::close(socket);
+  throw failure(cause);
+}
+
+// Empty if it doesn't arrive in time, or is too long.
+std::string read_request_head(int client) {
+  const auto deadline = std::chrono::steady_clock::now() + limits::kExportScrapeTimeout;
+  std::string head;
+  while (head.find("\r\n\r\n") == std::string::npos) {
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
+    pollfd readable{client, POLLIN, 0};
+    if (left.count() <= 0 || ::poll(&readable, 1, static_cast<int>(left.count())) <= 0) return "";
+    std::array<char, 1024> buffer{};
+    const ssize_t size = ::recv(client, buffer.data(), buffer.size(), MSG_DONTWAIT);
+    if (size <= 0 || head.size() >= limits::kExportScrapeBytesMax) return "";
+    head.append(buffer.data(), static_cast<size_t>(size));
+  }
+  return head;
+}
+
+std::string response_to(std::string_view head, const ExportMetrics& metrics) {
+  const bool is_scrape = head.starts_with("GET /metrics ") || head.starts_with("GET /metrics?");
+  const std::string body =
+      is_scrape ? metrics.text(std::chrono::steady_clock::now()) : "only GET /metrics is served here\n";
+  return std::string(is_scrape ? "HTTP/1.1 200 OK" : "HTTP/1.1 404 Not Found") +
+         "\r\nContent-Type: text/plain; version=0.0.4\r\nConnection: close\r\nContent-Length: " +
+         std::to_string(body.size()) + "\r\n\r\n" + body;
+}
+
+}  // namespace
+
+std::string ExportMetrics::text(Time now) const {
+  std::string out;
+  const auto add = [&out](std::string_view suffix, const char* type, const char* help, auto value) {
+    const std::string name = std::string("patronus_export_").append(suffix);
+    out += "# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n" + name + " " +
+           std::to_string(value) + "\n";
+  };
+  add("lag_seconds", "gauge", "PostgreSQL has every change that is older than this.",
+      std::chrono::duration<double>(now - complete_at.load()).count());
+  add("active", "gauge", "1 if this exporter writes, 0 if it waits or fails.", is_active ? 1 : 0);
+  add("revision", "gauge", "The revision that PostgreSQL has.", revision.load());
+  add("copies_total", "counter", "Namespaces that were read whole.", copies.load());
+  add("failures_total", "counter", "Attempts that failed.", failures.load());
+  return out;
+}
+
+MetricsListener::MetricsListener(const Address& address, const ExportMetrics& metrics)
+    : metrics_(metrics),
+      socket_(listen_at(address)),
+      thread_([this](const std::stop_token& stop) { serve(stop); }) {}
+
+MetricsListener::~MetricsListener() {
+  thread_.request_stop();
+  ::shutdown(socket_, SHUT_RDWR);  // ends accept()
+  thread_.join();
+  ::close(socket_);
+}
+
+void MetricsListener::serve(const std::stop_token& stop) const {
+  while (!stop.stop_requested()) {
+    const int client = ::accept4(socket_, nullptr, nullptr, SOCK_CLOEXEC);
+    if (client < 0) {
+      // For example, no descriptor is free.
+      if (!stop.stop_requested()) std::this_thread::sleep_for(limits::kExportRetry);
+      continue;
+    }
+    if (const std::string head = read_request_head(client); !head.empty()) {
+      // It fits into the socket's buffer.
+      const std::string response = response_to(head, metrics_);
+      (void)::send(client, response.data(), response.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
+    ::close(client);
+  }
+}
+
+}  // namespace patronus::ctl::postgres

@@ -1,0 +1,56 @@
+// Turns the wanted state into batches for a target, and their results into an outcome for each pair. It has
+// no thread and no clock.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+
+#include "io/programs/agents/routing/layout.h"
+#include "io/programs/agents/routing/outcome.h"
+#include "io/programs/agents/routing/target.h"
+#include "io/programs/agents/routing/wanted.h"
+
+namespace patronus::ctl::routing {
+
+class RouteKeeper {
+ public:
+  RouteKeeper(RoutingMode mode, RouteTarget& target) : mode_(mode), target_(target) {}
+
+  // These four only note what the next apply() has to do.
+  void follow(Wanted wanted, MachineNetworks machine);
+  void switch_path(const PairKey& pair, PathInUse path);
+  void set_machine(MachineNetworks machine);
+  // Repeats what has failed, and lets the target repair.
+  void check();
+
+  // Before a follow(): the next apply() reports all pairs as new.
+  void forget_outcomes() { told_.clear(); }
+
+  // Gives the target at most one batch.
+  [[nodiscard]] RouterProgress apply();
+  [[nodiscard]] const Wanted& wanted() const { return wanted_; }
+
+ private:
+  void take_layout(RouteLayout layout, const Wanted& wanted);
+  [[nodiscard]] bool has_unresolved_name() const;
+  [[nodiscard]] RouteBatch next_batch() const;
+  [[nodiscard]] Outcome outcome_of(size_t pair) const;
+
+  const RoutingMode mode_;
+  RouteTarget& target_;
+  Wanted wanted_;
+  MachineNetworks machine_;
+  RouteLayout layout_;
+  std::map<PairKey, size_t> index_;  // into wanted_.pairs
+  std::set<size_t> switched_;        // since the last apply()
+  bool needs_complete_ = true;
+  bool needs_all_outcomes_ = false;
+  bool has_kept_exceptions_ = false;  // in the last complete batch
+  std::string error_;                 // as in BatchResult
+  std::map<Network, std::string> route_errors_;
+  std::map<PairKey, Outcome> told_;
+};
+
+}  // namespace patronus::ctl::routing

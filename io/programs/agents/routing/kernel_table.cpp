@@ -1,0 +1,250 @@
+#include "io/programs/agents/routing/kernel_table.h"
+
+#include <net/if.h>
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <set>
+#include <sstream>
+#include <string_view>
+
+#include "io/base/text.h"
+
+namespace patronus::ctl::routing {
+namespace {
+
+// No routing daemon has this protocol number. It is the metric too: Linux replaces a route of the same metric
+// whatever its protocol is.
+constexpr std::string_view kOwnProtocol = "157";
+
+// ip splits its input at blanks, and gives quotes, # and \ a meaning.
+bool is_plain_device_name(std::string_view name) {
+  const auto is_visible = [](char c) { return c > ' ' && c < '\x7f'; };
+  return name.size() < IFNAMSIZ && std::all_of(name.begin(), name.end(), is_visible) &&
+         name.find_first_of("\"'#\\,") == std::string_view::npos;
+}
+
+// Linux finds the device of a gateway itself.
+bool is_same_hop(const NextHop& present, const NextHop& wanted) {
+  return present.gateway == wanted.gateway &&
+         (present.device == wanted.device || (wanted.device.empty() && !wanted.gateway.empty()));
+}
+
+std::string route_arguments(const Network& network, const NextHop& hop) {
+  if (hop.gateway.empty() && hop.device.empty()) return "throw " + network.text();
+  std::string text = network.text();
+  const bool crosses_families = !network.is_v6 && hop.gateway.find(':') != std::string::npos;
+  if (!hop.gateway.empty()) text += (crosses_families ? " via inet6 " : " via ") + hop.gateway;
+  if (!hop.device.empty()) text += " dev " + hop.device;
+  return hop.is_onlink ? text + " onlink" : text;
+}
+
+// A line such as "10.2.0.0/24 via 192.0.2.1 dev eth1 metric 157" or "throw 192.0.2.7 metric 157".
+std::optional<std::pair<Network, NextHop>> parse_route_line(std::string_view line, bool is_v6) {
+  std::vector<std::string> items = list_items(line);
+  const bool is_throw = !items.empty() && items.front() == "throw";
+  if (is_throw) items.erase(items.begin());
+  if (items.empty()) return std::nullopt;
+  const auto network = items.front() == "default" ? Network{.is_v6 = is_v6} : Network::parse(items.front());
+  if (!network) return std::nullopt;
+  NextHop hop;
+  for (size_t i = 1; !is_throw && i + 1 < items.size() && hop.device.empty(); ++i) {
+    if (items[i] == "dev") hop.device = items[i + 1];
+    if (const auto gateway = Network::parse_address(items[i])) hop.gateway = gateway->address_text();
+  }
+  return std::pair(*network, hop);
+}
+
+}  // namespace
+
+std::variant<NextHop, std::string> next_hop_of(const Network& network, const PathInUse& path,
+                                               const std::vector<balancer::Interface>& interfaces) {
+  const std::string line = "the line " + path.line;
+  if (!is_plain_device_name(path.interface))
+    return "the interface of " + line + " has a name that ip can't take";
+  if (!path.gateway.empty()) {
+    const auto gateway = Network::parse_address(path.gateway);
+    if (!gateway) return "the gateway of " + line + " is no IP address";
+    if (network.is_v6 && !gateway->is_v6)
+      return "an IPv6 network can't be routed over the IPv4 gateway of " + line;
+    if (!gateway->is_v6) return NextHop{gateway->address_text(), path.interface};
+    // Linux would look an IPv6 gateway up in the agent's table, and take an exception there for "no route".
+    if (!path.interface.empty()) return NextHop{gateway->address_text(), path.interface, true};
+    const balancer::Interface* beside =
+        balancer::interface_beside(interfaces, *balancer::IpAddress::parse(gateway->address_text()));
+    if (beside == nullptr || Network::parse("fe80::/10")->contains(*gateway) ||
+        !is_plain_device_name(beside->name))
+      return "no single interface leads to the gateway of " + line + "; set the line's interface too";
+    return NextHop{gateway->address_text(), beside->name, true};
+  }
+  if (path.interface.empty()) return line + " has no gateway and no interface; set one of them for this site";
+  const auto peer = Network::parse_address(path.peer_address);
+  if (!peer) return "the name of the peer's line " + path.peer_line + " is not resolved yet";
+  if (peer->is_v6 != network.is_v6) return NextHop{"", path.interface};
+  return NextHop{peer->address_text(), path.interface, true};
+}
+
+std::string KernelTable::in_own_table() const {
+  return " table " + std::to_string(options_.table_number) + " protocol " + std::string(kOwnProtocol);
+}
+
+std::string KernelTable::read_family(bool is_v6) {
+  const auto list = [&](const std::string& kind) {
+    std::vector<std::string> command = list_items((is_v6 ? "-6 " : "-4 ") + kind + " show" + in_own_table());
+    command.insert(command.begin(), ip_);
+    ProgramResult listed = run_(command, "");
+    // A table exists from its first route on, and a kernel may lack IPv6.
+    const auto says = [&](std::string_view text) { return listed.output.find(text) != std::string::npos; };
+    if (!listed.error.empty() && (says("table does not exist") || (is_v6 && says("not supported"))))
+      listed = {};
+    return listed;
+  };
+  const ProgramResult routes = list("route");
+  if (!routes.error.empty()) return failure_of(routes);
+  const ProgramResult rules = list("-Numeric rule");
+  if (!rules.error.empty()) return failure_of(rules);
+
+  std::erase_if(present_, [&](const auto& route) { return route.first.is_v6 == is_v6; });
+  std::istringstream route_lines(routes.output);
+  for (std::string line; std::getline(route_lines, line);) {
+    const auto route = parse_route_line(line, is_v6);
+    if (route && route->first.is_v6 == is_v6) present_.insert(*route);
+  }
+  rules_[is_v6].clear();
+  std::istringstream rule_lines(rules.output);
+  for (std::string line; std::getline(rule_lines, line);) {
+    // Such as "30000: from all lookup 7700 proto 157". ip also lists rules that have no protocol.
+    if (trimmed(line).ends_with(" proto " + std::string(kOwnProtocol)))
+      rules_[is_v6].push_back(line.substr(0, line.find(':')));
+  }
+  return "";
+}
+
+std::map<size_t, std::string> KernelTable::run_commands(const std::vector<std::string>& commands, bool is_v6,
+                                                        BatchResult& result) {
+  std::map<size_t, std::string> errors;
+  if (!commands.empty() && !options_.dry_run) {
+    std::string input;
+    for (const std::string& command : commands) input += command + "\n";
+    std::vector<std::string> ip{ip_, "-force", "-batch", "-"};
+    if (is_v6) ip.insert(ip.begin() + 1, "-6");
+    const ProgramResult done = run_(ip, input);
+    // For each command that fails, ip prints the cause and then this, with the number of the line.
+    constexpr std::string_view kFailed = "Command failed -:";
+    std::string cause;
+    std::istringstream lines(done.output);
+    for (std::string line; std::getline(lines, line);) {
+      size_t number = 0;
+      if (line.starts_with(kFailed))
+        std::from_chars(&line[kFailed.size()], line.data() + line.size(), number);
+      if (number >= 1 && number <= commands.size()) errors[number - 1] = std::exchange(cause, "");
+      if (number == 0) cause = line.starts_with("Error: ") ? line.substr(line.find(' ') + 1) : line;
+    }
+    if (!done.error.empty() && (errors.empty() || !cause.empty())) {
+      result.error = failure_of(done);
+      for (size_t i = 0; i < commands.size(); ++i) errors.emplace(i, result.error);
+    }
+  }
+  const std::string before = std::string(options_.dry_run ? "dry run: " : "") + (is_v6 ? "ip -6 " : "ip ");
+  for (size_t i = 0; i < commands.size(); ++i) {
+    if (!errors.contains(i)) result.log.push_back(before + commands[i]);
+  }
+  return errors;
+}
+
+void KernelTable::replace_routes(const Hops& routes, BatchResult& result) {
+  std::vector<const Hops::value_type*> changed;
+  std::vector<std::string> commands;
+  for (const auto& route : routes) {
+    const auto present = present_.find(route.first);
+    if (present != present_.end() && is_same_hop(present->second, route.second)) continue;
+    changed.push_back(&route);
+    commands.push_back("route replace " + route_arguments(route.first, route.second) + in_own_table() +
+                       " metric " + std::string(kOwnProtocol));
+  }
+  const auto errors = run_commands(commands, false, result);
+  for (size_t i = 0; i < changed.size(); ++i) {
+    if (const auto error = errors.find(i); error != errors.end()) {
+      result.route_errors[changed[i]->first] = error->second;
+    } else {
+      present_[changed[i]->first] = changed[i]->second;
+    }
+  }
+}
+
+void KernelTable::remove_others(const RouteBatch& batch, BatchResult& result) {
+  std::set<Network> wanted(batch.exceptions.begin(), batch.exceptions.end());
+  for (const PairRoute& route : batch.routes) wanted.insert(route.network);
+  std::vector<std::string> commands;
+  // A wide route comes before the exceptions within it, so they are never uncovered.
+  std::erase_if(present_, [&](const auto& route) {
+    const bool is_address_exception = route.second.device.empty() && route.second.gateway.empty() &&
+                                      route.first.length == route.first.full_length();
+    if (wanted.contains(route.first) || (batch.keeps_address_exceptions && is_address_exception))
+      return false;
+    commands.push_back("route delete " + route.first.text() + in_own_table());
+    return true;
+  });
+  for (const auto& [index, error] : run_commands(commands, false, result)) {
+    // Linux itself removes the routes of an interface that goes down.
+    if (error.find("No such process") == std::string::npos) result.error = "can't remove a route: " + error;
+  }
+}
+
+std::string KernelTable::set_rule(bool is_v6, BatchResult& result) {
+  // IPv4 networks come first.
+  const bool is_needed =
+      !present_.empty() && (is_v6 ? present_.rbegin()->first.is_v6 : !present_.begin()->first.is_v6);
+  const std::string priority = std::to_string(options_.rule_priority);
+  std::vector<std::string>& rules = rules_[is_v6];
+  std::vector<std::string> commands;
+  if (is_needed && std::find(rules.begin(), rules.end(), priority) == rules.end())
+    commands.push_back("rule add priority " + priority + in_own_table());
+  for (const std::string& other : rules) {
+    if (!is_needed || other != priority) commands.push_back("rule delete priority " + other + in_own_table());
+  }
+  const auto errors = run_commands(commands, is_v6, result);
+  if (!errors.empty()) return "can't change the routing rule: " + errors.begin()->second;
+  rules.assign(is_needed ? 1 : 0, priority);
+  return "";
+}
+
+BatchResult KernelTable::apply(const RouteBatch& batch) {
+  BatchResult result;
+  if (batch.is_complete && (repairs() || !has_read_)) {
+    for (const bool is_v6 : {false, true}) {
+      if (std::string error = read_family(is_v6); !error.empty()) return {.error = std::move(error)};
+    }
+    has_read_ = true;
+  }
+  // The exceptions come first, so that the route to the cluster is not changed for a moment either.
+  Hops exceptions;
+  for (const Network& network : batch.exceptions) exceptions[network] = {};
+  replace_routes(exceptions, result);
+  if (!result.route_errors.empty())
+    return {"can't keep the route to " + result.route_errors.begin()->first.text() + ": " +
+                result.route_errors.begin()->second,
+            {},
+            std::move(result.log)};
+
+  const std::vector<balancer::Interface> interfaces = balancer::interfaces_here();
+  Hops routes;
+  for (const PairRoute& route : batch.routes) {
+    if (!route.pair->path) continue;
+    auto hop = next_hop_of(route.network, *route.pair->path, interfaces);
+    if (auto* error = std::get_if<std::string>(&hop)) {
+      result.route_errors[route.network] = std::move(*error);
+    } else {
+      routes[route.network] = std::get<NextHop>(std::move(hop));
+    }
+  }
+  replace_routes(routes, result);
+  if (batch.is_complete && result.error.empty()) remove_others(batch, result);
+  for (const bool is_v6 : {false, true}) {
+    if (result.error.empty()) result.error = set_rule(is_v6, result);
+  }
+  return result;
+}
+
+}  // namespace patronus::ctl::routing

@@ -1,0 +1,63 @@
+// Keeps the routes in a routing table of the agent's own, with one rule for each address family. It runs ip
+// of iproute2. Routes and rules are marked with a protocol number, and no others are touched.
+#pragma once
+
+#include <map>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "core/state/tables/network.h"
+#include "io/programs/agents/routing/options.h"
+#include "io/programs/agents/routing/subprocess.h"
+#include "io/programs/agents/routing/target.h"
+#include "io/programs/patronusctl/balancer/network.h"
+
+namespace patronus::ctl::routing {
+
+// A route without its network. One without gateway and device is an exception, which Linux calls throw.
+struct NextHop {
+  std::string gateway = {};
+  std::string device = {};
+  bool is_onlink = false;  // the gateway needn't be in a network of the device
+};
+
+// A line's gateway is the next hop. A line with only an interface has the peer's endpoint as the next hop, so
+// that a tunnel with many remote ends sends to the selected one. The text says why there is no next hop.
+[[nodiscard]] std::variant<NextHop, std::string> next_hop_of(
+    const Network& network, const PathInUse& path, const std::vector<balancer::Interface>& interfaces);
+
+class KernelTable final : public RouteTarget {
+ public:
+  // `ip` is the path of that program.
+  KernelTable(RoutingOptions options, std::string ip, RunProgram run)
+      : options_(std::move(options)), ip_(std::move(ip)), run_(std::move(run)) {}
+
+  BatchResult apply(const RouteBatch& batch) override;
+  bool repairs() const override { return !options_.dry_run; }
+
+ private:
+  using Hops = std::map<Network, NextHop>;
+
+  // These return the error, which is empty on success.
+  [[nodiscard]] std::string read_family(bool is_v6);
+  [[nodiscard]] std::string set_rule(bool is_v6, BatchResult& result);
+  // These add to the result.
+  void replace_routes(const Hops& routes, BatchResult& result);
+  void remove_others(const RouteBatch& batch, BatchResult& result);
+  // Returns the errors by the index of their command.
+  std::map<size_t, std::string> run_commands(const std::vector<std::string>& commands, bool is_v6,
+                                             BatchResult& result);
+  [[nodiscard]] std::string in_own_table() const;
+
+  const RoutingOptions options_;
+  const std::string ip_;
+  const RunProgram run_;
+  // What the kernel has; in a dry run, what it would have.
+  Hops present_;
+  std::map<bool, std::vector<std::string>> rules_;  // their priorities, by is_v6
+  bool has_read_ = false;
+};
+
+}  // namespace patronus::ctl::routing

@@ -1,0 +1,39 @@
+// Decides which pair gets which network. It does no I/O, and doesn't depend on paths, so a switch of path
+// needs no new layout.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/state/tables/network.h"
+#include "io/programs/agents/routing/wanted.h"
+
+namespace patronus::ctl::routing {
+
+// What only the site's machine knows.
+struct MachineNetworks {
+  std::vector<Network> allowed = {};
+  std::vector<Network> connected = {};  // of its interfaces
+  std::vector<Network> cluster = {};    // the addresses of Wanted::cluster_hosts
+  bool has_unresolved_cluster = false;
+
+  friend bool operator==(const MachineNetworks&, const MachineNetworks&) = default;
+};
+
+struct PairShare {
+  std::vector<Network> networks = {};  // to route; no other pair has the same
+  bool is_restricted = false;          // something is left out for another reason than a policy's priority
+  std::string note = {};               // about the first network that is left out
+};
+
+struct RouteLayout {
+  std::vector<PairShare> shares;  // in the order of Wanted::pairs
+  std::set<Network> exceptions;   // within routed networks, but their routes must stay as they are
+};
+
+// The shares are meant for a router that prefers the longest prefix. Of a network that is wider than the
+// allowed ones, the allowed parts are routed.
+[[nodiscard]] RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine);
+
+}  // namespace patronus::ctl::routing

@@ -1,0 +1,112 @@
+#include "io/programs/agents/routing/options.h"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <system_error>
+
+#include "core/state/tables/network.h"
+#include "io/base/text.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/client/verb.h"
+
+namespace patronus::ctl::routing {
+namespace {
+
+constexpr size_t kAllowedNetworksMax = 256;
+constexpr int64_t kTableNumberMax = 0x7FFF'FFFF;
+constexpr int64_t kRulePriorityMax = 32'765;  // the rule of the main table has the next
+
+std::vector<std::string> checked_allowed_networks(const std::vector<std::string>& given) {
+  std::vector<Network> networks;
+  for (const std::string& list : given) {
+    for (const std::string& text : list_items(list)) {
+      const auto network = Network::parse(text);
+      if (!network) throw Stop{kUsage, "--route: " + text + " is no network such as 10.0.0.0/8 or fd00::/8"};
+      if (*network != network->masked())
+        throw Stop{kUsage, "--route: " + text + " is an address within a network; did you mean " +
+                               network->masked().text() + "?"};
+      networks.push_back(*network);
+    }
+  }
+  if (networks.empty() && !given.empty()) throw Stop{kUsage, "--route needs a network, such as 10.0.0.0/8"};
+  if (networks.size() > kAllowedNetworksMax)
+    throw Stop{kUsage, "--route takes at most " + std::to_string(kAllowedNetworksMax) + " networks"};
+  std::sort(networks.begin(), networks.end());
+  std::vector<std::string> texts;
+  const Network* last = nullptr;
+  for (const Network& network : networks) {
+    if (last != nullptr && last->contains(network)) continue;
+    texts.push_back(network.text());
+    last = &network;
+  }
+  return texts;
+}
+
+std::string checked_route_program(const std::string& given) {
+  std::error_code error;
+  std::string path = given.find('/') == std::string::npos ? find_program(given) : "";
+  if (path.empty()) path = given;
+  path = std::filesystem::absolute(path, error).lexically_normal().string();
+  if (!std::filesystem::is_regular_file(path, error))
+    throw Stop{kUsage, "--route-program: there is no file " + path +
+                           "; the option takes a program without arguments"};
+  if (::access(path.c_str(), X_OK) != 0)
+    throw Stop{kUsage, "--route-program: " + path + " is not executable"};
+  return path;
+}
+
+}  // namespace
+
+void add_routing_options(const Verb& verb, RoutingOptions& options) {
+  const auto routing = [](const Option& option) {
+    return option.under("Routing, which is off without --route");
+  };
+  verb.with({routing({"--route", options.networks,
+                      "turn routing on, but only for the policies' networks that lie within these, such as "
+                      "10.0.0.0/8,fd00::/8"})
+                 .repeated()
+                 .type_name("NETWORKS"),
+             routing({"--route-program", options.program,
+                      "give the routes to this program as JSON, instead of setting them in Linux"})
+                 .type_name("PATH"),
+             routing({"--dry-run", options.dry_run, "log what would be routed, and change no route"}),
+             routing({"--route-table", options.table_number, "the number of the agent's own routing table"})
+                 .with_default(),
+             routing({"--rule-priority", options.rule_priority,
+                      "the priority of the ip rule that selects the agent's routing table"})
+                 .with_default()});
+}
+
+RoutingOptions checked(RoutingOptions options) {
+  options.networks = checked_allowed_networks(options.networks);
+  if (options.networks.empty() && (options.dry_run || !options.program.empty()))
+    throw Stop{kUsage, std::string(options.dry_run ? "--dry-run" : "--route-program") +
+                           " needs --route with the networks that may be routed, such as --route 10.0.0.0/8"};
+  const int64_t table = options.table_number;
+  if (table < 1 || table > kTableNumberMax || (table >= 253 && table <= 255))
+    throw Stop{kUsage, "--route-table must be from 1 to " + std::to_string(kTableNumberMax) +
+                           ", but not 253 to 255, which are Linux's own tables"};
+  if (options.rule_priority < 1 || options.rule_priority > kRulePriorityMax)
+    throw Stop{kUsage, "--rule-priority must be from 1 to " + std::to_string(kRulePriorityMax) +
+                           ", so that the rule comes before that of the main table"};
+  if (!options.program.empty()) {
+    options.program = checked_route_program(options.program);
+  } else if (!options.networks.empty() && find_program("ip").empty()) {
+    throw Stop{kError, "--route needs the program ip; install the package iproute2"};
+  }
+  return options;
+}
+
+std::string describe(const RoutingOptions& options) {
+  if (options.networks.empty()) return "routing is off; --route NETWORKS turns it on";
+  std::string text = options.dry_run ? "dry run of routes within " : "routes within ";
+  for (const std::string& network : options.networks) text += network + ", ";
+  return text + (options.program.empty() ? "in table " + std::to_string(options.table_number)
+                                         : "by " + options.program);
+}
+
+}  // namespace patronus::ctl::routing

@@ -1,0 +1,193 @@
+#include "io/programs/agents/site/agent.h"
+
+#include <chrono>
+#include <csignal>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "io/base/process_state.h"
+#include "io/base/values/address.h"
+#include "io/contract/codec.h"
+#include "io/contract/sdwan/plan_copy.h"
+#include "io/programs/agents/routing/router.h"
+#include "io/programs/agents/site/cluster_link.h"
+#include "io/programs/agents/site/events.h"
+#include "io/programs/agents/site/file_writer.h"
+#include "io/programs/agents/site/lines.h"
+#include "io/programs/agents/site/pairs.h"
+#include "io/programs/agents/site/resolver.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/protocols/curl/client.h"
+#include "io/protocols/tls/asn1.h"
+
+namespace patronus::ctl::agent {
+namespace {
+
+constexpr Duration kReviewEvery = std::chrono::seconds(1);
+constexpr Duration kReportEvery = std::chrono::milliseconds(200);
+// The plan is written whole, so a large one is written less often: that of 16,000 pairs once a minute.
+constexpr Duration kSavePauseForEachPair = std::chrono::milliseconds(4);
+
+class SiteAgent {
+ public:
+  SiteAgent(Directory directory, Enrolment self, const RunState& before)
+      : directory_(std::move(directory)),
+        self_(std::move(self)),
+        state_{.join = self_.join, .routing = before.routing},
+        resolver_(loop_.get()),
+        lines_(loop_.get(), resolver_,
+               [this](const probe::Head& head, std::string_view datagram) {
+                 pairs_.on_peer_answer(head, datagram);
+               }),
+        pairs_(loop_.get(), self_, plan_, lines_, resolver_, before.detours),
+        review_(loop_.get(), [this] { review(); }),
+        report_(loop_.get(), [this] { report(); }),
+        received_(loop_.get(), [this] { take_received(); }),
+        link_(self_, directory_.authorities_file(), [this] { received_.ring(); }) {
+    for (const auto& [handle, number] : {std::pair(&terminate_, SIGTERM), std::pair(&interrupt_, SIGINT)}) {
+      uv_signal_init(loop_.get(), handle->get());
+      handle->on([this] { loop_.stop(); });
+      uv_signal_start(
+          handle->get(), [](uv_signal_t* raw, int) { uv::Handle<uv_signal_t>::call(raw); }, number);
+    }
+  }
+
+  int run() {
+    if (contract::PlanChanges stored = directory_.plan(); stored.site && stored.site->id == self_.site)
+      follow(std::move(stored));
+    is_plan_saved_ = true;
+    review();
+    poll();
+    review_.start(kReviewEvery, kReviewEvery);
+    if (self_.routing.mode() != RoutingMode::kOff) report_.start(kReportEvery, kReportEvery);
+    loop_.run();
+    save_state();
+    save_plan();
+    if (!state_.is_revoked) log_line("stops, and leaves its routes in place");
+    return state_.is_revoked ? kNotAllowed : kOk;
+  }
+
+ private:
+  void follow(contract::PlanChanges changes) {
+    const bool was_complete = plan_.is_complete();
+    const contract::PlanCopy::Difference difference = plan_.take(std::move(changes));
+    if (!difference.has_site && difference.changed.empty() && difference.removed.empty() &&
+        was_complete == plan_.is_complete())
+      return;
+    if (difference.has_site) lines_.follow(plan_.site());
+    pairs_.follow(difference);
+    is_plan_saved_ = false;
+  }
+
+  void poll() {
+    contract::PlanRequest request = plan_.request();
+    request.status = status_of(self_);
+    std::string problems;
+    for (const LineState& line : lines_.states()) {
+      if (!line.is_open)
+        problems += (problems.empty() ? "line " : "; line ") + line.address + " " + line.text;
+    }
+    request.status.problem = tls::printable(problems).substr(0, limits::kAgentMessageBytesMax);
+    link_.poll(std::move(request));
+  }
+
+  void take_received() {
+    ClusterLink::Received received = link_.take_received();
+    if (received.changes) {
+      follow(std::move(*received.changes));
+      poll();
+      if (!std::exchange(state_.has_reported, true)) review();
+    }
+    if (!received.revoked) return;
+    log_line("stops, since the cluster no longer accepts this agent: " + *received.revoked);
+    log_line("its routes stay; " + directory_.command("leave") + " removes them, and " +
+             directory_.command("join") + " with a new invitation lets it in again");
+    state_.is_revoked = true;
+    loop_.stop();
+  }
+
+  void review() {
+    lines_.follow(plan_.site());
+    pairs_.follow_names();
+    ClusterLink::Reach reach{lines_.ways(), {}};
+    for (const std::string& endpoint : self_.endpoints) {
+      const Address host{curl::host_of(endpoint), 1};
+      if (!host.is_loopback()) reach.ips.emplace(endpoint, resolver_.ip_of(host.text()));
+    }
+    link_.set_reach(std::move(reach));
+    if (monotonic_now() >= save_plan_at_) save_plan();
+    save_state();
+  }
+
+  void report() {
+    if (!link_.can_report()) return;
+    contract::RouteReport report = pairs_.reports().next(monotonic_now());
+    if (!report.routes.empty()) link_.report(std::move(report));
+  }
+
+  void save_plan() {
+    if (std::exchange(is_plan_saved_, true)) return;
+    writer_.write(directory_.plan_file(), [whole = plan_.whole()] { return contract::to_json(whole); });
+    save_plan_at_ = monotonic_now() + kSavePauseForEachPair * static_cast<int64_t>(plan_.pairs().size());
+  }
+
+  void save_state() {
+    state_.lines = lines_.states();
+    state_.detours = pairs_.detours();
+    if (state_ == saved_state_) return;
+    saved_state_ = state_;
+    writer_.write(directory_.state_file(), [state = state_] { return contract::to_json(state); });
+  }
+
+  const Directory directory_;
+  const Enrolment self_;
+  RunState state_;
+  RunState saved_state_;
+  contract::PlanCopy plan_;
+  bool is_plan_saved_ = true;
+  Instant save_plan_at_;
+  FileWriter writer_;
+  uv::Loop loop_;
+  Resolver resolver_;
+  Lines lines_;
+  Pairs pairs_;
+  Timer review_;
+  Timer report_;
+  uv::Handle<uv_signal_t> terminate_;
+  uv::Handle<uv_signal_t> interrupt_;
+  Bell received_;
+  ClusterLink link_;
+};
+
+// Removes the routes of earlier options that the router wouldn't find. Returns the options of the routes that
+// may be in place from here on.
+routing::RoutingOptions take_over_routes(const routing::RoutingOptions& earlier,
+                                         const routing::RoutingOptions& present) {
+  if (present.mode() == RoutingMode::kDryRun) return earlier;
+  const bool is_same_place = present.mode() == RoutingMode::kOn &&
+                             earlier.table_number == present.table_number &&
+                             earlier.program == present.program;
+  if (const std::optional<std::string> error = is_same_place ? std::nullopt : routing::remove_routes(earlier))
+    log_line("the routes of the earlier options stay: " + *error);
+  return present;
+}
+
+}  // namespace
+
+int run_site_agent(const Directory& directory) {
+  std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
+  if (!self || self->site.empty() || self->site.size() > limits::kTableIdBytesMax)
+    throw Stop{kError,
+               "this machine has joined as no site; run " + directory.command("join") + " INVITATION"};
+  const std::optional<File> lock = directory.try_lock();
+  if (!lock) throw Stop{kConflict, "an agent already runs with the directory '" + directory.path + "'"};
+  let_writes_fail();
+  ignore_stray_signals();
+  log_line("is the agent of site " + self->site_name + "; " + routing::describe(self->routing));
+  RunState before = directory.state();
+  before.routing = take_over_routes(before.routing, self->routing);
+  return SiteAgent(directory, std::move(*self), before).run();
+}
+
+}  // namespace patronus::ctl::agent

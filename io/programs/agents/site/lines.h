@@ -1,0 +1,54 @@
+// Keeps a responder open on each line of the site, while lines, keys and the machine's addresses change.
+#pragma once
+
+#include <uv.h>
+
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/contract/sdwan/site_agent.h"
+#include "io/programs/agents/responder/responder_socket.h"
+#include "io/programs/agents/site/directory.h"
+#include "io/programs/agents/site/placement.h"
+#include "io/programs/agents/site/resolver.h"
+#include "io/programs/agents/site/ways.h"
+
+namespace patronus::ctl::agent {
+
+class Lines {
+ public:
+  Lines(uv_loop_t* loop, Resolver& resolver, ResponderSocket::OnPeerAnswer on_peer_answer)
+      : loop_(loop), resolver_(resolver), on_peer_answer_(std::move(on_peer_answer)) {}
+
+  // Call it also when nothing has changed in the cluster, since the machine may have.
+  void follow(const contract::PlannedSite& site);
+
+  // Null unless the line with this endpoint is open.
+  [[nodiscard]] ResponderSocket* socket_of(const std::string& address) const;
+  [[nodiscard]] std::vector<LineState> states() const;
+  // Of the open lines, beginning with the one on which something has arrived last.
+  [[nodiscard]] std::vector<Way> ways() const;
+
+ private:
+  struct Line {
+    std::optional<Placement> placement;
+    unsigned device_number = 0;  // another one after a link such as ppp0 was made again
+    std::unique_ptr<ResponderSocket> socket;
+    LineState state;
+  };
+
+  void open(const std::string& site, const std::string& address, Line& line);
+  static void set_state(Line& line, LineState state);
+
+  uv_loop_t* loop_;
+  Resolver& resolver_;
+  ResponderSocket::OnPeerAnswer on_peer_answer_;
+  std::string key_;  // in base64url
+  std::map<std::string, Line> lines_;
+};
+
+}  // namespace patronus::ctl::agent

@@ -1,0 +1,52 @@
+#include "io/programs/agents/site/placement.h"
+
+#include <algorithm>
+#include <optional>
+
+namespace patronus::ctl::agent {
+namespace {
+
+// With the device's address, the operator's rules by source apply. If it has several, the router may forward
+// to any of them.
+Placement behind_nat(const Address& any, const std::string& device,
+                     const std::vector<balancer::Interface>& here) {
+  std::vector<std::string> ips;
+  for (const balancer::Interface& one : here) {
+    const std::string ip = one.address.text();
+    if (one.name == device && one.address.is_v6() == (any.host == "::") && !ip.starts_with("fe80:"))
+      ips.push_back(ip);
+  }
+  return {ips.size() == 1 ? Address{ips.front(), any.port} : any, device};
+}
+
+}  // namespace
+
+std::variant<Placement, std::string> place_line(const contract::PlannedLine& line, const std::string& ip,
+                                                bool is_only_line,
+                                                const std::vector<balancer::Interface>& here) {
+  const std::optional<Address> endpoint = parse_address(line.address);
+  if (!endpoint) return "this is no address with a port";
+  const Address own{ip, endpoint->port};
+  if (own.is_loopback()) return Placement{own};
+  // Routers keep addresses on the loopback device, through which nothing arrives.
+  if (const balancer::Interface* holder = balancer::interface_with(here, ip))
+    return Placement{own, holder->name == "lo" ? "" : holder->name};
+
+  // The address is that of a router with NAT, or the line is down.
+  const Address any{ip.find(':') == std::string::npos ? "0.0.0.0" : "::", own.port};
+  const std::optional<balancer::IpAddress> gateway = balancer::IpAddress::parse(line.gateway);
+  if (!line.interface.empty()) {
+    const bool is_ready =
+        std::ranges::any_of(here, [&](const auto& one) { return one.name == line.interface; });
+    if (!is_ready) return "its interface " + line.interface + " is missing or has no address";
+    return behind_nat(any, line.interface, here);
+  }
+  if (const balancer::Interface* beside = gateway ? balancer::interface_beside(here, *gateway) : nullptr)
+    return behind_nat(any, beside->name, here);
+  if (gateway) return "no interface is in the network of its gateway " + line.gateway;
+  if (is_only_line) return Placement{any};
+  if (ip.empty()) return "its name isn't resolved";
+  return "this machine doesn't have that address; behind NAT, give the endpoint an interface or a gateway";
+}
+
+}  // namespace patronus::ctl::agent

@@ -1,0 +1,42 @@
+// Finds the pairs for which the cluster's record differs from what the router has applied. It has no socket
+// and no clock.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "core/base/time.h"
+#include "io/contract/sdwan/plan_copy.h"
+#include "io/programs/agents/routing/outcome.h"
+
+namespace patronus::ctl::agent {
+
+class RouteReports {
+ public:
+  using PairId = contract::PlanCopy::PairId;
+  explicit RouteReports(const contract::PlanCopy& plan) : plan_(plan) {}
+
+  void follow(const contract::PlanCopy::Difference& difference);
+  // The router was asked for this path. Until it has it, an outcome with another path isn't reported.
+  void expect(const PairId& id, const std::string& path) { routes_[id].expected = path; }
+  void take(const PairId& id, routing::Outcome outcome);
+
+  // May be empty. A route that the plan doesn't show after some seconds is reported again.
+  [[nodiscard]] contract::RouteReport next(Instant now);
+
+ private:
+  struct Route {
+    std::string expected;
+    std::optional<routing::Outcome> outcome;
+  };
+
+  const contract::PlanCopy& plan_;
+  std::map<PairId, Route> routes_;
+  std::set<PairId> to_compare_;
+  std::set<PairId> unconfirmed_;  // to be compared again at repeat_at_
+  Instant repeat_at_;
+};
+
+}  // namespace patronus::ctl::agent

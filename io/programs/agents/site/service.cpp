@@ -1,0 +1,61 @@
+#include "io/programs/agents/site/service.h"
+
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <system_error>
+
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/services.h"
+#include "io/programs/patronusctl/base/stop.h"
+
+namespace patronus::ctl::agent {
+namespace {
+
+constexpr const char* kCopiedUnit = "/etc/systemd/system/patronus-site.service";
+constexpr std::string_view kCopyHeading = "# Copied by patronusctl site join.\n";
+
+bool is_unit_copied() { return read_small_file(kCopiedUnit).content.starts_with(kCopyHeading); }
+
+}  // namespace
+
+bool has_service(const Directory& directory) { return directory.path == kSiteDirectory && has_systemd(); }
+
+void install_service() {
+  systemctl({"daemon-reload"}, "systemd can't be told about the service: ");
+  if (systemctl_agrees({"cat", kSiteService})) return;
+  std::error_code ignored;
+  const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", ignored);
+  std::string unit =
+      read_small_file(program.parent_path().parent_path() / "lib/systemd/system/patronus-site.service")
+          .content;
+  const size_t from = unit.find("\nExecStart=");
+  // The service has a /tmp of its own.
+  const bool is_lasting =
+      !program.string().starts_with("/tmp/") && !program.string().starts_with("/var/tmp/");
+  if (from == std::string::npos || !is_lasting || shell_quoted(program) != program.string()) {
+    throw Stop{
+        kError,
+        "the service patronus-site isn't installed; install the package patronus, or unpack the tarball "
+        "with tar -xf FILE -C /usr/local --strip-components 1"};
+  }
+  unit.replace(from, unit.find('\n', from + 1) - from, "\nExecStart=" + program.string() + " site agent");
+  or_stop(write_file(kCopiedUnit, std::string(kCopyHeading) + unit, kPublic, IfThere::kRefuse));
+  systemctl({"daemon-reload"}, "systemd can't be told about the service: ");
+}
+
+void restart_service() {
+  systemctl({"enable", kSiteService}, "the service can't be enabled: ");
+  systemctl({"restart", kSiteService}, "the agent doesn't start: ");
+}
+
+void remove_service() {
+  if (!systemctl_agrees({"cat", kSiteService})) return;
+  systemctl({"disable", "--now", kSiteService}, "the service can't be stopped: ");
+  // That of a revoked agent has failed.
+  (void)systemctl_agrees({"reset-failed", kSiteService});
+  if (is_unit_copied()) or_stop(remove_file(kCopiedUnit));
+}
+
+}  // namespace patronus::ctl::agent
