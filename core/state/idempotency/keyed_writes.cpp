@@ -12,8 +12,8 @@ namespace patronus {
 namespace {
 
 // Memory that a response takes besides its name and result: nodes of containers, and overhead of the
-// allocator (measured by keyed_writes in bench/core_bench.cpp). All nodes must count alike, so another figure
-// needs a new protocol version.
+// allocator (measured by keyed_writes in bench/parts/core_bench.cpp). All nodes must count alike, so another
+// figure needs a new protocol version.
 constexpr size_t kOverheadBytes = 176;
 
 // A user's recent responses may take this many times the space that all recent ones leave free. So a single

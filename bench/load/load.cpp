@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "bench/sources.h"
+#include "bench/load/sources.h"
 
 namespace patronus::bench {
 namespace {

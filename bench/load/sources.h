@@ -9,8 +9,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "bench/histogram.h"
-#include "bench/runner.h"
+#include "bench/load/histogram.h"
+#include "bench/load/runner.h"
 
 namespace patronus::bench {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "bench/protocol.h"
+#include "bench/load/protocol.h"
 
 namespace patronus::bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "bench/protocol.h"
+#include "bench/load/protocol.h"
 
 namespace patronus::bench {
 

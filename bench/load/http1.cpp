@@ -1,10 +1,10 @@
-#include "bench/http1.h"
+#include "bench/load/http1.h"
 
 #include <algorithm>
 #include <charconv>
 #include <optional>
 
-#include "bench/protocol.h"
+#include "bench/load/protocol.h"
 
 namespace patronus::bench {
 namespace {

@@ -1,4 +1,4 @@
-#include "bench/sources.h"
+#include "bench/load/sources.h"
 
 #include <algorithm>
 #include <csignal>

@@ -1,4 +1,4 @@
-#include "bench/runner.h"
+#include "bench/load/runner.h"
 
 #include <sys/epoll.h>
 #include <unistd.h>

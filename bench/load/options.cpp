@@ -1,4 +1,4 @@
-#include "bench/options.h"
+#include "bench/load/options.h"
 
 #include <charconv>
 #include <cmath>

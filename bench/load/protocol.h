@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "bench/options.h"
-#include "bench/value.h"
+#include "bench/load/options.h"
+#include "bench/load/value.h"
 
 namespace patronus::bench {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "bench/client.h"
+#include "bench/load/client.h"
 
 namespace patronus::bench {
 

@@ -1,4 +1,4 @@
-#include "bench/protocol.h"
+#include "bench/load/protocol.h"
 
 namespace patronus::bench {
 

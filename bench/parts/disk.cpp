@@ -8,7 +8,7 @@
 #include <variant>
 #include <vector>
 
-#include "bench/histogram.h"
+#include "bench/load/histogram.h"
 #include "io/storage/log/append_times.h"
 
 namespace patronus::bench {

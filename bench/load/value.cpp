@@ -1,4 +1,4 @@
-#include "bench/value.h"
+#include "bench/load/value.h"
 
 #include <array>
 #include <charconv>

@@ -1,4 +1,4 @@
-#include "bench/client.h"
+#include "bench/load/client.h"
 
 #include <netdb.h>
 #include <netinet/in.h>

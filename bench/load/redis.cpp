@@ -2,7 +2,7 @@
 #include <string>
 #include <string_view>
 
-#include "bench/protocol.h"
+#include "bench/load/protocol.h"
 
 namespace patronus::bench {
 namespace {
