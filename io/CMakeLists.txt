@@ -76,7 +76,7 @@ patronus_library(sdwan services/sdwan/probes/* PUBLIC patronus_contract)
 
 # The dashboard's files, built into the program.
 set(WEB ${CMAKE_CURRENT_SOURCE_DIR}/services/web)
-file(GLOB PAGES CONFIGURE_DEPENDS ${WEB}/pages/*)
+file(GLOB_RECURSE PAGES CONFIGURE_DEPENDS ${WEB}/pages/*)
 add_custom_command(OUTPUT embedded_pages.inc
   COMMAND ${CMAKE_COMMAND} -DPAGES=${WEB}/pages -DOUT=${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc
     -DCHARTJS=${chartjs_MODULE} -DNODE_PATH=${d3geo_NODE_PATH} -DESBUILD=${esbuild_PROGRAM}

@@ -5,11 +5,13 @@ existed at that commit are exempt, also when they are moved. Exit code 1 if ther
 from __future__ import annotations
 
 import argparse
+import json
 import os
 import re
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 from new_files import changed_since, has_commit, latest_release, new_files
@@ -54,10 +56,15 @@ def has_correct_types(root: Path, names: list[str]) -> bool:
     if not names:
         return True
     print(f"tsc: {len(names)} to check", flush=True)
-    done = subprocess.run([str(NODE_TOOLS / "node_modules/.bin/tsc"), "--allowJs", "--checkJs", "--noEmit", "--strict",
-                           "--skipLibCheck", "--pretty", "false", "--target", "es2022", "--module", "preserve", "--types", "node",
-                           "--typeRoots", str(NODE_TOOLS / "node_modules/@types"), *names],
-                          cwd=root, stdout=subprocess.PIPE, text=True, check=False)
+    options = {"allowJs": True, "checkJs": True, "noEmit": True, "strict": True, "skipLibCheck": True, "target": "es2022",
+               "module": "preserve", "types": ["node"], "typeRoots": [str(NODE_TOOLS / "node_modules/@types")],
+               # The dashboard's modules are served side by side, and import each other that way.
+               "rootDirs": [str(folder) for folder in root.glob("io/services/web/pages/**")]}
+    with tempfile.NamedTemporaryFile("w", suffix=".json") as project:
+        json.dump({"compilerOptions": options, "files": [str(root / name) for name in names]}, project)
+        project.flush()
+        done = subprocess.run([str(NODE_TOOLS / "node_modules/.bin/tsc"), "--pretty", "false", "--project", project.name],
+                              cwd=root, stdout=subprocess.PIPE, text=True, check=False)
     findings = re.findall(r"^\S.*\n(?: .*\n)*", done.stdout, re.MULTILINE)
     ours = [one for one in findings if one.startswith("error") or one.split("(")[0] in names]
     print("".join(ours), end="", flush=True)

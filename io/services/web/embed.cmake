@@ -1,8 +1,17 @@
 # Writes the dashboard's files into a C++ source, plain and compressed:
 # cmake -DPAGES=DIR -DCHARTJS=FILE -DNODE_PATH=DIR -DESBUILD=PROGRAM [-DZOPFLI=PROGRAM] -DOUT=FILE -P embed.cmake
 cmake_policy(VERSION 3.25)
-file(GLOB FILES LIST_DIRECTORIES FALSE ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
-list(SORT FILES)
+# The sources are in a folder for each subject, and are served side by side.
+file(GLOB_RECURSE FILES ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
+set(SCRATCH ${OUT}.d)
+file(REMOVE_RECURSE ${SCRATCH})
+file(COPY ${FILES} DESTINATION ${SCRATCH} NO_SOURCE_PERMISSIONS)
+file(GLOB COPIES ${SCRATCH}/*)
+list(LENGTH FILES FILE_COUNT)
+list(LENGTH COPIES COPY_COUNT)
+if(NOT FILE_COUNT EQUAL COPY_COUNT)
+  message(FATAL_ERROR "two files below ${PAGES} have the same name")
+endif()
 
 # The document names main.js and all that it imports, so that a browser loads the first page at once. The other pages and the
 # libraries for charts and the map are loaded on demand.
@@ -14,22 +23,18 @@ while(DUE)
   if(NOT NAME IN_LIST SEEN)
     list(APPEND SEEN ${NAME})
     string(APPEND LINKS "<link rel=\"later\" href=\"assets/@VERSION@/${NAME}\">\n")
-    file(READ ${PAGES}/${NAME} TEXT)
+    file(READ ${SCRATCH}/${NAME} TEXT)
     string(REGEX MATCHALL "from \"[.]/[a-z_]+[.]js" IMPORTS "${TEXT}")
     list(TRANSFORM IMPORTS REPLACE "from \"[.]/" "")
     list(APPEND DUE ${IMPORTS})
   endif()
 endwhile()
 
-set(SCRATCH ${OUT}.d)
-file(REMOVE_RECURSE ${SCRATCH})
-file(COPY ${FILES} DESTINATION ${SCRATCH} NO_SOURCE_PERMISSIONS)
-
 # Modules and style sheets are minified one by one, so they keep their names and exports. Licence notices stay.
 set(MINIFY ${ESBUILD} --minify --charset=utf8 --legal-comments=inline --log-level=warning)
-set(SOURCES ${FILES})
+set(SOURCES ${COPIES})
 list(FILTER SOURCES INCLUDE REGEX "[.](js|css)$")
-execute_process(COMMAND ${MINIFY} ${SOURCES} --outdir=${SCRATCH} COMMAND_ERROR_IS_FATAL ANY)
+execute_process(COMMAND ${MINIFY} ${SOURCES} --outdir=${SCRATCH} --allow-overwrite COMMAND_ERROR_IS_FATAL ANY)
 
 # Only the parts of Chart.js that draw lines, which saves more than a third. esbuild keeps a class that a statement such as
 # `BarController.id = 'bar'` names, so these statements become dead code. The copy imports from the original's folder.
@@ -88,5 +93,9 @@ foreach(FILE ${FILES})
   literal(${SCRATCH}/${NAME}.gz GZIP)
   string(APPEND ROWS "    {\"${NAME}\",\n     ${PLAIN},\n     ${GZIP}},\n")
 endforeach()
-file(WRITE ${OUT} "constexpr std::string_view kVersion = \"${VERSION}\";\nconstexpr File kFiles[] = {\n${ROWS}};\n")
+file(GLOB FOLDERS RELATIVE ${PAGES} ${PAGES}/*)
+list(FILTER FOLDERS EXCLUDE REGEX "[.]")
+list(JOIN FOLDERS "\", \"" FOLDERS)
+file(WRITE ${OUT} "constexpr const char* kSourceFolders[] = {\"\", \"${FOLDERS}\"};\n")
+file(APPEND ${OUT} "constexpr std::string_view kVersion = \"${VERSION}\";\nconstexpr File kFiles[] = {\n${ROWS}};\n")
 file(REMOVE_RECURSE ${SCRATCH})

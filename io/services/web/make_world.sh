@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Writes pages/map_world.js from Natural Earth's countries, as npm's world-atlas has them. It needs npm and jq. No build runs it.
 set -euo pipefail
-out=$(cd "$(dirname "$0")" && pwd)/pages/map_world.js
+out=$(cd "$(dirname "$0")" && pwd)/pages/sdwan/map_world.js
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"

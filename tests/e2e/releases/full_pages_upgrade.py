@@ -66,7 +66,8 @@ class Network(NetworkCase):
     def setUpClass(cls) -> None:
         cls.program = programs_of(RELEASE) / "patronusd"
         cls.pages = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="patronus-pages-")))
-        shutil.copytree(ROOT / "io/services/web/pages", cls.pages, dirs_exist_ok=True)
+        for source in (ROOT / "io/services/web/pages").rglob("*.*"):
+            shutil.copy(source, cls.pages)
         # The map's library is not among the sources, and the release doesn't have it.
         with Cluster(1, settings=cls.settings()).start() as new:
             library = new.nodes[0].ask("GET", "/assets/dev/d3_geo.js")

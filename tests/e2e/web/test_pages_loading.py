@@ -88,7 +88,7 @@ class Loading(PagesCase):
         self.assertEqual(client.ask("GET", "/", headers={"If-None-Match": page.headers["etag"]}).status, 304)
         head = client.ask("HEAD", "/")
         self.assertEqual((head.status, head.body, head.headers["etag"]), (200, b"", page.headers["etag"]))
-        names = [path.name for path in (ROOT / "io/services/web/pages").iterdir() if path.suffix in (".js", ".css")]
+        names = [path.name for path in (ROOT / "io/services/web/pages").rglob("*") if path.suffix in (".js", ".css")]
         version = re.findall(r"assets/([0-9a-f]+)/main.js", page.text())[0]
         self.assertNotRegex(page.text(), r'(src|href)="(/|http)', "addresses must be relative, for proxies that add a path")
         self.assertNotIn("chart.min.js", page.text(), "only pages with charts load the library")

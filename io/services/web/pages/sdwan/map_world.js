@@ -1,4 +1,4 @@
-// Made with Natural Earth (public domain): countries at 1:50 million, version 4.1.0. ../make_world.sh writes this file.
+// Made with Natural Earth (public domain): countries at 1:50 million, version 4.1.0. ../../make_world.sh writes this file.
 // A line is a country: its polygons, and their rings. A ring has the steps in longitude and latitude from each point to the next,
 // in hundredths of a degree, beginning at 0, 0.
 /** @type {number[][][][]} */
