@@ -63,12 +63,12 @@ void try_cookies(std::string_view header) {
 
 void try_bearer(std::string_view header) {
   const auto read = read_bearer(header);
-  if (const auto* token = std::get_if<BearerToken>(&read)) {
-    require(!token->text.empty() && token->text.size() <= patronus::limits::kTokenBytesMax);
-    require(token->text.find_first_of(" \t,;\"\r\n") == std::string_view::npos);
-    require(header.find(token->text) != std::string_view::npos);
+  if (read.ok()) {
+    require(!read->text.empty() && read->text.size() <= patronus::limits::kTokenBytesMax);
+    require(read->text.find_first_of(" \t,;\"\r\n") == std::string_view::npos);
+    require(header.find(read->text) != std::string_view::npos);
   } else {
-    require(!std::get<std::string>(read).empty());
+    require(!read.message().empty());
   }
 }
 
@@ -88,7 +88,7 @@ void try_forwarded(std::string_view header) {
   if (const auto* proxies = std::get_if<TrustedProxies>(&parsed)) {
     require(parse_ip(client_of("127.0.0.1", values, *proxies).address).has_value());
   } else {
-    require(!std::get<std::string>(parsed).empty());
+    require(!parsed.message().empty());
   }
 }
 

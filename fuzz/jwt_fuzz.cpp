@@ -24,11 +24,11 @@ void require(bool holds) {
 
 void try_token(std::string_view text, Crypto& crypto) {
   const auto parsed = parse_token(text);
-  if (const auto* reason = std::get_if<std::string>(&parsed)) {
+  if (!parsed.ok()) {
     require(!reason->empty());
     return;
   }
-  const auto& token = std::get<ParsedToken>(parsed);
+  const auto& token = *parsed;
   require(text.size() <= patronus::limits::kTokenBytesMax);
   require(token.signing_input + "." + base64url_encode(token.signature) == text);
   require(!token.kid.empty() && !token.claims.sub.empty() && token.claims.iat >= 0 && token.claims.exp >= 0);
@@ -37,7 +37,7 @@ void try_token(std::string_view text, Crypto& crypto) {
   const std::string again = sign_token(token.claims, token.kid, key.private_key, crypto);
   if (again.size() > patronus::limits::kTokenBytesMax)
     return;  // escapes may be longer than the original text
-  const auto second = std::get<ParsedToken>(parse_token(again));
+  const auto second = *parse_token(again);
   require(second.claims == token.claims && second.kid == token.kid);
   require(verify_token(second, key.public_key, crypto));
 }

@@ -71,12 +71,10 @@ void try_passkey(std::string_view client, std::string_view data) {
     const std::string usual = kind == auth::Ceremony::Kind::kLogin
                                   ? R"({"type":"webauthn.get","origin":"https://a"})"
                                   : R"({"type":"webauthn.create","origin":"https://a"})";
-    require(std::holds_alternative<std::string>(
-        auth::read_ceremony(kind, {"https://a", "another site"}, client, data)));
+    require(!auth::read_ceremony(kind, {"https://a", "another site"}, client, data).ok());
     const auto read = auth::read_ceremony(kind, site, over(usual, client).serialize(),
                                           auth::sha256("a") + std::string(data));
-    if (const auto* ceremony = std::get_if<auth::Ceremony>(&read))
-      require(ceremony->passkey_id.size() <= limits::kPasskeyIdBytesMax && (data.front() & 1) == 1);
+    if (read.ok()) require(read->passkey_id.size() <= limits::kPasskeyIdBytesMax && (data.front() & 1) == 1);
   }
   require(auth::kind_of_key(data) || !auth::is_signed_by(data, client, client));
   (void)auth::der_signature(data);
@@ -94,7 +92,7 @@ void try_provider(std::string_view first, std::string_view second) {
            R"("jwks_uri":"https://i/k","userinfo_endpoint":"https://i/u"})",
            first)
           .serialize());
-  const auto* provider = std::get_if<oidc::Provider>(&read);
+  const auto* provider = read.if_ok();
   if (provider == nullptr) return;
   require(oidc::authorization_url(settings, *provider, {"s", "c", "r"}).find_first_of(" \r\n#") ==
           std::string::npos);
@@ -102,10 +100,10 @@ void try_provider(std::string_view first, std::string_view second) {
   if (oidc::needs_userinfo(settings, *provider, claims))
     (void)oidc::add_userinfo(claims, over(R"({"sub":"1"})", second));
   const auto admitted = oidc::admit(settings, *provider, claims);
-  if (const auto* person = std::get_if<oidc::Person>(&admitted)) {
-    require(person->email.size() <= limits::kEmailBytesMax &&
-            person->name.size() <= limits::kUserNameBytesMax);
-    require((person->email + person->name).find_first_of("\r\n") == std::string::npos);
+  if (admitted.ok()) {
+    require(admitted->email.size() <= limits::kEmailBytesMax &&
+            admitted->name.size() <= limits::kUserNameBytesMax);
+    require((admitted->email + admitted->name).find_first_of("\r\n") == std::string::npos);
   }
 }
 

@@ -94,7 +94,7 @@ void try_commands(const std::vector<OwnedRequest>& requests) {
   StoreLoader loader(store.base());
   store.for_each_row(
       [&](std::string_view key, const RowValue& value) { require(!loader.add(key, value.text())); });
-  require(std::holds_alternative<Store>(std::move(loader).finish(store.hash())));
+  require(std::move(loader).finish(store.hash()).ok());
 }
 
 }  // namespace

@@ -7,10 +7,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/bytes.h"
+#include "core/base/result.h"
 #include "core/raft/entry.h"
 #include "core/state/store.h"
 #include "io/storage/snapshot/format.h"
@@ -40,10 +40,10 @@ CheckpointEnd end_of_state() {
 void try_bytes(std::string_view bytes, size_t piece) {
   std::optional<std::string> whole;
   std::optional<std::string> in_pieces;
-  snapshot::Decoder one([](std::string_view, std::string_view) { return std::nullopt; });
+  snapshot::Decoder one([](std::string_view, std::string_view) -> Result<> { return {}; });
   whole = one.feed(bytes);
   if (!whole) whole = one.finish();
-  snapshot::Decoder other([](std::string_view, std::string_view) { return std::nullopt; });
+  snapshot::Decoder other([](std::string_view, std::string_view) -> Result<> { return {}; });
   for (std::string_view rest = bytes; !rest.empty() && !in_pieces;
        rest.remove_prefix(std::min(piece, rest.size())))
     in_pieces = other.feed(rest.substr(0, piece));
@@ -87,8 +87,8 @@ void try_rows(const Rows& rows) {
   for (const auto& [key, value] : rows) {
     if (loader.add(key, value)) return;
   }
-  std::variant<Store, std::string> built = std::move(loader).finish(std::nullopt);
-  const auto* store = std::get_if<Store>(&built);
+  Result<Store> built = std::move(loader).finish(std::nullopt);
+  const auto* store = built.if_ok();
   if (store == nullptr) return;
   Rows again;
   store->for_each_row(

@@ -5,7 +5,6 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "bench/load/histogram.h"
@@ -16,10 +15,9 @@ namespace {
 
 void measure(const AppendTrial& trial) {
   const auto measured = time_appends(trial);
-  if (const auto* error = std::get_if<std::string>(&measured)) throw std::runtime_error(*error);
+  if (!measured.ok()) throw std::runtime_error(measured.message());
   Histogram latency;
-  for (const Duration time : std::get<std::vector<Duration>>(measured))
-    latency.record(static_cast<std::uint64_t>(time.count()));
+  for (const Duration time : *measured) latency.record(static_cast<std::uint64_t>(time.count()));
   const auto micros = [&](double q) { return static_cast<double>(latency.quantile(q)) / 1e3; };
   std::printf("{\"count\":%zu,\"bytes\":%zu,\"zeroed\":%s,\"p50_us\":%.1f,\"p99_us\":%.1f,\"max_us\":%.1f}\n",
               trial.count, trial.bytes, trial.zeroed ? "true" : "false", micros(0.5), micros(0.99),

@@ -25,6 +25,7 @@
 #include <vector>
 
 #include "core/base/random.h"
+#include "core/base/result.h"
 #include "core/node/node.h"
 #include "io/storage/checkpoint/checkpoint_writer.h"
 #include "io/storage/checkpoint/load_state.h"
@@ -159,13 +160,12 @@ class Bench {
     poll();
   }
   static CheckpointStore open(const std::string& path) {
-    std::variant<CheckpointStore, CheckpointError> opened =
-        CheckpointStore::open(path, limits::kCheckpointMapBytes);
-    if (const auto* error = std::get_if<CheckpointError>(&opened)) {
-      std::fprintf(stderr, "%s\n", error->text.c_str());
+    Result<CheckpointStore> opened = CheckpointStore::open(path, limits::kCheckpointMapBytes);
+    if (!opened.ok()) {
+      std::fprintf(stderr, "%s\n", opened.message().c_str());
       std::exit(1);
     }
-    return std::move(std::get<CheckpointStore>(opened));
+    return std::move(*opened);
   }
   static Boot boot(CheckpointPace pace) {
     Boot boot;
@@ -230,12 +230,11 @@ std::optional<double> start_from(const std::string& directory, uint64_t count) {
   const std::string path = checkpoint_path(directory);
   Base base;
   {
-    std::variant<CheckpointStore, CheckpointError> opened =
-        CheckpointStore::open(path, limits::kCheckpointMapBytes);
-    if (std::holds_alternative<CheckpointError>(opened)) return std::nullopt;
-    const auto about = std::get<CheckpointStore>(opened).about();
-    if (std::holds_alternative<CheckpointError>(about)) return std::nullopt;
-    base = std::get<std::optional<CheckpointInfo>>(about)->end.base;
+    Result<CheckpointStore> opened = CheckpointStore::open(path, limits::kCheckpointMapBytes);
+    if (!opened.ok()) return std::nullopt;
+    const auto about = opened->about();
+    if (!about.ok()) return std::nullopt;
+    base = (*about)->end.base;
   }
   LogDirectory log{directory, {}, {}};
   wal::Recovered& recovered = log.recovered;

@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/raft/entry.h"
 #include "core/state/checkpoint.h"
 #include "core/state/command.h"
@@ -179,14 +179,14 @@ class StoreLoader {
   // called.
   explicit StoreLoader(Base base, bool keeps_rows = true);
 
-  // Rows must come in ascending order of their keys. nullopt on success; after an error, add no more rows.
-  [[nodiscard]] std::optional<std::string> add(std::string_view key, std::string_view value);
+  // Rows must come in ascending order of their keys. After an error, add no more rows.
+  Result<> add(std::string_view key, std::string_view value);
   // Call it when all rows are added. Returns the state, or what is wrong with it. Its hash must be
   // `expected_hash`; nullopt: don't check it, because the rows are a selection that never was a state.
-  [[nodiscard]] std::variant<Store, std::string> finish(std::optional<uint64_t> expected_hash) &&;
+  Result<Store> finish(std::optional<uint64_t> expected_hash) &&;
 
-  // The same check as in finish(). nullopt if the rows are those of a state.
-  [[nodiscard]] std::optional<std::string> fault(std::optional<uint64_t> expected_hash) const;
+  // The same check as in finish().
+  Result<> check(std::optional<uint64_t> expected_hash) const;
 
   size_t rows() const { return rows_; }
 

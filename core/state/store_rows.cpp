@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/store.h"
 
@@ -129,30 +130,32 @@ StoreLoader::StoreLoader(Base base, bool keeps_rows) : keeps_rows_(keeps_rows) {
   store_.base_ = std::move(base);
 }
 
-std::optional<std::string> StoreLoader::add(std::string_view key, std::string_view value) {
-  if (key.empty() || key.size() > limits::kRowKeyBytesMax) return "a row's key has an impossible length";
-  if (key <= last_key_) return "rows are not in order";
+Result<> StoreLoader::add(std::string_view key, std::string_view value) {
+  if (key.empty() || key.size() > limits::kRowKeyBytesMax)
+    return Error::corrupt("a row's key has an impossible length");
+  if (key <= last_key_) return Error::corrupt("rows are not in order");
   last_key_ = key;
   ++rows_;
-  return store_.load_row(key, value, keeps_rows_);
+  const std::optional<std::string> fault = store_.load_row(key, value, keeps_rows_);
+  return fault ? Error::corrupt(*fault) : Result<>();
 }
 
-std::optional<std::string> StoreLoader::fault(std::optional<uint64_t> expected_hash) const {
+Result<> StoreLoader::check(std::optional<uint64_t> expected_hash) const {
   std::optional<std::string> fault;
   Store::each_component(store_, [&](const auto& component) {
     if (!fault) fault = component.fault();
   });
   if (!fault && expected_hash && store_.hash() != *expected_hash)
     fault = "the rows are not those of the state that was written";
-  return fault;
+  return fault ? Error::corrupt(*fault) : Result<>();
 }
 
-std::variant<Store, std::string> StoreLoader::finish(std::optional<uint64_t> expected_hash) && {
-  if (std::optional<std::string> wrong = fault(expected_hash)) return std::move(*wrong);
+Result<Store> StoreLoader::finish(std::optional<uint64_t> expected_hash) && {
+  TRY(check(expected_hash));
   store_.of<Keys>().finish_loading();
   store_.of<Tables>().follow(store_.version());
   if (std::optional<std::string> wrong = store_.of<ChangeLog>().finish_loading(store_.kv(), store_.version()))
-    return std::move(*wrong);
+    return Error::corrupt(std::move(*wrong));
   // What was just read is in no need of being written again.
   Store::each_table_in(CopyTo::kCheckpoint, store_, [](auto& table) { table.changes() = Changes{}; });
   return std::move(store_);

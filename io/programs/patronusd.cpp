@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/base/assert.h"
+#include "core/base/result.h"
 #include "io/base/exit_codes.h"
 #include "io/base/process_state.h"
 #include "io/base/random_word.h"
@@ -111,17 +112,15 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   list_time_zones();
   uv::ServiceNotifier service;
   service.status("starting");
-  const std::optional<std::string> unrestored =
-      backup::restore_at_start(loaded.config, [&service](const std::string& line) {
-        log_line(LogLevel::kWarn, "restore", line);
-        service.status("starting: " + line);
-      });
-  if (unrestored) return fail(*unrestored);
+  const Result<> restored = backup::restore_at_start(loaded.config, [&service](const std::string& line) {
+    log_line(LogLevel::kWarn, "restore", line);
+    service.status("starting: " + line);
+  });
+  if (!restored.ok()) return fail(restored.message());
   if (const std::optional<std::string> fault = address_space_fault(checkpoint_map_bytes()))
     return fail(*fault);
   if (loaded.config.is_replica && !continues_replica()) {
-    if (const std::optional<std::string> failed = empty_directory(loaded.config.data_dir))
-      return fail(*failed);
+    if (const auto failed = empty_directory(loaded.config.data_dir).failure()) return fail(failed->message);
   }
   OpenData how;
   how.path = loaded.config.data_dir;
@@ -137,15 +136,15 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
     flush_log();
   };
   flush_log();
-  std::variant<OpenedData, std::string> opened = open_data(how);
-  if (const auto* error = std::get_if<std::string>(&opened)) return fail(*error);
-  auto& data = std::get<OpenedData>(opened);
-  if (const std::optional<std::string> failed = skip_revisions(data)) return fail(*failed);
+  Result<OpenedData> opened = open_data(how);
+  if (!opened.ok()) return fail(opened.message());
+  auto& data = *opened;
+  if (const auto failed = skip_revisions(data).failure()) return fail(failed->message);
   std::optional<DatabaseLock> database;
   if (!loaded.config.database_path.empty()) {
-    std::variant<DatabaseLock, std::string> taken = DatabaseLock::take(loaded.config.database_path);
-    if (const auto* error = std::get_if<std::string>(&taken)) return fail(*error);
-    database.emplace(std::move(std::get<DatabaseLock>(taken)));
+    Result<DatabaseLock> taken = DatabaseLock::take(loaded.config.database_path);
+    if (!taken.ok()) return fail(taken.message());
+    database.emplace(std::move(*taken));
   }
   const wal::Recovered& log = data.directory.recovered;
   const uint64_t entries = log.extents.empty() ? 0 : log.extents.last().value - log.extents.first().value + 1;

@@ -45,21 +45,19 @@ bool has_descriptors() {
   return all;
 }
 
-std::string error_text(std::string_view what, const std::string& path) {
-  const int error = errno;
-  std::string text = "can't ";
-  text += what;
-  text += ' ';
-  text += path;
-  text += ": ";
-  text += std::strerror(error);
-  errno = error;
-  return text;
+Error file_error(std::string_view what, const std::string& path) {
+  const int code = errno;
+  Error error = Error::failed("can't " + std::string(what) + " " + path + ": " + std::strerror(code));
+  if (code == ENOSPC || code == EDQUOT || code == EMFILE || code == ENFILE) error.kind = ErrorKind::kNoRoom;
+  if (code == ENOENT) error.kind = ErrorKind::kNotFound;
+  if (code == EACCES || code == EPERM || code == EROFS) error.kind = ErrorKind::kDenied;
+  errno = code;
+  return error;
 }
 
-std::variant<File, std::string> File::open(const std::string& path, int flags) {
+Result<File> File::open(const std::string& path, int flags) {
   const int fd = ::open(path.c_str(), flags | O_CLOEXEC, 0600);
-  if (fd < 0) return error_text("open", path);
+  if (fd < 0) return file_error("open", path);
   return File(fd, path);
 }
 
@@ -68,24 +66,24 @@ void File::close() {
   fd_ = -1;
 }
 
-std::optional<std::string> File::write_at(uint64_t offset, std::string_view bytes) {
+Result<> File::write_at(uint64_t offset, std::string_view bytes) {
   if (is_declared_full(path_)) {
     errno = ENOSPC;
-    return error_text("write", path_);
+    return file_error("write", path_);
   }
   while (!bytes.empty()) {
     const ssize_t n = ::pwrite(fd_, bytes.data(), bytes.size(), static_cast<off_t>(offset));
     if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return error_text("write", path_);
+    if (n <= 0) return file_error("write", path_);
     bytes.remove_prefix(static_cast<size_t>(n));
     offset += static_cast<uint64_t>(n);
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<std::string> File::sync_data() {
-  if (::fdatasync(fd_) != 0) return error_text("sync", path_);
-  return std::nullopt;
+Result<> File::sync_data() {
+  if (::fdatasync(fd_) != 0) return file_error("sync", path_);
+  return {};
 }
 
 void File::begin_to_write_back(uint64_t offset, uint64_t bytes) {
@@ -103,70 +101,64 @@ void File::close_in_steps() {
   close();
 }
 
-std::optional<std::string> File::read_all(std::string& into, size_t size_max) {
+Result<> File::read_all(std::string& into, size_t size_max) {
   into.clear();
   struct stat info{};
-  if (::fstat(fd_, &info) != 0) return error_text("look at", path_);
+  if (::fstat(fd_, &info) != 0) return file_error("look at", path_);
   return read_at(0, std::min(size_max, static_cast<size_t>(info.st_size)), into);
 }
 
-std::optional<std::string> File::read_at(uint64_t offset, size_t count, std::string& into) const {
+Result<> File::read_at(uint64_t offset, size_t count, std::string& into) const {
   into.resize(count);
   size_t got = 0;
   while (got < count) {
     const ssize_t n = ::pread(fd_, into.data() + got, count - got, static_cast<off_t>(offset + got));
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return error_text("read", path_);
+    if (n < 0) return file_error("read", path_);
     if (n == 0) break;
     got += static_cast<size_t>(n);
   }
   into.resize(got);
-  return std::nullopt;
+  return {};
 }
 
 bool File::try_lock() { return ::flock(fd_, LOCK_EX | LOCK_NB) == 0; }
 
-std::optional<std::string> replace_file(const std::string& directory, const std::string& name,
-                                        std::string_view bytes) {
+Result<> replace_file(const std::string& directory, const std::string& name, std::string_view bytes) {
   const std::string path = directory + "/" + name;
   {
-    std::variant<File, std::string> opened = File::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
-    if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
-    auto& file = std::get<File>(opened);
-    if (auto error = file.write_at(0, bytes)) return error;
-    if (auto error = file.sync_data()) return error;
+    File file = TRY(File::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC));
+    TRY(file.write_at(0, bytes));
+    TRY(file.sync_data());
   }
-  if (std::rename((path + ".new").c_str(), path.c_str()) != 0) return error_text("create", path);
+  if (std::rename((path + ".new").c_str(), path.c_str()) != 0) return file_error("create", path);
   return sync_directory(directory);
 }
 
-std::variant<std::optional<std::string>, std::string> read_if_there(const std::string& path,
-                                                                    size_t bytes_max) {
+Result<std::optional<std::string>> read_if_there(const std::string& path, size_t bytes_max) {
   if (::access(path.c_str(), F_OK) != 0) {
-    if (errno != ENOENT) return error_text("look for", path);
+    if (errno != ENOENT) return file_error("look for", path);
     return std::optional<std::string>();
   }
-  std::variant<File, std::string> opened = File::open(path, O_RDONLY);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+  File opened = TRY(File::open(path, O_RDONLY));
   std::string bytes;
-  if (auto failed = std::get<File>(opened).read_all(bytes, bytes_max)) return std::move(*failed);
+  TRY(opened.read_all(bytes, bytes_max));
   return std::optional<std::string>(std::move(bytes));
 }
 
-std::optional<std::string> remove_file(const std::string& path) {
-  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return std::nullopt;
-  return error_text("remove", path);
+Result<> remove_file(const std::string& path) {
+  if (::unlink(path.c_str()) == 0 || errno == ENOENT) return {};
+  return file_error("remove", path);
 }
 
-std::optional<std::string> rename_file(const std::string& from, const std::string& to) {
-  return std::rename(from.c_str(), to.c_str()) == 0 ? std::nullopt : std::optional(error_text("create", to));
+Result<> rename_file(const std::string& from, const std::string& to) {
+  return std::rename(from.c_str(), to.c_str()) == 0 ? Result<>() : file_error("create", to);
 }
 
-std::optional<std::string> sync_directory(const std::string& path) {
-  std::variant<File, std::string> opened = File::open(path, O_RDONLY | O_DIRECTORY);
-  if (const auto* error = std::get_if<std::string>(&opened)) return *error;
-  if (::fsync(std::get<File>(opened).fd()) != 0) return error_text("sync", path);
-  return std::nullopt;
+Result<> sync_directory(const std::string& path) {
+  File opened = TRY(File::open(path, O_RDONLY | O_DIRECTORY));
+  if (::fsync(opened.fd()) != 0) return file_error("sync", path);
+  return {};
 }
 
 }  // namespace patronus

@@ -1,5 +1,5 @@
-// A file descriptor that closes itself, and a few file operations. Errors are texts with the path and the
-// cause. Short reads and writes are continued.
+// A file descriptor that closes itself, and a few file operations. Errors name the path and the cause.
+// Short reads and writes are continued.
 #pragma once
 
 #include <cstdint>
@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/test_hook.h"
 
 namespace patronus {
@@ -29,11 +29,11 @@ class File {
   ~File() { close(); }
 
   // Flags as for open(2).
-  [[nodiscard]] static std::variant<File, std::string> open(const std::string& path, int flags);
+  static Result<File> open(const std::string& path, int flags);
 
-  // These return the error, or nullopt. After an error, errno is valid until the next call.
-  [[nodiscard]] std::optional<std::string> write_at(uint64_t offset, std::string_view bytes);
-  [[nodiscard]] std::optional<std::string> sync_data();
+  // After an error of these, errno is valid until the next call.
+  Result<> write_at(uint64_t offset, std::string_view bytes);
+  Result<> sync_data();
   // Tells the kernel to write this part to the disk soon, without waiting for it. Nothing is durable until
   // sync_data(), which also reports errors.
   void begin_to_write_back(uint64_t offset, uint64_t bytes);
@@ -42,9 +42,9 @@ class File {
   // reading it.
   void close_in_steps();
   // Reads the whole file, at most size_max bytes.
-  [[nodiscard]] std::optional<std::string> read_all(std::string& into, size_t size_max);
+  Result<> read_all(std::string& into, size_t size_max);
   // Reads `count` bytes, or fewer if the file ends before.
-  [[nodiscard]] std::optional<std::string> read_at(uint64_t offset, size_t count, std::string& into) const;
+  Result<> read_at(uint64_t offset, size_t count, std::string& into) const;
   // False if another process holds it.
   [[nodiscard]] bool try_lock();
 
@@ -61,17 +61,15 @@ class File {
 };
 
 // Replaces a small file atomically and durably.
-[[nodiscard]] std::optional<std::string> replace_file(const std::string& directory, const std::string& name,
-                                                      std::string_view bytes);
-// Reads a small file, at most bytes_max bytes. Empty if there is no such file; a plain string is an error.
-[[nodiscard]] std::variant<std::optional<std::string>, std::string> read_if_there(const std::string& path,
-                                                                                  size_t bytes_max);
+Result<> replace_file(const std::string& directory, const std::string& name, std::string_view bytes);
+// Reads a small file, at most bytes_max bytes. Empty if there is no such file.
+Result<std::optional<std::string>> read_if_there(const std::string& path, size_t bytes_max);
 // Succeeds if there is no such file.
-[[nodiscard]] std::optional<std::string> remove_file(const std::string& path);
+Result<> remove_file(const std::string& path);
 // Replaces `to` atomically if it exists.
-[[nodiscard]] std::optional<std::string> rename_file(const std::string& from, const std::string& to);
+Result<> rename_file(const std::string& from, const std::string& to);
 // Makes the entries of a directory durable.
-[[nodiscard]] std::optional<std::string> sync_directory(const std::string& path);
+Result<> sync_directory(const std::string& path);
 // Whether the file's disk has less than `bytes` of free space; false if unknown.
 [[nodiscard]] bool has_less_room(const std::string& path, uint64_t bytes);
 // Whether a little more space beside the file is refused. The free space of a disk doesn't show a user's
@@ -90,7 +88,7 @@ constexpr bool is_declared_full(const std::string&) { return false; }
 [[nodiscard]] bool is_want_of_descriptors();
 // Whether files can be opened now, for libraries that don't report why an open failed.
 [[nodiscard]] bool has_descriptors();
-// "can't <what> <path>: <errno as text>"; keeps errno.
-[[nodiscard]] std::string error_text(std::string_view what, const std::string& path);
+// "can't <what> <path>: <errno as text>", with the kind that errno means. It keeps errno.
+[[nodiscard]] Error file_error(std::string_view what, const std::string& path);
 
 }  // namespace patronus

@@ -118,7 +118,7 @@ void ArchiveChecker::check_removals(Cluster& cluster, const archive::Job& job, c
 }
 
 std::vector<archive::BaseName> ArchiveChecker::bases_of(const Cluster& cluster) {
-  return std::get<0>(archive::Archive(target_.objects(), cluster.id).bases());
+  return *archive::Archive(target_.objects(), cluster.id).bases();
 }
 
 bool ArchiveChecker::is_covered(const Cluster& cluster, Index revision) {
@@ -130,9 +130,9 @@ bool ArchiveChecker::is_covered(const Cluster& cluster, Index revision) {
   archive::Archive archive(target_.objects(), cluster.id);
   std::vector<archive::SegmentName> all;
   const auto folders = archive.log_folders();
-  for (const uint64_t folder : std::get<0>(folders)) {
+  for (const uint64_t folder : *folders) {
     const auto segments = archive.segments(folder);
-    all.insert(all.end(), std::get<0>(segments).begin(), std::get<0>(segments).end());
+    all.insert(all.end(), segments->begin(), segments->end());
   }
   std::ranges::sort(all);
   for (const archive::SegmentName& one : all) {
@@ -146,15 +146,15 @@ std::optional<archive::Replayed> ArchiveChecker::restore(const Cluster& cluster,
   archive::Archive archive(target_.objects(), cluster.id, keys);
   const archive::ReplayHooks hooks{
       .prepare = [&](Store& store) { store.set_response_limits(profile_.responses); }};
-  const auto result = archive::replay(archive, point, hooks, [](std::string_view) { return std::nullopt; });
+  const auto result = archive::replay(archive, point, hooks, [](std::string_view) { return Result<>(); });
   const std::string asked = point.revision ? "revision " + std::to_string(point.revision->value)
                                            : "the time " + std::to_string(point.at_ms.value_or(0));
-  if (const auto* failure = std::get_if<std::string>(&result)) {
-    if (must_succeed) throw Violation("archive", asked + " can't be restored: " + *failure);
+  if (!result.ok()) {
+    if (must_succeed) throw Violation("archive", asked + " can't be restored: " + result.message());
     ++counts_["archive replay refused"];
     return std::nullopt;
   }
-  const auto& replayed = std::get<archive::Replayed>(result);
+  const auto& replayed = *result;
   const Index index = replayed.snapshot.index;
   const auto known = cluster.states.find(index);
   if (index != point.revision.value_or(index) || replayed.wall_ms > point.at_ms.value_or(replayed.wall_ms))

@@ -9,7 +9,7 @@
 namespace patronus::sim {
 
 void EventChecker::after_commit(const StateView& state) {
-  const auto key = state.get(events::kEventNamespace, events::kHeadKey);
+  const auto key = state.get(kEventNamespace, events::kHeadKey);
   if (!key || key->mod_revision != state.applied()) return;
   const auto demand = [](bool holds, const std::string& otherwise) {
     if (!holds) throw Violation("events", otherwise);

@@ -105,13 +105,14 @@ void RestoreChecker::check(const Store& state, Instant now) {
   for (const auto& host : hosts_) bytes = bytes != nullptr ? bytes : host->snapshot(id);
   if (bytes == nullptr) throw Violation("restore", "nobody has the snapshot " + id + " that was restored");
   const snapshot::Decoder* decoding = nullptr;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
     keeps_lifetimes |= decoding->end()->version >= protocol::kRestoredLifetimes;
     note(wanted, key, value, decoding->end()->base.stamp.lease_ms);
-    return std::nullopt;
+    return {};
   });
   decoding = &decoder;
-  if (const auto fault = decoder.feed(*bytes)) throw Violation("restore", id + ": " + *fault);
+  if (const auto fault = decoder.feed(*bytes).failure())
+    throw Violation("restore", id + ": " + fault->message);
   state.for_each_row([&](std::string_view key, const RowValue& value) {
     note(found, key, value.text(), state.base().stamp.lease_ms);
   });

@@ -4,8 +4,8 @@
 #include <iterator>
 #include <tuple>
 #include <utility>
-#include <variant>
 
+#include "core/base/result.h"
 #include "sim/world/violation.h"
 
 namespace patronus::sim {
@@ -37,15 +37,16 @@ std::string difference(const Store& lasting, const Store& built) {
 
 void Twin::build(const Store& lasting) {
   StoreLoader loader(lasting.base());
-  std::optional<std::string> fault;
+  Result<> done;
   lasting.for_each_row([&](std::string_view key, const RowValue& value) {
-    if (!fault) fault = loader.add(key, value.text());
+    if (done.ok()) done = loader.add(key, value.text());
   });
-  if (fault) throw Violation("rows", "no state can be built from the rows of this one: " + *fault);
-  std::variant<Store, std::string> built = std::move(loader).finish(lasting.hash());
-  if (const auto* why = std::get_if<std::string>(&built))
-    throw Violation("rows", "no state can be built from the rows of this one: " + *why);
-  store_.emplace(std::move(std::get<Store>(built)));
+  if (!done.ok())
+    throw Violation("rows", "no state can be built from the rows of this one: " + done.message());
+  Result<Store> built = std::move(loader).finish(lasting.hash());
+  if (!built.ok())
+    throw Violation("rows", "no state can be built from the rows of this one: " + built.message());
+  store_.emplace(std::move(*built));
   store_->set_response_limits(responses_);
   entries_left_ = kEntriesEach;
 }

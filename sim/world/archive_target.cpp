@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/result.h"
+
 namespace patronus::sim {
 
 using namespace std::chrono_literals;
@@ -13,49 +15,48 @@ class ArchiveTarget::Connection final : public backup::Objects {
   Connection(ArchiveTarget& target, HostId host)
       : target_(target), is_away_(target.is_away(host)), now_(target.events_.now()) {}
 
-  std::variant<backup::Listing, std::string> list(const std::string& folder) override {
-    if (backup::Fault fault = pass()) return std::move(*fault);
+  Result<backup::Listing> list(const std::string& folder) override {
+    TRY(pass());
     return target_.objects_.list_some(folder, [&](const std::string& name) {
       return target_.listed_from_.at(name) <= target_.events_.now();
     });
   }
 
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                             size_t bytes_max) override {
-    if (backup::Fault fault = pass()) return std::move(*fault);
+  Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override {
+    TRY(pass());
     const auto own = std::ranges::find(operations_.rbegin(), operations_.rend(), name, &Operation::name);
     if (own != operations_.rend()) return own->bytes;
     return target_.objects_.read(name, bytes_max);
   }
 
-  backup::Fault write(const std::string& name, std::string_view bytes) override {
+  Result<> write(const std::string& name, std::string_view bytes) override {
     return change(name, std::string(bytes));
   }
-  backup::Fault remove(const std::string& name) override { return change(name, std::nullopt); }
+  Result<> remove(const std::string& name) override { return change(name, std::nullopt); }
 
   Instant now() const { return now_; }
   std::vector<Operation>& operations() { return operations_; }
 
  private:
   // Lets the time of one operation pass, and decides whether the operation fails.
-  backup::Fault pass() {
+  Result<> pass() {
     const ArchiveProfile& profile = target_.profile_;
     Track& tape = target_.tape_;
     now_ = now_ + tape.between(50us, target_.is_healed_ ? 1ms : profile.latency_max);
-    if (is_away_) return "the target is away";
-    if (target_.is_healed_ || !tape.chance(profile.failure_permille)) return std::nullopt;
+    if (is_away_) return Error::invalid("the target is away");
+    if (target_.is_healed_ || !tape.chance(profile.failure_permille)) return {};
     ++target_.counts_["archive operation failed"];
-    return "the request has failed";
+    return Error::invalid("the request has failed");
   }
 
   // A request that has failed for its sender may take effect all the same, also much later.
-  backup::Fault change(const std::string& name, std::optional<std::string> bytes) {
+  Result<> change(const std::string& name, std::optional<std::string> bytes) {
     const Instant begins = now_;
-    backup::Fault fault = pass();
-    if (fault && (is_away_ || !target_.tape_.chance(500))) return fault;
-    const Duration late = fault && target_.tape_.chance(500) ? target_.tape_.between(0ms, 1s) : 0ms;
+    Result<> done = pass();
+    if (!done.ok() && (is_away_ || !target_.tape_.chance(500))) return done;
+    const Duration late = !done.ok() && target_.tape_.chance(500) ? target_.tape_.between(0ms, 1s) : 0ms;
     operations_.push_back({begins, now_ + late, name, std::move(bytes)});
-    return fault;
+    return done;
   }
 
   ArchiveTarget& target_;

@@ -44,16 +44,15 @@ void Host::report_files(std::map<std::string, uint64_t>& counts) const {
   if (files_) files_->report(counts);
 }
 
-std::variant<Store, std::string> Host::load(const wal::Recovered& recovered) const {
+Result<Store> Host::load(const wal::Recovered& recovered) const {
   const Disk::CheckpointStore& checkpoint_store = disk_.checkpoint_store();
   const Judgement judgement = judge_boot(
       recovered, {checkpoint_store.incarnation, checkpoint_store.end.base, checkpoint_store.installed});
-  if (judgement.verdict != BootVerdict::kFits) return "checkpoint and log: " + judgement.reason;
+  if (judgement.verdict != BootVerdict::kFits)
+    return Error::failed("checkpoint and log: " + judgement.reason);
   if (!checkpoint_store.end.base.index) return Store{};
   StoreLoader loader(checkpoint_store.end.base);
-  for (const auto& [key, value] : checkpoint_store.rows) {
-    if (const std::optional<std::string> error = loader.add(key, value)) return "checkpoint: " + *error;
-  }
+  for (const auto& [key, value] : checkpoint_store.rows) TRY(loader.add(key, value).prefixed("checkpoint: "));
   return std::move(loader).finish(checkpoint_store.end.state_hash);
 }
 
@@ -84,9 +83,9 @@ void Host::start() {
     disk_.create(recovered.incarnation);
   }
   if (!take_what_arrived() || !restart_log_if_needed(recovered)) return;
-  std::variant<Store, std::string> loaded = load(recovered);
-  if (const auto* reason = std::get_if<std::string>(&loaded)) return distrust(*reason, cluster);
-  auto& state = std::get<Store>(loaded);
+  Result<Store> loaded = load(recovered);
+  if (!loaded.ok()) return distrust(loaded.message(), cluster);
+  auto& state = *loaded;
   const Index last = recovered.entries.empty() ? state.applied() : recovered.entries.back().index;
   if (last.value < disk_.durable_terms().size())
     throw Violation("recovery", name_ + " begins with entry " + std::to_string(last.value) + " of " +
@@ -137,7 +136,7 @@ void Host::start_replay(DriverOptions& options, const wal::Recovered& recovered)
   Store state = std::exchange(options.boot.state, Store{});
   Boot boot = options.boot;
   options.boot.state = std::move(state);
-  boot.state = std::get<Store>(load(recovered));
+  boot.state = *load(recovered);
   boot.waits_for_flush = true;  // as the driver sets it
   replay_ = std::make_unique<Replay>(std::move(boot), options.version, clock());
 }

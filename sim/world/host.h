@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/programs/driver/driver.h"
 #include "io/storage/snapshot/snapshot_reading.h"
@@ -315,12 +316,12 @@ class Host final : private Ports {
   DriverOptions options_of(const wal::Recovered& recovered, Store&& state);
   void start_replay(DriverOptions& options, const wal::Recovered& recovered);
   // The state in the checkpoint store; an error if the checkpoint store is corrupt or does not match the log.
-  std::variant<Store, std::string> load(const wal::Recovered& recovered) const;
+  Result<Store> load(const wal::Recovered& recovered) const;
   // Called if the disk can't be trusted. That is a violation unless the disk was damaged. If it was,
   // quarantines its data, as the production code does, and the node starts empty.
   void distrust(const std::string& reason, const ClusterId& cluster);
   // The checkpoint store as a snapshot, or the reason why there is none.
-  std::variant<std::pair<Snapshot, std::string>, std::string> encoded_checkpoint();
+  Result<std::pair<Snapshot, std::string>> encoded_checkpoint();
   // A different number each time, even if the tape has only zeros.
   uint64_t fresh_word();
   // Calls `what` if the process `process` still runs; then notifies the observer and schedules a flush. While

@@ -2,6 +2,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/base/result.h"
 #include "sim/world/archive_target.h"
 #include "sim/world/host.h"
 #include "sim/world/violation.h"
@@ -12,26 +13,24 @@ class Host::ArchiveMachine final : public archive::Machine {
  public:
   explicit ArchiveMachine(Host& host) : host_(host) {}
 
-  std::variant<archive::BaseSource, std::string> copy_state() override {
-    auto encoded = host_.encoded_checkpoint();
-    if (auto* failure = std::get_if<std::string>(&encoded)) return std::move(*failure);
-    auto& copy = std::get<0>(encoded);
+  Result<archive::BaseSource> copy_state() override {
+    auto copy = TRY(host_.encoded_checkpoint());
     return archive::BaseSource{
         copy.first, [all = std::move(copy.second)](uint64_t offset, size_t count, std::string& bytes) {
           bytes.assign(all, offset, count);
-          return backup::Fault();
+          return Result<>();
         }};
   }
 
-  backup::Fault write_snapshot(std::string_view bytes) override {
+  Result<> write_snapshot(std::string_view bytes) override {
     written_ += bytes;
-    return std::nullopt;
+    return {};
   }
 
-  backup::Fault keep_snapshot(const Snapshot& snapshot) override {
+  Result<> keep_snapshot(const Snapshot& snapshot) override {
     const std::string id = snapshot_id(snapshot);
     host_.snapshots_[id] = {{id, snapshot.index, snapshot.bytes, host_.clock().wall}, written_};
-    return std::nullopt;
+    return {};
   }
 
   archive::ReplayHooks replay_hooks() override {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/wal/judgement.h"
 #include "io/storage/snapshot/format.h"
 #include "io/storage/snapshot/state_copy.h"
@@ -37,13 +38,13 @@ void take_upload(Snapshots& kept, const SnapshotQuery& query, WallTime now, Snap
   if (answer.is_out_of_step) return;
   bytes += query.bytes;
   answer.wanted = bytes.size();
-  snapshot::Decoder decoder(
-      [](std::string_view, std::string_view) -> std::optional<std::string> { return std::nullopt; });
-  std::optional<std::string> damage = decoder.feed(bytes);
-  if (!damage && decoder.finish()) return;  // more follows
-  if (!damage && snapshot_id(decoder.snapshot()) != query.id) damage = "its content does not fit its name";
-  if (damage) {
-    answer.damage = std::move(*damage);
+  snapshot::Decoder decoder([](std::string_view, std::string_view) -> Result<> { return {}; });
+  Result<> read = decoder.feed(bytes);
+  if (read.ok() && !decoder.finish().ok()) return;  // more follows
+  if (read.ok() && snapshot_id(decoder.snapshot()) != query.id)
+    read = Error::corrupt("its content does not fit its name");
+  if (!read.ok()) {
+    answer.damage = read.message();
   } else {
     answer.found = {{query.id, decoder.snapshot().index, bytes.size(), now}};
     answer.at_end = true;
@@ -59,10 +60,10 @@ void Host::make_transfer_copy() {
     if (process != process_) return;
     SnapshotMade made;
     auto encoded = encoded_checkpoint();
-    if (auto* failure = std::get_if<std::string>(&encoded)) {
-      made.failure = std::move(*failure);
+    if (!encoded.ok()) {
+      made.failure = encoded.message();
     } else {
-      snapshot_ = std::move(std::get<0>(encoded));
+      snapshot_ = std::move(*encoded);
       made.snapshot = snapshot_->first;
       if (files_) files_->copy_state(*made.snapshot);
       const std::vector<Term>& terms = disk_.durable_terms();
@@ -73,22 +74,23 @@ void Host::make_transfer_copy() {
   });
 }
 
-std::variant<std::pair<Snapshot, std::string>, std::string> Host::encoded_checkpoint() {
+Result<std::pair<Snapshot, std::string>> Host::encoded_checkpoint() {
   const Disk::CheckpointStore& checkpoint_store = disk_.checkpoint_store();
-  if (disk_is_full_) return "the disk is full";
-  if (!checkpoint_store.end.base.index) return "there is no checkpoint yet";
+  if (disk_is_full_) return Error::failed("the disk is full");
+  if (!checkpoint_store.end.base.index) return Error::not_found("there is no checkpoint yet");
   std::string bytes;
   StateCopy copy(checkpoint_store.end, bytes);
-  std::optional<std::string> wrong;
-  for (auto row = checkpoint_store.rows.begin(); row != checkpoint_store.rows.end() && !wrong; ++row)
-    wrong = copy.add(row->first, row->second, bytes);
-  if (!wrong) wrong = copy.finish(bytes);
-  if (!wrong) return std::pair(copy.snapshot(), std::move(bytes));
+  Result<> done;
+  for (auto row = checkpoint_store.rows.begin(); row != checkpoint_store.rows.end() && done.ok(); ++row)
+    done = copy.add(row->first, row->second, bytes);
+  if (done.ok()) done = copy.finish(bytes);
+  if (done.ok()) return std::pair(copy.snapshot(), std::move(bytes));
   if (!disk_.is_damaged())
-    throw Violation("checkpoint", name_ + " finds damage where there is none: " + *wrong);
+    throw Violation("checkpoint", name_ + " finds damage where there is none: " + done.message());
   ++rot_found_;
-  run(process_, [reason = *wrong](Driver& driver) { driver.checkpoint_damaged(std::string(reason)); });
-  return "the checkpoint is damaged: " + *wrong;
+  run(process_,
+      [reason = done.message()](Driver& driver) { driver.checkpoint_damaged(std::string(reason)); });
+  return done.error().prefixed("the checkpoint is damaged: ");
 }
 
 void Host::make_snapshot(uint64_t ticket) {
@@ -100,12 +102,12 @@ void Host::make_snapshot(uint64_t ticket) {
         auto encoded = encoded_checkpoint();
         if (special_.failing_snapshots > 0) {
           --special_.failing_snapshots;
-          encoded = "the disk fails";
+          encoded = Error::failed("the disk fails");
         }
-        if (auto* failure = std::get_if<std::string>(&encoded)) {
-          answer.failure = std::move(*failure);
+        if (!encoded.ok()) {
+          answer.failure = encoded.message();
         } else {
-          const auto& [snapshot, bytes] = std::get<0>(encoded);
+          const auto& [snapshot, bytes] = *encoded;
           const std::string id = snapshot_id(snapshot);
           answer.found = {{id, snapshot.index, snapshot.bytes, clock().wall}};
           if (files_) files_->save_snapshot(answer.found.front(), bytes);
@@ -203,13 +205,13 @@ bool Host::take_what_arrived() {
   const std::optional<Disk::Arrived>& arrived = disk_.snapshot();
   if (!arrived) return true;
   Disk::CheckpointStore checkpoint_store;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
     checkpoint_store.rows.emplace(key, value);
-    return std::nullopt;
+    return {};
   });
-  std::optional<std::string> fault = decoder.feed(arrived->bytes);
-  if (!fault) fault = decoder.finish();
-  if (fault) throw Violation("snapshot", name_ + ": " + *fault);
+  Result<> done = decoder.feed(arrived->bytes);
+  if (done.ok()) done = decoder.finish();
+  if (!done.ok()) throw Violation("snapshot", name_ + ": " + done.message());
   checkpoint_store.end = *decoder.end();
   if (checkpoint_store.end.base.index <= disk_.checkpoint_store().end.base.index)
     throw Violation("snapshot", name_ + " has fetched a state that is older than its own");

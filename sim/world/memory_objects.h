@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/archive/objects.h"
 
 namespace patronus::sim {
@@ -32,23 +32,20 @@ class MemoryObjects final : public backup::Objects {
     return listing;
   }
 
-  std::variant<backup::Listing, std::string> list(const std::string& folder) override {
-    return list_some(folder, nullptr);
-  }
-  backup::Fault write(const std::string& name, std::string_view bytes) override {
+  Result<backup::Listing> list(const std::string& folder) override { return list_some(folder, nullptr); }
+  Result<> write(const std::string& name, std::string_view bytes) override {
     all[name] = bytes;
-    return std::nullopt;
+    return {};
   }
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                             size_t bytes_max) override {
+  Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override {
     const auto at = all.find(name);
     if (at == all.end()) return std::optional<std::string>();
-    if (at->second.size() > bytes_max) return name + " is too large";
+    if (at->second.size() > bytes_max) return Error::failed(name + " is too large");
     return std::optional(at->second);
   }
-  backup::Fault remove(const std::string& name) override {
+  Result<> remove(const std::string& name) override {
     all.erase(name);
-    return std::nullopt;
+    return {};
   }
 
   std::map<std::string, std::string> all;  // by name

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/auth/node_issuer.h"
 #include "sim/workload/http_text.h"
 
@@ -29,20 +29,20 @@ class SimIssuer final : public auth::NodeIssuer {
            "], signed with [" + asked.key + "] by [" + asked.authority + "]";
   }
 
-  [[nodiscard]] std::variant<Issued, std::string> issue(const Asked& asked) override {
-    if (asked.request.starts_with("bad")) return std::string("certificate_request is bad");
+  Result<Issued> issue(const Asked& asked) override {
+    if (asked.request.starts_with("bad")) return Error::failed("certificate_request is bad");
     return Issued{text_of(asked), asked.now + kCertificateSeconds};
   }
 
-  [[nodiscard]] std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override {
+  Result<std::vector<std::string>> check(const Renewal& renewal) override {
     if (!renewal.revocations.empty() && renewal.revocations != kRevokedText)
-      return std::string("can't be checked, since the lists of revoked certificates can't be read");
+      return Error::failed("can't be checked, since the lists of revoked certificates can't be read");
     if (renewal.certificate.find("] by [" + renewal.authority + "]") == std::string::npos)
-      return std::string("certificate was not issued by this cluster's authority");
+      return Error::failed("certificate was not issued by this cluster's authority");
     std::string names = text_between(renewal.certificate, "certificate of [] for [", "]");
-    if (names.empty()) return std::string("certificate is not a load balancer's");
+    if (names.empty()) return Error::failed("certificate is not a load balancer's");
     if (text_between(renewal.certificate, " with key [", "]") != renewal.request)
-      return std::string("certificate_request is for another key than certificate");
+      return Error::failed("certificate_request is for another key than certificate");
     std::vector<std::string> all;
     for (size_t comma = names.find(','); comma != std::string::npos; comma = names.find(',')) {
       all.push_back(names.substr(0, comma));
@@ -54,10 +54,8 @@ class SimIssuer final : public auth::NodeIssuer {
   [[nodiscard]] std::string key_name(const std::string& request) override {
     return request.starts_with("bad") ? "" : request;
   }
-  [[nodiscard]] std::variant<tls::Served, std::string> check_served(const std::string& chain,
-                                                                    const std::string& key,
-                                                                    int64_t now_s) override {
-    if (key != "key of " + chain) return std::string("the key belongs to no certificate in the chain");
+  Result<tls::Served> check_served(const std::string& chain, const std::string& key, int64_t now_s) override {
+    if (key != "key of " + chain) return Error::corrupt("the key belongs to no certificate in the chain");
     return tls::Served{chain, key, {chain, "an authority", {"www.sim"}, now_s, now_s + kCertificateSeconds}};
   }
   [[nodiscard]] std::optional<tls::AccountKey> make_account_key() override {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/checkpoint/load_state.h"
@@ -16,13 +17,12 @@ namespace patronus {
 namespace {
 
 int forge(const std::string& directory, const std::string& from, const std::string& to) {
-  auto store =
-      std::get<CheckpointStore>(CheckpointStore::open(checkpoint_path(directory), 1024 * limits::kMiB));
-  const auto about = std::get<std::optional<CheckpointInfo>>(store.about());
+  auto store = *CheckpointStore::open(checkpoint_path(directory), 1024 * limits::kMiB);
+  const auto about = *store.about();
   if (!about) return 1;
   StoreLoader loader(about->end.base);
   std::vector<Row> forged;
-  const auto failed = store.read([&](std::string_view key, std::string_view stored) {
+  const Result<> done = store.read([&](std::string_view key, std::string_view stored) {
     std::string value(stored);
     if (static_cast<RowKind>(key.front()) == RowKind::kKey && value.ends_with(from)) {
       value.replace(value.size() - from.size(), from.size(), to);
@@ -30,10 +30,11 @@ int forge(const std::string& directory, const std::string& from, const std::stri
     }
     return loader.add(key, value);
   });
-  if (failed || forged.empty()) return 1;
-  const auto state = std::get<Store>(std::move(loader).finish(std::nullopt));
-  return store.begin() || store.write(forged) || store.commit(about->incarnation, state.checkpoint_end()) ? 1
-                                                                                                          : 0;
+  if (!done.ok() || forged.empty()) return 1;
+  const auto state = *std::move(loader).finish(std::nullopt);
+  const bool is_written = store.begin().ok() && store.write(forged).ok() &&
+                          store.commit(about->incarnation, state.checkpoint_end()).ok();
+  return is_written ? 0 : 1;
 }
 
 }  // namespace

@@ -146,7 +146,7 @@ class ApiPage {
       text +=
           row({code(one.name), type_of(one.schema) + (one.is_required ? "; required" : ""), one.description});
     text += body("request", operation.body.schema, operation.body.media_type);
-    for (const Result& result : operation.results)
+    for (const DeclaredResponse& result : operation.results)
       text +=
           body("response " + std::to_string(result.status), operation.schema_of(result), result.media_type);
     return text;

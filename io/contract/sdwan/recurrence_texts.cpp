@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
@@ -65,50 +66,49 @@ std::string clock_text(uint64_t minute) {
 }
 
 // "02:00-04:00" or "02:00 for 2h".
-std::optional<Mistake> read_hours(std::string_view text, Recurrence& recurrence) {
+Result<> read_hours(std::string_view text, Recurrence& recurrence) {
   const size_t dash = text.find('-');
   const size_t split = std::min(dash, text.find(" for "));
   if (split == std::string_view::npos)
-    return Mistake{sheets::shown(text) + " lacks its end; write for example 02:00-04:00, or 02:00 for 2h"};
-  const Read<uint16_t> start = time_of_day_in(text.substr(0, split));
-  if (const auto* mistake = std::get_if<Mistake>(&start)) return *mistake;
-  recurrence.start_minute = std::get<uint16_t>(start);
+    return Error::invalid(sheets::shown(text) +
+                          " lacks its end; write for example 02:00-04:00, or 02:00 for 2h");
+  const uint16_t start = TRY(time_of_day_in(text.substr(0, split)));
+  recurrence.start_minute = start;
   if (split != dash) {
     const std::string_view typed = trimmed(text.substr(split + 5));
     const int64_t ms = in_ms(parse_duration(typed).value_or(Duration{}));
     if (ms <= 0 || ms % 60'000 != 0 || ms / 60'000 > limits::kRecurrenceMinutesMax || typed.back() <= '9')
-      return Mistake{sheets::shown(typed) + " is no duration of 1m to 24h"};
+      return Error::invalid(sheets::shown(typed) + " is no duration of 1m to 24h");
     recurrence.minutes = static_cast<uint16_t>(ms / 60'000);
-    return std::nullopt;
+    return {};
   }
   const std::string_view typed = trimmed(text.substr(dash + 1));
-  const Read<uint16_t> end = time_of_day_in(typed == "24:00" ? "00:00" : typed);
-  if (const auto* mistake = std::get_if<Mistake>(&end)) return *mistake;
+  const uint16_t end = TRY(time_of_day_in(typed == "24:00" ? "00:00" : typed));
   if (typed.ends_with('m') != trimmed(text.substr(0, dash)).ends_with('m'))
-    return Mistake{sheets::shown(text) + " needs am or pm after both times, or after neither"};
-  const unsigned minutes =
-      (kMinutesOfDay + std::get<uint16_t>(end) - recurrence.start_minute) % kMinutesOfDay;
+    return Error::invalid(sheets::shown(text) + " needs am or pm after both times, or after neither");
+  const unsigned minutes = (kMinutesOfDay + end - recurrence.start_minute) % kMinutesOfDay;
   recurrence.minutes = static_cast<uint16_t>(minutes == 0 ? kMinutesOfDay : minutes);
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace
 
-Read<uint8_t> weekdays_in(std::string_view text) {
+Result<uint8_t> weekdays_in(std::string_view text) {
   std::string plain = with_plain_ranges(text);
   std::ranges::replace(plain, ';', ',');
   unsigned days = 0;
   for (const std::string& item : list_items(plain)) {
     if (item == "and" || item == "every" || item == "at" || item == "from") continue;
     if (days_named(item) == 0)
-      return Mistake{sheets::shown(item) + " is no day of the week; write for example sun, mon-fri or daily"};
+      return Error::invalid(sheets::shown(item) +
+                            " is no day of the week; write for example sun, mon-fri or daily");
     days |= days_named(item);
   }
-  if (days == 0) return Mistake{"needs a day of the week, such as sun, mon-fri or daily"};
+  if (days == 0) return Error::invalid("needs a day of the week, such as sun, mon-fri or daily");
   return static_cast<uint8_t>(days);
 }
 
-Read<uint16_t> time_of_day_in(std::string_view text) {
+Result<uint16_t> time_of_day_in(std::string_view text) {
   const std::string plain = ascii_lower(sheets::cleaned(text));
   const bool has_half = plain.ends_with("am") || plain.ends_with("pm");
   std::string_view clock = trimmed(std::string_view(plain).substr(0, plain.size() - (has_half ? 2 : 0)));
@@ -118,12 +118,12 @@ Read<uint16_t> time_of_day_in(std::string_view text) {
   const std::string_view rest = mark == std::string_view::npos ? "00" : clock.substr(mark + 1);
   const unsigned minute = rest.size() == 2 ? one_or_two_digits(rest).value_or(60) : 60;
   if (!hour || minute > 59 || *hour > (has_half ? 12U : 23U))
-    return Mistake{sheets::shown(trimmed(text)) + " is no time of day such as 02:00 or 11pm"};
+    return Error::invalid(sheets::shown(trimmed(text)) + " is no time of day such as 02:00 or 11pm");
   const unsigned hours = !has_half ? *hour : *hour % 12 + (plain.ends_with("pm") ? 12 : 0);
   return static_cast<uint16_t>(hours * 60 + minute);
 }
 
-Read<Recurrence> recurrence_in(std::string_view text) {
+Result<Recurrence> recurrence_in(std::string_view text) {
   const std::string plain = with_plain_ranges(text);
   std::string_view rest = plain;
   if (rest.starts_with("every ")) rest = trimmed(rest.substr(6));
@@ -135,14 +135,13 @@ Read<Recurrence> recurrence_in(std::string_view text) {
   if (recurrence.week_of_month != 0) rest.remove_prefix(first_word.size());
   const size_t hours = rest.find_first_of("0123456789");
   if (hours == std::string_view::npos)
-    return Mistake{sheets::shown(text) + " lacks the hours; write for example 'sun 02:00-04:00'"};
-  const Read<uint8_t> days = weekdays_in(rest.substr(0, hours));
-  if (const auto* mistake = std::get_if<Mistake>(&days)) return *mistake;
-  recurrence.weekdays = std::get<uint8_t>(days);
+    return Error::invalid(sheets::shown(text) + " lacks the hours; write for example 'sun 02:00-04:00'");
+  const uint8_t days = TRY(weekdays_in(rest.substr(0, hours)));
+  recurrence.weekdays = days;
   // "last day" would be read as the last seven days of a month.
   if (recurrence.week_of_month != 0 && rest.find(" day") != std::string_view::npos)
-    return Mistake{sheets::shown(text) + " needs a day of the week, as in 'last sun 02:00-04:00'"};
-  if (std::optional<Mistake> mistake = read_hours(rest.substr(hours), recurrence)) return std::move(*mistake);
+    return Error::invalid(sheets::shown(text) + " needs a day of the week, as in 'last sun 02:00-04:00'");
+  TRY(read_hours(rest.substr(hours), recurrence));
   return recurrence;
 }
 
@@ -162,8 +161,8 @@ contract::RecurringMaintenance recurrence_view(const Recurrence& recurrence) {
 std::string recurrence_text(const contract::RecurringMaintenance& view) {
   std::string text(kWeekNames[std::min<size_t>(view.week, Recurrence::kLastWeek)]);
   for (const std::string& day : view.days) text += (&day == view.days.data() ? " " : ",") + day;
-  const Read<uint16_t> start = time_of_day_in(view.start);
-  const uint16_t* minute = std::get_if<uint16_t>(&start);
+  const Result<uint16_t> start = time_of_day_in(view.start);
+  const uint16_t* minute = start.if_ok();
   const std::string end = minute == nullptr ? "?" : clock_text((*minute + view.minutes) % kMinutesOfDay);
   return text + " " + view.start + "-" + end + " " + view.time_zone;
 }

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
+#include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/sheets/cells.h"
@@ -48,34 +49,35 @@ std::vector<std::string> network_texts(std::string_view text) {
   return texts;
 }
 
-Read<Network> network_in(const std::string& text) {
+Result<Network> network_in(const std::string& text) {
   const size_t slash = text.find('/');
   if (const std::optional<Network> host = Network::parse_address(text)) {
-    return Mistake{sheets::shown(text) + " lacks its length; add one such as /" +
-                   (host->is_v6 ? "64" : "24") + ", or /" + std::to_string(host->full_length()) +
-                   " for a single host"};
+    return Error::invalid(sheets::shown(text) + " lacks its length; add one such as /" +
+                          (host->is_v6 ? "64" : "24") + ", or /" + std::to_string(host->full_length()) +
+                          " for a single host");
   }
   std::string usual = text;
   if (slash != std::string::npos && text.find('.', slash) != std::string::npos) {
     const std::optional<int> length = length_of_netmask(text.substr(slash + 1));
     if (!length || text.find(':') != std::string::npos)
-      return Mistake{sheets::shown(text) + " has no valid netmask, such as 255.255.255.0 or 24"};
+      return Error::invalid(sheets::shown(text) + " has no valid netmask, such as 255.255.255.0 or 24");
     usual = text.substr(0, slash + 1) + std::to_string(*length);
   }
   const std::optional<Network> network = Network::parse(usual);
-  if (!network) return Mistake{sheets::shown(text) + " is no network such as 10.1.0.0/24 or 2001:db8:1::/48"};
+  if (!network)
+    return Error::invalid(sheets::shown(text) + " is no network such as 10.1.0.0/24 or 2001:db8:1::/48");
   if (network->masked() != *network) {
-    return Mistake{sheets::shown(text) + " is a host within " + network->masked().text() +
-                   "; write that for the network, or " + network->address_text() + "/" +
-                   std::to_string(network->full_length()) + " for the host alone"};
+    return Error::invalid(sheets::shown(text) + " is a host within " + network->masked().text() +
+                          "; write that for the network, or " + network->address_text() + "/" +
+                          std::to_string(network->full_length()) + " for the host alone");
   }
   return *network;
 }
 
-Read<std::optional<double>> lone_number(std::string_view text, std::string_view unit, bool has_thousands) {
-  std::variant<double, std::string> read = sheets::NumberColumn(unit, has_thousands).read(text);
-  if (const double* number = std::get_if<double>(&read)) return std::optional(*number);
-  return Mistake{std::get<std::string>(std::move(read))};
+Result<std::optional<double>> lone_number(std::string_view text, std::string_view unit, bool has_thousands) {
+  Result<double> read = sheets::NumberColumn(unit, has_thousands).read(text);
+  if (const double* number = read.if_ok()) return std::optional(*number);
+  return Error::invalid(read.message());
 }
 
 }  // namespace
@@ -91,17 +93,15 @@ std::vector<std::string> tags_in(std::string_view text) {
   return tags;
 }
 
-Read<std::vector<Network>> networks_in(std::string_view text) {
+Result<std::vector<Network>> networks_in(std::string_view text) {
   std::vector<Network> networks;
   if (says_none(text)) return networks;
   for (const std::string& one : network_texts(text)) {
-    Read<Network> read = network_in(one);
-    if (auto* mistake = std::get_if<Mistake>(&read)) return std::move(*mistake);
-    if (std::ranges::count(networks, std::get<Network>(read)) == 0)
-      networks.push_back(std::get<Network>(read));
+    Network read = TRY(network_in(one));
+    if (std::ranges::count(networks, read) == 0) networks.push_back(read);
     if (networks.size() > limits::kNetworksMax)
-      return Mistake{"must be at most " + std::to_string(limits::kNetworksMax) +
-                     "; join some into a larger network"};
+      return Error::invalid("must be at most " + std::to_string(limits::kNetworksMax) +
+                            "; join some into a larger network");
   }
   return networks;
 }
@@ -123,13 +123,13 @@ std::string interface_type_in(std::string_view text) {
   return type.empty() ? std::string(text) : type;
 }
 
-Read<uint16_t> port_in(std::string_view text) {
+Result<uint16_t> port_in(std::string_view text) {
   std::string digits = sheets::cleaned(text);
   // pandas writes a column of whole numbers so if one of its cells is empty.
   if (digits.ends_with(".0")) digits.resize(digits.size() - 2);
   const std::optional<int64_t> port = exact_number(digits);
   if (!port || *port < 1 || *port > UINT16_MAX)
-    return Mistake{sheets::shown(text) + " is no port of 1 to 65535"};
+    return Error::invalid(sheets::shown(text) + " is no port of 1 to 65535");
   return static_cast<uint16_t>(*port);
 }
 
@@ -141,11 +141,12 @@ std::optional<std::string> with_port(std::string_view address, uint16_t port) {
   return std::string(address) + end;
 }
 
-Read<std::string> gateway_in(std::string_view text) {
-  if (says_none(text)) return std::string();
+Result<std::string> gateway_in(std::string_view text) {
+  if (says_none(text)) return Error::invalid(std::string());
   if (const std::optional<Network> address = Network::parse_address(sheets::cleaned(text)))
     return address->address_text();
-  return Mistake{sheets::shown(text) + " is no IP address such as 192.0.2.254, without a port or a length"};
+  return Error::invalid(sheets::shown(text) +
+                        " is no IP address such as 192.0.2.254, without a port or a length");
 }
 
 std::string interface_in(std::string_view text) { return says_none(text) ? "" : sheets::cleaned(text); }
@@ -155,29 +156,29 @@ bool is_unknown_cost(std::string_view text) {
   return word.empty() || word == "unknown" || word == "n/a" || word == "?";
 }
 
-Read<std::optional<double>> cost_in(std::string_view text) {
+Result<std::optional<double>> cost_in(std::string_view text) {
   return is_unknown_cost(text) ? std::optional<double>() : lone_number(text, sheets::kMoney, true);
 }
 
-std::optional<Mistake> OneCurrency::check(std::string_view cost) {
+Result<> OneCurrency::check(std::string_view cost) {
   const std::string currency = sheets::price_in(cost).currency;
   if (first_.empty()) first_ = currency;
-  if (currency.empty() || currency == first_ || std::exchange(has_reported_, true)) return std::nullopt;
-  return Mistake{sheets::shown(cost) + " is in " + currency + ", but an earlier cost is in " + first_ +
-                 "; costs are compared as numbers, so convert them to one currency"};
+  if (currency.empty() || currency == first_ || std::exchange(has_reported_, true)) return {};
+  return Error::invalid(sheets::shown(cost) + " is in " + currency + ", but an earlier cost is in " + first_ +
+                        "; costs are compared as numbers, so convert them to one currency");
 }
 
-Read<std::optional<double>> degrees_in(std::string_view text, Axis axis) {
+Result<std::optional<double>> degrees_in(std::string_view text, Axis axis) {
   if (says_none(text)) return std::optional<double>();
   std::string number = ascii_lower(sheets::cleaned(text));
   const std::string_view sides = axis == Axis::kLatitude ? "ns" : "ew";
   const size_t at = sides.find(number.front()) != std::string_view::npos ? 0 : number.size() - 1;
   const size_t side = number.find('-') == std::string::npos ? sides.find(number[at]) : std::string_view::npos;
   if (side != std::string_view::npos) number.erase(at, 1);
-  const Read<std::optional<double>> read = lone_number(number, "\u00B0", false);
-  const auto* degrees = std::get_if<std::optional<double>>(&read);
+  const Result<std::optional<double>> read = lone_number(number, "\u00B0", false);
+  const auto* degrees = read.if_ok();
   if (degrees == nullptr || (side != std::string_view::npos && **degrees < 0))
-    return Mistake{sheets::shown(text) + " is no number of degrees, such as 46.95 or -8.5"};
+    return Error::invalid(sheets::shown(text) + " is no number of degrees, such as 46.95 or -8.5");
   return std::optional(side == 1 ? -**degrees : **degrees);
 }
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <utility>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/base/text.h"
 
 namespace patronus {
@@ -68,9 +68,9 @@ SettingMember LiveSettings::heartbeat() {
 
 SettingMember LiveSettings::proxies() {
   const auto read = [this](const std::string& text) -> std::string {
-    std::variant<auth::TrustedProxies, std::string> parsed = auth::TrustedProxies::parse(text);
-    if (const auto* fault = std::get_if<std::string>(&parsed)) return *fault;
-    trusted_proxies = std::move(std::get<auth::TrustedProxies>(parsed));
+    Result<auth::TrustedProxies> parsed = auth::TrustedProxies::parse(text);
+    if (!parsed.ok()) return parsed.message();
+    trusted_proxies = std::move(*parsed);
     trusted_proxies_text = text;
     return "";
   };

@@ -7,6 +7,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/base/result.h"
 #include "core/node/node.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/settings/live_settings.h"
@@ -71,9 +72,9 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
     active_key_ = active->id;
   }
   if (const auth::Claims* claims = cache_.find(token)) return claims;
-  std::variant<auth::ParsedToken, std::string> parsed = auth::parse_token(token);
-  if (auto* reason = std::get_if<std::string>(&parsed)) return WrongCredentials{std::move(*reason)};
-  const auto& one = std::get<auth::ParsedToken>(parsed);
+  Result<auth::ParsedToken> parsed = auth::parse_token(token);
+  if (!parsed.ok()) return WrongCredentials{parsed.message()};
+  const auto& one = *parsed;
   // A node without a cluster can't tell which cluster a token belongs to.
   const ClusterId& cluster = node_.raft().hard_state().cluster_id;
   if (!cluster) return CannotVouch{};

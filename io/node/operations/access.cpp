@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/node/operations/operations.h"
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/tokens/api_token_text.h"
@@ -31,10 +32,10 @@ Who identify_bearer(Gateway& gateway, const http::Request& request, Now now, boo
       }) > 1;
   if (twice) return Problem::bad_request("bad_header", "Authorization is given twice");
   // Clients of etcd send the token alone.
-  const std::variant<auth::BearerToken, std::string> bearer =
+  const Result<auth::BearerToken> bearer =
       auth::is_api_token(*header) ? auth::BearerToken{*header} : auth::read_bearer(*header);
-  if (const auto* reason = std::get_if<std::string>(&bearer)) return unauthorized(*reason);
-  return who_of(gateway.identify(shown::Token{std::get<auth::BearerToken>(bearer).text}, now, stale_will_do));
+  if (!bearer.ok()) return unauthorized(bearer.message());
+  return who_of(gateway.identify(shown::Token{bearer->text}, now, stale_will_do));
 }
 
 Problem lacks_role(UserRole needed, const Caller& caller) {
@@ -119,10 +120,10 @@ Who identify_rpc(Gateway& gateway, std::string_view token, const Remote& remote,
   if (token.empty())
     return who_of(gateway.identify(shown::Certificate{remote.token, remote.key}, now, stale_will_do));
   // Most clients send the token alone.
-  const std::variant<auth::BearerToken, std::string> bearer =
+  const Result<auth::BearerToken> bearer =
       token.find(' ') == std::string_view::npos ? auth::BearerToken{token} : auth::read_bearer(token);
-  if (const auto* reason = std::get_if<std::string>(&bearer)) return unauthorized(*reason);
-  return who_of(gateway.identify(shown::Token{std::get<auth::BearerToken>(bearer).text}, now, stale_will_do));
+  if (!bearer.ok()) return unauthorized(bearer.message());
+  return who_of(gateway.identify(shown::Token{bearer->text}, now, stale_will_do));
 }
 
 std::optional<Who> identify_in_outage(Gateway& gateway, const http::Request& request, Now now) {

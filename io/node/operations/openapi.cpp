@@ -122,8 +122,8 @@ class Document {
 
   void write_responses(const Operation& operation) {
     const std::set<int> errors = errors_of(operation);
-    std::map<int, std::vector<const Result*>> by_status;
-    for (const Result& result : operation.results) by_status[result.status].push_back(&result);
+    std::map<int, std::vector<const DeclaredResponse*>> by_status;
+    for (const DeclaredResponse& result : operation.results) by_status[result.status].push_back(&result);
     for (const int status : errors) by_status[status];
     out_.begin_object("responses");
     for (const auto& [status, results] : by_status) {
@@ -134,7 +134,7 @@ class Document {
             .end();
         continue;
       }
-      const Result& first = *results.front();
+      const DeclaredResponse& first = *results.front();
       out_.field("description", first.description);
       if (first.headers.size() > 0) {
         out_.begin_object("headers");
@@ -147,7 +147,7 @@ class Document {
       }
       std::vector<std::string_view> types;
       std::vector<Schema> schemas;
-      for (const Result* result : results) {
+      for (const DeclaredResponse* result : results) {
         if (operation.schema_of(*result).type == Type::kNone) continue;
         types.push_back(result->media_type);
         schemas.push_back(operation.schema_of(*result));

@@ -84,7 +84,7 @@ struct Content {
   bool is_long = false;   // up to limits::kHttpLongBodyBytesMax
 };
 
-struct Result {
+struct DeclaredResponse {
   int status = 200;
   std::string_view description;
   std::initializer_list<Parameter> headers = {};
@@ -136,13 +136,13 @@ struct Operation {
   std::initializer_list<Parameter> headers = {};
   Content body = {.schema = route.body == nullptr ? Schema{} : object(*route.body),
                   .is_optional = route.translate != nullptr};
-  std::initializer_list<Result> results = {};
+  std::initializer_list<DeclaredResponse> results = {};
   std::initializer_list<int> errors = {};  // besides those that follow from the rest (see openapi.cpp)
   Handler handler = {};
   void (*translate)(http::Response&) = route.translate;
   bool names_namespace = has_namespace(path);
 
-  [[nodiscard]] Schema schema_of(const Result& result) const {
+  [[nodiscard]] Schema schema_of(const DeclaredResponse& result) const {
     const bool is_answer =
         result.schema.type == Type::kNone && route.answer != nullptr && result.status <= 202;
     return is_answer ? object(*route.answer) : result.schema;

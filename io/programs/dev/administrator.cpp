@@ -28,13 +28,12 @@ std::string failure(const std::string& what, const curl::Reply& response) {
                                : contract::from_json<contract::Problem>(response.body).detail);
 }
 
-// Returns the error, or nullopt if the node has users.
-std::optional<std::string> create_first_user(const Address& node, auth::Crypto& crypto,
-                                             const std::string& password) {
+// Succeeds if the node has users.
+Result<> create_first_user(const Address& node, auth::Crypto& crypto, const std::string& password) {
   const curl::Reply status = send_request(node, contract::kGetStatus.path);
   const std::optional<ClusterId> cluster =
       backup::parse_cluster_id(contract::from_json<contract::ClusterStatus>(status.body).cluster_id);
-  if (!cluster) return failure("read the cluster's id", status);
+  if (!cluster) return Error::failed(failure("read the cluster's id", status));
   std::string id;
   Writer out(id);
   encode(out, *cluster);
@@ -42,19 +41,18 @@ std::optional<std::string> create_first_user(const Address& node, auth::Crypto& 
       .email = std::string(kAdminEmail), .name = "Administrator", .password = password};
   const curl::Reply created =
       send_request(node, contract::kInitAdmin.path, "Setup " + auth::setup_token(id, crypto), to_json(admin));
-  if (created.status == 201 || created.status == 409) return std::nullopt;
-  return failure("create the administrator", created);
+  if (created.status == 201 || created.status == 409) return {};
+  return Error::failed(failure("create the administrator", created));
 }
 
 }  // namespace
 
-std::variant<Credentials, std::string> set_up_administrator(const Address& node,
-                                                            const std::string& cluster_secret,
-                                                            const std::string& stored_token) {
+Result<Credentials> set_up_administrator(const Address& node, const std::string& cluster_secret,
+                                         const std::string& stored_token) {
   auth::OpensslCrypto crypto(cluster_secret);
   const std::string password =
       format_cluster_secret(crypto.mac("development password", "").substr(0, kPasswordBytes));
-  if (std::optional<std::string> failed = create_first_user(node, crypto, password)) return *failed;
+  TRY(create_first_user(node, crypto, password));
 
   Credentials credentials;
   if (!stored_token.empty() &&
@@ -64,7 +62,7 @@ std::variant<Credentials, std::string> set_up_administrator(const Address& node,
   const contract::Credentials login{.email = std::string(kAdminEmail), .password = password};
   const curl::Reply session = send_request(node, contract::kLogIn.path, "", to_json(login));
   if (session.status == 401) return credentials;
-  if (session.status != 200) return failure("log in", session);
+  if (session.status != 200) return Error::failed(failure("log in", session));
   credentials.password = password;
   const std::string bearer = "Bearer " + contract::from_json<contract::Tokens>(session.body).access_token;
 
@@ -72,7 +70,8 @@ std::variant<Credentials, std::string> set_up_administrator(const Address& node,
     const contract::NewToken wanted{.name = std::string(kTokenUser), .role = "admin"};
     const curl::Reply created = send_request(node, contract::kCreateToken.path, bearer, to_json(wanted));
     // 403: the user is no administrator any more.
-    if (created.status != 201 && created.status != 403) return failure("create a token", created);
+    if (created.status != 201 && created.status != 403)
+      return Error::failed(failure("create a token", created));
     if (created.status == 201)
       credentials.token = contract::from_json<contract::CreatedToken>(created.body).token;
   }

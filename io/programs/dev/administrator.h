@@ -2,8 +2,8 @@
 #pragma once
 
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/base/values/address.h"
 
 namespace patronus::dev {
@@ -19,9 +19,8 @@ struct Credentials {
 
 // The node must be ready. Creates what is missing, and keeps `stored_token` if it is valid. The password is
 // derived from the cluster secret, so it is the same at each start. The error is one line.
-[[nodiscard]] std::variant<Credentials, std::string> set_up_administrator(const Address& node,
-                                                                          const std::string& cluster_secret,
-                                                                          const std::string& stored_token);
+Result<Credentials> set_up_administrator(const Address& node, const std::string& cluster_secret,
+                                         const std::string& stored_token);
 
 // An earlier start with --no-password may have left its token, which lets nobody in, but would be listed.
 void revoke_no_password_token(const Address& node, const std::string& token);

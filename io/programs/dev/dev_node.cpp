@@ -16,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/exit_codes.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/administrator.h"
@@ -74,8 +75,7 @@ void replace_environment(const Directory& directory, bool no_password) {
   // NOLINTEND(concurrency-mt-unsafe)
 }
 
-// Returns the error, or nullopt.
-std::optional<std::string> add_defaults(Flags& flags, const Directory& directory, PortClaims& ports) {
+Result<> add_defaults(Flags& flags, const Directory& directory, PortClaims& ports) {
   flags["DATA_DIR"] = directory.path() + "/raft";
   flags.insert({{"DB_PATH", directory.path() + "/dashboard.db"},
                 {"NODE_ID", "dev"},
@@ -87,10 +87,11 @@ std::optional<std::string> add_defaults(Flags& flags, const Directory& directory
     if (flags.contains(setting)) continue;
     const std::optional<Address> address = ports.claim(first);
     if (!address)
-      return "port " + std::to_string(first) + " of 127.0.0.1 and the ports after it are all in use";
+      return Error::failed("port " + std::to_string(first) +
+                           " of 127.0.0.1 and the ports after it are all in use");
     flags[setting] = address->text();
   }
-  return std::nullopt;
+  return {};
 }
 
 // Blocks the signals that this process waits for, so that none ends it before it has cleaned up.
@@ -158,16 +159,14 @@ int supervise(backup::Child& node, const Signals& signals, const Config& config,
     if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
   }
   const auto set_up = set_up_administrator(address, config.cluster_secrets.back(), directory.stored_token());
-  if (const auto* failed = std::get_if<std::string>(&set_up))
-    return signals.wait(&kBetweenChecks) ? 0 : report(*failed);
-  const auto& credentials = std::get<Credentials>(set_up);
-  if (const std::optional<std::string> failed = directory.store_token(credentials.token))
-    return report(*failed);
+  if (!set_up.ok()) return signals.wait(&kBetweenChecks) ? 0 : report(set_up.message());
+  const auto& credentials = *set_up;
+  if (const auto failed = directory.store_token(credentials.token).failure()) return report(failed->message);
   if (!config.needs_no_password) revoke_no_password_token(address, credentials.token);
   const auto registration = Registration::add(address.port, "http://" + address.text(), credentials.token);
-  const auto* unregistered = std::get_if<std::string>(&registration);
-  if (unregistered != nullptr) report("patronusctl won't find this node without options: " + *unregistered);
-  print_welcome(config, directory, credentials, unregistered == nullptr);
+  if (!registration.ok())
+    report("patronusctl won't find this node without options: " + registration.message());
+  print_welcome(config, directory, credentials, registration.ok());
   while (true) {
     if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
     if (signals.wait(nullptr)) return 0;
@@ -193,11 +192,11 @@ int run_dev_node(Flags flags, bool no_password) {
   const Signals signals;
   const auto wanted = flags.find("DATA_DIR");
   const auto opened = Directory::open(wanted == flags.end() ? std::nullopt : std::optional(wanted->second));
-  if (const auto* failed = std::get_if<std::string>(&opened)) return report(*failed);
-  const auto& directory = std::get<Directory>(opened);
+  if (!opened.ok()) return report(opened.message());
+  const auto& directory = *opened;
   replace_environment(directory, no_password);
   PortClaims ports;
-  if (const std::optional<std::string> failed = add_defaults(flags, directory, ports)) return report(*failed);
+  if (const auto failed = add_defaults(flags, directory, ports).failure()) return report(failed->message);
 
   uv::NodeSettings read = uv::read_node_settings({flags, environ, ""});
   read.config.needs_no_password = no_password;
@@ -213,9 +212,9 @@ int run_dev_node(Flags flags, bool no_password) {
   if (error) return report("can't find its own program in /proc: " + error.message());
   for (const auto& [name, value] : flags) command.insert(command.end(), {flag_of(name), value});
   auto started = backup::Child::start(command, backup::Child::Output::kShared);
-  if (const auto* failed = std::get_if<std::string>(&started)) return report(*failed);
+  if (!started.ok()) return report(started.message());
   // The child's destructor stops the node, before the directory is deleted.
-  return supervise(std::get<backup::Child>(started), signals, read.config, directory);
+  return supervise(*started, signals, read.config, directory);
 }
 
 }  // namespace patronus::dev

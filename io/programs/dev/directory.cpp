@@ -33,36 +33,38 @@ bool has_other_content(const std::string& path) {
 
 }  // namespace
 
-std::variant<Directory, std::string> Directory::open(const std::optional<std::string>& path) {
+Result<Directory> Directory::open(const std::optional<std::string>& path) {
   std::error_code error;
   std::string chosen;
   if (!path) {
     const std::filesystem::path temporary = std::filesystem::temp_directory_path(error);
-    if (error) return "there is no directory for temporary files; set TMPDIR, or use --data-dir";
+    if (error)
+      return Error::not_found("there is no directory for temporary files; set TMPDIR, or use --data-dir");
     chosen = (temporary / "patronus-dev-XXXXXX").string();
     if (::mkdtemp(chosen.data()) == nullptr)
-      return error_text("create a directory in", temporary.string()) + "; set TMPDIR, or use --data-dir";
+      return file_error("create a directory in", temporary.string())
+          .suffixed("; set TMPDIR, or use --data-dir");
   } else if (path->empty()) {
-    return "--data-dir is empty; name a directory, or leave it out for temporary data";
+    return Error::failed("--data-dir is empty; name a directory, or leave it out for temporary data");
   } else {
     chosen = std::filesystem::absolute(*path, error).lexically_normal().string();
     if (!error) std::filesystem::create_directories(chosen, error);
-    if (error) return "--data-dir '" + *path + "' can't be created: " + error.message();
+    if (error) return Error::failed("--data-dir '" + *path + "' can't be created: " + error.message());
   }
   Directory directory(std::move(chosen), !path);
-  if (std::optional<std::string> failed = directory.prepare()) return std::move(*failed);
+  TRY(directory.prepare());
   return directory;
 }
 
-std::optional<std::string> Directory::prepare() const {
+Result<> Directory::prepare() const {
   std::error_code error;
-  if (std::filesystem::exists(secret_file(), error)) return std::nullopt;
+  if (std::filesystem::exists(secret_file(), error)) return {};
   if (has_other_content(path_))
-    return "--data-dir '" + path_ +
-           "' has files that patronusd --dev did not make; name a new or empty directory";
+    return Error::failed("--data-dir '" + path_ +
+                         "' has files that patronusd --dev did not make; name a new or empty directory");
   std::string secret(limits::kClusterSecretBytesMin, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(secret.data()), static_cast<int>(secret.size())) != 1)
-    return "the system gives no random numbers for a cluster secret";
+    return Error::failed("the system gives no random numbers for a cluster secret");
   return replace_file(path_, kSecretName, format_cluster_secret(secret) + "\n");
 }
 
@@ -85,7 +87,7 @@ std::string Directory::stored_token() const {
   return text == nullptr ? "" : text->substr(0, text->find_first_of("\r\n"));
 }
 
-std::optional<std::string> Directory::store_token(const std::string& token) const {
+Result<> Directory::store_token(const std::string& token) const {
   return replace_file(path_, kTokenName, token + "\n");
 }
 

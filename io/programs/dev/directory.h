@@ -3,7 +3,8 @@
 
 #include <optional>
 #include <string>
-#include <variant>
+
+#include "core/base/result.h"
 
 namespace patronus::dev {
 
@@ -12,7 +13,7 @@ class Directory {
   // Opens or creates the directory. Without a path it is temporary, and is deleted with the object. A
   // directory with other content is refused, since it may be that of a node in production. The error is one
   // line.
-  [[nodiscard]] static std::variant<Directory, std::string> open(const std::optional<std::string>& path);
+  static Result<Directory> open(const std::optional<std::string>& path);
 
   Directory(Directory&& other) noexcept;
   Directory& operator=(Directory&&) = delete;
@@ -23,12 +24,11 @@ class Directory {
   std::string secret_file() const;
   // The token that an earlier start has stored; empty if there is none.
   [[nodiscard]] std::string stored_token() const;
-  // Returns the error, or nullopt.
-  [[nodiscard]] std::optional<std::string> store_token(const std::string& token) const;
+  Result<> store_token(const std::string& token) const;
 
  private:
   Directory(std::string path, bool is_temporary);
-  [[nodiscard]] std::optional<std::string> prepare() const;
+  Result<> prepare() const;
 
   std::string path_;
   bool is_temporary_;

@@ -28,13 +28,13 @@ std::string registry_directory() {
 std::optional<RunningNode> read_running(const std::filesystem::directory_entry& entry) {
   std::error_code error;
   if (entry.path().extension() != kEnding || !entry.is_regular_file(error)) return std::nullopt;
-  std::variant<File, std::string> opened = File::open(entry.path().string(), O_RDONLY);
-  auto* file = std::get_if<File>(&opened);
+  Result<File> opened = File::open(entry.path().string(), O_RDONLY);
+  auto* file = opened.if_ok();
   if (file == nullptr) return std::nullopt;
   // A shared lock, so that one reader doesn't look like a node to another reader.
   const bool is_locked = ::flock(file->fd(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
   std::string text;
-  if (!is_locked || file->read_all(text, kRegistrationBytesMax)) return std::nullopt;
+  if (!is_locked || !file->read_all(text, kRegistrationBytesMax).ok()) return std::nullopt;
   RunningNode node;
   std::istringstream(text) >> node.endpoint >> node.token;
   node.started = entry.last_write_time(error);
@@ -43,21 +43,18 @@ std::optional<RunningNode> read_running(const std::filesystem::directory_entry& 
 
 }  // namespace
 
-std::variant<Registration, std::string> Registration::add(uint16_t port, const std::string& endpoint,
-                                                          const std::string& token) {
+Result<Registration> Registration::add(uint16_t port, const std::string& endpoint, const std::string& token) {
   const std::string directory = registry_directory();
-  if (directory.empty()) return "HOME is not set";
+  if (directory.empty()) return Error::failed("HOME is not set");
   std::error_code error;
   std::filesystem::create_directories(directory, error);
-  if (error) return "can't create " + directory + ": " + error.message();
+  if (error) return Error::failed("can't create " + directory + ": " + error.message());
   // The file gets its name when it is complete and locked.
   const std::string path = directory + "/" + std::to_string(port) + kEnding;
-  std::variant<File, std::string> opened = File::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-  auto& file = std::get<File>(opened);
-  if (!file.try_lock()) return error_text("lock", file.path());
-  if (auto failed = file.write_at(0, endpoint + "\n" + token + "\n")) return std::move(*failed);
-  if (auto failed = rename_file(file.path(), path)) return std::move(*failed);
+  File file = TRY(File::open(path + ".new", O_WRONLY | O_CREAT | O_TRUNC));
+  if (!file.try_lock()) return file_error("lock", file.path());
+  TRY(file.write_at(0, endpoint + "\n" + token + "\n"));
+  TRY(rename_file(file.path(), path));
   return Registration(std::move(file), path);
 }
 

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <filesystem>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/file.h"
 
 namespace patronus::dev {
@@ -23,8 +23,7 @@ struct RunningNode {
 class Registration {
  public:
   // Returns the error in one line if the file can't be written.
-  [[nodiscard]] static std::variant<Registration, std::string> add(uint16_t port, const std::string& endpoint,
-                                                                   const std::string& token);
+  static Result<Registration> add(uint16_t port, const std::string& endpoint, const std::string& token);
 
   Registration(Registration&&) noexcept = default;
   Registration& operator=(Registration&&) = delete;

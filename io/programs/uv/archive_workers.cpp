@@ -13,6 +13,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/base/values/size.h"
 #include "io/base/worker.h"
 #include "io/programs/uv/memory_limit.h"
@@ -24,8 +25,6 @@
 namespace patronus::uv {
 namespace {
 
-using backup::Fault;
-
 constexpr auto kCancelPoll = std::chrono::milliseconds(100);
 constexpr auto kProgressInterval = std::chrono::milliseconds(250);
 // Bases and replays leave the processors to the node.
@@ -36,18 +35,19 @@ constexpr uint64_t kArchiveDiskReserve = 256 * limits::kMiB;
 std::string base_copy_path(const std::string& directory) { return directory + "/snapshot.base"; }
 std::string replay_path(const std::string& directory) { return snapshots_place(directory) + "/replayed"; }
 
-Fault read_exactly(const File& file, uint64_t offset, size_t count, std::string& bytes) {
-  if (Fault fault = file.read_at(offset, count, bytes)) return fault;
-  return bytes.size() == count ? Fault() : "can't read " + file.path() + ": it ends too early";
+Result<> read_exactly(const File& file, uint64_t offset, size_t count, std::string& bytes) {
+  TRY(file.read_at(offset, count, bytes));
+  return bytes.size() == count ? Result<>()
+                               : Error::failed("can't read " + file.path() + ": it ends too early");
 }
 
 // The file has no name any more, so its space is freed with the source, also after a crash.
-std::variant<archive::BaseSource, std::string> source_of(const std::string& path, const SnapshotMade& made) {
-  if (!made.snapshot) return made.failure;
-  std::variant<File, std::string> opened = File::open(path, O_RDWR);
+Result<archive::BaseSource> source_of(const std::string& path, const SnapshotMade& made) {
+  if (!made.snapshot) return Error::failed(made.failure);
+  Result<File> opened = File::open(path, O_RDWR);
   (void)remove_file(path);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-  const std::shared_ptr<File> file(new File(std::get<File>(std::move(opened))), [](File* last) {
+  if (!opened.ok()) return opened.error();
+  const std::shared_ptr<File> file(new File(std::move(*opened)), [](File* last) {
     last->close_in_steps();
     std::default_delete<File>()(last);
   });
@@ -70,42 +70,39 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
   NodeMachine(const NodeMachine&) = delete;
   NodeMachine& operator=(const NodeMachine&) = delete;
 
-  std::variant<archive::BaseSource, std::string> copy_state() override {
+  Result<archive::BaseSource> copy_state() override {
     const std::string path = base_copy_path(owner_.directory_);
     std::error_code error;
     const uint64_t bytes = std::filesystem::file_size(checkpoint_path(owner_.directory_), error);
     if (!error && has_less_room(owner_.directory_, bytes + std::min(bytes, kArchiveDiskReserve)))
-      return "the disk of " + owner_.directory_ + " lacks the space for a copy of the state, " +
-             rounded_size(bytes);
-    auto promise = std::make_shared<std::promise<std::variant<archive::BaseSource, std::string>>>();
+      return Error::no_room("the disk of " + owner_.directory_ +
+                            " lacks the space for a copy of the state, " + rounded_size(bytes));
+    auto promise = std::make_shared<std::promise<Result<archive::BaseSource>>>();
     auto copied = promise->get_future();
     owner_.checkpoints_.copy(
         path, [path, promise](const SnapshotMade& made) { promise->set_value(source_of(path, made)); });
     while (copied.wait_for(kCancelPoll) != std::future_status::ready) {
-      if (stop_) return "it was cancelled";
+      if (stop_) return Error::cancelled("it was cancelled");
     }
     return copied.get();
   }
 
-  Fault write_snapshot(std::string_view bytes) override {
-    if (stop_) return "it was cancelled";
+  Result<> write_snapshot(std::string_view bytes) override {
+    if (stop_) return Error::cancelled("it was cancelled");
     if (!snapshot_.is_open()) {
       std::error_code ignored;
       std::filesystem::create_directory(snapshots_place(owner_.directory_), ignored);
-      std::variant<File, std::string> opened =
-          File::open(replay_path(owner_.directory_), O_WRONLY | O_CREAT | O_TRUNC);
-      if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-      snapshot_ = std::get<File>(std::move(opened));
+      snapshot_ = TRY(File::open(replay_path(owner_.directory_), O_WRONLY | O_CREAT | O_TRUNC));
     }
     if (has_less_room(owner_.directory_, std::min(written_ + bytes.size(), kArchiveDiskReserve)))
-      return "the disk of " + owner_.directory_ + " lacks the space for the snapshot";
-    // Synced in pieces, since a sync of the log waits for whatever else the disk is doing.
-    Fault fault = snapshot_.write_at(written_, bytes);
+      return Error::no_room("the disk of " + owner_.directory_ + " lacks the space for the snapshot");
+
+    TRY(snapshot_.write_at(written_, bytes));
     written_ += bytes.size();
-    return fault ? fault : snapshot_.sync_data();
+    return snapshot_.sync_data();
   }
 
-  Fault keep_snapshot(const Snapshot& snapshot) override {
+  Result<> keep_snapshot(const Snapshot& snapshot) override {
     return patronus::keep_snapshot(owner_.directory_, snapshot_.path(), snapshot_id(snapshot));
   }
 
@@ -188,7 +185,7 @@ class ArchiveWorkers::Lane {
     }
     if (!objects_)
       return {job.ticket,
-              archive::Failure{"Google Cloud needs an HMAC key; give one with patronusctl backup set"}};
+              Error::denied("Google Cloud needs an HMAC key; give one with patronusctl backup set")};
     archive::ReadAhead objects(*objects_, [&] { return backup::open_objects(job.target, access); });
     NodeMachine machine(owner_, job.ticket, stop_, objects);
     return archive::run(job, objects, machine);

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/storage/file.h"
 
@@ -18,14 +19,14 @@ std::optional<backup::Report> BackupMailbox::look() {
     const std::lock_guard lock(mutex_);
     asked = std::exchange(to_write_, std::nullopt);
   }
-  if (asked && replace_file(directory_, "requests.json", backup::encode(*asked))) {
+  if (asked && !replace_file(directory_, "requests.json", backup::encode(*asked)).ok()) {
     // The disk may be full for a moment: the next look tries it again.
     const std::lock_guard lock(mutex_);
     if (!to_write_) to_write_ = asked;
   }
-  std::variant<std::optional<std::string>, std::string> read =
+  Result<std::optional<std::string>> read =
       read_if_there(backup::report_path(directory_), limits::kBackupReportBytesMax);
-  auto* text = std::get_if<std::optional<std::string>>(&read);
+  auto* text = read.if_ok();
   if (text == nullptr || !*text || **text == last_) return std::nullopt;
   last_ = std::move(**text);
   return backup::decode_report(last_);

@@ -15,23 +15,21 @@ std::optional<LoadedCertificate> load(tls::Role role, const TlsPaths& paths, con
                               {named(paths.certificate), named(paths.key), named(paths.authority),
                                role == tls::Role::kPeer ? config.node_id : NodeId{}, config.is_replica});
   auto context = watch.load();
-  if (auto* error = std::get_if<std::string>(&context)) {
-    errors.push_back(std::move(*error));
+  if (!context.ok()) {
+    errors.push_back(context.message());
     return std::nullopt;
   }
-  return LoadedCertificate{std::move(watch),
-                           std::get<std::shared_ptr<const tls::Context>>(std::move(context))};
+  return LoadedCertificate{std::move(watch), std::move(*context)};
 }
 
 std::optional<LoadedRevocations> load_revocations(const Config& config, std::vector<std::string>& errors) {
   tls::RevocationWatch watch({named(*config.revocations), named(config.peer_tls->authority)});
   auto lists = watch.load();
-  if (auto* error = std::get_if<std::string>(&lists)) {
-    errors.push_back(std::move(*error));
+  if (!lists.ok()) {
+    errors.push_back(lists.message());
     return std::nullopt;
   }
-  return LoadedRevocations{std::move(watch),
-                           std::get<std::shared_ptr<const tls::RevocationLists>>(std::move(lists))};
+  return LoadedRevocations{std::move(watch), std::move(*lists)};
 }
 
 }  // namespace

@@ -21,13 +21,13 @@ struct NoteFile::Writing : std::enable_shared_from_this<Writing> {
         loop, &request,
         [](uv_work_t* work) {
           auto& self = *static_cast<Writing*>(work->data);
-          self.failure = replace_file(self.directory, std::string(self.kind.name), self.text);
+          self.written = replace_file(self.directory, std::string(self.kind.name), self.text);
         },
         [](uv_work_t* work, int) {
           const std::shared_ptr<Writing> self = std::move(static_cast<Writing*>(work->data)->alive);
-          if (self->failure) {
+          if (!self->written.ok()) {
             log_line(LogLevel::kWarn, self->kind.topic,
-                     *self->failure + "; " + std::string(self->kind.consequence));
+                     self->written.message() + "; " + std::string(self->kind.consequence));
           }
           self->begin(work->loop);
         });
@@ -39,7 +39,7 @@ struct NoteFile::Writing : std::enable_shared_from_this<Writing> {
   std::shared_ptr<Writing> alive;   // while there is one
   uv_work_t request{};
   std::string text;
-  std::optional<std::string> failure;
+  Result<> written;
 };
 
 NoteFile::NoteFile(uv_loop_t* loop, std::string directory, const Kind& kind)

@@ -30,8 +30,8 @@ sdwan::EngineOptions Prober::open_sockets(Duration interval, size_t rate) {
   for (auto& [slot, host] : {std::pair(&v4_, "0.0.0.0"), std::pair(&v6_, "::")}) {
     if (interval == Duration{0} || *slot) continue;
     auto socket = std::make_unique<UdpSocket>(loop_, received);
-    if (const std::optional<std::string> failed = socket->open({host, 0})) {
-      log_line(LogLevel::kInfo, "probes", "no probes are sent from " + *failed);
+    if (const auto failed = socket->open({host, 0}).failure()) {
+      log_line(LogLevel::kInfo, "probes", "no probes are sent from " + failed->message);
     } else {
       *slot = std::move(socket);
     }

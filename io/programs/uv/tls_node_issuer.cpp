@@ -48,17 +48,17 @@ std::optional<api::NodeAuthority> load_authority(const Config& config, std::vect
     return std::nullopt;
   }
   const auto parsed = tls::parse_authority(pem, pem);
-  if (const auto* why = std::get_if<std::string>(&parsed)) {
-    errors.push_back(file.text() + " can't be used: " + *why + kRemedy);
+  if (!parsed.ok()) {
+    errors.push_back(file.text() + " can't be used: " + parsed.message() + kRemedy);
     return std::nullopt;
   }
-  const auto& authority = std::get<tls::Authority>(parsed);
+  const auto& authority = *parsed;
   auto roots = tls::read_authorities(trusted);
-  if (auto* why = std::get_if<std::string>(&roots)) {
-    errors.push_back(std::move(*why));
+  if (!roots.ok()) {
+    errors.push_back(roots.message());
     return std::nullopt;
   }
-  const X509* root = signer_of(authority.certificate.get(), std::get<std::vector<tls::Certificate>>(roots));
+  const X509* root = signer_of(authority.certificate.get(), *roots);
   if (root == nullptr) {
     errors.push_back(file.text() + " was not signed by the authority in " + trusted.text() + kRemedy);
     return std::nullopt;
@@ -66,8 +66,7 @@ std::optional<api::NodeAuthority> load_authority(const Config& config, std::vect
   api::NodeAuthority loaded;
   loaded.certificate = tls::to_pem(authority.certificate.get());
   loaded.key = tls::key_pem(authority.key.get());
-  for (const tls::Certificate& one : std::get<std::vector<tls::Certificate>>(roots))
-    loaded.roots += tls::to_pem(one.get());
+  for (const tls::Certificate& one : *roots) loaded.roots += tls::to_pem(one.get());
   loaded.pin = fingerprint(root);
   loaded.not_after = tls::not_after(authority.certificate.get());
   OPENSSL_cleanse(pem.data(), pem.size());
@@ -85,7 +84,7 @@ std::optional<api::NodeAuthority> load_authority(const Config& config, std::vect
 bool is_revoked(const X509* authority, X509* certificate, const std::string& lists) {
   if (lists.empty()) return false;
   const auto parsed = tls::parse_lists(lists);
-  const auto* all = std::get_if<std::vector<tls::Crl>>(&parsed);
+  const auto* all = parsed.if_ok();
   if (all == nullptr) return true;  // it can't be known
   return std::any_of(all->begin(), all->end(), [&](const tls::Crl& list) {
     X509_REVOKED* entry = nullptr;
@@ -96,18 +95,16 @@ bool is_revoked(const X509* authority, X509* certificate, const std::string& lis
 
 }  // namespace
 
-std::variant<auth::NodeIssuer::Issued, std::string> TlsNodeIssuer::issue(const Asked& asked) {
-  const auto authority = tls::parse_authority(asked.key, asked.authority);
-  if (const auto* why = std::get_if<std::string>(&authority))
-    return "the cluster's authority can't be used: " + *why;
-  const auto key = tls::parse_signing_request(asked.request);
-  if (const auto* why = std::get_if<std::string>(&key)) return "certificate_request " + *why;
+Result<auth::NodeIssuer::Issued> TlsNodeIssuer::issue(const Asked& asked) {
+  const auto signer = TRY(
+      tls::parse_authority(asked.key, asked.authority).prefixed("the cluster's authority can't be used: "));
+  const auto key = TRY(tls::parse_signing_request(asked.request).prefixed("certificate_request "));
   for (const std::string& name : asked.names) {
     if (!tls::is_alternative_name(name))
-      return "names has '" + name + "', which is neither a host name nor an address";
+      return Error::invalid("names has '" + name + "', which is neither a host name nor an address");
   }
-  const auto& signer = std::get<tls::Authority>(authority);
-  if (asked.node.empty() && asked.names.empty()) return std::string("names has no name");
+
+  if (asked.node.empty() && asked.names.empty()) return Error::invalid("names has no name");
   tls::Request request;
   request.common_name = asked.node.empty() ? asked.names.front() : asked.node;
   request.node = asked.node;
@@ -116,28 +113,27 @@ std::variant<auth::NodeIssuer::Issued, std::string> TlsNodeIssuer::issue(const A
   request.validity.not_after =
       std::min(asked.now + kNodeCertificateDays * kDay, tls::not_after(signer.certificate.get()));
   if (request.validity.not_after <= asked.now)
-    return std::string("the cluster's authority for nodes has expired");
-  const auto certificate = tls::issue_for(signer, request, std::get<tls::PrivateKey>(key).get());
-  if (const auto* why = std::get_if<std::string>(&certificate)) return "OpenSSL made no certificate: " + *why;
-  return Issued{tls::to_pem(std::get<tls::Certificate>(certificate).get()), request.validity.not_after};
+    return Error::failed("the cluster's authority for nodes has expired");
+  const auto certificate =
+      TRY(tls::issue_for(signer, request, key.get()).prefixed("OpenSSL made no certificate: "));
+  return Issued{tls::to_pem(certificate.get()), request.validity.not_after};
 }
 
-std::variant<std::vector<std::string>, std::string> TlsNodeIssuer::check(const Renewal& renewal) {
-  const auto authorities = tls::parse_certificates(renewal.authority);
-  if (const auto* why = std::get_if<std::string>(&authorities)) return "the cluster's authority " + *why;
-  const auto parsed = tls::parse_certificates(renewal.certificate);
-  if (const auto* why = std::get_if<std::string>(&parsed)) return "certificate " + *why;
-  X509* authority = std::get<std::vector<tls::Certificate>>(authorities).front().get();
-  X509* certificate = std::get<std::vector<tls::Certificate>>(parsed).front().get();
+Result<std::vector<std::string>> TlsNodeIssuer::check(const Renewal& renewal) {
+  const auto authorities =
+      TRY(tls::parse_certificates(renewal.authority).prefixed("the cluster's authority "));
+  const auto parsed = TRY(tls::parse_certificates(renewal.certificate).prefixed("certificate "));
+  X509* authority = authorities.front().get();
+  X509* certificate = parsed.front().get();
   const bool is_ours = X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
   ERR_clear_error();
-  if (!is_ours) return std::string("certificate was not issued by this cluster's authority for nodes");
-  const auto key = tls::parse_signing_request(renewal.request, X509_get0_pubkey(certificate));
-  if (const auto* why = std::get_if<std::string>(&key)) return "certificate_request " + *why;
+  if (!is_ours) return Error::denied("certificate was not issued by this cluster's authority for nodes");
+  TRY(tls::parse_signing_request(renewal.request, X509_get0_pubkey(certificate))
+          .prefixed("certificate_request "));
   tls::CertificateInfo info = tls::describe(certificate);
-  if (!info.node.empty() || info.names.empty()) return std::string("certificate is not a load balancer's");
-  if (info.not_after <= renewal.now) return std::string("certificate has expired");
-  if (is_revoked(authority, certificate, renewal.revocations)) return std::string("certificate is revoked");
+  if (!info.node.empty() || info.names.empty()) return Error::denied("certificate is not a load balancer's");
+  if (info.not_after <= renewal.now) return Error::denied("certificate has expired");
+  if (is_revoked(authority, certificate, renewal.revocations)) return Error::denied("certificate is revoked");
   return std::move(info.names);
 }
 

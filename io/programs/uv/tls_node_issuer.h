@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/contract/settings/config.h"
 #include "io/protocols/auth/node_issuer.h"
 #include "io/protocols/tls/served.h"
@@ -18,14 +19,12 @@ inline constexpr int64_t kNodeCertificateDays = 397;
 
 class TlsNodeIssuer final : public auth::NodeIssuer {
  public:
-  [[nodiscard]] std::variant<Issued, std::string> issue(const Asked& asked) override;
-  [[nodiscard]] std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override;
+  Result<Issued> issue(const Asked& asked) override;
+  Result<std::vector<std::string>> check(const Renewal& renewal) override;
   [[nodiscard]] std::string key_name(const std::string& request) override {
     return tls::requested_key_name(request);
   }
-  [[nodiscard]] std::variant<tls::Served, std::string> check_served(const std::string& chain,
-                                                                    const std::string& key,
-                                                                    int64_t now_s) override {
+  Result<tls::Served> check_served(const std::string& chain, const std::string& key, int64_t now_s) override {
     return tls::check_served(chain, key, now_s);
   }
   [[nodiscard]] std::optional<tls::AccountKey> make_account_key() override { return tls::make_account_key(); }

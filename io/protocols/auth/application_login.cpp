@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/result.h"
 #include "io/base/json/base64.h"
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/limits.h"
@@ -96,10 +97,9 @@ bool has_own_token(const http::Request& request) {
   const std::string* header = request.header("authorization");
   if (header == nullptr) return false;
   if (is_api_token(*header)) return true;  // the API also takes it without "Bearer"
-  const std::variant<BearerToken, std::string> bearer = read_bearer(*header);
-  const auto* token = std::get_if<BearerToken>(&bearer);
-  return token != nullptr &&
-         (is_api_token(token->text) || std::holds_alternative<ParsedToken>(parse_token(token->text)));
+  const Result<BearerToken> bearer = read_bearer(*header);
+  const auto* token = bearer.if_ok();
+  return token != nullptr && (is_api_token(token->text) || parse_token(token->text).ok());
 }
 
 std::string cookies_of_others(const http::Request& request) {

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/protocols/tls/served.h"
 
@@ -34,7 +34,7 @@ class NodeIssuer {
     std::string certificate;
     int64_t not_after = 0;  // Unix seconds
   };
-  [[nodiscard]] virtual std::variant<Issued, std::string> issue(const Asked& asked) = 0;
+  virtual Result<Issued> issue(const Asked& asked) = 0;
 
   // All in PEM form.
   struct Renewal {
@@ -46,14 +46,13 @@ class NodeIssuer {
   };
   // A load balancer doesn't know the cluster secret. It may renew its certificate because it has its key.
   // Returns the names in the certificate, or why it can't be renewed.
-  [[nodiscard]] virtual std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) = 0;
+  virtual Result<std::vector<std::string>> check(const Renewal& renewal) = 0;
   // A name of at most 64 bytes for the public key in a signing request; empty if the request is invalid.
   [[nodiscard]] virtual std::string key_name(const std::string& request) = 0;
 
   // As in io/protocols/tls/served.h.
-  [[nodiscard]] virtual std::variant<tls::Served, std::string> check_served(const std::string& chain,
-                                                                            const std::string& key,
-                                                                            int64_t now_s) = 0;
+  virtual Result<tls::Served> check_served(const std::string& chain, const std::string& key,
+                                           int64_t now_s) = 0;
   [[nodiscard]] virtual std::optional<tls::AccountKey> make_account_key() = 0;
 };
 

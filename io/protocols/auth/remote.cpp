@@ -122,14 +122,15 @@ TrustedProxies::TrustedProxies() {
   blocks_ = {{v4_loopback, kAllBits}, {v6_loopback, kAllBits}};
 }
 
-std::variant<TrustedProxies::Block, std::string> TrustedProxies::parse_block(std::string_view text) {
+Result<TrustedProxies::Block> TrustedProxies::parse_block(std::string_view text) {
   const std::string quoted = "\"" + std::string(text) + "\"";
   const size_t slash = text.find('/');
   const std::optional<IpAddress> address = parse_ip(text.substr(0, slash));
   if (!address) {
-    return quoted +
-           " is not an IP address or block of addresses; write for example 192.0.2.7, 10.0.0.0/8 or "
-           "fd00::/8";
+    return Error::invalid(
+        quoted +
+        " is not an IP address or block of addresses; write for example 192.0.2.7, 10.0.0.0/8 or "
+        "fd00::/8");
   }
   if (slash == std::string_view::npos) return Block{*address, kAllBits};
   // An IPv4 block may also be written in its IPv4-mapped form.
@@ -137,30 +138,28 @@ std::variant<TrustedProxies::Block, std::string> TrustedProxies::parse_block(std
   const uint32_t bits = v4 ? kAllBits - kMappedBits : kAllBits;
   const std::optional<uint32_t> length = parse_number(text.substr(slash + 1), bits);
   if (!length) {
-    return quoted + " has no valid length after the slash; it must be a number from 0 to " +
-           std::to_string(bits);
+    return Error::invalid(quoted + " has no valid length after the slash; it must be a number from 0 to " +
+                          std::to_string(bits));
   }
   const uint32_t prefix = *length + (v4 ? kMappedBits : 0);
   const IpAddress network = masked(*address, prefix);
   if (network != *address) {
     const std::string spelling = network.is_v4() && !v4 ? "::ffff:" + network.text() : network.text();
-    return quoted + " has bits set after the first " + std::to_string(*length) + "; write " + spelling + "/" +
-           std::to_string(*length);
+    return Error::invalid(quoted + " has bits set after the first " + std::to_string(*length) + "; write " +
+                          spelling + "/" + std::to_string(*length));
   }
   return Block{network, prefix};
 }
 
-std::variant<TrustedProxies, std::string> TrustedProxies::parse(std::string_view text) {
+Result<TrustedProxies> TrustedProxies::parse(std::string_view text) {
   TrustedProxies proxies;
   proxies.blocks_.clear();
   for (const std::string& item : list_items(text)) {
     if (proxies.blocks_.size() >= limits::kTrustedProxiesMax) {
-      return "more than " + std::to_string(limits::kTrustedProxiesMax) +
-             " addresses; write blocks such as 10.0.0.0/8 instead";
+      return Error::invalid("more than " + std::to_string(limits::kTrustedProxiesMax) +
+                            " addresses; write blocks such as 10.0.0.0/8 instead");
     }
-    auto block = parse_block(item);
-    if (auto* error = std::get_if<std::string>(&block)) return std::move(*error);
-    proxies.blocks_.push_back(std::get<Block>(block));
+    proxies.blocks_.push_back(TRY(parse_block(item)));
   }
   return proxies;
 }

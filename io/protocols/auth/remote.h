@@ -7,8 +7,9 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
+
+#include "core/base/result.h"
 
 namespace patronus::auth {
 
@@ -35,7 +36,7 @@ class TrustedProxies {
   // Reads addresses and CIDR blocks separated by commas, such as "127.0.0.1, 10.1.0.0/16, fd00::/8", at most
   // limits::kTrustedProxiesMax. An empty text trusts no proxy. Otherwise returns what is wrong and what would
   // be accepted.
-  [[nodiscard]] static std::variant<TrustedProxies, std::string> parse(std::string_view text);
+  static Result<TrustedProxies> parse(std::string_view text);
 
   void add(const IpAddress& address) { blocks_.push_back({address}); }
   [[nodiscard]] bool contains(const IpAddress& address) const;
@@ -46,7 +47,7 @@ class TrustedProxies {
     uint32_t prefix = 128;  // how many leading bits must match, of 128
   };
 
-  [[nodiscard]] static std::variant<Block, std::string> parse_block(std::string_view text);
+  static Result<Block> parse_block(std::string_view text);
 
   std::vector<Block> blocks_;
 };

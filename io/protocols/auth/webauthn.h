@@ -6,7 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
+
+#include "core/base/result.h"
 
 namespace patronus::auth {
 
@@ -28,8 +29,7 @@ struct Ceremony {
   std::string signed_bytes;  // of a login
 };
 // Checks kind, origin and site, and that the user was present. Otherwise returns what is wrong.
-[[nodiscard]] std::variant<Ceremony, std::string> read_ceremony(Ceremony::Kind kind, const RelyingParty& site,
-                                                                std::string_view client_data,
-                                                                std::string_view authenticator_data);
+Result<Ceremony> read_ceremony(Ceremony::Kind kind, const RelyingParty& site, std::string_view client_data,
+                               std::string_view authenticator_data);
 
 }  // namespace patronus::auth

@@ -106,22 +106,23 @@ bool add_userinfo(Claims& claims, const Claims& userinfo) {
   return true;
 }
 
-std::variant<Person, std::string> admit(const Settings& settings, const Provider& provider,
-                                        const Claims& claims) {
+Result<Person> admit(const Settings& settings, const Provider& provider, const Claims& claims) {
   if (has_too_many_groups(settings, claims)) {
-    return "the account has too many groups for the provider to name them; in Entra, emit only the groups "
-           "that "
-           "are assigned to the application, or use app roles with the claim roles";
+    return Error::denied(
+        "the account has too many groups for the provider to name them; in Entra, emit only the groups "
+        "that "
+        "are assigned to the application, or use app roles with the claim roles");
   }
   Person person{address_in(settings, claims), std::string(trimmed(text_claim(claims, "name"))),
                 group_names(groups_in(claims, settings.groups_claim)), std::nullopt};
   if (!is_address(person.email))
-    return "the provider names no email address for this account in the claim " + settings.email_claim;
+    return Error::denied("the provider names no email address for this account in the claim " +
+                         settings.email_claim);
   // Applications get the address, and may take it for the user.
   const bool is_meant =
       settings.email_claim == "email" || provider_address(text_claim(claims, "email")) == person.email;
   if (is_meant && !is_verified(claims).value_or(true) && !settings.accept_unverified_email)
-    return "the provider has not verified the address " + person.email;
+    return Error::denied("the provider has not verified the address " + person.email);
   if (person.name.empty() || person.name.size() > limits::kUserNameBytesMax ||
       for_terminal(person.name) != person.name)
     person.name = person.email;
@@ -131,7 +132,7 @@ std::variant<Person, std::string> admit(const Settings& settings, const Provider
   }
   const std::string domain = verified_domain(provider, claims);
   if (person.role || settings.admit_all || has_text(settings.domains, domain)) return person;
-  return why_not(settings, person, domain);
+  return Error::denied(why_not(settings, person, domain));
 }
 
 }  // namespace patronus::oidc

@@ -3,8 +3,8 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/state/rights/role.h"
 #include "io/protocols/oidc/claims.h"
 #include "io/protocols/oidc/provider.h"
@@ -27,7 +27,6 @@ struct Person {
 [[nodiscard]] bool add_userinfo(Claims& claims, const Claims& userinfo);
 
 // Otherwise returns why not.
-[[nodiscard]] std::variant<Person, std::string> admit(const Settings& settings, const Provider& provider,
-                                                      const Claims& claims);
+Result<Person> admit(const Settings& settings, const Provider& provider, const Claims& claims);
 
 }  // namespace patronus::oidc

@@ -40,15 +40,18 @@ WebRequest metadata_request(const Settings& settings) {
   return {without_slash(settings.issuer) + "/.well-known/openid-configuration", {"Accept: application/json"}};
 }
 
-std::variant<Provider, std::string> read_metadata(const Settings& settings, std::string_view text) {
+Result<Provider> read_metadata(const Settings& settings, std::string_view text) {
   const Claims metadata = object_in(text);
   const std::string issuer = text_claim(metadata, "issuer");
-  if (issuer.empty()) return metadata_request(settings).url + " is no metadata of an OpenID Connect provider";
+  if (issuer.empty())
+    return Error::invalid(metadata_request(settings).url + " is no metadata of an OpenID Connect provider");
   if (issuer.find("{tenantid}") != std::string::npos)
-    return "this issuer stands for all tenants of Entra; use "
-           "https://login.microsoftonline.com/TENANT-ID/v2.0";
+    return Error::invalid(
+        "this issuer stands for all tenants of Entra; use "
+        "https://login.microsoftonline.com/TENANT-ID/v2.0");
   if (without_slash(issuer) != without_slash(settings.issuer) || issuer.size() > limits::kIssuerBytesMax)
-    return "the provider calls itself " + cited(issuer) + "; if that is the right one, set it as the issuer";
+    return Error::invalid("the provider calls itself " + cited(issuer) +
+                          "; if that is the right one, set it as the issuer");
   Provider provider{issuer, "", "", "", "", metadata};
   for (const auto& [name, url] : {std::pair{"authorization_endpoint", &provider.authorization_endpoint},
                                   {"token_endpoint", &provider.token_endpoint},
@@ -57,7 +60,8 @@ std::variant<Provider, std::string> read_metadata(const Settings& settings, std:
     *url = text_claim(metadata, name);
     if (url->empty() && url == &provider.userinfo_endpoint) continue;
     if (!is_safe_url(*url) || (issuer.starts_with("https:") && !url->starts_with("https:")))
-      return "the provider's " + std::string(name) + " is " + cited(*url) + ", which is no URL with https://";
+      return Error::invalid("the provider's " + std::string(name) + " is " + cited(*url) +
+                            ", which is no URL with https://");
   }
   return provider;
 }

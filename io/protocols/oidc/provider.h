@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/web_request.h"
 #include "io/protocols/auth/public_keys.h"
 #include "io/protocols/oidc/claims.h"
@@ -45,8 +45,7 @@ struct Provider {
 
 [[nodiscard]] WebRequest metadata_request(const Settings& settings);
 // Without keys.
-[[nodiscard]] std::variant<Provider, std::string> read_metadata(const Settings& settings,
-                                                                std::string_view text);
+Result<Provider> read_metadata(const Settings& settings, std::string_view text);
 // Those that can sign tokens; it skips the others.
 [[nodiscard]] std::vector<Key> read_keys(std::string_view text);
 

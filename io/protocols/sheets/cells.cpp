@@ -251,18 +251,19 @@ NumberColumn::NumberColumn(const Sheet& sheet, size_t column, std::string_view u
   if (all.empty() && sheet.separator == ',') usual_mark_ = '.';
 }
 
-std::variant<double, std::string> NumberColumn::read(std::string_view cell) const {
+Result<double> NumberColumn::read(std::string_view cell) const {
   const NumberParts parts = parts_of(cell, unit_);
   char mark = last_single_mark(parts.digits);
   if (has_thousands_ && is_ambiguous(parts) && mark != column_mark_ && mark != usual_mark_) {
     if (column_mark_ == 0) {
-      return shown(cell) + " is ambiguous; write " + replaced(parts.digits, std::string(1, mark), "") +
-             " if '" + mark + "' separates thousands, or " + parts.digits + "0 if it is the decimal mark";
+      return Error::invalid(shown(cell) + " is ambiguous; write " +
+                            replaced(parts.digits, std::string(1, mark), "") + " if '" + mark +
+                            "' separates thousands, or " + parts.digits + "0 if it is the decimal mark");
     }
     mark = 0;
   }
   const std::optional<double> value = value_of(parts, mark);
-  if (!value) return shown(cell) + " is no number";
+  if (!value) return Error::invalid(shown(cell) + " is no number");
   return *value;
 }
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/protocols/sheets/sheet.h"
 
 namespace patronus::sheets {
@@ -53,7 +53,7 @@ class NumberColumn {
   NumberColumn(std::string_view unit, bool has_thousands)
       : unit_(unit), has_thousands_(has_thousands), usual_mark_('.') {}
   // The number, or why the cell is none.
-  [[nodiscard]] std::variant<double, std::string> read(std::string_view cell) const;
+  Result<double> read(std::string_view cell) const;
 
  private:
   std::string_view unit_;

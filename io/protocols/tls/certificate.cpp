@@ -120,7 +120,7 @@ std::string key_name(const X509* certificate) {
 int64_t not_after(const X509* certificate) { return seconds_of(X509_get0_notAfter(certificate)); }
 int64_t not_before(const X509* certificate) { return seconds_of(X509_get0_notBefore(certificate)); }
 
-std::variant<std::vector<Certificate>, std::string> parse_certificates(std::string_view pem) {
+Result<std::vector<Certificate>> parse_certificates(std::string_view pem) {
   ERR_clear_error();
   const BioHandle in = reading_bio(pem);
   std::vector<Certificate> certificates;
@@ -131,16 +131,16 @@ std::variant<std::vector<Certificate>, std::string> parse_certificates(std::stri
   }
   const unsigned long last = ERR_peek_last_error();
   const bool at_the_end = ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE;
-  if (!at_the_end) return "holds a certificate that can't be read: " + take_openssl_error();
+  if (!at_the_end) return Error::invalid("holds a certificate that can't be read: " + take_openssl_error());
   ERR_clear_error();
-  if (certificates.empty()) return std::string("holds no certificate in PEM form");
+  if (certificates.empty()) return Error::invalid("holds no certificate in PEM form");
   return certificates;
 }
 
-std::variant<PrivateKey, std::string> parse_private_key(std::string_view pem) {
+Result<PrivateKey> parse_private_key(std::string_view pem) {
   // Without this check OpenSSL's error would be "unsupported".
   if (pem.find("PRIVATE KEY-----") == std::string_view::npos) {
-    return std::string("holds no private key in PEM form");
+    return Error::invalid("holds no private key in PEM form");
   }
   ERR_clear_error();
   const BioHandle in = reading_bio(pem);
@@ -148,23 +148,23 @@ std::variant<PrivateKey, std::string> parse_private_key(std::string_view pem) {
   PrivateKey key(in ? PEM_read_bio_PrivateKey(in.get(), nullptr, refuse_passphrase, &asked) : nullptr);
   if (!key) {
     const std::string reason = take_openssl_error();
-    if (asked) return std::string("holds a key behind a passphrase; give one without");
-    return "holds a private key that can't be read: " + reason;
+    if (asked) return Error::invalid("holds a key behind a passphrase; give one without");
+    return Error::invalid("holds a private key that can't be read: " + reason);
   }
   const int kind = EVP_PKEY_get_base_id(key.get());
   if (kind != EVP_PKEY_EC && kind != EVP_PKEY_RSA) {
-    return std::string("holds a key that is neither EC nor RSA");
+    return Error::invalid("holds a key that is neither EC nor RSA");
   }
   return key;
 }
 
-std::variant<PrivateKey, std::string> parse_private_key_of(const X509* certificate, std::string_view pem) {
+Result<PrivateKey> parse_private_key_of(const X509* certificate, std::string_view pem) {
   constexpr std::string_view kEnd = "PRIVATE KEY-----\n";
   auto first = parse_private_key(pem);
-  if (std::holds_alternative<std::string>(first)) return first;
+  if (!first.ok()) return first;
   for (std::string_view rest = pem; rest.find(kEnd) != std::string_view::npos;) {
     auto parsed = parse_private_key(rest);
-    const auto* key = std::get_if<PrivateKey>(&parsed);
+    const auto* key = parsed.if_ok();
     if (key == nullptr) break;
     if (X509_check_private_key(certificate, key->get()) == 1) return parsed;
     rest.remove_prefix(rest.find("-----END"));

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/protocols/tls/openssl.h"
 
@@ -47,11 +47,10 @@ struct CertificateInfo {
 
 // Parses all certificates in a PEM text, in order, and skips other blocks. An error if there is none or one
 // can't be read.
-[[nodiscard]] std::variant<std::vector<Certificate>, std::string> parse_certificates(std::string_view pem);
+Result<std::vector<Certificate>> parse_certificates(std::string_view pem);
 // Parses an EC or RSA private key. An encrypted key is an error, since nobody can enter the passphrase.
-[[nodiscard]] std::variant<PrivateKey, std::string> parse_private_key(std::string_view pem);
+Result<PrivateKey> parse_private_key(std::string_view pem);
 // The key in the PEM text that matches the certificate, or the first one if none does.
-[[nodiscard]] std::variant<PrivateKey, std::string> parse_private_key_of(const X509* certificate,
-                                                                         std::string_view pem);
+Result<PrivateKey> parse_private_key_of(const X509* certificate, std::string_view pem);
 
 }  // namespace patronus::tls

@@ -86,14 +86,13 @@ bool set_resumption(SSL_CTX* context, Role role) {
 Context::Context(Role role, ContextHandle handle, int64_t not_after)
     : role_(role), handle_(std::move(handle)), not_after_(not_after) {}
 
-std::variant<std::shared_ptr<const Context>, std::string> Context::make(Role role,
-                                                                        const Credentials& credentials) {
+Result<std::shared_ptr<const Context>> Context::make(Role role, const Credentials& credentials) {
   ERR_clear_error();
   ContextHandle handle(SSL_CTX_new(TLS_method()));
   SSL_CTX* context = handle.get();
   const bool made = handle && set_protocol(context) && set_certificate(context, credentials) &&
                     set_authorities(context, credentials) && set_resumption(context, role);
-  if (!made) return "can't be used for TLS: " + take_openssl_error();
+  if (!made) return Error::failed("can't be used for TLS: " + take_openssl_error());
   if (role == Role::kHttps) {
     SSL_CTX_set_alpn_select_cb(context, select_protocol, nullptr);
     // Idle connections of clients release their buffers, since there may be thousands.

@@ -3,8 +3,8 @@
 
 #include <memory>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/credentials.h"
 #include "io/protocols/tls/openssl.h"
 
@@ -20,8 +20,7 @@ class Context {
   // TLS 1.2 (only ECDHE with AEAD) and 1.3, this end's order of ciphers, no compression, no renegotiation.
   // HTTPS allows only HTTP/1.1, and the port for gRPC prefers HTTP/2 (ALPN, RFC 7301). An error text if
   // OpenSSL refuses the credentials.
-  [[nodiscard]] static std::variant<std::shared_ptr<const Context>, std::string> make(
-      Role role, const Credentials& credentials);
+  static Result<std::shared_ptr<const Context>> make(Role role, const Credentials& credentials);
 
   Role role() const { return role_; }
   // When this end's certificate expires, in Unix seconds.

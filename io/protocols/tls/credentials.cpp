@@ -11,8 +11,8 @@ std::string read_certificates(const NamedFile& file, std::vector<Certificate>& i
   std::string pem;
   if (std::string error = read_file(file, kRemedy, pem); !error.empty()) return error;
   auto parsed = parse_certificates(pem);
-  if (const auto* error = std::get_if<std::string>(&parsed)) return file.text() + " " + *error + kRemedy;
-  into = std::move(std::get<std::vector<Certificate>>(parsed));
+  if (!parsed.ok()) return file.text() + " " + parsed.message() + kRemedy;
+  into = std::move(*parsed);
   return "";
 }
 
@@ -21,8 +21,8 @@ std::string read_key(const NamedFile& file, const X509* certificate, PrivateKey&
   if (std::string error = read_file(file, kRemedy, pem); !error.empty()) return error;
   auto parsed = parse_private_key_of(certificate, pem);
   OPENSSL_cleanse(pem.data(), pem.size());
-  if (const auto* error = std::get_if<std::string>(&parsed)) return file.text() + " " + *error + kRemedy;
-  into = std::move(std::get<PrivateKey>(parsed));
+  if (!parsed.ok()) return file.text() + " " + parsed.message() + kRemedy;
+  into = std::move(*parsed);
   return "";
 }
 
@@ -56,28 +56,28 @@ std::string read_all(const CredentialFiles& files, Credentials& into) {
   if (std::string error = check_node(files, own); !error.empty()) return error;
   if (files.authority.path.empty()) return "";
   auto authorities = read_authorities(files.authority);
-  if (auto* error = std::get_if<std::string>(&authorities)) return std::move(*error);
-  into.authorities = std::move(std::get<std::vector<Certificate>>(authorities));
+  if (!authorities.ok()) return authorities.message();
+  into.authorities = std::move(*authorities);
   return "";
 }
 
 }  // namespace
 
-std::variant<std::vector<Certificate>, std::string> read_authorities(const NamedFile& file) {
+Result<std::vector<Certificate>> read_authorities(const NamedFile& file) {
   std::vector<Certificate> authorities;
-  if (std::string error = read_certificates(file, authorities); !error.empty()) return error;
+  if (std::string error = read_certificates(file, authorities); !error.empty()) return Error::invalid(error);
   for (const Certificate& one : authorities) {
     if (X509_check_ca(one.get()) == 0) {
-      return file.text() + " holds a certificate that is no authority's" +
-             "; use the ca.crt that patronusctl tls init makes";
+      return Error::invalid(file.text() + " holds a certificate that is no authority's" +
+                            "; use the ca.crt that patronusctl tls init makes");
     }
   }
   return authorities;
 }
 
-std::variant<Credentials, std::string> read_credentials(const CredentialFiles& files) {
+Result<Credentials> read_credentials(const CredentialFiles& files) {
   Credentials credentials;
-  if (std::string error = read_all(files, credentials); !error.empty()) return error;
+  if (std::string error = read_all(files, credentials); !error.empty()) return Error::invalid(error);
   return credentials;
 }
 

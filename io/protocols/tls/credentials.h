@@ -2,9 +2,9 @@
 #pragma once
 
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/certificate.h"
 #include "io/protocols/tls/named_file.h"
 
@@ -28,9 +28,9 @@ struct Credentials {
 
 // Reads the files and checks that they match. The error is one line with the variable, the path and a remedy.
 // An expired certificate is accepted, since refusing to start wouldn't help anybody.
-[[nodiscard]] std::variant<Credentials, std::string> read_credentials(const CredentialFiles& files);
+Result<Credentials> read_credentials(const CredentialFiles& files);
 
 // Reads at least one authority from a PEM file. The error is as above.
-[[nodiscard]] std::variant<std::vector<Certificate>, std::string> read_authorities(const NamedFile& file);
+Result<std::vector<Certificate>> read_authorities(const NamedFile& file);
 
 }  // namespace patronus::tls

@@ -132,9 +132,9 @@ bool set_basics(X509* certificate, const std::string& common_name, const Validit
          X509_set_pubkey(certificate, key) == 1;
 }
 
-std::variant<KeyAndCertificate, std::string> pair_of(EVP_PKEY* key, const X509* certificate) {
+Result<KeyAndCertificate> pair_of(EVP_PKEY* key, const X509* certificate) {
   KeyAndCertificate pem{key_pem(key), to_pem(certificate)};
-  if (pem.key.empty() || pem.certificate.empty()) return take_openssl_error();
+  if (pem.key.empty() || pem.certificate.empty()) return Error::failed(take_openssl_error());
   return pem;
 }
 
@@ -179,8 +179,7 @@ bool is_crl_url(std::string_view text) {
   });
 }
 
-std::variant<KeyAndCertificate, std::string> make_authority(const std::string& common_name,
-                                                            const Validity& validity) {
+Result<KeyAndCertificate> make_authority(const std::string& common_name, const Validity& validity) {
   ERR_clear_error();
   const PrivateKey key = make_key();
   const Certificate made(X509_new());
@@ -189,13 +188,12 @@ std::variant<KeyAndCertificate, std::string> make_authority(const std::string& c
                     X509_set_issuer_name(certificate, X509_get_subject_name(certificate)) == 1 &&
                     add_authority_extensions(certificate, certificate, "critical,CA:TRUE,pathlen:1") &&
                     X509_sign(certificate, key.get(), EVP_sha256()) > 0;
-  if (!done) return take_openssl_error();
+  if (!done) return Error::failed(take_openssl_error());
   return pair_of(key.get(), certificate);
 }
 
-std::variant<KeyAndCertificate, std::string> make_authority_below(const Authority& root,
-                                                                  const std::string& common_name,
-                                                                  const Validity& validity) {
+Result<KeyAndCertificate> make_authority_below(const Authority& root, const std::string& common_name,
+                                               const Validity& validity) {
   ERR_clear_error();
   const PrivateKey key = make_key();
   const Certificate made(X509_new());
@@ -205,12 +203,11 @@ std::variant<KeyAndCertificate, std::string> make_authority_below(const Authorit
                     X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
                     add_authority_extensions(certificate, issuer, "critical,CA:TRUE,pathlen:0") &&
                     X509_sign(certificate, root.key.get(), EVP_sha256()) > 0;
-  if (!done) return take_openssl_error();
+  if (!done) return Error::failed(take_openssl_error());
   return pair_of(key.get(), certificate);
 }
 
-std::variant<KeyAndCertificate, std::string> make_client_certificate(const std::string& common_name,
-                                                                     const Validity& validity) {
+Result<KeyAndCertificate> make_client_certificate(const std::string& common_name, const Validity& validity) {
   ERR_clear_error();
   const PrivateKey key = make_key();
   const Certificate made(X509_new());
@@ -221,39 +218,33 @@ std::variant<KeyAndCertificate, std::string> make_client_certificate(const std::
                     add_extension(certificate, certificate, NID_key_usage, "critical,digitalSignature") &&
                     add_extension(certificate, certificate, NID_ext_key_usage, "clientAuth") &&
                     X509_sign(certificate, key.get(), EVP_sha256()) > 0;
-  if (!done) return take_openssl_error();
+  if (!done) return Error::failed(take_openssl_error());
   return pair_of(key.get(), certificate);
 }
 
-std::variant<Authority, std::string> parse_authority(std::string_view key_pem,
-                                                     std::string_view certificate_pem) {
-  auto certificates = parse_certificates(certificate_pem);
-  if (auto* error = std::get_if<std::string>(&certificates)) return "the certificate " + *error;
-  auto key = parse_private_key(key_pem);
-  if (auto* error = std::get_if<std::string>(&key)) return "the key's file " + *error;
-  Authority authority{std::move(std::get<PrivateKey>(key)),
-                      std::move(std::get<std::vector<Certificate>>(certificates).front())};
+Result<Authority> parse_authority(std::string_view key_pem, std::string_view certificate_pem) {
+  auto certificates = TRY(parse_certificates(certificate_pem).prefixed("the certificate "));
+  auto key = TRY(parse_private_key(key_pem).prefixed("the key's file "));
+  Authority authority{std::move(key), std::move(certificates.front())};
   ERR_clear_error();
   const bool match = X509_check_private_key(authority.certificate.get(), authority.key.get()) == 1;
   ERR_clear_error();
-  if (!match) return std::string("the key is not that of the certificate");
+  if (!match) return Error::invalid("the key is not that of the certificate");
   if (X509_check_ca(authority.certificate.get()) != 1) {
-    return std::string("the certificate is no authority's");
+    return Error::invalid("the certificate is no authority's");
   }
   return authority;
 }
 
-std::variant<KeyAndCertificate, std::string> issue(const Authority& authority, const Request& request) {
+Result<KeyAndCertificate> issue(const Authority& authority, const Request& request) {
   ERR_clear_error();
   const PrivateKey key = make_key();
-  if (!key) return take_openssl_error();
-  const auto certificate = issue_for(authority, request, key.get());
-  if (const auto* why = std::get_if<std::string>(&certificate)) return *why;
-  return pair_of(key.get(), std::get<Certificate>(certificate).get());
+  if (!key) return Error::failed(take_openssl_error());
+  const auto certificate = TRY(issue_for(authority, request, key.get()));
+  return pair_of(key.get(), certificate.get());
 }
 
-std::variant<Certificate, std::string> issue_for(const Authority& authority, const Request& request,
-                                                 EVP_PKEY* key) {
+Result<Certificate> issue_for(const Authority& authority, const Request& request, EVP_PKEY* key) {
   ERR_clear_error();
   Certificate made(X509_new());
   X509* certificate = made.get();
@@ -262,7 +253,7 @@ std::variant<Certificate, std::string> issue_for(const Authority& authority, con
                     X509_set_issuer_name(certificate, X509_get_subject_name(issuer)) == 1 &&
                     add_leaf_extensions(certificate, issuer, request) &&
                     X509_sign(certificate, authority.key.get(), EVP_sha256()) > 0;
-  if (!done) return take_openssl_error();
+  if (!done) return Error::failed(take_openssl_error());
   return made;
 }
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/certificate.h"
 
 namespace patronus::tls {
@@ -53,29 +53,24 @@ struct Request {
 [[nodiscard]] bool is_crl_url(std::string_view text);
 
 // Creates the self-signed root authority. It may sign certificates, and authorities that sign certificates.
-[[nodiscard]] std::variant<KeyAndCertificate, std::string> make_authority(const std::string& common_name,
-                                                                          const Validity& validity);
+Result<KeyAndCertificate> make_authority(const std::string& common_name, const Validity& validity);
 // Creates an authority below the root. It can't sign other authorities. The caller must make sure that it
 // doesn't expire after the root.
-[[nodiscard]] std::variant<KeyAndCertificate, std::string> make_authority_below(
-    const Authority& root, const std::string& common_name, const Validity& validity);
+Result<KeyAndCertificate> make_authority_below(const Authority& root, const std::string& common_name,
+                                               const Validity& validity);
 
 // Creates a key and a client's certificate that is signed with it. No authority knows it, so it counts only
 // where its key is registered.
-[[nodiscard]] std::variant<KeyAndCertificate, std::string> make_client_certificate(
-    const std::string& common_name, const Validity& validity);
+Result<KeyAndCertificate> make_client_certificate(const std::string& common_name, const Validity& validity);
 
 // Parses an authority and checks that key and certificate match.
-[[nodiscard]] std::variant<Authority, std::string> parse_authority(std::string_view key_pem,
-                                                                   std::string_view certificate_pem);
+Result<Authority> parse_authority(std::string_view key_pem, std::string_view certificate_pem);
 
 // Creates a key and a certificate for it. A node's certificate also contains its id as a DNS name if that is
 // valid. The caller must make sure that the certificate doesn't expire after its authority.
-[[nodiscard]] std::variant<KeyAndCertificate, std::string> issue(const Authority& authority,
-                                                                 const Request& request);
+Result<KeyAndCertificate> issue(const Authority& authority, const Request& request);
 // The same for an existing key; only the public key is needed.
-[[nodiscard]] std::variant<Certificate, std::string> issue_for(const Authority& authority,
-                                                               const Request& request, EVP_PKEY* key);
+Result<Certificate> issue_for(const Authority& authority, const Request& request, EVP_PKEY* key);
 // In PEM form; empty only if memory is short.
 [[nodiscard]] std::string to_pem(const X509* certificate);
 

@@ -67,21 +67,22 @@ RevocationInfo describe(const X509_CRL* list) {
   return info;
 }
 
-std::variant<std::vector<Crl>, std::string> parse_lists(std::string_view pem) {
+Result<std::vector<Crl>> parse_lists(std::string_view pem) {
   ERR_clear_error();
   const BioHandle in = reading_bio(pem);
   std::vector<Crl> lists;
   while (in) {
     Crl one(PEM_read_bio_X509_CRL(in.get(), nullptr, refuse_passphrase, nullptr));
     if (!one) break;
-    if (std::string fault = check(one.get()); !fault.empty()) return fault;
+    if (std::string fault = check(one.get()); !fault.empty()) return Error::invalid(fault);
     lists.push_back(std::move(one));
   }
   const unsigned long last = ERR_peek_last_error();
   const bool at_the_end = ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE;
-  if (!at_the_end) return "holds a list of revoked certificates that can't be read: " + take_openssl_error();
+  if (!at_the_end)
+    return Error::invalid("holds a list of revoked certificates that can't be read: " + take_openssl_error());
   ERR_clear_error();
-  if (lists.empty()) return std::string("holds no list of revoked certificates (X509 CRL) in PEM form");
+  if (lists.empty()) return Error::invalid("holds no list of revoked certificates (X509 CRL) in PEM form");
   return lists;
 }
 
@@ -95,15 +96,15 @@ bool is_list_of(const X509* authority, const X509_CRL* list) {
   return signed_by_it;
 }
 
-std::variant<std::shared_ptr<const RevocationLists>, std::string> RevocationLists::make(
+Result<std::shared_ptr<const RevocationLists>> RevocationLists::make(
     std::vector<Crl> lists, const std::vector<Certificate>& authorities) {
   for (const Crl& list : lists) {
     const bool known = std::any_of(authorities.begin(), authorities.end(), [&](const Certificate& authority) {
       return is_list_of(authority.get(), list.get());
     });
     if (!known) {
-      return "holds a list that none of the authorities signed; it is issued by " +
-             text_of(X509_CRL_get_issuer(list.get()));
+      return Error::invalid("holds a list that none of the authorities signed; it is issued by " +
+                            text_of(X509_CRL_get_issuer(list.get())));
     }
   }
   return std::shared_ptr<const RevocationLists>(new RevocationLists(std::move(lists)));

@@ -7,9 +7,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/openssl.h"
 
 namespace patronus::tls {
@@ -33,7 +33,7 @@ struct RevocationInfo {
 // Parses all lists in a PEM text, in order, and skips other blocks. An error if there is none or one can't be
 // read; also if a list has no next update, a critical extension (such as that of partial lists), or more than
 // kTlsRevokedMax entries.
-[[nodiscard]] std::variant<std::vector<Crl>, std::string> parse_lists(std::string_view pem);
+Result<std::vector<Crl>> parse_lists(std::string_view pem);
 // Whether this authority signed the list. Verifies the signature, since the name alone proves nothing.
 [[nodiscard]] bool is_list_of(const X509* authority, const X509_CRL* list);
 
@@ -41,8 +41,8 @@ struct RevocationInfo {
 class RevocationLists {
  public:
   // An error if one of the lists isn't signed by any of the authorities.
-  [[nodiscard]] static std::variant<std::shared_ptr<const RevocationLists>, std::string> make(
-      std::vector<Crl> lists, const std::vector<Certificate>& authorities);
+  static Result<std::shared_ptr<const RevocationLists>> make(std::vector<Crl> lists,
+                                                             const std::vector<Certificate>& authorities);
 
   // When the certificate was revoked, in Unix seconds; nullopt if it isn't in any list. Expired lists count
   // too, since a revocation stays valid.

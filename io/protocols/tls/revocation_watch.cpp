@@ -15,44 +15,41 @@ constexpr int64_t kRemindEvery = int64_t{24} * 60 * 60;
 RevocationWatch::RevocationWatch(RevocationFiles files)
     : files_(std::move(files)), changes_({files_.lists.path, files_.authority.path}) {}
 
-std::variant<std::shared_ptr<const RevocationLists>, std::string> RevocationWatch::read() const {
+Result<std::shared_ptr<const RevocationLists>> RevocationWatch::read() const {
   std::string pem;
-  if (std::string error = read_file(files_.lists, kListRemedy, pem); !error.empty()) return error;
+  if (std::string error = read_file(files_.lists, kListRemedy, pem); !error.empty())
+    return Error::invalid(error);
   auto lists = parse_lists(pem);
-  if (const auto* error = std::get_if<std::string>(&lists))
-    return files_.lists.text() + " " + *error + kListRemedy;
-  const auto authorities = read_authorities(files_.authority);
-  if (const auto* error = std::get_if<std::string>(&authorities)) return *error;
-  auto made = RevocationLists::make(std::move(std::get<std::vector<Crl>>(lists)),
-                                    std::get<std::vector<Certificate>>(authorities));
-  if (const auto* error = std::get_if<std::string>(&made)) {
-    return files_.lists.text() + " " + *error + "; use the ca.crl of the authority in " +
-           files_.authority.text();
+  if (!lists.ok()) return Error::invalid(files_.lists.text() + " " + lists.message() + kListRemedy);
+  const auto authorities = TRY(read_authorities(files_.authority));
+  auto made = RevocationLists::make(std::move(*lists), authorities);
+  if (!made.ok()) {
+    return Error::invalid(files_.lists.text() + " " + made.message() +
+                          "; use the ca.crl of the authority in " + files_.authority.text());
   }
   return made;
 }
 
-std::variant<std::shared_ptr<const RevocationLists>, std::string> RevocationWatch::load() {
+Result<std::shared_ptr<const RevocationLists>> RevocationWatch::load() {
   changes_.begin();
   auto outcome = read();
-  if (const auto* lists = std::get_if<std::shared_ptr<const RevocationLists>>(&outcome)) in_use_ = *lists;
+  if (outcome.ok()) in_use_ = *outcome;
   return outcome;
 }
 
 std::optional<RevocationWatch::Found> RevocationWatch::look(int64_t now, AskedBy asked) {
   if (!changes_.look(now, asked)) return remind(now);
   auto outcome = read();
-  if (const auto* fresh = std::get_if<std::shared_ptr<const RevocationLists>>(&outcome);
-      fresh != nullptr && in_use_) {
+  if (const auto* fresh = outcome.if_ok(); fresh != nullptr && in_use_) {
     const std::string older = (*fresh)->older_than(*in_use_);
     if (!older.empty()) {
-      outcome = files_.lists.text() + " " + older +
-                "; use the newest, or restart the node to take this one all the same";
+      outcome = Error::invalid(files_.lists.text() + " " + older +
+                               "; use the newest, or restart the node to take this one all the same");
     }
   }
-  if (const auto* fresh = std::get_if<std::shared_ptr<const RevocationLists>>(&outcome)) {
+  if (outcome.ok()) {
     changes_.taken();
-    in_use_ = *fresh;
+    in_use_ = *outcome;
     reminded_at_.reset();
     return Found{in_use_,
                  files_.lists.text() + " has changed and is used from now on; it revokes " +
@@ -61,7 +58,7 @@ std::optional<RevocationWatch::Found> RevocationWatch::look(int64_t now, AskedBy
                  false};
   }
   if (!changes_.refused()) return std::nullopt;
-  return Found{nullptr, std::get<std::string>(outcome) + "; what was read before stays in use", true};
+  return Found{nullptr, outcome.message() + "; what was read before stays in use", true};
 }
 
 // An expired list stays in use. Its next update only limits the age of copies. If nodes refused all peers

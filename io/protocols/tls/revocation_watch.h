@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/file_changes.h"
 #include "io/protocols/tls/named_file.h"
 #include "io/protocols/tls/revocation.h"
@@ -32,7 +32,7 @@ class RevocationWatch {
 
   // Reads the lists for the first time. The error is one line with the variable, the path and a remedy. An
   // expired list is accepted: its revocations are still valid, and refusing to start wouldn't help anybody.
-  [[nodiscard]] std::variant<std::shared_ptr<const RevocationLists>, std::string> load();
+  Result<std::shared_ptr<const RevocationLists>> load();
 
   // Checks whether the files have changed; `now` is in Unix seconds. A bad file is reported once, and only if
   // it is still bad at the next check (FileChanges). A list with a lower number than the current one is bad
@@ -41,7 +41,7 @@ class RevocationWatch {
   [[nodiscard]] std::optional<Found> look(int64_t now, AskedBy asked = AskedBy::kTimer);
 
  private:
-  std::variant<std::shared_ptr<const RevocationLists>, std::string> read() const;
+  Result<std::shared_ptr<const RevocationLists>> read() const;
   std::optional<Found> remind(int64_t now);
 
   RevocationFiles files_;

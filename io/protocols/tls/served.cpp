@@ -56,22 +56,22 @@ bool has_signed(const Certificate& issuer, const Certificate& certificate) {
 }
 
 // Puts the key's certificate first, and each issuer after what it has signed. Returns what is wrong.
-std::optional<std::string> order_chain(std::vector<Certificate>& chain, EVP_PKEY* key) {
+Result<> order_chain(std::vector<Certificate>& chain, EVP_PKEY* key) {
   const auto own = std::ranges::find_if(
       chain, [&](const Certificate& one) { return X509_check_private_key(one.get(), key) == 1; });
-  if (own == chain.end()) return "the key belongs to no certificate in the chain";
+  if (own == chain.end()) return Error::invalid("the key belongs to no certificate in the chain");
   std::rotate(chain.begin(), own, own + 1);
   for (auto next = chain.begin() + 1; next != chain.end(); ++next) {
     const auto issuer =
         std::find_if(next, chain.end(), [&](const Certificate& one) { return has_signed(one, *(next - 1)); });
     if (issuer == chain.end()) {
-      return "the chain has a certificate (" + printable(describe(next->get()).subject) +
-             ") that doesn't continue it: the next issuer is " +
-             printable(describe((next - 1)->get()).issuer);
+      return Error::invalid("the chain has a certificate (" + printable(describe(next->get()).subject) +
+                            ") that doesn't continue it: the next issuer is " +
+                            printable(describe((next - 1)->get()).issuer));
     }
     std::rotate(next, issuer, issuer + 1);
   }
-  return std::nullopt;
+  return {};
 }
 
 // A file that was put together by hand may have a certificate twice.
@@ -83,16 +83,16 @@ void drop_repeated(std::vector<Certificate>& chain) {
   }
 }
 
-std::optional<std::string> check_server_certificate(X509* certificate, int64_t now_s) {
+Result<> check_server_certificate(X509* certificate, int64_t now_s) {
   if (not_after(certificate) <= now_s)
-    return "the certificate has expired, at " + rfc3339_seconds(not_after(certificate));
+    return Error::invalid("the certificate has expired, at " + rfc3339_seconds(not_after(certificate)));
   if (not_before(certificate) > now_s + kServedClockSkewSeconds)
-    return "the certificate is not valid before " + rfc3339_seconds(not_before(certificate));
+    return Error::invalid("the certificate is not valid before " + rfc3339_seconds(not_before(certificate)));
   if (X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
-    return "the certificate is not for a TLS server";
+    return Error::invalid("the certificate is not for a TLS server");
   if (served_info_of(certificate).names.empty())
-    return "the certificate has no subject alternative name, so clients refuse it";
-  return std::nullopt;
+    return Error::invalid("the certificate has no subject alternative name, so clients refuse it");
+  return {};
 }
 
 // HAProxy doesn't start with a key or signature that OpenSSL's security level 2 refuses.
@@ -105,21 +105,19 @@ bool is_too_weak(const Certificate& certificate) {
          (!is_root && signature_bits < kServedSecurityBitsMin);
 }
 
-std::variant<Served, std::string> check_served_texts(const std::string& chain_pem,
-                                                     const std::string& key_text, int64_t now_s) {
-  auto parsed = parse_certificates(chain_pem);
-  if (const auto* why = std::get_if<std::string>(&parsed)) return "the chain " + *why;
-  const auto parsed_key = parse_private_key(key_text);
-  if (const auto* why = std::get_if<std::string>(&parsed_key)) return "the key's file " + *why;
-  auto& chain = std::get<std::vector<Certificate>>(parsed);
+Result<Served> check_served_texts(const std::string& chain_pem, const std::string& key_text, int64_t now_s) {
+  auto chain = TRY(parse_certificates(chain_pem).prefixed("the chain "));
+  const auto parsed_key = TRY(parse_private_key(key_text).prefixed("the key's file "));
+
   if (chain.size() > kServedCertificatesMax)
-    return "the chain has more than " + std::to_string(kServedCertificatesMax) + " certificates";
+    return Error::invalid("the chain has more than " + std::to_string(kServedCertificatesMax) +
+                          " certificates");
   drop_repeated(chain);
-  EVP_PKEY* key = std::get<PrivateKey>(parsed_key).get();
-  if (auto wrong = order_chain(chain, key)) return std::move(*wrong);
-  if (auto wrong = check_server_certificate(chain.front().get(), now_s)) return std::move(*wrong);
+  EVP_PKEY* key = parsed_key.get();
+  TRY(order_chain(chain, key));
+  TRY(check_server_certificate(chain.front().get(), now_s));
   if (std::ranges::any_of(chain, is_too_weak))
-    return std::string(
+    return Error::invalid(
         "the chain has an RSA key below 2,048 bits or a signature with SHA-1, which HAProxy refuses");
   Served served{"", key_pem(key), served_info_of(chain.front().get())};
   for (const Certificate& one : chain) served.chain += to_pem(one.get());
@@ -140,11 +138,11 @@ std::optional<std::string> jwk_coordinate(const EVP_PKEY* key, const char* name)
 
 std::optional<ServedInfo> served_info(std::string_view pem) {
   const auto parsed = parse_certificates(pem);
-  const auto* all = std::get_if<std::vector<Certificate>>(&parsed);
+  const auto* all = parsed.if_ok();
   return all == nullptr ? std::nullopt : std::optional(served_info_of(all->front().get()));
 }
 
-std::variant<Served, std::string> check_served(std::string_view chain, std::string_view key, int64_t now_s) {
+Result<Served> check_served(std::string_view chain, std::string_view key, int64_t now_s) {
   auto result = check_served_texts(plain_text(chain), plain_text(key), now_s);
   ERR_clear_error();
   return result;
@@ -152,7 +150,7 @@ std::variant<Served, std::string> check_served(std::string_view chain, std::stri
 
 std::string requested_key_name(std::string_view request) {
   const auto parsed = parse_signing_request(request);
-  const auto* key = std::get_if<PrivateKey>(&parsed);
+  const auto* key = parsed.if_ok();
   if (key == nullptr) return "";
   // An EC key has several encodings, which must have the same name.
   if (EVP_PKEY_get_base_id(key->get()) == EVP_PKEY_EC &&

@@ -5,8 +5,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
+
+#include "core/base/result.h"
 
 namespace patronus::tls {
 
@@ -28,8 +29,7 @@ struct Served {
 // Checks that HAProxy can show this chain with this key, and that clients can accept it at `now_s`. The texts
 // may have a byte order mark, CRLF and other PEM blocks, and the certificates may be in any order. An error
 // is a sentence about "the chain" and "the key".
-[[nodiscard]] std::variant<Served, std::string> check_served(std::string_view chain, std::string_view key,
-                                                             int64_t now_s);
+Result<Served> check_served(std::string_view chain, std::string_view key, int64_t now_s);
 
 // The SHA-256 of the public key in a signing request, in hexadecimal; empty if the request is invalid.
 [[nodiscard]] std::string requested_key_name(std::string_view request);

@@ -56,7 +56,7 @@ bool set_basics(X509_CRL* list, const X509* issuer, const ListRequest& request) 
 
 }  // namespace
 
-std::variant<Crl, std::string> sign_list(const Authority& authority, const ListRequest& request) {
+Result<Crl> sign_list(const Authority& authority, const ListRequest& request) {
   ERR_clear_error();
   Crl list(X509_CRL_new());
   X509* issuer = authority.certificate.get();
@@ -64,7 +64,7 @@ std::variant<Crl, std::string> sign_list(const Authority& authority, const ListR
   for (const RevokedCertificate& entry : request.revoked) done = done && add_entry(list.get(), entry);
   done = done && X509_CRL_sort(list.get()) == 1 && add_extensions(list.get(), issuer, request.number) &&
          X509_CRL_sign(list.get(), authority.key.get(), EVP_sha256()) > 0;
-  if (!done) return take_openssl_error();
+  if (!done) return Error::failed(take_openssl_error());
   return list;
 }
 

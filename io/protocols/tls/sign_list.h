@@ -3,9 +3,9 @@
 
 #include <cstdint>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/revocation.h"
 
@@ -20,8 +20,7 @@ struct ListRequest {
 
 // Returns a version 2 list with the authority's key identifier and the list's number. An error if OpenSSL
 // refuses a value, such as an invalid serial.
-[[nodiscard]] std::variant<Crl, std::string> sign_list(const Authority& authority,
-                                                       const ListRequest& request);
+Result<Crl> sign_list(const Authority& authority, const ListRequest& request);
 // In PEM form; empty only if memory is short.
 [[nodiscard]] std::string to_pem(const X509_CRL* list);
 

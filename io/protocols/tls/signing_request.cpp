@@ -36,14 +36,14 @@ std::string key_pem(EVP_PKEY* key) {
   return std::string(bio_contents(out.get()));
 }
 
-std::variant<KeyAndRequest, std::string> make_signing_request() {
+Result<KeyAndRequest> make_signing_request() {
   ERR_clear_error();
   const PrivateKey key = make_key();
-  if (!key) return take_openssl_error();
+  if (!key) return Error::failed(take_openssl_error());
   return make_signing_request_for(key.get());
 }
 
-std::variant<KeyAndRequest, std::string> make_signing_request_for(EVP_PKEY* key) {
+Result<KeyAndRequest> make_signing_request_for(EVP_PKEY* key) {
   ERR_clear_error();
   const RequestHandle request(X509_REQ_new());
   const BioHandle out(BIO_new(BIO_s_mem()));
@@ -52,11 +52,11 @@ std::variant<KeyAndRequest, std::string> make_signing_request_for(EVP_PKEY* key)
                     X509_REQ_sign(request.get(), key, EVP_sha256()) > 0 &&
                     PEM_write_bio_X509_REQ(out.get(), request.get()) == 1;
   KeyAndRequest made{done ? key_pem(key) : "", done ? std::string(bio_contents(out.get())) : ""};
-  if (made.key.empty()) return take_openssl_error();
+  if (made.key.empty()) return Error::failed(take_openssl_error());
   return made;
 }
 
-std::variant<PrivateKey, std::string> parse_signing_request(std::string_view pem, const EVP_PKEY* expected) {
+Result<PrivateKey> parse_signing_request(std::string_view pem, const EVP_PKEY* expected) {
   ERR_clear_error();
   const BioHandle in = reading_bio(pem);
   const RequestHandle request(in ? PEM_read_bio_X509_REQ(in.get(), nullptr, refuse_passphrase, nullptr)
@@ -67,11 +67,11 @@ std::variant<PrivateKey, std::string> parse_signing_request(std::string_view pem
   const bool is_signed =
       is_expected && is_strong(key.get()) && X509_REQ_verify(request.get(), key.get()) == 1;
   ERR_clear_error();
-  if (!request) return "is no certificate request (PKCS #10) in PEM form";
+  if (!request) return Error::invalid("is no certificate request (PKCS #10) in PEM form");
   if (!key || !is_strong(key.get()))
-    return "is for a key that is neither EC on P-256 or P-384 nor RSA from 2,048 bits";
-  if (!is_expected) return "is for another key than certificate";
-  if (!is_signed) return "is not signed with its own key";
+    return Error::invalid("is for a key that is neither EC on P-256 or P-384 nor RSA from 2,048 bits");
+  if (!is_expected) return Error::invalid("is for another key than certificate");
+  if (!is_signed) return Error::invalid("is not signed with its own key");
   return key;
 }
 

@@ -5,8 +5,8 @@
 
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/openssl.h"
 
 namespace patronus::tls {
@@ -21,13 +21,12 @@ struct KeyAndRequest {
   std::string key;
   std::string request;
 };
-[[nodiscard]] std::variant<KeyAndRequest, std::string> make_signing_request();
+Result<KeyAndRequest> make_signing_request();
 // The same for an existing key.
-[[nodiscard]] std::variant<KeyAndRequest, std::string> make_signing_request_for(EVP_PKEY* key);
+Result<KeyAndRequest> make_signing_request_for(EVP_PKEY* key);
 
 // Returns the request's public key, or an error. The request must be signed with its own key: EC P-256 or
 // P-384, or RSA with at least 2,048 bits. With `expected`, it must be for this key.
-[[nodiscard]] std::variant<PrivateKey, std::string> parse_signing_request(std::string_view pem,
-                                                                          const EVP_PKEY* expected = nullptr);
+Result<PrivateKey> parse_signing_request(std::string_view pem, const EVP_PKEY* expected = nullptr);
 
 }  // namespace patronus::tls

@@ -25,20 +25,16 @@ CertificateWatch::CertificateWatch(Role role, CredentialFiles files)
       files_(std::move(files)),
       changes_({files_.certificate.path, files_.key.path, files_.authority.path}) {}
 
-std::variant<std::shared_ptr<const Context>, std::string> CertificateWatch::read(
-    std::optional<int64_t> now) const {
-  auto credentials = read_credentials(files_);
-  if (auto* error = std::get_if<std::string>(&credentials)) return std::move(*error);
-  const auto& good = std::get<Credentials>(credentials);
+Result<std::shared_ptr<const Context>> CertificateWatch::read(std::optional<int64_t> now) const {
+  const auto good = TRY(read_credentials(files_));
   if (now) {
-    if (std::string error = check_dates(files_, good.chain.front().get(), *now); !error.empty()) return error;
+    if (std::string error = check_dates(files_, good.chain.front().get(), *now); !error.empty())
+      return Error::invalid(error);
   }
-  auto context = Context::make(role_, good);
-  if (const auto* error = std::get_if<std::string>(&context)) return files_.certificate.text() + " " + *error;
-  return context;
+  return Context::make(role_, good).prefixed(files_.certificate.text() + " ");
 }
 
-std::variant<std::shared_ptr<const Context>, std::string> CertificateWatch::load() {
+Result<std::shared_ptr<const Context>> CertificateWatch::load() {
   changes_.begin();
   return read(std::nullopt);
 }
@@ -46,14 +42,14 @@ std::variant<std::shared_ptr<const Context>, std::string> CertificateWatch::load
 std::optional<CertificateWatch::Found> CertificateWatch::look(int64_t now, AskedBy asked) {
   if (!changes_.look(now, asked)) return std::nullopt;
   auto outcome = read(now);
-  if (auto* fresh = std::get_if<std::shared_ptr<const Context>>(&outcome)) {
+  if (outcome.ok()) {
     changes_.taken();
-    const std::string until = rfc3339_seconds((*fresh)->not_after());
-    return Found{std::move(*fresh),
+    const std::string until = rfc3339_seconds((*outcome)->not_after());
+    return Found{std::move(*outcome),
                  files_.certificate.text() + " has changed and is used from now on, until " + until, false};
   }
   if (!changes_.refused()) return std::nullopt;
-  return Found{nullptr, std::get<std::string>(outcome) + "; the certificate read before stays in use", true};
+  return Found{nullptr, outcome.message() + "; the certificate read before stays in use", true};
 }
 
 }  // namespace patronus::tls

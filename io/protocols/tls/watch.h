@@ -6,8 +6,8 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/context.h"
 #include "io/protocols/tls/file_changes.h"
 
@@ -25,7 +25,7 @@ class CertificateWatch {
   CertificateWatch(Role role, CredentialFiles files);
 
   // Reads the files for the first time. The error is one line with the variable, the path and a remedy.
-  [[nodiscard]] std::variant<std::shared_ptr<const Context>, std::string> load();
+  Result<std::shared_ptr<const Context>> load();
 
   // Checks whether the files have changed; `now` is in Unix seconds. Bad files are reported once, and only if
   // they are still bad at the next check (FileChanges). A certificate that has expired or isn't valid yet is
@@ -33,7 +33,7 @@ class CertificateWatch {
   [[nodiscard]] std::optional<Found> look(int64_t now, AskedBy asked = AskedBy::kTimer);
 
  private:
-  std::variant<std::shared_ptr<const Context>, std::string> read(std::optional<int64_t> now) const;
+  Result<std::shared_ptr<const Context>> read(std::optional<int64_t> now) const;
 
   Role role_;
   CredentialFiles files_;

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/writer.h"
 #include "io/base/text.h"
@@ -177,12 +178,11 @@ Step add_passkey(AccountService& node, Call& call, Now now) {
       in.error("public_key", "is no key of P-256, Ed25519, or RSA with 2,048 to 4,096 bits");
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
-  std::variant<auth::Ceremony, std::string> checked =
+  Result<auth::Ceremony> checked =
       auth::read_ceremony(auth::Ceremony::Kind::kCreation, std::get<auth::RelyingParty>(site),
                           body.client_data, body.authenticator_data);
-  if (auto* fault = std::get_if<std::string>(&checked))
-    return Problem::invalid("invalid_passkey", std::move(*fault));
-  const auto& ceremony = std::get<auth::Ceremony>(checked);
+  if (!checked.ok()) return Problem::invalid("invalid_passkey", checked.message());
+  const auto& ceremony = *checked;
   const std::optional<Challenge> challenge = auth::read_challenge(
       ceremony.challenge, purpose_of("passkey", call), node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge) return attempt_is_over();

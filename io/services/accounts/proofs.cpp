@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/base64.h"
 #include "io/base/unicode.h"
 #include "io/contract/limits.h"
@@ -23,29 +24,29 @@ constexpr std::string_view kPasskeyLogin = "passkey login";
 constexpr size_t kTotpDigits = 6;
 
 // The proof, or why it is wrong.
-using Judged = std::variant<LoginProof, std::string>;
+using Judged = Result<LoginProof>;
 
 // `user` may be null. Without a password, the authenticator must have checked who holds it.
 Judged judge_passkey(AccountService& node, const User* user, const contract::PasskeyUse& use, bool is_alone,
                      Now now) {
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
-  if (auto* problem = std::get_if<Problem>(&site)) return std::move(problem->detail);
-  std::variant<auth::Ceremony, std::string> read =
+  if (auto* problem = std::get_if<Problem>(&site)) return Error::denied(std::move(problem->detail));
+  Result<auth::Ceremony> read =
       auth::read_ceremony(auth::Ceremony::Kind::kLogin, std::get<auth::RelyingParty>(site), use.client_data,
                           use.authenticator_data);
-  if (auto* fault = std::get_if<std::string>(&read)) return std::move(*fault);
-  const auto& ceremony = std::get<auth::Ceremony>(read);
+  if (!read.ok()) return read.error();
+  const auto& ceremony = *read;
   std::optional<Challenge> challenge =
       auth::read_challenge(ceremony.challenge, kPasskeyLogin, node.cluster_stamp(now).lease_ms, node.crypto);
-  if (!challenge) return "this attempt has expired; try again";
+  if (!challenge) return Error::denied("this attempt has expired; try again");
   const auto has_signed = [&](const Passkey& key) {
     return key.id == use.id && auth::is_signed_by(key.public_key, ceremony.signed_bytes, use.signature);
   };
   if (user == nullptr || std::ranges::none_of(user->login.factors.passkeys, has_signed))
-    return "this passkey was removed, or is that of another account";
+    return Error::denied("this passkey was removed, or is that of another account");
   if (is_alone && !ceremony.is_verified)
-    return "without a PIN or fingerprint, this passkey works only together with the password";
-  if (user->disabled || !has_password(*user)) return "this account is disabled, or was reset";
+    return Error::denied("without a PIN or fingerprint, this passkey works only together with the password");
+  if (user->disabled || !has_password(*user)) return Error::denied("this account is disabled, or was reset");
   return LoginProof{LoginProof::Kind::kPasskey, use.id, ceremony.uses, std::move(*challenge)};
 }
 
@@ -55,12 +56,14 @@ Judged judge_code(AccountService& node, const User& user, const std::string& cod
     std::string hash = auth::recovery_code_hash(user.id, code);
     if (std::ranges::count(factors.recovery_codes, hash) > 0)
       return LoginProof{LoginProof::Kind::kRecoveryCode, std::move(hash)};
-    return "this is neither the six digits of an app nor a recovery code that is still unused";
+    return Error::denied("this is neither the six digits of an app nor a recovery code that is still unused");
   }
-  if (!factors.totp) return "this account has no authenticator app; use a passkey or a recovery code";
+  if (!factors.totp)
+    return Error::denied("this account has no authenticator app; use a passkey or a recovery code");
   const std::optional<uint64_t> step = auth::totp_step(
       auth::totp_secret(user.id, factors.totp->seed, node.crypto), code, node.cluster_stamp(now).wall_ms);
-  if (!step) return "the code is wrong or has expired; the clock of the app's device must be right";
+  if (!step)
+    return Error::denied("the code is wrong or has expired; the clock of the app's device must be right");
   return LoginProof{LoginProof::Kind::kTotp, factors.totp->seed, *step};
 }
 
@@ -68,11 +71,10 @@ std::variant<LoginProof, Problem> counted(AccountService& node, const Visitor& v
                                           const Guess& guess, Now now, const auto& judge) {
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   Judged judged = judge();
-  const auto* fault = std::get_if<std::string>(&judged);
-  if (auto problem = node.logins.end_guess(node.control, guess, fault == nullptr, now))
-    return std::move(*problem);
-  if (fault != nullptr) return login_failed(node, visitor, user, *fault, *fault);
-  return std::get<LoginProof>(std::move(judged));
+
+  if (auto problem = node.logins.end_guess(node.control, guess, judged.ok(), now)) return std::move(*problem);
+  if (!judged.ok()) return login_failed(node, visitor, user, judged.message(), judged.message());
+  return std::move(*judged);
 }
 
 Problem ask_for_factor(const Factors& factors) {

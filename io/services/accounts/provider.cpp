@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/result.h"
 #include "io/base/json/fields.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/oidc/limits.h"
@@ -35,9 +36,9 @@ Step metadata_read(AccountService& node, const Discovery& work, const WebAnswer&
   const oidc::Settings& settings = work.call.setup.settings;
   if (answer.status != 200)
     return work.failed(oidc::metadata_request(settings).url + " " + oidc::failure_of(answer));
-  const std::variant<oidc::Provider, std::string> read = oidc::read_metadata(settings, answer.body);
-  if (const auto* fault = std::get_if<std::string>(&read)) return work.failed(*fault);
-  const auto& provider = std::get<oidc::Provider>(read);
+  const Result<oidc::Provider> read = oidc::read_metadata(settings, answer.body);
+  if (!read.ok()) return work.failed(read.message());
+  const auto& provider = *read;
   return ask_provider(work.call, {provider.jwks_uri}, now,
                       [&node, work, provider](const WebAnswer& keys, Now then) {
                         return keys_read(node, work, provider, keys, then);

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "core/base/archive.h"
+#include "core/base/result.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
@@ -99,11 +99,10 @@ Step enter_by_provider(AccountService& node, const Visitor& visitor, const Provi
   const Accounts& accounts = node.state.accounts();
   const std::string subject = oidc::text_claim(claims, "sub");
   const User* user = accounts.user_of_provider(call.provider().issuer, subject);
-  const std::variant<oidc::Person, std::string> admitted = oidc::admit(settings, call.provider(), claims);
-  if (const auto* why = std::get_if<std::string>(&admitted))
-    return turn_away(node, user, not_admitted(node, visitor, user, *why));
+  const Result<oidc::Person> admitted = oidc::admit(settings, call.provider(), claims);
+  if (!admitted.ok()) return turn_away(node, user, not_admitted(node, visitor, user, admitted.message()));
   if (user != nullptr && user->disabled) return not_admitted(node, visitor, user, "the user is disabled");
-  const auto& person = std::get<oidc::Person>(admitted);
+  const auto& person = *admitted;
   Arrival arrival{visitor, challenge, mark_of_provider_session(oidc::text_claim(claims, "sid")),
                   settings.max_age_seconds * 1000};
   for (const std::string& one : settings.copied_groups) {

@@ -99,7 +99,7 @@ Step log_out_at_application(View& node, Call& call, Now) {
                         "/\">dashboard</a>, if you have one, goes on.");
 }
 
-const std::initializer_list<Result> kLogoutResults = {
+const std::initializer_list<DeclaredResponse> kLogoutResults = {
     {200, "The session has ended, or there was none.", {{"Set-Cookie"}}, kText, "text/html"},
     {403, "Another site has caused the request. The page asks the user.", {}, kText, "text/html"}};
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/number_text.h"
+#include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
 #include "io/base/time_text.h"
 #include "io/contract/backups/archive.h"
@@ -45,7 +46,7 @@ Step await_result(BackupService& node, uint64_t ticket, Instant until, TakeResul
                  const archive::JobResult taken =
                      result != nullptr
                          ? *result
-                         : archive::JobResult{ticket, archive::Failure{"it did not respond in time"}};
+                         : archive::JobResult{ticket, Error::temporary("it did not respond in time")};
                  node.archiver.forget(ticket);
                  if (result == nullptr && reason != Pause::Reason::kProgress) return archive_busy();
                  return then(taken, later);
@@ -87,11 +88,11 @@ Step test_targets(BackupService& node, const std::shared_ptr<TargetChange>& chan
   }
   return ask_target(node, change->targets[next], archive::Probe{}, now,
                     [&node, change, next](const archive::JobResult& result, Now later) -> Step {
-                      const auto* failure = std::get_if<archive::Failure>(&result.value);
+                      const auto* failure = std::get_if<Error>(&result.value);
                       if (failure == nullptr) return test_targets(node, change, next + 1, later);
-                      return Problem::invalid("target_failed",
-                                              "nothing was changed, since node " + node.self + " can't use " +
-                                                  change->targets[next].target.url() + ": " + failure->text);
+                      return Problem::invalid(
+                          "target_failed", "nothing was changed, since node " + node.self + " can't use " +
+                                               change->targets[next].target.url() + ": " + failure->message);
                     });
 }
 
@@ -101,21 +102,20 @@ Step set_targets(BackupService& node, Call& call, Now now) {
   // Each is parsed alone first, since a list would read a blank in a URL as a separator.
   std::vector<backup::Target> each;
   for (const contract::WantedTarget& wanted : body.targets) {
-    std::variant<backup::Target, std::string> parsed = backup::parse_target(wanted.url);
-    if (const auto* fault = std::get_if<std::string>(&parsed)) return Problem::invalid("bad_target", *fault);
-    each.push_back(std::get<backup::Target>(std::move(parsed)));
+    Result<backup::Target> parsed = backup::parse_target(wanted.url);
+    if (!parsed.ok()) return Problem::invalid("bad_target", parsed.message());
+    each.push_back(std::move(*parsed));
     const bool needs_key = each.back().kind != backup::TargetKind::kAzure;
     if (wanted.secret.empty() ? !wanted.key.empty() : needs_key && wanted.key.empty())
       return Problem::invalid("bad_target",
                               "the credentials for " + each.back().url() + " need both key and secret");
   }
-  std::variant<std::vector<backup::Target>, std::string> named =
-      backup::parse_targets(backup::joined_urls(each));
-  if (const auto* fault = std::get_if<std::string>(&named)) return Problem::invalid("bad_target", *fault);
+  Result<std::vector<backup::Target>> named = backup::parse_targets(backup::joined_urls(each));
+  if (!named.ok()) return Problem::invalid("bad_target", named.message());
   auto change = std::make_shared<TargetChange>(TargetChange{call, {}});
   for (size_t i = 0; i < body.targets.size(); ++i)
     change->targets.push_back(
-        {std::get<0>(named)[i], backup::Credentials{body.targets[i].key, body.targets[i].secret}});
+        {(*named)[i], backup::Credentials{body.targets[i].key, body.targets[i].secret}});
   return test_targets(node, change, 0, now);
 }
 
@@ -164,9 +164,9 @@ Step list_changes(BackupService& node, Call& call, Now now) {
   if (auto* problem = std::get_if<Problem>(&target)) return std::move(*problem);
   return ask_target(node, std::get<StoredTarget>(target), std::get<archive::ChangeQuery>(std::move(query)),
                     now, [&node](const archive::JobResult& result, Now) -> Step {
-                      if (const auto* failure = std::get_if<archive::Failure>(&result.value))
+                      if (const auto* failure = std::get_if<Error>(&result.value))
                         return Problem::conflict("archive_failed",
-                                                 "the archive can't be read: " + failure->text);
+                                                 "the archive can't be read: " + failure->message);
                       const auto& page = std::get<archive::ChangePage>(result.value);
                       contract::Slice<contract::ArchivedChange> body{
                           .cursor = page.cursor ? std::to_string(page.cursor.value) : ""};
@@ -190,9 +190,9 @@ contract::ReplayStatus replay_status(const BackupService& node) {
   const archive::JobResult* result = node.archiver.answer(node.replay_ticket);
   if (result == nullptr) return status;
   if (const auto* progress = std::get_if<archive::Progress>(&result->value)) status.progress = progress->text;
-  if (const auto* failure = std::get_if<archive::Failure>(&result->value)) {
+  if (const auto* failure = std::get_if<Error>(&result->value)) {
     status.state = "failed";
-    status.error = failure->text;
+    status.error = failure->message;
   }
   if (const auto* done = std::get_if<archive::Replayed>(&result->value)) {
     status.state = "done";

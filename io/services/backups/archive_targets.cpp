@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/result.h"
 #include "core/state/rights/cluster_settings.h"
 #include "io/node/operations/settings_keys.h"
 
@@ -34,9 +35,8 @@ std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& c
   const BackupRecord record = deserialized<BackupRecord>(key ? key->value : "").value_or(BackupRecord{});
   std::vector<StoredTarget> targets;
   for (const BackupRecord::Target& stored : record.targets) {
-    std::variant<backup::Target, std::string> parsed = backup::parse_target(stored.url);
-    if (auto* target = std::get_if<backup::Target>(&parsed))
-      targets.push_back({std::move(*target), credentials_in(stored, crypto)});
+    Result<backup::Target> parsed = backup::parse_target(stored.url);
+    if (parsed.ok()) targets.push_back({std::move(*parsed), credentials_in(stored, crypto)});
   }
   return targets;
 }

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/limits.h"
 
 namespace patronus::api {
@@ -29,11 +30,11 @@ bool has_same_credentials(const StoredTarget& a, const StoredTarget& b) {
 
 Archiver::Archiver(const View& view, const ArchiveOptions& options) : view_(view), pace_(options.pace) {
   if (options.targets.empty()) return;
-  std::variant<std::vector<backup::Target>, std::string> parsed = backup::parse_targets(options.targets);
-  if (auto* targets = std::get_if<0>(&parsed)) {
-    own_targets_ = std::move(*targets);
+  Result<std::vector<backup::Target>> parsed = backup::parse_targets(options.targets);
+  if (parsed.ok()) {
+    own_targets_ = std::move(*parsed);
   } else {
-    own_problem_ = "PATRONUS_BACKUP_TARGETS: " + std::get<std::string>(parsed);
+    own_problem_ = "PATRONUS_BACKUP_TARGETS: " + parsed.message();
   }
 }
 
@@ -63,9 +64,9 @@ std::vector<Archiver::Destination> Archiver::wanted_destinations() {
   for (const backup::Target& target : own_targets_)
     add({target, backup::Credentials{}}, ArchiveSource::kNode);
   for (const std::string& url : copied_urls_) {
-    std::variant<backup::Target, std::string> parsed = backup::parse_target(url);
-    if (auto* target = std::get_if<backup::Target>(&parsed)) {
-      Destination& one = add({std::move(*target), backup::Credentials{}}, ArchiveSource::kCopies);
+    Result<backup::Target> parsed = backup::parse_target(url);
+    if (parsed.ok()) {
+      Destination& one = add({std::move(*parsed), backup::Credentials{}}, ArchiveSource::kCopies);
       one.is_copied = one.source != ArchiveSource::kCluster;
     }
   }
@@ -140,7 +141,7 @@ void Archiver::take_result(archive::JobResult&& result, const ArchivedNode& node
 uint64_t Archiver::submit(const StoredTarget& target, uint32_t lane, archive::Task&& task) {
   const uint64_t ticket = next_ticket_++;
   if (keys_.empty() || !target.credentials) {
-    take({ticket, archive::Failure{"this node does not have the cluster secret that the state names"}});
+    take({ticket, Error::denied("this node does not have the cluster secret that the state names")});
   } else {
     view_.ports.run_archive_job(
         {ticket, lane, target.target, *target.credentials, cluster_, view_.self, keys_, std::move(task)});

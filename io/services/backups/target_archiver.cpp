@@ -157,9 +157,9 @@ void TargetArchiver::finish(Lane lane, archive::JobResult&& result, const Archiv
 void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode& node) {
   const Instant began = *std::exchange(log_task_since_, std::nullopt);
   const std::optional<archive::Mark> appended = std::exchange(appending_, std::nullopt);
-  if (auto* failure = std::get_if<archive::Failure>(&result.value)) {
+  if (auto* failure = std::get_if<Error>(&result.value)) {
     if (log_failure_.empty()) log_fails_since_ = began;
-    log_failure_ = std::move(failure->text);
+    log_failure_ = std::move(failure->message);
     log_retry_ =
         doubled(log_retry_, limits::kArchiveRetryMin,
                 needs_copies_ && !surveyed_ ? limits::kArchiveUnseenRetryMax : limits::kArchiveRetryMax);
@@ -281,20 +281,20 @@ bool TargetArchiver::take_checkpoint_wish() { return std::exchange(wishes_checkp
 
 void TargetArchiver::finish_bulk(archive::JobResult&& result, const ArchivedNode& node) {
   const Bulk task = std::exchange(bulk_, Bulk::kNone);
-  const auto* failure = std::get_if<archive::Failure>(&result.value);
+  const auto* failure = std::get_if<Error>(&result.value);
   if (task == Bulk::kBase) {
     base_from_.reset();
     if (failure == nullptr) return take_base(std::get<archive::BaseName>(std::move(result.value)), node);
-    base_failure_ = failure->text;
+    base_failure_ = failure->message;
     base_retry_ = doubled(base_retry_, pace_.base_retry_min, limits::kArchiveBaseRetryMax);
     base_retry_at_ = node.now + base_retry_;
   } else if (task == Bulk::kPrune) {
-    prune_failure_ = failure != nullptr ? failure->text : "";
+    prune_failure_ = failure != nullptr ? failure->message : "";
     const bool has_more = failure == nullptr && std::get<archive::Pruned>(result.value).has_more;
     next_prune_ = has_more ? node.now : node.now + pace_.prune_interval;
   } else {
     const archive::Verification found =
-        failure != nullptr ? archive::Verification{.was_unreachable = true, .detail = failure->text}
+        failure != nullptr ? archive::Verification{.was_unreachable = true, .detail = failure->message}
                            : std::get<archive::Verification>(result.value);
     verify_at_ = found.was_unreachable ? node.now + pace_.list_delay_max : Instant::never();
     if (found.was_unreachable && verify_running_ == verify_done_) return;

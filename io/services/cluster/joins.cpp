@@ -142,15 +142,14 @@ Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
   if (wrong || !is_renewal || !authority || !node.joins.issuer) return invalid_join_token();
   auto names = node.joins.issuer->check({authority->certificate, given.certificate, given.certificate_request,
                                          node.revocations_pem, node.cluster_stamp(now).wall_ms / 1000});
-  if (names.index() == 0 &&
-      is_revoked_balancer(node.state, node.joins.issuer->key_name(given.certificate_request)))
-    names = std::string("this load balancer was removed");
-  if (const auto* why = std::get_if<std::string>(&names)) {
+  if (names.ok() && is_revoked_balancer(node.state, node.joins.issuer->key_name(given.certificate_request)))
+    names = Error::denied("this load balancer was removed");
+  if (!names.ok()) {
     return Problem::unauthenticated(
         "invalid_renewal",
-        *why + "; set the load balancer up again with a token from patronusctl node invite");
+        names.message() + "; set the load balancer up again with a token from patronusctl node invite");
   }
-  const auto& hosts = std::get<std::vector<std::string>>(names);
+  const auto& hosts = *names;
   Step issued = issue(node, {{}, {}, given.certificate_request, {}, hosts, 0}, false, now);
   if (!given.served_redis_port || std::holds_alternative<Problem>(issued)) return issued;
   std::optional<BatchOp> record =
@@ -244,9 +243,8 @@ std::variant<Problem, auth::NodeIssuer::Issued> sign_for_machine(const ClusterSe
   asked.now = (node.gateway.vouches(now) ? wall_ms : std::max(wall_ms, now.wall.unix_ms)) / 1000;
   auto issued = node.joins.issuer->issue(asked);
   auth::wipe(asked.key);
-  if (const auto* why = std::get_if<std::string>(&issued))
-    return Problem::invalid("invalid_certificate_request", *why);
-  auto& made = std::get<auth::NodeIssuer::Issued>(issued);
+  if (!issued.ok()) return Problem::invalid("invalid_certificate_request", issued.message());
+  auto& made = *issued;
   made.certificate += authority->certificate;
   return std::move(made);
 }

@@ -64,8 +64,8 @@ std::optional<std::string> take_shared_chain(const ClusterService& node, const c
                                              Now now) {
   auto checked =
       node.joins.issuer->check_served(given.chain, given.key, node.cluster_stamp(now).wall_ms / 1000);
-  if (auto* why = std::get_if<std::string>(&checked)) return std::move(*why);
-  auto& served = std::get<tls::Served>(checked);
+  if (!checked.ok()) return checked.message();
+  auto& served = *checked;
   if (served.key.size() > limits::kSharedKeyBytesMax || served.chain.size() > limits::kJoinRecordBytesMax)
     return "the key or the chain is too large; RSA keys may have up to 4,096 bits";
   if (const auto missing = names_not_covered(names, served.info.names); !missing.empty())

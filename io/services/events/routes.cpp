@@ -72,14 +72,14 @@ Step acknowledge_event(View& node, Call& call, Now now) {
   const std::optional<events::StoredEvent> stored = events::event_with_id(node.state, id);
   if (!stored) return no_such_event();
   const std::string key = events::key_of_acknowledgement(stored->number);
-  if (node.state.get(events::kEventNamespace, key)) return event_response(node, id);
+  if (node.state.get(kEventNamespace, key)) return event_response(node, id);
   const Caller& caller = *call.caller;
   const contract::Acknowledgement by{
       caller.user, name_of_acknowledger(node.state, caller), {node.cluster_stamp(now).wall_ms}};
   // If the event was dropped meanwhile, or somebody else was faster, nothing is written.
   ClientWrite write = write_by(
       caller,
-      BatchOp{std::string(events::kEventNamespace),
+      BatchOp{std::string(kEventNamespace),
               {{events::key_of_event(stored->number), CompareTarget::kExists, CompareRelation::kEqual, 1, {}},
                {key, CompareTarget::kExists, CompareRelation::kEqual, 0, {}}},
               {{StepKind::kPut, key, Blob(events::encode(by)), ""}},

@@ -161,27 +161,29 @@ TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewT
 
 }  // namespace
 
-std::variant<NewTarget, std::string> new_target(const contract::WantedNotifyTarget& wanted) {
+Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted) {
   NewTarget made;
   Target& target = made.target;
   target.name = trimmed(wanted.name);
   if (target.name.empty() || !is_alphanumeric(target.name, ".-_") ||
       !is_alphanumeric(target.name.substr(0, 1), ""))
-    return "a name begins with a letter or digit, and has only those, dots, hyphens and underscores";
+    return Error::invalid(
+        "a name begins with a letter or digit, and has only those, dots, hyphens and underscores");
   TargetUrl url;
-  if (TargetError error = split_target_url(wanted.url, url)) return *error;
+  if (TargetError error = split_target_url(wanted.url, url)) return Error::invalid(*error);
   target.kind = wanted.kind.empty() ? kind_shown_by(url) : kind_named(wanted.kind);
   if (url.is_mail() != (target.kind == Kind::kMail))
-    return "the kind mail needs an smtp:// or smtps:// URL, and all other kinds need https:// or http://";
-  if (TargetError error = complete_target_path(target.kind, url)) return *error;
+    return Error::invalid(
+        "the kind mail needs an smtp:// or smtps:// URL, and all other kinds need https:// or http://");
+  if (TargetError error = complete_target_path(target.kind, url)) return Error::invalid(*error);
   made.access.url = url.scheme + "://" + url.authority + url.rest;
-  if (TargetError error = take_target_login(wanted, url, made.access)) return *error;
-  if (TargetError error = check_target_secrets(target.kind, url, made.access)) return *error;
-  if (TargetError error = take_mail_addresses(wanted, made)) return *error;
+  if (TargetError error = take_target_login(wanted, url, made.access)) return Error::invalid(*error);
+  if (TargetError error = check_target_secrets(target.kind, url, made.access)) return Error::invalid(*error);
+  if (TargetError error = take_mail_addresses(wanted, made)) return Error::invalid(*error);
   if (!wanted.authority.empty() &&
       (wanted.authority.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
        wanted.authority.find("PRIVATE KEY") != std::string::npos))
-    return "the authority must be certificates in PEM, without a private key";
+    return Error::invalid("the authority must be certificates in PEM, without a private key");
   target.host = url.authority;
   target.authority = wanted.authority;
   return made;

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/contract/cluster/notifications.h"
 #include "io/services/notifications/records.h"
 
@@ -15,6 +15,6 @@ struct NewTarget {
 };
 
 // The error says what to change, and repeats no secret.
-[[nodiscard]] std::variant<NewTarget, std::string> new_target(const contract::WantedNotifyTarget& wanted);
+Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted);
 
 }  // namespace patronus::notify

@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
 #include "io/base/json/base64.h"
 #include "io/contract/cluster/notifications.h"
@@ -86,10 +86,10 @@ Step get_notifications(NotificationService& node, Call&, Now now) {
 Step add_notify_target(NotificationService& node, Call& call, Now now) {
   contract::WantedNotifyTarget body;
   if (auto problem = read_into(body, call, nullptr, kNotifyTargetBody)) return *problem;
-  std::variant<notify::NewTarget, std::string> checked = notify::new_target(body);
-  if (const auto* error = std::get_if<std::string>(&checked)) return Problem::invalid("bad_target", *error);
-  notify::Target& target = std::get<notify::NewTarget>(checked).target;
-  notify::Access& access = std::get<notify::NewTarget>(checked).access;
+  Result<notify::NewTarget> checked = notify::new_target(body);
+  if (!checked.ok()) return Problem::invalid("bad_target", checked.message());
+  notify::Target& target = checked->target;
+  notify::Access& access = checked->access;
   if (notify_target_named(node.state, target.name))
     return Problem::conflict(
         "target_exists", "there is a target " + target.name +

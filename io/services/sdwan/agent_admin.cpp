@@ -85,7 +85,7 @@ bool has_usable_authorities(const contract::SiteInvitationWanted& wanted) {
   if (wanted.addresses.empty() || wanted.authorities.empty()) return true;
   const std::string any_secret(auth::kSiteInvitationSecretBytes, '0');
   const auto parsed = auth::parse_site_invitation(invitation_word(wanted, any_secret));
-  const auto* text = std::get_if<auth::SiteInvitationText>(&parsed);
+  const auto* text = parsed.if_ok();
   return text != nullptr && !text->authorities.empty();
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/result.h"
 #include "io/base/json/json.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
@@ -60,13 +61,13 @@ std::optional<int64_t> SheetErrors::number(const sheets::SheetRow& row, size_t c
                                            const sheets::NumberColumn& numbers, const Range& range) {
   const std::string& cell = row.cells[column];
   if (sheets::cleaned(cell).empty()) return std::nullopt;
-  std::variant<double, std::string> read = numbers.read(cell);
-  const double* value = std::get_if<double>(&read);
+  Result<double> read = numbers.read(cell);
+  const double* value = read.if_ok();
   if (value != nullptr && *value >= range.least && *value <= range.most)
     return std::llround(*value * range.factor);
   add(row.number, column,
       value == nullptr
-          ? std::get<std::string>(std::move(read))
+          ? read.message()
           : sheets::shown(cell) + " is not between " + std::to_string(std::llround(range.least)) + " and " +
                 std::to_string(std::llround(range.most)));
   return std::nullopt;

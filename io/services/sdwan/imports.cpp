@@ -6,11 +6,11 @@
 #include <type_traits>
 #include <unordered_map>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/state/tables/table_changes.h"
 #include "io/base/unicode.h"
 #include "io/contract/sdwan/files.h"
@@ -223,10 +223,9 @@ Step import_sites(SdwanService& node, Call& call, Now) {
   if (!adds_lines) return problem;
   options.adds_lines = *adds_lines;
   if (const std::string* text = call.request.param("default_port")) {
-    const typed::Read<uint16_t> port = typed::port_in(*text);
-    if (const auto* mistake = std::get_if<typed::Mistake>(&port))
-      return Problem::bad_request("bad_parameter", "default_port: " + mistake->reason);
-    options.default_port = std::get<uint16_t>(port);
+    const Result<uint16_t> port = typed::port_in(*text);
+    if (!port.ok()) return Problem::bad_request("bad_parameter", "default_port: " + port.message());
+    options.default_port = *port;
   }
   const Tables& tables = node.state.tables();
   TableFile<ImportSitesOp> file = read_sites_file(call.request.body, options);

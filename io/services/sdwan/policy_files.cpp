@@ -5,10 +5,10 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/contract/codec.h"
 #include "io/contract/limits.h"
@@ -105,9 +105,9 @@ class Reader {
 
  private:
   std::vector<Network> networks_in(const sheets::SheetRow& row) {
-    typed::Read<std::vector<Network>> read = typed::networks_in(sheets::text_in(row.cells[kNetworks]));
-    if (auto* networks = std::get_if<std::vector<Network>>(&read)) return std::move(*networks);
-    errors_.add(row.number, kNetworks, std::get<typed::Mistake>(read).reason);
+    Result<std::vector<Network>> read = typed::networks_in(sheets::text_in(row.cells[kNetworks]));
+    if (read.ok()) return std::move(*read);
+    errors_.add(row.number, kNetworks, read.message());
     return {};
   }
 

@@ -5,9 +5,9 @@
 #include <cstddef>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/base/time_text.h"
 #include "io/base/time_zones.h"
 #include "io/base/values/address.h"
@@ -25,9 +25,9 @@ constexpr json::StringLimits kTypedWord{.bytes_max = 64};
 
 // A mistake becomes an error of the field, and the value is then empty.
 template <typename T>
-T typed_value(json::Fields& in, std::string_view field, typed::Read<T> read) {
-  if (T* value = std::get_if<T>(&read)) return std::move(*value);
-  in.error(field, std::get<typed::Mistake>(std::move(read)).reason);
+T typed_value(json::Fields& in, std::string_view field, Result<T> read) {
+  if (T* value = read.if_ok()) return std::move(*value);
+  in.error(field, read.message());
   return {};
 }
 
@@ -67,8 +67,7 @@ void read_coordinates(json::Fields& in, DetailsChange& details) {
 std::optional<double> read_price(json::Fields& in, LinesRead& lines) {
   if (!has_text(in, "cost_per_gb")) return in.optional_number("cost_per_gb");
   const std::string text = in.optional_string("cost_per_gb", kTypedWord).value_or("");
-  if (const std::optional<typed::Mistake> mixed = lines.currency.check(text))
-    in.error("cost_per_gb", mixed->reason);
+  if (const auto mixed = lines.currency.check(text).failure()) in.error("cost_per_gb", mixed->message);
   return typed_value(in, "cost_per_gb", typed::cost_in(text));
 }
 

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
 #include "io/contract/sdwan/site_texts.h"
@@ -95,9 +95,9 @@ class Reader {
 
   // A mistake becomes an error of the cell, and the value is then empty.
   template <typename T>
-  T value_of(const sheets::SheetRow& row, size_t column, typed::Read<T> read) {
-    if (T* value = std::get_if<T>(&read)) return std::move(*value);
-    errors_.add(row.number, column, std::get<typed::Mistake>(std::move(read)).reason);
+  T value_of(const sheets::SheetRow& row, size_t column, Result<T> read) {
+    if (T* value = read.if_ok()) return std::move(*value);
+    errors_.add(row.number, column, read.message());
     return {};
   }
 
@@ -117,9 +117,9 @@ class Reader {
 
   std::string address_with_port(const sheets::SheetRow& row, const std::string& address) {
     const bool has_port = !sheets::cleaned(row.cells[kPort]).empty();
-    const typed::Read<uint16_t> read = has_port ? typed::port_in(row.cells[kPort]) : uint16_t{0};
+    const Result<uint16_t> read = has_port ? typed::port_in(row.cells[kPort]) : uint16_t{0};
     // Beside whole addresses, the column may name a router's port, such as ge-0/0/1.
-    if (std::holds_alternative<typed::Mistake>(read) && !typed::with_port(address, 0)) return address;
+    if (!read.ok() && !typed::with_port(address, 0)) return address;
     const uint16_t port = value_of(row, kPort, read);
     const std::optional<std::string> whole =
         typed::with_port(address, has_port ? port : lines_.default_port.value_or(0));
@@ -142,8 +142,8 @@ class Reader {
 
   uint64_t cost_in(const sheets::SheetRow& row) {
     if (typed::is_unknown_cost(row.cells[kCost])) return SiteEndpoint::kUnknownCost;
-    if (const std::optional<typed::Mistake> mixed = lines_.currency.check(row.cells[kCost]))
-      errors_.add(row.number, kCost, mixed->reason);
+    if (const auto mixed = lines_.currency.check(row.cells[kCost]).failure())
+      errors_.add(row.number, kCost, mixed->message);
     constexpr SheetErrors::Range kRange{kMicros, 0, static_cast<double>(limits::kCostMicrosMax) / kMicros};
     return static_cast<uint64_t>(errors_.number(row, kCost, costs_, kRange).value_or(0));
   }

@@ -273,7 +273,7 @@ Step get_config_history(SettingsService& node, Call& call, Now) {
                   [&node](const ReadResult&, Now) { return respond_with(config_history(node.state)); });
 }
 
-const Result kChangedConfig{200, "The settings.", {kEtag}};
+const DeclaredResponse kChangedConfig{200, "The settings.", {kEtag}};
 const Operation kConfigOperations[] = {
     {.route = contract::kGetConfig,
      .id = "clusterConfig",

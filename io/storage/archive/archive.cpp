@@ -35,17 +35,16 @@ std::string Archive::full_name(std::string_view path) const {
   return cluster_.hex() + "/" + std::string(kArchiveFolder) + "/" + std::string(path);
 }
 
-std::variant<backup::Listing, std::string> Archive::list(std::string_view folder) {
-  std::variant<backup::Listing, std::string> listed = objects_.list(full_name(folder));
-  was_unreachable_ = std::holds_alternative<std::string>(listed);
+Result<backup::Listing> Archive::list(std::string_view folder) {
+  Result<backup::Listing> listed = objects_.list(full_name(folder));
+  was_unreachable_ = !listed.ok();
   return listed;
 }
 
-std::variant<std::vector<BaseName>, std::string> Archive::bases() {
-  std::variant<backup::Listing, std::string> listed = list(kBasesFolder);
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+Result<std::vector<BaseName>> Archive::bases() {
+  backup::Listing listed = TRY(list(kBasesFolder));
   std::vector<BaseName> all;
-  for (const backup::Object& object : std::get<backup::Listing>(listed).objects) {
+  for (const backup::Object& object : listed.objects) {
     if (std::optional<BaseName> base = BaseName::parse(object.name)) all.push_back(std::move(*base));
   }
   std::ranges::sort(all, {}, [&](const BaseName& base) {
@@ -55,11 +54,10 @@ std::variant<std::vector<BaseName>, std::string> Archive::bases() {
   return all;
 }
 
-std::variant<std::vector<uint64_t>, std::string> Archive::log_folders() {
-  std::variant<backup::Listing, std::string> listed = list(kLogFolder);
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+Result<std::vector<uint64_t>> Archive::log_folders() {
+  backup::Listing listed = TRY(list(kLogFolder));
   std::vector<uint64_t> all;
-  for (const std::string& name : std::get<backup::Listing>(listed).folders) {
+  for (const std::string& name : listed.folders) {
     const std::optional<uint64_t> folder = leading_number(name);
     if (folder && log_folder_path(*folder) == std::string(kLogFolder) + "/" + name) all.push_back(*folder);
   }
@@ -67,49 +65,48 @@ std::variant<std::vector<uint64_t>, std::string> Archive::log_folders() {
   return all;
 }
 
-std::variant<std::vector<SegmentName>, std::string> Archive::segments(uint64_t folder) {
-  std::variant<backup::Listing, std::string> listed = list(log_folder_path(folder));
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+Result<std::vector<SegmentName>> Archive::segments(uint64_t folder) {
+  backup::Listing listed = TRY(list(log_folder_path(folder)));
   std::vector<SegmentName> all;
-  for (const backup::Object& object : std::get<backup::Listing>(listed).objects) {
+  for (const backup::Object& object : listed.objects) {
     if (std::optional<SegmentName> one = SegmentName::parse(folder, object.name))
       all.push_back(std::move(*one));
   }
   return all;
 }
 
-Fault Archive::store(const std::string& path, std::string_view plain) {
+Result<> Archive::store(const std::string& path, std::string_view plain) {
   PATRONUS_ASSERT(!keys_.empty(), "a writer has the cluster secret");
   const std::string name = full_name(path);
   return objects_.write(name, seal(keys_.front(), name, plain));
 }
 
-Fault Archive::load(const std::string& path, std::string& plain) {
+Result<> Archive::load(const std::string& path, std::string& plain) {
   const std::string name = full_name(path);
-  std::variant<std::optional<std::string>, std::string> read =
-      objects_.read(name, limits::kArchiveObjectBytesMax);
-  was_unreachable_ = std::holds_alternative<std::string>(read);
-  if (was_unreachable_) return std::get<std::string>(std::move(read));
-  const auto& sealed = std::get<std::optional<std::string>>(read);
-  const Fault fault = sealed ? unseal(keys_, name, *sealed, plain) : "is missing";
-  return fault ? Fault("the object " + name + " " + *fault) : std::nullopt;
+  Result<std::optional<std::string>> read = objects_.read(name, limits::kArchiveObjectBytesMax);
+  was_unreachable_ = !read.ok();
+  if (was_unreachable_) return read.error();
+  if (!*read) return Error::not_found("the object " + name + " is missing");
+  return unseal(keys_, name, **read, plain).prefixed("the object " + name + " ");
 }
 
-std::variant<Segment, std::string> Archive::load(const SegmentName& name) {
+Result<Segment> Archive::load(const SegmentName& name) {
   std::string plain;
-  if (Fault fault = load(name.path(), plain)) return std::move(*fault);
+  TRY(load(name.path(), plain));
   std::optional<Segment> segment = deserialized<Segment>(plain);
   if (!segment || !is_consecutive(*segment) || segment->name(name.writer) != name)
-    return "the object " + full_name(name.path()) + " has no entries that this version of Patronus can read";
+    return Error::unsupported("the object " + full_name(name.path()) +
+                              " has no entries that this version of Patronus can read");
   return std::move(*segment);
 }
 
-std::variant<Manifest, std::string> Archive::load(const BaseName& name) {
+Result<Manifest> Archive::load(const BaseName& name) {
   std::string plain;
-  if (Fault fault = load(name.path(), plain)) return std::move(*fault);
+  TRY(load(name.path(), plain));
   const std::optional<Manifest> manifest = deserialized<Manifest>(plain);
   if (!manifest || manifest->end.index != name.index)
-    return "the object " + full_name(name.path()) + " is no base that this version of Patronus can read";
+    return Error::unsupported("the object " + full_name(name.path()) +
+                              " is no base that this version of Patronus can read");
   return *manifest;
 }
 

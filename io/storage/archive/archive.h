@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/raft/entry.h"
 #include "core/snapshot/snapshot.h"
 #include "io/storage/archive/archive_limits.h"
@@ -19,8 +19,6 @@
 #include "io/storage/archive/sealing.h"
 
 namespace patronus::archive {
-
-using backup::Fault;
 
 // The folder of a cluster's archive is <cluster id>/ and this.
 inline constexpr std::string_view kArchiveFolder = "archive";
@@ -79,16 +77,16 @@ class Archive {
 
   // All are in ascending order. Objects with other names are ignored. Of two bases of one state, the
   // one with the first key's secret counts as the newer.
-  [[nodiscard]] std::variant<std::vector<BaseName>, std::string> bases();
-  [[nodiscard]] std::variant<std::vector<uint64_t>, std::string> log_folders();
-  [[nodiscard]] std::variant<std::vector<SegmentName>, std::string> segments(uint64_t folder);
-  [[nodiscard]] std::variant<backup::Listing, std::string> list(std::string_view folder);
+  Result<std::vector<BaseName>> bases();
+  Result<std::vector<uint64_t>> log_folders();
+  Result<std::vector<SegmentName>> segments(uint64_t folder);
+  Result<backup::Listing> list(std::string_view folder);
 
-  [[nodiscard]] Fault store(const std::string& path, std::string_view plain);
-  [[nodiscard]] Fault load(const std::string& path, std::string& plain);
-  [[nodiscard]] Fault remove(const std::string& path) { return objects_.remove(full_name(path)); }
-  [[nodiscard]] std::variant<Segment, std::string> load(const SegmentName& name);
-  [[nodiscard]] std::variant<Manifest, std::string> load(const BaseName& name);
+  Result<> store(const std::string& path, std::string_view plain);
+  Result<> load(const std::string& path, std::string& plain);
+  Result<> remove(const std::string& path) { return objects_.remove(full_name(path)); }
+  Result<Segment> load(const SegmentName& name);
+  Result<Manifest> load(const BaseName& name);
   // True if the last load failed because of the target, so that the object may be intact.
   bool was_unreachable() const { return was_unreachable_; }
 

@@ -52,54 +52,53 @@ class AzureObjects : public Objects {
     const std::optional<std::string> bytes = json::base64_decode(key);
     key_ = bytes.value_or("");
     if (!is_azure_account(target.account)) {
-      fault_ = target_.url() + " has an account's name that none can have";
+      usable_ = Error::invalid(target_.url() + " has an account's name that none can have");
     } else if (endpoint.find_first_of("?#") != std::string::npos) {
-      fault_ = target_.url() + " has an endpoint with more than a path";
+      usable_ = Error::invalid(target_.url() + " has an endpoint with more than a path");
     } else if (key.empty()) {
-      fault_ = target_.url() + " needs LITESTREAM_AZURE_ACCOUNT_KEY";
+      usable_ = Error::denied(target_.url() + " needs LITESTREAM_AZURE_ACCOUNT_KEY");
     } else if (key_.empty()) {
-      fault_ = "the account's key (LITESTREAM_AZURE_ACCOUNT_KEY) is no key: base64, as Azure shows it";
+      usable_ = Error::invalid(
+          "the account's key (LITESTREAM_AZURE_ACCOUNT_KEY) is no key: base64, as Azure shows it");
     }
   }
 
-  std::variant<Listing, std::string> list(const std::string& folder) override {
-    if (fault_) return *fault_;
+  Result<Listing> list(const std::string& folder) override {
+    TRY(usable_);
     return list_pages(target_, folder,
                       [&](const std::string& prefix, const std::string& from) { return page(prefix, from); });
   }
 
-  Fault write(const std::string& name, std::string_view bytes) override {
-    return fault_ ? fault_ : store(name, upload_of(name, bytes, EVP_md5()));
+  Result<> write(const std::string& name, std::string_view bytes) override {
+    TRY(usable_);
+    return store(name, TRY(upload_of(name, bytes, EVP_md5())));
   }
 
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                             size_t bytes_max) override {
-    if (fault_) return *fault_;
+  Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override {
+    TRY(usable_);
     std::optional<std::string> object;
-    if (Fault failed = requests_.read(signed_request(request_of("GET", path_of(name))), bytes_max, object))
-      return std::move(*failed);
+    TRY(requests_.read(signed_request(request_of("GET", path_of(name))), bytes_max, object));
     return object;
   }
 
-  Fault put(const std::string& name, const std::string& from_file) override {
-    return fault_ ? fault_ : store(name, open_upload(from_file, EVP_md5()));
+  Result<> put(const std::string& name, const std::string& from_file) override {
+    TRY(usable_);
+    return store(name, TRY(open_upload(from_file, EVP_md5())));
   }
 
-  Fault get(const std::string& name, const std::string& to_file) override {
-    if (fault_) return fault_;
+  Result<> get(const std::string& name, const std::string& to_file) override {
+    TRY(usable_);
     return requests_.download(signed_request(request_of("GET", path_of(name))), to_file);
   }
 
-  Fault remove(const std::string& name) override {
-    if (fault_) return fault_;
+  Result<> remove(const std::string& name) override {
+    TRY(usable_);
     std::string answer;
     return requests_.perform(signed_request(request_of("DELETE", path_of(name))), answer);
   }
 
  private:
-  Fault store(const std::string& name, const std::variant<Upload, std::string>& opened) {
-    if (const auto* failed = std::get_if<std::string>(&opened)) return *failed;
-    const auto& upload = std::get<Upload>(opened);
+  Result<> store(const std::string& name, const Upload& upload) {
     AzureRequest wanted = request_of("PUT", path_of(name));
     wanted.headers["x-ms-blob-type"] = "BlockBlob";
     wanted.content_md5 = json::base64_encode(upload.digest);
@@ -114,7 +113,7 @@ class AzureObjects : public Objects {
     return container_ + "/" + percent_encoded(path_below(target_, name), "/");
   }
 
-  std::variant<ListPage, std::string> page(const std::string& prefix, const std::string& from) {
+  Result<ListPage> page(const std::string& prefix, const std::string& from) {
     AzureRequest wanted = request_of("GET", container_);
     wanted.query = {{"comp", "list"},
                     {"delimiter", "/"},
@@ -123,10 +122,8 @@ class AzureObjects : public Objects {
     if (!prefix.empty()) wanted.query["prefix"] = prefix;
     if (!from.empty()) wanted.query["marker"] = from;
     std::string answer;
-    if (Fault failed = requests_.perform(signed_request(wanted), answer)) return std::move(*failed);
-    std::variant<ListPage, std::string> parsed = parse_azure_page(answer);
-    if (const auto* failed = std::get_if<std::string>(&parsed)) return target_.url() + ": " + *failed;
-    return parsed;
+    TRY(requests_.perform(signed_request(wanted), answer));
+    return parse_azure_page(answer).prefixed(target_.url() + ": ");
   }
 
   static AzureRequest request_of(std::string method, std::string path) {
@@ -161,7 +158,7 @@ class AzureObjects : public Objects {
   std::string host_;       // scheme://host:port
   std::string container_;  // path of the container, percent-encoded
   std::string key_;
-  Fault fault_;
+  Result<> usable_;
 };
 
 }  // namespace
@@ -184,11 +181,11 @@ std::string azure_signature(std::string_view key, std::string_view string_to_sig
   return json::base64_encode({code.data(), code.size()});
 }
 
-std::variant<ListPage, std::string> parse_azure_page(std::string_view xml) {
+Result<ListPage> parse_azure_page(std::string_view xml) {
   const std::optional<XmlElement> root = parse_xml(xml);
   const XmlElement* blobs = root && root->name == "EnumerationResults" ? root->child("Blobs") : nullptr;
   if (blobs == nullptr || blobs->text.find_first_not_of(" \t\r\n") != std::string::npos)
-    return "the answer is no list of blobs";
+    return Error::invalid("the answer is no list of blobs");
   ListPage page;
   for (const XmlElement& one : blobs->children) {
     std::optional<std::string> name = blob_name(one.child("Name"));
@@ -200,12 +197,12 @@ std::variant<ListPage, std::string> parse_azure_page(std::string_view xml) {
     } else if (name && bytes && one.name == "Blob") {
       page.listing.objects.push_back({std::move(*name), *bytes});
     } else {
-      return "the list of blobs is damaged";
+      return Error::invalid("the list of blobs is damaged");
     }
   }
   // The last page has an empty NextMarker. A response without one is incomplete.
   const XmlElement* marker = root->child("NextMarker");
-  if (marker == nullptr || !marker->children.empty()) return "the list of blobs is cut short";
+  if (marker == nullptr || !marker->children.empty()) return Error::invalid("the list of blobs is cut short");
   page.continuation = marker->text;
   return page;
 }

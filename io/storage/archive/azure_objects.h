@@ -7,8 +7,8 @@
 #include <memory>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/archive/objects.h"
 
 namespace patronus::backup {
@@ -27,7 +27,7 @@ struct AzureRequest {
 [[nodiscard]] std::string azure_signature(std::string_view key, std::string_view string_to_sign);
 
 // Parses the response to List Blobs.
-[[nodiscard]] std::variant<ListPage, std::string> parse_azure_page(std::string_view xml);
+Result<ListPage> parse_azure_page(std::string_view xml);
 
 // Uses only the key in `access`.
 [[nodiscard]] std::unique_ptr<Objects> open_azure_objects(const Target& target, const Access& access);

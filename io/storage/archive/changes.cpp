@@ -123,20 +123,16 @@ class PageBuilder {
 };
 
 // The first segment that the query needs, by a binary search over the folders; nullopt if there is none.
-std::variant<std::optional<SegmentName>, std::string> first_segment(Archive& archive,
-                                                                    const ChangeQuery& query) {
-  std::variant<std::vector<uint64_t>, std::string> listed = archive.log_folders();
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  const std::vector<uint64_t>& folders = std::get<0>(listed);
+Result<std::optional<SegmentName>> first_segment(Archive& archive, const ChangeQuery& query) {
+  const std::vector<uint64_t> folders = TRY(archive.log_folders());
   std::optional<SegmentName> first;
   for (size_t low = 0, high = folders.size(); low < high;) {
     const size_t middle = low + (high - low) / 2;
-    std::variant<std::vector<SegmentName>, std::string> segments = archive.segments(folders[middle]);
-    if (auto* failed = std::get_if<std::string>(&segments)) return std::move(*failed);
-    const auto found = std::ranges::find_if(std::get<0>(segments), [&](const SegmentName& one) {
+    std::vector<SegmentName> segments = TRY(archive.segments(folders[middle]));
+    const auto found = std::ranges::find_if(segments, [&](const SegmentName& one) {
       return one.last > query.after && one.wall_ms >= query.since_ms;
     });
-    if (found == std::get<0>(segments).end()) {
+    if (found == segments.end()) {
       low = middle + 1;
     } else {
       first = *found;
@@ -148,10 +144,8 @@ std::variant<std::optional<SegmentName>, std::string> first_segment(Archive& arc
 
 }  // namespace
 
-std::variant<ChangePage, std::string> list_changes(Archive& archive, const ChangeQuery& query) {
-  std::variant<std::optional<SegmentName>, std::string> found = first_segment(archive, query);
-  if (auto* failed = std::get_if<std::string>(&found)) return std::move(*failed);
-  const auto& first = std::get<std::optional<SegmentName>>(found);
+Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query) {
+  const std::optional<SegmentName> first = TRY(first_segment(archive, query));
   if (!first) return ChangePage{};
   PageBuilder builder(query);
   ChangePage& page = builder.page;
@@ -160,14 +154,14 @@ std::variant<ChangePage, std::string> list_changes(Archive& archive, const Chang
   size_t bytes = 0;
   for (size_t objects = 0; objects < limits::kArchivePageObjects && bytes < limits::kArchivePageBytes;
        ++objects) {
-    std::variant<std::optional<Segment>, std::string> read = reader.read(next);
-    if (auto* failed = std::get_if<std::string>(&read)) {
-      if (!reader.resumes_at()) return std::move(*failed);
+    Result<std::optional<Segment>> read = reader.read(next);
+    if (!read.ok()) {
+      if (!reader.resumes_at()) return read.error();
       page.changes.push_back({next, 0, "", "", kGapOperation, reader.resumes_at().value - next.value});
       next = reader.resumes_at();
       continue;
     }
-    const auto& segment = std::get<std::optional<Segment>>(read);
+    const auto& segment = *read;
     if (!segment) return std::move(page);
     for (const Entry& entry : segment->entries) {
       if (entry.index < next) continue;

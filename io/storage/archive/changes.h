@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/archive/archive.h"
 
 namespace patronus::archive {
@@ -35,6 +35,6 @@ struct ChangePage {
 };
 inline constexpr const char* kGapOperation = "missing entries";
 
-[[nodiscard]] std::variant<ChangePage, std::string> list_changes(Archive& archive, const ChangeQuery& query);
+Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query);
 
 }  // namespace patronus::archive

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/archive/archive.h"
 
 namespace patronus::archive {
@@ -29,14 +29,13 @@ struct Coverage {
 
 // Lists the log from `known` on, if that is a head after the newest base and its segment is still there. So
 // it usually reads three lists.
-[[nodiscard]] std::variant<Coverage, std::string> survey(Archive& archive, const Head& known = {},
-                                                         const NodeId& self = {});
+Result<Coverage> survey(Archive& archive, const Head& known = {}, const NodeId& self = {});
 
 }  // namespace patronus::archive
 
 namespace patronus::backup {
 
 // The last entry that can be restored from the cluster's archive at this target; 0 if it has no base.
-[[nodiscard]] std::variant<Index, std::string> archived_through(Objects& objects, const ClusterId& cluster);
+Result<Index> archived_through(Objects& objects, const ClusterId& cluster);
 
 }  // namespace patronus::backup

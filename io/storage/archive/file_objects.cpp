@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/base/random_word.h"
 #include "io/storage/archive/limits.h"
 #include "io/storage/file.h"
@@ -42,14 +43,12 @@ bool remove_if_leftover(const fs::path& path) {
   return path.native().ends_with(kUnfinishedSuffix) && is_abandoned(path) && ::unlink(path.c_str()) == 0;
 }
 
-// Creates the directory and its parents, durably. After an error, errno has the reason.
-Fault make_directories(const fs::path& path) {
-  if (::access(path.c_str(), F_OK) == 0) return std::nullopt;
+// Creates the directory and its parents, durably.
+Result<> make_directories(const fs::path& path) {
+  if (::access(path.c_str(), F_OK) == 0) return {};
   const fs::path parent = path.has_parent_path() ? path.parent_path() : ".";
-  if (errno == ENOENT && parent != path) {
-    if (Fault failed = make_directories(parent)) return failed;
-  }
-  if (::mkdir(path.c_str(), 0777) != 0 && errno != EEXIST) return error_text("create", path);
+  if (errno == ENOENT && parent != path) TRY(make_directories(parent));
+  if (::mkdir(path.c_str(), 0777) != 0 && errno != EEXIST) return file_error("create", path);
   return sync_directory(parent);
 }
 
@@ -59,8 +58,8 @@ class FileObjects : public Objects {
       : directory_(std::move(directory)), stop_(stop) {}
 
   // Also deletes what killed writers have left: nobody calls remove() for a folder without objects.
-  std::variant<Listing, std::string> list(const std::string& folder) override {
-    if (Fault stopped = check_stop()) return std::move(*stopped);
+  Result<Listing> list(const std::string& folder) override {
+    TRY(check_stop());
     const std::string place = path_of(folder);
     Listing found;
     bool had_leftovers = false;
@@ -77,7 +76,7 @@ class FileObjects : public Objects {
       }
     }
     if (error && error != std::errc::no_such_file_or_directory)
-      return "can't list " + place + ": " + error.message();
+      return Error::failed("can't list " + place + ": " + error.message());
     if (found == Listing{} && (had_leftovers || is_abandoned(place))) remove_empty_folders(folder);
     std::sort(found.folders.begin(), found.folders.end());
     std::sort(found.objects.begin(), found.objects.end(),
@@ -85,59 +84,55 @@ class FileObjects : public Objects {
     return found;
   }
 
-  Fault write(const std::string& name, std::string_view bytes) override {
-    return store(name, [&](File& sink) {
-      Fault failed;
-      for (size_t at = 0; at < bytes.size() && !failed; at += limits::kMiB)
-        failed = write_piece(sink, at, bytes.substr(at, limits::kMiB));
-      return failed;
+  Result<> write(const std::string& name, std::string_view bytes) override {
+    return store(name, [&](File& sink) -> Result<> {
+      for (size_t at = 0; at < bytes.size(); at += limits::kMiB)
+        TRY(write_piece(sink, at, bytes.substr(at, limits::kMiB)));
+      return {};
     });
   }
 
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                             size_t bytes_max) override {
-    if (Fault stopped = check_stop()) return std::move(*stopped);
+  Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override {
+    TRY(check_stop());
     const std::string path = path_of(name);
     File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC), path);
     if (!file.is_open() && errno == ENOENT) return std::optional<std::string>();
     struct stat about{};
-    if (!file.is_open() || ::fstat(file.fd(), &about) != 0) return error_text("read", path);
+    if (!file.is_open() || ::fstat(file.fd(), &about) != 0) return file_error("read", path);
     if (std::cmp_greater(about.st_size, bytes_max))
-      return path + " is too long: more than " + std::to_string(bytes_max) + " bytes";
+      return Error::failed(path + " is too long: more than " + std::to_string(bytes_max) + " bytes");
     std::string bytes;
-    if (Fault failed = file.read_all(bytes, bytes_max)) return std::move(*failed);
+    TRY(file.read_all(bytes, bytes_max));
     return std::optional<std::string>(std::move(bytes));
   }
 
-  Fault remove(const std::string& name) override {
-    if (Fault stopped = check_stop()) return stopped;
-    if (Fault failed = remove_file(path_of(name))) return failed;
+  Result<> remove(const std::string& name) override {
+    TRY(check_stop());
+    TRY(remove_file(path_of(name)));
     remove_empty_folders(parent_of(name));
-    return std::nullopt;
+    return {};
   }
 
-  Fault put(const std::string& name, const std::string& from_file) override {
-    std::variant<File, std::string> source = File::open(from_file, O_RDONLY);
-    if (auto* failed = std::get_if<std::string>(&source)) return std::move(*failed);
-    return store(name, [&](File& sink) -> Fault {
+  Result<> put(const std::string& name, const std::string& from_file) override {
+    File source = TRY(File::open(from_file, O_RDONLY));
+    return store(name, [&](File& sink) -> Result<> {
       std::string piece(limits::kMiB, '\0');
       for (uint64_t at = 0;;) {
-        const ssize_t n =
-            ::pread(std::get<File>(source).fd(), piece.data(), piece.size(), static_cast<off_t>(at));
+        const ssize_t n = ::pread(source.fd(), piece.data(), piece.size(), static_cast<off_t>(at));
         if (n < 0 && errno == EINTR) continue;
-        if (n <= 0) return n == 0 ? Fault() : error_text("read", from_file);
-        if (Fault failed = write_piece(sink, at, {piece.data(), static_cast<size_t>(n)})) return failed;
+        if (n <= 0) return n == 0 ? Result<>() : file_error("read", from_file);
+        TRY(write_piece(sink, at, {piece.data(), static_cast<size_t>(n)}));
         at += static_cast<uint64_t>(n);
       }
     });
   }
 
-  Fault get(const std::string& name, const std::string& to_file) override {
-    if (Fault stopped = check_stop()) return stopped;
+  Result<> get(const std::string& name, const std::string& to_file) override {
+    TRY(check_stop());
     std::error_code error;
     fs::remove(to_file, error);  // it has the permissions of the last object
-    if (fs::copy_file(path_of(name), to_file, error)) return std::nullopt;
-    return "can't copy " + path_of(name) + " to " + to_file + ": " + error.message();
+    if (fs::copy_file(path_of(name), to_file, error)) return {};
+    return Error::failed("can't copy " + path_of(name) + " to " + to_file + ": " + error.message());
   }
 
  private:
@@ -145,54 +140,52 @@ class FileObjects : public Objects {
     return name.empty() ? directory_ : directory_ + "/" + name;
   }
 
-  Fault check_stop() const {
-    return stop_ != nullptr && stop_->load() ? Fault(directory_ + ": the request was cancelled") : Fault();
+  Result<> check_stop() const {
+    return stop_ != nullptr && stop_->load() ? Error::cancelled(directory_ + ": the request was cancelled")
+                                             : Result<>();
   }
 
-  Fault write_piece(File& sink, uint64_t at, std::string_view piece) const {
-    if (Fault stopped = check_stop()) return stopped;
+  Result<> write_piece(File& sink, uint64_t at, std::string_view piece) const {
+    TRY(check_stop());
     return sink.write_at(at, piece);
   }
 
   // The temporary name is unique, since several nodes may write the same object at once.
-  std::variant<File, std::string> create_unfinished(const std::string& name) const {
+  Result<File> create_unfinished(const std::string& name) const {
     const std::string path =
         path_of(name) + "." + std::to_string(random_word()) + std::string(kUnfinishedSuffix);
+    const auto create = [&]() -> Result<File> {
+      TRY(make_directories(path_of(parent_of(name))));
+      return File::open(path, O_WRONLY | O_CREAT | O_EXCL);
+    };
     for (int attempt = 1;; ++attempt) {
-      Fault failed = make_directories(path_of(parent_of(name)));
-      if (!failed) {
-        std::variant<File, std::string> created = File::open(path, O_WRONLY | O_CREAT | O_EXCL);
-        if (std::holds_alternative<File>(created)) return created;
-        failed = std::get<std::string>(std::move(created));
-      }
-      if (errno != ENOENT || attempt == kCreateAttempts) return std::move(*failed);
+      Result<File> created = create();
+      if (!created.is(ErrorKind::kNotFound) || attempt == kCreateAttempts) return created;
     }
   }
 
   // Lets `fill` write a temporary file, syncs that, and renames it.
-  Fault store(const std::string& name, const std::function<Fault(File&)>& fill) {
-    if (Fault stopped = check_stop()) return stopped;
-    std::variant<File, std::string> created = create_unfinished(name);
-    if (auto* failed = std::get_if<std::string>(&created)) return std::move(*failed);
-    auto& sink = std::get<File>(created);
-    Fault failed = fill(sink);
-    if (!failed) failed = sink.sync_data();
-    if (!failed) failed = rename_file(sink.path(), path_of(name));
-    if (!failed) return sync_folder(parent_of(name));
+  Result<> store(const std::string& name, const std::function<Result<>(File&)>& fill) {
+    TRY(check_stop());
+    File sink = TRY(create_unfinished(name));
+    Result<> done = fill(sink);
+    if (done.ok()) done = sink.sync_data();
+    if (done.ok()) done = rename_file(sink.path(), path_of(name));
+    if (done.ok()) return sync_folder(parent_of(name));
     ::unlink(sink.path().c_str());
     remove_empty_folders(parent_of(name));
-    return failed;
+    return done;
   }
 
   // The first write to a folder also syncs its parents: another process may have created it a moment ago.
-  Fault sync_folder(const std::string& folder) {
+  Result<> sync_folder(const std::string& folder) {
     for (std::string at = folder;; at = parent_of(at)) {
-      // ENOENT: another process has already removed the object and its folder.
-      if (Fault failed = sync_directory(path_of(at)); failed && errno != ENOENT) return failed;
+      // Another process may already have removed the object and its folder.
+      if (const Result<> synced = sync_directory(path_of(at)); !synced.is(ErrorKind::kNotFound)) TRY(synced);
       if (at.empty() || folder == synced_folder_) break;
     }
     synced_folder_ = folder;
-    return std::nullopt;
+    return {};
   }
 
   // Removes the folder and its parents below the target's directory, as far as they have only leftovers.

@@ -6,8 +6,8 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/archive/archive.h"
 
 namespace patronus::archive {
@@ -18,14 +18,14 @@ class LogReader {
   LogReader(Archive& archive, uint64_t first_folder) : archive_(archive), first_folder_(first_folder) {}
 
   // A segment that has this entry; nullopt at the end of the log. `next` must not go back.
-  [[nodiscard]] std::variant<std::optional<Segment>, std::string> read(Index next);
+  Result<std::optional<Segment>> read(Index next);
   // After an error because entries are missing: the first entry after them. Otherwise 0.
   Index resumes_at() const { return resumes_at_; }
 
  private:
-  [[nodiscard]] std::variant<std::optional<Segment>, std::string> read_listed(Index next);
-  [[nodiscard]] Fault list_folders();
-  [[nodiscard]] Fault list_next_folder(Index next);
+  Result<std::optional<Segment>> read_listed(Index next);
+  Result<> list_folders();
+  Result<> list_next_folder(Index next);
 
   Archive& archive_;
   uint64_t first_folder_;

@@ -53,15 +53,15 @@ std::string digest_of(std::FILE* file, const EVP_MD* kind) {
   return {bytes.begin(), bytes.begin() + length};
 }
 
-std::variant<Upload, std::string> with_digest(Upload upload, const std::string& name, const EVP_MD* kind) {
+Result<Upload> with_digest(Upload upload, const std::string& name, const EVP_MD* kind) {
   // Such an object could not be downloaded again.
   if (upload.bytes > limits::kBackupObjectBytesMax)
-    return name + " is too large for a target: more than " +
-           std::to_string(limits::kBackupObjectBytesMax / limits::kMiB) + " MiB";
+    return Error::failed(name + " is too large for a target: more than " +
+                         std::to_string(limits::kBackupObjectBytesMax / limits::kMiB) + " MiB");
   upload.digest = digest_of(upload.file.get(), kind);
   if (upload.digest.empty()) {
-    if (std::ferror(upload.file.get()) != 0) return error_text("read", name);
-    return "OpenSSL can't make the digest of " + name + " that the target wants";
+    if (std::ferror(upload.file.get()) != 0) return file_error("read", name);
+    return Error::failed("OpenSSL can't make the digest of " + name + " that the target wants");
   }
   return upload;
 }
@@ -98,6 +98,16 @@ curl::Tls authorities_in_environment() {
   return {.authorities_file = file, .authorities_pem = std::move(all)};
 }
 
+ErrorKind kind_of_reply(const curl::Reply& reply, bool is_cancelled) {
+  const int status = reply.head_status;
+  if (is_cancelled) return ErrorKind::kCancelled;
+  if (status == 408 || status == 429 || status >= 500 || reply.failure == curl::Failure::kUnreachable ||
+      reply.failure == curl::Failure::kBroken || reply.failure == curl::Failure::kTimedOut)
+    return ErrorKind::kTemporary;
+  if (status == 401 || status == 403) return ErrorKind::kDenied;
+  return status == 404 ? ErrorKind::kNotFound : ErrorKind::kFailed;
+}
+
 curl::Request http_request_of(const ObjectRequest& request) {
   curl::Request sent{.method = request.method,
                      .url = request.url,
@@ -123,8 +133,8 @@ curl::Request http_request_of(const ObjectRequest& request) {
 
 }  // namespace
 
-Fault ObjectRequests::perform(const ObjectRequest& request, std::string& answer) {
-  return try_again([&] {
+Result<> ObjectRequests::perform(const ObjectRequest& request, std::string& answer) {
+  return try_again(request, [&] {
     answer.clear();
     if (request.upload != nullptr) std::rewind(request.upload->file.get());
     return run(request, limits::kBackupResponseBytesMax, [&](std::string_view part) {
@@ -134,49 +144,49 @@ Fault ObjectRequests::perform(const ObjectRequest& request, std::string& answer)
   });
 }
 
-Fault ObjectRequests::try_again(const std::function<Fault()>& request) {
+Result<> ObjectRequests::try_again(const ObjectRequest& request, const std::function<Result<>()>& attempt) {
   for (std::chrono::seconds pause = kFirstPause;; pause *= 2) {
-    Fault failed = request();
-    if (!failed || !may_pass_ || !repeats_ || pause > kLastPause) return failed;
+    Result<> done = attempt();
+    if (!done.is(ErrorKind::kTemporary) || request.is_nearby || !repeats_ || pause > kLastPause) return done;
     const auto end = std::chrono::steady_clock::now() + pause;
     while (!is_stopped() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(kStopPoll);
   }
 }
 
-Fault ObjectRequests::read(const ObjectRequest& request, size_t bytes_max,
-                           std::optional<std::string>& object) {
-  Fault failed = try_again([&] {
+Result<> ObjectRequests::read(const ObjectRequest& request, size_t bytes_max,
+                              std::optional<std::string>& object) {
+  Result<> done = try_again(request, [&] {
     object.emplace();
     return run(request, bytes_max, [&](std::string_view part) {
       *object += part;
       return true;
     });
   });
-  if (!failed) return std::nullopt;
+  if (done.ok()) return {};
   object.reset();
   // Status 404 alone may also mean a missing bucket or a wrong endpoint.
-  return error_code_ == "NoSuchKey" || error_code_ == "BlobNotFound" ? std::nullopt : failed;
+  return error_code_ == "NoSuchKey" || error_code_ == "BlobNotFound" ? Result<>() : done;
 }
 
-Fault ObjectRequests::download(const ObjectRequest& request, const std::string& to_file) {
-  return try_again([&]() -> Fault {
+Result<> ObjectRequests::download(const ObjectRequest& request, const std::string& to_file) {
+  return try_again(request, [&]() -> Result<> {
     FilePointer file(std::fopen(to_file.c_str(), "wbe"));
-    if (!file) return error_text("create", to_file);
-    Fault failed = run(request, limits::kBackupObjectBytesMax, [&](std::string_view part) {
+    if (!file) return file_error("create", to_file);
+    Result<> done = run(request, limits::kBackupObjectBytesMax, [&](std::string_view part) {
       return std::fwrite(part.data(), 1, part.size(), file.get()) == part.size();
     });
-    if (std::fclose(file.release()) != 0 && !failed) failed = error_text("write", to_file);
-    if (failed) ::unlink(to_file.c_str());
-    return failed;
+    if (std::fclose(file.release()) != 0 && done.ok()) done = file_error("write", to_file);
+    if (!done.ok()) ::unlink(to_file.c_str());
+    return done;
   });
 }
 
-Fault ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
-                          const std::function<bool(std::string_view)>& take) {
-  may_pass_ = false;
+Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
+                             const std::function<bool(std::string_view)>& take) {
   region_hint_.clear();
   error_code_.clear();
-  if (is_stopped()) return request.method + " " + request.url + ": the request was cancelled";
+  if (is_stopped())
+    return Error::cancelled(request.method + " " + request.url + ": the request was cancelled");
   uint64_t bytes = 0;
   curl::Request sent = http_request_of(request);
   sent.is_cancelled = stop_;
@@ -190,15 +200,13 @@ Fault ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
     return bytes <= bytes_max && take(part);
   };
   const curl::Reply reply = client_.ask(sent);
-  if (reply.failure == curl::Failure::kNoLibrary) return reply.error;
+  if (reply.failure == curl::Failure::kNoLibrary) return Error::failed(reply.error);
   if (reply.failure == curl::Failure::kUnverified) authorities_.reset();
   const int status = reply.head_status;
-  may_pass_ = status == 429 || status >= 500 || reply.failure == curl::Failure::kUnreachable ||
-              reply.failure == curl::Failure::kBroken;
-  if (request.is_nearby) may_pass_ = false;
+
   // Redirects are errors, since a signature is valid for one URL only. libcurl reports success for them.
-  if (reply.status >= 200 && reply.status <= 299) return std::nullopt;
-  if (status == 404 && request.method == "DELETE") return std::nullopt;
+  if (reply.status >= 200 && reply.status <= 299) return {};
+  if (status == 404 && request.method == "DELETE") return {};
   std::string fault = reply.error;
   if (reply.status != 0 || status >= 300) fault = "the answer's status is " + std::to_string(status);
   if (bytes > bytes_max) fault = "the answer is too long: more than " + std::to_string(bytes_max) + " bytes";
@@ -208,7 +216,7 @@ Fault ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   error_code_ = said(reply.header("x-ms-error-code"), body, "Code");
   if (!error_code_.empty()) fault += ", " + error_code_;
   if (const std::string message = said("", body, "Message"); !message.empty()) fault += ": " + message;
-  return request.method + " " + request.url + ": " + fault;
+  return Error{kind_of_reply(reply, is_stopped()), request.method + " " + request.url + ": " + fault};
 }
 
 std::string from_environment(const char* first, const char* second) {
@@ -224,31 +232,27 @@ std::string trimmed_variable(const char* name, const std::string& otherwise) {
   return value.empty() ? otherwise : value;
 }
 
-std::variant<Upload, std::string> open_upload(const std::string& path, const EVP_MD* kind) {
+Result<Upload> open_upload(const std::string& path, const EVP_MD* kind) {
   FilePointer file(std::fopen(path.c_str(), "rbe"));
   struct stat about{};
-  if (!file || ::fstat(::fileno(file.get()), &about) != 0) return error_text("read", path);
+  if (!file || ::fstat(::fileno(file.get()), &about) != 0) return file_error("read", path);
   return with_digest({std::move(file), static_cast<uint64_t>(about.st_size), {}}, path, kind);
 }
 
-std::variant<Upload, std::string> upload_of(const std::string& name, std::string_view bytes,
-                                            const EVP_MD* kind) {
+Result<Upload> upload_of(const std::string& name, std::string_view bytes, const EVP_MD* kind) {
   // In this mode, fmemopen() doesn't write to the buffer.
   FilePointer file(::fmemopen(const_cast<char*>(bytes.empty() ? "" : bytes.data()), bytes.size(), "r"));
-  if (!file) return error_text("upload", name);
+  if (!file) return file_error("upload", name);
   return with_digest({std::move(file), bytes.size(), {}}, name, kind);
 }
 
-std::variant<Listing, std::string> list_pages(const Target& target, const std::string& folder,
-                                              const ReadPage& page) {
+Result<Listing> list_pages(const Target& target, const std::string& folder, const ReadPage& page) {
   std::string prefix = folder.empty() ? target.path : path_below(target, folder);
   if (!prefix.empty()) prefix += "/";
   Listing all;
   std::string from;
   for (size_t n = 0; n < limits::kBackupListPagesMax; ++n) {
-    std::variant<ListPage, std::string> read = page(prefix, from);
-    if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-    auto& found = std::get<ListPage>(read);
+    ListPage found = TRY(page(prefix, from));
     for (const std::string& name : found.listing.folders) {
       if (name.size() > prefix.size() + 1 && name.starts_with(prefix) && name.ends_with('/'))
         all.folders.push_back(name.substr(prefix.size(), name.size() - prefix.size() - 1));
@@ -264,7 +268,7 @@ std::variant<Listing, std::string> list_pages(const Target& target, const std::s
               [](const Object& a, const Object& b) { return a.name < b.name; });
     return all;
   }
-  return target.url() + ": there is too much in " + (folder.empty() ? "it" : folder);
+  return Error::failed(target.url() + ": there is too much in " + (folder.empty() ? "it" : folder));
 }
 
 std::optional<uint64_t> number_of(const XmlElement* element) {

@@ -10,9 +10,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/curl/client.h"
 #include "io/storage/archive/objects.h"
 #include "io/storage/archive/xml.h"
@@ -36,10 +36,9 @@ struct Upload {
   uint64_t bytes = 0;
   std::string digest;
 };
-[[nodiscard]] std::variant<Upload, std::string> open_upload(const std::string& path, const EVP_MD* kind);
+Result<Upload> open_upload(const std::string& path, const EVP_MD* kind);
 // The bytes must outlive the upload. `name` is for errors.
-[[nodiscard]] std::variant<Upload, std::string> upload_of(const std::string& name, std::string_view bytes,
-                                                          const EVP_MD* kind);
+Result<Upload> upload_of(const std::string& name, std::string_view bytes, const EVP_MD* kind);
 
 struct ObjectRequest {
   std::string method = "GET";
@@ -57,22 +56,21 @@ class ObjectRequests {
  public:
   explicit ObjectRequests(const Access& access) : stop_(access.stop), repeats_(access.repeats) {}
 
-  // With Access::repeats, these repeat a request if the target is overloaded or can't be reached for a
-  // moment. DELETE succeeds if the object doesn't exist.
-  [[nodiscard]] Fault perform(const ObjectRequest& request, std::string& answer);
+  // With Access::repeats, these repeat a request after a temporary error. DELETE succeeds if the object
+  // doesn't exist.
+  Result<> perform(const ObjectRequest& request, std::string& answer);
   // Sets `object` to the response, or to nullopt if the service says that the object doesn't exist.
-  [[nodiscard]] Fault read(const ObjectRequest& request, size_t bytes_max,
-                           std::optional<std::string>& object);
+  Result<> read(const ObjectRequest& request, size_t bytes_max, std::optional<std::string>& object);
   // Writes the response to this file. Deletes the file after an error.
-  [[nodiscard]] Fault download(const ObjectRequest& request, const std::string& to_file);
+  Result<> download(const ObjectRequest& request, const std::string& to_file);
   // The bucket's region, if the last response has named it.
   [[nodiscard]] const std::string& region_hint() const { return region_hint_; }
 
  private:
   // `take` gets the body of a success in parts, and returns false if it can't store one.
-  [[nodiscard]] Fault run(const ObjectRequest& request, uint64_t bytes_max,
-                          const std::function<bool(std::string_view)>& take);
-  [[nodiscard]] Fault try_again(const std::function<Fault()>& request);
+  Result<> run(const ObjectRequest& request, uint64_t bytes_max,
+               const std::function<bool(std::string_view)>& take);
+  Result<> try_again(const ObjectRequest& request, const std::function<Result<>()>& attempt);
   bool is_stopped() const { return stop_ != nullptr && stop_->load(); }
 
   const std::atomic<bool>* stop_;
@@ -81,16 +79,14 @@ class ObjectRequests {
   std::optional<curl::Tls> authorities_;
   std::string region_hint_;
   std::string error_code_;  // of the last response, such as NoSuchKey
-  bool may_pass_ = false;   // the last fault may soon be over
+
   curl::Client client_;
 };
 
 // Lists what is directly in the folder, from all pages. `page` reads one page: names with this prefix, from
 // this continuation token on.
-using ReadPage =
-    std::function<std::variant<ListPage, std::string>(const std::string& prefix, const std::string& from)>;
-[[nodiscard]] std::variant<Listing, std::string> list_pages(const Target& target, const std::string& folder,
-                                                            const ReadPage& page);
+using ReadPage = std::function<Result<ListPage>(const std::string& prefix, const std::string& from)>;
+Result<Listing> list_pages(const Target& target, const std::string& folder, const ReadPage& page);
 
 // The element's text as a number; nullopt if it isn't one.
 [[nodiscard]] std::optional<uint64_t> number_of(const XmlElement* element);

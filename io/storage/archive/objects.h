@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/archive/target.h"
 
 namespace patronus::backup {
@@ -44,29 +44,29 @@ struct Access {
 };
 
 // Names are relative to the target's path, with slashes between folders. Errors are one line for the
-// operator. Calls block, and only one thread may call at a time. The connection stays open between calls.
+// operator; those of a timeout or an overloaded target are kTemporary. Calls block, and only one thread may
+// call at a time. The connection stays open between calls.
 class Objects {
  public:
   virtual ~Objects() = default;
 
   // What is directly in the folder; "" is the target's path itself. Empty if the folder doesn't exist.
-  [[nodiscard]] virtual std::variant<Listing, std::string> list(const std::string& folder) = 0;
+  virtual Result<Listing> list(const std::string& folder) = 0;
   // Creates or replaces the object, atomically and durably.
-  [[nodiscard]] virtual Fault write(const std::string& name, std::string_view bytes) = 0;
-  // Nullopt if the object doesn't exist. A plain string is an error: for example, the bucket doesn't exist,
-  // or the object has more than bytes_max.
-  [[nodiscard]] virtual std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                                                   size_t bytes_max) = 0;
+  virtual Result<> write(const std::string& name, std::string_view bytes) = 0;
+  // Nullopt if the object doesn't exist. It is an error if the bucket doesn't exist, or if the object has
+  // more than bytes_max.
+  virtual Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) = 0;
   // Succeeds if the object doesn't exist.
-  [[nodiscard]] virtual Fault remove(const std::string& name) = 0;
+  virtual Result<> remove(const std::string& name) = 0;
 
   // Like write() and read(), for objects that are too large for memory. Every result of open_objects() has
   // them; a simulated target has no local files. get() replaces an existing file.
-  [[nodiscard]] virtual Fault put(const std::string& name, const std::string& from_file) {
-    return "this target can't store the file " + from_file + " as " + name;
+  virtual Result<> put(const std::string& name, const std::string& from_file) {
+    return Error::failed("this target can't store the file " + from_file + " as " + name);
   }
-  [[nodiscard]] virtual Fault get(const std::string& name, const std::string& to_file) {
-    return "this target can't copy " + name + " to the file " + to_file;
+  virtual Result<> get(const std::string& name, const std::string& to_file) {
+    return Error::failed("this target can't copy " + name + " to the file " + to_file);
   }
 };
 
@@ -89,6 +89,6 @@ struct ListPage {
   std::string continuation;  // token for the next page; empty on the last one
 };
 // Parses the response to ListObjectsV2.
-[[nodiscard]] std::variant<ListPage, std::string> parse_s3_page(std::string_view xml);
+Result<ListPage> parse_s3_page(std::string_view xml);
 
 }  // namespace patronus::backup

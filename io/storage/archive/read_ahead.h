@@ -9,9 +9,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/archive/objects.h"
 
 namespace patronus::archive {
@@ -27,18 +27,15 @@ class ReadAhead final : public backup::Objects {
   // These are read next, in this order. Those that were expected before are forgotten.
   void expect(std::vector<std::string> names);
 
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                             size_t bytes_max) override;
-  std::variant<backup::Listing, std::string> list(const std::string& folder) override {
-    return direct_.list(folder);
-  }
-  backup::Fault write(const std::string& name, std::string_view bytes) override {
+  Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override;
+  Result<backup::Listing> list(const std::string& folder) override { return direct_.list(folder); }
+  Result<> write(const std::string& name, std::string_view bytes) override {
     return direct_.write(name, bytes);
   }
-  backup::Fault remove(const std::string& name) override { return direct_.remove(name); }
+  Result<> remove(const std::string& name) override { return direct_.remove(name); }
 
  private:
-  using Read = std::variant<std::optional<std::string>, std::string>;
+  using Read = Result<std::optional<std::string>>;
   struct Fetch {
     std::string name;
     std::future<Read> result;

@@ -29,37 +29,34 @@ class Follower {
 
   // Reads all parts of the base. If the log was followed up to it, the two must agree. Otherwise it begins
   // there, with a state if `builds_state`.
-  Fault take_base(const BaseName& base, bool builds_state) {
-    std::variant<Manifest, std::string> loaded = archive_.load(base);
-    if (auto* failed = std::get_if<std::string>(&loaded)) return std::move(*failed);
-    const auto& manifest = std::get<Manifest>(loaded);
+  Result<> take_base(const BaseName& base, bool builds_state) {
+    const Manifest manifest = TRY(archive_.load(base));
     const bool continues = at_.index == base.index;
     if (continues && !agrees_with(manifest.end))
-      return "the log leads to another state than the base " + archive_.full_name(base.path());
+      return Error::corrupt("the log leads to another state than the base " +
+                            archive_.full_name(base.path()));
     if (!continues) store_.reset();
-    if (Fault fault = read_parts(base, manifest, builds_state && !store_)) return fault;
+    TRY(read_parts(base, manifest, builds_state && !store_));
     at_ = manifest.end;
     stamp_ = base.stamp;
     note_good();
-    return std::nullopt;
+    return {};
   }
 
   // Stops at the point, or at the end of the log.
-  Fault follow(const Point& point) {
+  Result<> follow(const Point& point) {
     LogReader reader(archive_, folder_at(stamp_));
     while (at_.index != point.revision) {
-      std::variant<std::optional<Segment>, std::string> read = reader.read(at_.index.next());
-      if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-      const auto& segment = std::get<std::optional<Segment>>(read);
+      const std::optional<Segment> segment = TRY(reader.read(at_.index.next()));
       is_at_end_ = !segment;
       if (is_at_end_) break;
       ++objects_;
-      if (Fault fault = take(*segment, point)) return fault;
+      TRY(take(*segment, point));
       if (at_.index != segment->entries.back().index) break;
       if (hooks_.progress)
         hooks_.progress("has read the log up to " + moment_text(at_.index, stamp_.wall_ms));
     }
-    return std::nullopt;
+    return {};
   }
 
   // True if follow() has stopped because the log has no more entries.
@@ -75,9 +72,10 @@ class Follower {
     return point.at_ms == good_wall_ms_ && at_.index == good_ && !archive_.was_unreachable();
   }
   // Adds the last time that can be restored to an error.
-  std::string with_last_good(const std::string& fault) const {
+  Error with_last_good(const Error& fault) const {
     if (!good_ || archive_.was_unreachable()) return fault;
-    return fault + "; the last time that can be restored before that is " + moment_text(good_, good_wall_ms_);
+    return fault.suffixed("; the last time that can be restored before that is " +
+                          moment_text(good_, good_wall_ms_));
   }
   void forget() {
     store_.reset();
@@ -95,10 +93,10 @@ class Follower {
     return mark.term == at_.term && (!hash || !mark.state_hash || hash == mark.state_hash);
   }
 
-  Fault read_parts(const BaseName& base, const Manifest& manifest, bool builds_state) {
+  Result<> read_parts(const BaseName& base, const Manifest& manifest, bool builds_state) {
     std::optional<StoreLoader> loader;
-    snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Fault {
-      if (!builds_state) return std::nullopt;
+    snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
+      if (!builds_state) return {};
       if (!loader) loader.emplace(decoder.end()->base);
       return loader->add(key, value);
     });
@@ -110,53 +108,51 @@ class Follower {
     std::string part;
     uint64_t bytes = 0;
     for (const std::string& path : paths) {
-      if (Fault fault = archive_.load(path, part)) return fault;
-      if (const Fault fault = decoder.feed(part)) return subject + *fault;
+      TRY(archive_.load(path, part));
+      TRY(decoder.feed(part).prefixed(subject));
       ++objects_;
       bytes += part.size();
       if (hooks_.progress)
         hooks_.progress("has read " + rounded_size(bytes) + " of " + rounded_size(base.bytes) +
                         " of the base");
     }
-    if (const Fault fault = decoder.finish()) return subject + *fault;
-    if (decoder.snapshot() != manifest.snapshot) return subject + "its parts are those of another state";
-    if (!builds_state) return std::nullopt;
-    if (!loader) return subject + "it has no rows";
-    std::variant<Store, std::string> built = std::move(*loader).finish(manifest.end.state_hash);
-    if (const auto* failed = std::get_if<std::string>(&built)) return subject + *failed;
-    store_.emplace(std::get<Store>(std::move(built)));
+    TRY(decoder.finish().prefixed(subject));
+    if (decoder.snapshot() != manifest.snapshot)
+      return Error::corrupt(subject + "its parts are those of another state");
+    if (!builds_state) return {};
+    if (!loader) return Error::corrupt(subject + "it has no rows");
+    store_.emplace(TRY(std::move(*loader).finish(manifest.end.state_hash).prefixed(subject)));
     if (hooks_.prepare) hooks_.prepare(*store_);
-    return std::nullopt;
+    return {};
   }
 
-  std::string broken_chain() const {
-    return "the chain of hashes breaks at revision " + std::to_string(at_.index.value);
+  Error broken_chain() const {
+    return Error::corrupt("the chain of hashes breaks at revision " + std::to_string(at_.index.value));
   }
 
-  Fault take(const Segment& segment, const Point& point) {
+  Result<> take(const Segment& segment, const Point& point) {
     const uint64_t skipped = at_.index.value - segment.before.index.value;
     const Mark before =
         skipped == 0 ? segment.before : Mark{at_.index, segment.entries[skipped - 1].term, {}};
     if (!agrees_with(before)) return broken_chain();
     for (size_t i = skipped; i < segment.entries.size(); ++i) {
       const Entry& entry = segment.entries[i];
-      if (at_.index == point.revision || (point.at_ms && entry.stamp.wall_ms > *point.at_ms))
-        return std::nullopt;
-      if (Fault fault = apply(entry)) return fault;
+      if (at_.index == point.revision || (point.at_ms && entry.stamp.wall_ms > *point.at_ms)) return {};
+      TRY(apply(entry));
     }
     if (!agrees_with({at_.index, at_.term, segment.state_hash})) return broken_chain();
     at_.state_hash = segment.state_hash;
     note_good();
-    return std::nullopt;
+    return {};
   }
 
-  Fault apply(const Entry& entry) {
+  Result<> apply(const Entry& entry) {
     const protocol::Version version =
         entry.kind == EntryKind::kCommand ? protocol_of_command(entry.payload.view()) : protocol::kOldest;
     if (version > protocol::kNewest) {
       note_good();
-      return "revision " + std::to_string(entry.index.value) + " is of cluster version " +
-             std::to_string(version) + ", which needs a later version of Patronus";
+      return Error::unsupported("revision " + std::to_string(entry.index.value) + " is of cluster version " +
+                                std::to_string(version) + ", which needs a later version of Patronus");
     }
     if (store_) {
       (void)store_->apply(entry);
@@ -164,7 +160,7 @@ class Follower {
     }
     at_ = {entry.index, entry.term, {}};
     stamp_ = entry.stamp;
-    return std::nullopt;
+    return {};
   }
 
   Archive& archive_;
@@ -178,39 +174,38 @@ class Follower {
   bool is_at_end_ = false;
 };
 
-std::variant<Snapshot, std::string> write_snapshot(const Store& store,
-                                                   const std::function<Fault(std::string_view)>& write) {
+Result<Snapshot> write_snapshot(const Store& store, const std::function<Result<>(std::string_view)>& write) {
   std::string bytes;
-  Fault fault;
+  Result<> done;
   snapshot::Encoder encoder(store.checkpoint_end(), bytes);
   store.for_each_row([&](std::string_view key, const RowValue& value) {
-    if (fault) return;
+    if (!done.ok()) return;
     encoder.add(key, value.text(), bytes);
     if (bytes.size() < limits::kMiB) return;
-    fault = write(bytes);
+    done = write(bytes);
     bytes.clear();
   });
   encoder.finish(bytes);
-  if (!fault) fault = write(bytes);
-  if (fault) return std::move(*fault);
+  TRY(done);
+  TRY(write(bytes));
   return encoder.snapshot();
 }
 
 // Begins at the newest usable base. Returns its position.
-std::variant<size_t, std::string> take_newest_base(Archive& archive, const std::vector<BaseName>& bases,
-                                                   const ReplayHooks& hooks, Follower& follower,
-                                                   std::string& passed_over) {
+Result<size_t> take_newest_base(Archive& archive, const std::vector<BaseName>& bases,
+                                const ReplayHooks& hooks, Follower& follower, std::string& passed_over) {
   for (size_t i = bases.size(); i-- > 0;) {
     if (!has_memory_for(bases[i], hooks))
-      return "the state needs about " + rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
-             " of memory, and this machine has less free; use patronusctl backup restore --from on another "
-             "one";
-    Fault fault = follower.take_base(bases[i], true);
-    if (!fault) return i;
-    if (archive.was_unreachable()) return std::move(*fault);
-    if (passed_over.empty()) passed_over = std::move(*fault);
+      return Error::failed(
+          "the state needs about " + rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
+          " of memory, and this machine has less free; use patronusctl backup restore --from on another "
+          "one");
+    Result<> done = follower.take_base(bases[i], true);
+    if (done.ok()) return i;
+    if (archive.was_unreachable()) return done.error();
+    if (passed_over.empty()) passed_over = done.message();
   }
-  return passed_over + "; no earlier base can be used, so nothing can be restored";
+  return Error::corrupt(passed_over + "; no earlier base can be used, so nothing can be restored");
 }
 
 bool is_up_to(const BaseName& base, const Point& point) {
@@ -224,59 +219,56 @@ bool has_key_for(const Archive& archive, const BaseName& base) {
 
 // Retention removes a base before its parts and its log.
 bool was_pruned(Archive& archive, const BaseName& base) {
-  const std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
-  const auto* bases = std::get_if<0>(&listed);
-  return bases != nullptr && !bases->empty() && bases->front().index > base.index;
+  const Result<std::vector<BaseName>> listed = archive.bases();
+  return listed.ok() && !listed->empty() && listed->front().index > base.index;
 }
 
-std::string missing_log(const Archive& archive, Index after, const BaseName& base) {
-  return "the entries " + std::to_string(after.value + 1) + " to " + std::to_string(base.index.value) +
-         " are missing, before the base " + archive.full_name(base.path());
+Error missing_log(const Archive& archive, Index after, const BaseName& base) {
+  return Error::not_found("the entries " + std::to_string(after.value + 1) + " to " +
+                          std::to_string(base.index.value) + " are missing, before the base " +
+                          archive.full_name(base.path()));
 }
 
 }  // namespace
 
-std::variant<Replayed, std::string> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
-                                           const std::function<Fault(std::string_view)>& write) {
-  std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  const std::vector<BaseName>& bases = std::get<0>(listed);
-  if (bases.empty()) return "the archive of cluster " + archive.cluster().hex() + " has no base";
+Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
+                        const std::function<Result<>(std::string_view)>& write) {
+  const std::vector<BaseName> bases = TRY(archive.bases());
+  if (bases.empty())
+    return Error::not_found("the archive of cluster " + archive.cluster().hex() + " has no base");
   // An earlier base may have a later time, if the clock was set back.
   std::vector<BaseName> starts = bases;
   std::erase_if(starts, [&](const BaseName& base) { return !is_up_to(base, point); });
   if (starts.empty())
-    return "the archive begins later, at " + moment_text(bases.front().index, bases.front().stamp.wall_ms);
+    return Error::not_found("the archive begins later, at " +
+                            moment_text(bases.front().index, bases.front().stamp.wall_ms));
 
   Follower follower(archive, hooks);
   std::string passed_over;
-  std::variant<size_t, std::string> begun = take_newest_base(archive, starts, hooks, follower, passed_over);
-  if (auto* failed = std::get_if<std::string>(&begun)) return std::move(*failed);
-  Fault fault = follower.follow(point);
+  size_t begun = TRY(take_newest_base(archive, starts, hooks, follower, passed_over));
+  Result<> done = follower.follow(point);
   const bool is_reached = follower.index() == point.revision;
-  if (!fault && !is_reached && follower.is_at_end() && follower.index() < bases.back().index) {
+  if (done.ok() && !is_reached && follower.is_at_end() && follower.index() < bases.back().index) {
     const auto later = std::ranges::upper_bound(bases, follower.index(), {}, &BaseName::index);
-    fault = missing_log(archive, follower.index(), *later);
+    done = missing_log(archive, follower.index(), *later);
   }
   // The time that an error names as the last one must be restorable.
-  if (fault && !follower.is_at_last_good(point))
-    return follower.with_last_good(passed_over.empty() ? *fault : passed_over + ", and " + *fault);
+  if (!done.ok() && !follower.is_at_last_good(point))
+    return follower.with_last_good(done.error().prefixed(passed_over.empty() ? "" : passed_over + ", and "));
   if (point.revision && !is_reached)
-    return "the archive ends earlier, at " + moment_text(follower.index(), follower.wall_ms());
+    return Error::not_found("the archive ends earlier, at " +
+                            moment_text(follower.index(), follower.wall_ms()));
   if (!passed_over.empty() && hooks.warn) hooks.warn(passed_over + "; an earlier base was used instead");
 
   follower.finish_long_writes();
-  std::variant<Snapshot, std::string> written = write_snapshot(*follower.store(), write);
-  if (auto* failed = std::get_if<std::string>(&written)) return std::move(*failed);
-  return Replayed{std::get<Snapshot>(written), follower.store()->hash(), follower.wall_ms(),
-                  starts[std::get<size_t>(begun)].index};
+  Snapshot written = TRY(write_snapshot(*follower.store(), write));
+  return Replayed{written, follower.store()->hash(), follower.wall_ms(), starts[begun].index};
 }
 
 Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks) {
-  std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
-  if (auto* failed = std::get_if<std::string>(&listed))
-    return {.was_unreachable = true, .detail = std::move(*failed)};
-  std::vector<BaseName>& bases = std::get<0>(listed);
+  Result<std::vector<BaseName>> listed = archive.bases();
+  if (!listed.ok()) return {.was_unreachable = true, .detail = listed.message()};
+  std::vector<BaseName>& bases = *listed;
   if (bases.empty()) return {.detail = "the archive has no base"};
   size_t first = bases.size() - 1;
   while (first > 0 && bases.size() - first < bases_max && has_key_for(archive, bases[first - 1])) --first;
@@ -286,11 +278,11 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
   std::string gap;
   for (size_t i = first; i < bases.size(); ++i) {
     const BaseName* next = i + 1 < bases.size() ? &bases[i + 1] : nullptr;
-    Fault fault = follower.take_base(bases[i], replays);
-    if (!fault) fault = follower.follow(next != nullptr ? Point{.revision = next->index} : Point{});
-    if (!fault && next != nullptr && follower.index() != next->index)
-      fault = missing_log(archive, follower.index(), *next);
-    if (!fault) continue;
+    Result<> done = follower.take_base(bases[i], replays);
+    if (done.ok()) done = follower.follow(next != nullptr ? Point{.revision = next->index} : Point{});
+    if (done.ok() && next != nullptr && follower.index() != next->index)
+      done = missing_log(archive, follower.index(), *next);
+    if (done.ok()) continue;
     if (next != nullptr && !archive.was_unreachable() && was_pruned(archive, bases[i])) {
       first = i + 1;
       follower.forget();
@@ -303,7 +295,7 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
               next == nullptr && !archive.was_unreachable(),
               follower.index(),
               follower.objects(),
-              follower.with_last_good(*fault)};
+              follower.with_last_good(done.error()).message};
     gap = "; it has a known gap before " + rfc3339(next->stamp.wall_ms);
     follower.forget();
   }

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/archive/archive.h"
 
 namespace patronus {
@@ -43,9 +43,8 @@ struct Replayed {
 
 // Passes the state to `write` in pieces, as an ordinary snapshot. It never gives an earlier state than the
 // one that was asked for: after damage, the error names the object and the last time that can be restored.
-[[nodiscard]] std::variant<Replayed, std::string> replay(Archive& archive, const Point& point,
-                                                         const ReplayHooks& hooks,
-                                                         const std::function<Fault(std::string_view)>& write);
+Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
+                        const std::function<Result<>(std::string_view)>& write);
 
 struct Verification {
   bool ok = false;

@@ -15,7 +15,7 @@
 namespace patronus::backup {
 namespace {
 
-using FoundKeys = std::variant<S3Credentials, std::string>;
+using FoundKeys = Result<S3Credentials>;
 using Profile = std::map<std::string, std::string>;
 
 std::string file_text(const std::string& path) {
@@ -69,7 +69,7 @@ FoundKeys assume_role(ObjectRequests& requests, const Target& target, const std:
   request.authorities = trimmed_variable("AWS_CA_BUNDLE");
   if (signer != nullptr) signer->sign(request, "us-east-1", "sts");
   std::string answer;
-  if (Fault failed = requests.perform(request, answer)) return "the role " + role + " is refused: " + *failed;
+  TRY(requests.perform(request, answer).prefixed("the role " + role + " is refused: "));
   const std::optional<XmlElement> root = parse_xml(answer);
   const XmlElement* result = root ? root->child(action + "Result") : nullptr;
   const XmlElement* keys = result != nullptr ? result->child("Credentials") : nullptr;
@@ -77,11 +77,12 @@ FoundKeys assume_role(ObjectRequests& requests, const Target& target, const std:
     return keys != nullptr && keys->child(name) != nullptr ? keys->child(name)->text : "";
   };
   const S3Credentials found{text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken")};
-  return are_complete(found) ? FoundKeys(found) : "the answer for the role " + role + " has no keys";
+  return are_complete(found) ? FoundKeys(found)
+                             : Error::denied("the answer for the role " + role + " has no keys");
 }
 
-Fault ask_nearby(ObjectRequests& requests, const char* method, const std::string& url,
-                 std::vector<std::string> headers, std::string& answer) {
+Result<> ask_nearby(ObjectRequests& requests, const char* method, const std::string& url,
+                    std::vector<std::string> headers, std::string& answer) {
   ObjectRequest request;
   request.method = method;
   request.url = url;
@@ -93,11 +94,11 @@ Fault ask_nearby(ObjectRequests& requests, const char* method, const std::string
 
 FoundKeys keys_at(ObjectRequests& requests, const std::string& url, std::vector<std::string> headers) {
   std::string answer;
-  if (Fault failed = ask_nearby(requests, "GET", url, std::move(headers), answer)) return std::move(*failed);
+  TRY(ask_nearby(requests, "GET", url, std::move(headers), answer));
   const std::variant<picojson::value, json::Error> parsed = json::parse(answer);
   const auto* keys = std::get_if<picojson::value>(&parsed);
   if (keys == nullptr || !keys->is<picojson::object>() || !keys->contains("SecretAccessKey"))
-    return url + " has no keys";
+    return Error::denied(url + " has no keys");
   return S3Credentials{json::text_of(*keys, "AccessKeyId"), json::text_of(*keys, "SecretAccessKey"),
                        keys->contains("Token") ? json::text_of(*keys, "Token") : ""};
 }
@@ -113,18 +114,19 @@ FoundKeys role_of_machine(ObjectRequests& requests) {
     return keys_at(requests, container, {"Authorization: " + token});  // libcurl leaves out an empty header
   }
   if (ascii_lower(trimmed_variable("AWS_EC2_METADATA_DISABLED")) == "true")
-    return "AWS_EC2_METADATA_DISABLED is set";
+    return Error::denied("AWS_EC2_METADATA_DISABLED is set");
   std::string service = trimmed_variable("AWS_EC2_METADATA_SERVICE_ENDPOINT", "http://169.254.169.254");
   if (service.ends_with('/')) service.pop_back();
   // The first version of the service needs no token.
   std::string token;
-  if (ask_nearby(requests, "PUT", service + "/latest/api/token",
-                 {"Content-Length: 0", "X-aws-ec2-metadata-token-ttl-seconds: 60"}, token))
+  if (!ask_nearby(requests, "PUT", service + "/latest/api/token",
+                  {"Content-Length: 0", "X-aws-ec2-metadata-token-ttl-seconds: 60"}, token)
+           .ok())
     token.clear();
   const std::string header = "X-aws-ec2-metadata-token: " + std::string(trimmed(token));
   const std::string roles = service + "/latest/meta-data/iam/security-credentials/";
   std::string names;
-  if (Fault failed = ask_nearby(requests, "GET", roles, {header}, names)) return std::move(*failed);
+  TRY(ask_nearby(requests, "GET", roles, {header}, names));
   return keys_at(requests, roles + std::string(trimmed(names.substr(0, names.find('\n')))), {header});
 }
 
@@ -145,20 +147,22 @@ S3Credentials s3_keys_in_environment() {
           trimmed_variable("AWS_SESSION_TOKEN")};
 }
 
-std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target, const Access& access) {
+Result<S3Credentials> find_s3_credentials(const Target& target, const Access& access) {
   if (const Credentials& given = access.credentials; !given.key.empty() || !given.secret.empty()) {
     if (given.key.empty() || given.secret.empty())
-      return "it needs both the id of an access key and its secret";
+      return Error::denied("it needs both the id of an access key and its secret");
     // The id becomes part of a header, and libcurl ends it at a colon.
     if (std::any_of(given.key.begin(), given.key.end(), [](char c) { return c <= ' ' || c == ':'; }))
-      return "the id of its access key has a blank, a colon or another character that no id can have";
+      return Error::denied(
+          "the id of its access key has a blank, a colon or another character that no id can have");
     return S3Credentials{given.key, given.secret, ""};
   }
   if (S3Credentials keys = s3_keys_in_environment(); are_complete(keys)) return keys;
   ObjectRequests requests(access);
   if (const std::string file = trimmed_variable("AWS_WEB_IDENTITY_TOKEN_FILE"); !file.empty()) {
     const std::string token = file_text(file);
-    if (token.empty()) return "AWS_WEB_IDENTITY_TOKEN_FILE " + file + " is empty or can't be read";
+    if (token.empty())
+      return Error::denied("AWS_WEB_IDENTITY_TOKEN_FILE " + file + " is empty or can't be read");
     return assume_role(requests, target, "AssumeRoleWithWebIdentity", trimmed_variable("AWS_ROLE_ARN"),
                        "&WebIdentityToken=" + percent_encoded(token), nullptr);
   }
@@ -173,12 +177,14 @@ std::variant<S3Credentials, std::string> find_s3_credentials(const Target& targe
   if (are_complete(keys_of(profile))) return keys_of(profile);
   for (const char* way : {"role_arn", "credential_process", "sso_start_url", "sso_session"}) {
     if (profile.contains(way))
-      return "the profile " + name + " has " + way + ", but neither keys nor a source_profile with keys";
+      return Error::denied("the profile " + name + " has " + way +
+                           ", but neither keys nor a source_profile with keys");
   }
   FoundKeys role = role_of_machine(requests);
-  if (const auto* failed = std::get_if<std::string>(&role)) {
-    return "it needs LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, or keys in the profile " +
-           name + ", or a role of this machine (" + *failed + ")";
+  if (!role.ok()) {
+    return Error::denied(
+        "it needs LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, or keys in the profile " + name +
+        ", or a role of this machine (" + role.message() + ")");
   }
   return role;
 }

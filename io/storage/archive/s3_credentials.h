@@ -7,8 +7,8 @@
 #pragma once
 
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/archive/object_requests.h"
 
 namespace patronus::backup {
@@ -24,7 +24,6 @@ struct S3Credentials {
 // The keys of step 1. They may be incomplete.
 [[nodiscard]] S3Credentials s3_keys_in_environment();
 // Keys that are given in `access` come before all steps. The error is one line that says where it has looked.
-[[nodiscard]] std::variant<S3Credentials, std::string> find_s3_credentials(const Target& target,
-                                                                           const Access& access);
+Result<S3Credentials> find_s3_credentials(const Target& target, const Access& access);
 
 }  // namespace patronus::backup

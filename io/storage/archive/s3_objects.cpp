@@ -4,6 +4,7 @@
 
 #include <chrono>
 
+#include "core/base/result.h"
 #include "io/base/percent.h"
 #include "io/storage/archive/file_objects.h"
 #include "io/storage/archive/object_requests.h"
@@ -46,45 +47,41 @@ class S3Objects : public Objects {
     if (region_.empty()) region_ = "us-east-1";
   }
 
-  std::variant<Listing, std::string> list(const std::string& folder) override {
+  Result<Listing> list(const std::string& folder) override {
     return list_pages(target_, folder,
                       [&](const std::string& prefix, const std::string& from) { return page(prefix, from); });
   }
 
-  Fault write(const std::string& name, std::string_view bytes) override {
-    return store(name, upload_of(name, bytes, EVP_sha256()));
+  Result<> write(const std::string& name, std::string_view bytes) override {
+    return store(name, TRY(upload_of(name, bytes, EVP_sha256())));
   }
 
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name,
-                                                             size_t bytes_max) override {
+  Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) override {
     std::optional<std::string> object;
-    if (Fault failed = send("GET", path_of(name), nullptr, [&](const ObjectRequest& request) {
-          return requests_.read(request, bytes_max, object);
-        }))
-      return std::move(*failed);
+    TRY(send("GET", path_of(name), nullptr,
+             [&](const ObjectRequest& request) { return requests_.read(request, bytes_max, object); }));
     return object;
   }
 
-  Fault put(const std::string& name, const std::string& from_file) override {
-    return store(name, open_upload(from_file, EVP_sha256()));
+  Result<> put(const std::string& name, const std::string& from_file) override {
+    return store(name, TRY(open_upload(from_file, EVP_sha256())));
   }
 
-  Fault get(const std::string& name, const std::string& to_file) override {
+  Result<> get(const std::string& name, const std::string& to_file) override {
     return send("GET", path_of(name), nullptr,
                 [&](const ObjectRequest& request) { return requests_.download(request, to_file); });
   }
 
-  Fault remove(const std::string& name) override {
+  Result<> remove(const std::string& name) override {
     std::string answer;
     return send("DELETE", path_of(name), nullptr,
                 [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
   }
 
  private:
-  Fault store(const std::string& name, const std::variant<Upload, std::string>& opened) {
-    if (const auto* failed = std::get_if<std::string>(&opened)) return *failed;
+  Result<> store(const std::string& name, const Upload& upload) {
     std::string answer;
-    return send("PUT", path_of(name), &std::get<Upload>(opened),
+    return send("PUT", path_of(name), &upload,
                 [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
   }
 
@@ -103,33 +100,28 @@ class S3Objects : public Objects {
     return endpoint.insert(endpoint.find("://") + 3, target_.bucket + ".");
   }
 
-  std::variant<ListPage, std::string> page(const std::string& prefix, const std::string& from) {
+  Result<ListPage> page(const std::string& prefix, const std::string& from) {
     // The signature requires the parameters in the order of their names.
     std::string query = "?";
     if (!from.empty()) query += "continuation-token=" + percent_encoded(from) + "&";
     query += "delimiter=%2F&list-type=2&prefix=" + percent_encoded(prefix);
     std::string answer;
-    if (Fault failed = send("GET", query, nullptr,
-                            [&](const ObjectRequest& request) { return requests_.perform(request, answer); }))
-      return std::move(*failed);
-    std::variant<ListPage, std::string> parsed = parse_s3_page(answer);
-    if (const auto* failed = std::get_if<std::string>(&parsed)) return target_.url() + ": " + *failed;
-    return parsed;
+    TRY(send("GET", query, nullptr,
+             [&](const ObjectRequest& request) { return requests_.perform(request, answer); }));
+    return parse_s3_page(answer).prefixed(target_.url() + ": ");
   }
 
-  Fault refresh_keys() {
-    if (keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept) return std::nullopt;
-    std::variant<S3Credentials, std::string> found = find_s3_credentials(target_, access_);
-    if (const auto* failed = std::get_if<std::string>(&found)) return target_.url() + ": " + *failed;
-    keys_ = std::get<S3Credentials>(std::move(found));
+  Result<> refresh_keys() {
+    if (keys_ && std::chrono::steady_clock::now() - keys_found_ < kKeysKept) return {};
+    keys_ = TRY(find_s3_credentials(target_, access_).prefixed(target_.url() + ": "));
     keys_found_ = std::chrono::steady_clock::now();
-    return std::nullopt;
+    return {};
   }
 
   // Repeats the request if the service says that the bucket is in another region than was guessed.
-  Fault send(const char* method, const std::string& below, const Upload* upload,
-             const std::function<Fault(const ObjectRequest&)>& perform) {
-    if (Fault failed = refresh_keys()) return failed;
+  Result<> send(const char* method, const std::string& below, const Upload* upload,
+                const std::function<Result<>(const ObjectRequest&)>& perform) {
+    TRY(refresh_keys());
     const auto attempt = [&] {
       ObjectRequest request;
       request.method = method;
@@ -141,11 +133,11 @@ class S3Objects : public Objects {
       keys_->sign(request, region_, "s3");
       return perform(request);
     };
-    Fault failed = attempt();
+    Result<> done = attempt();
     const std::string hint = requests_.region_hint();
     const bool is_region =
         !hint.empty() && hint.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;
-    if (!failed || !is_region || hint == region_ || !target_.region.empty()) return failed;
+    if (done.ok() || !is_region || hint == region_ || !target_.region.empty()) return done;
     region_ = hint;
     return attempt();
   }
@@ -161,26 +153,26 @@ class S3Objects : public Objects {
 
 }  // namespace
 
-std::variant<ListPage, std::string> parse_s3_page(std::string_view xml) {
+Result<ListPage> parse_s3_page(std::string_view xml) {
   const std::optional<XmlElement> root = parse_xml(xml);
-  if (!root || root->name != "ListBucketResult") return "the answer is no list of objects";
+  if (!root || root->name != "ListBucketResult") return Error::invalid("the answer is no list of objects");
   ListPage page;
   for (const XmlElement& one : root->children) {
     if (one.name == "Contents") {
       const XmlElement* key = one.child("Key");
       const std::optional<uint64_t> bytes = number_of(one.child("Size"));
-      if (key == nullptr || !bytes) return "the list of objects is damaged";
+      if (key == nullptr || !bytes) return Error::invalid("the list of objects is damaged");
       page.listing.objects.push_back({key->text, *bytes});
     } else if (one.name == "CommonPrefixes") {
       const XmlElement* prefix = one.child("Prefix");
-      if (prefix == nullptr) return "the list of objects is damaged";
+      if (prefix == nullptr) return Error::invalid("the list of objects is damaged");
       page.listing.folders.push_back(prefix->text);
     }
   }
   const XmlElement* truncated = root->child("IsTruncated");
   if (truncated != nullptr && truncated->text == "true") {
     const XmlElement* token = root->child("NextContinuationToken");
-    if (token == nullptr || token->text.empty()) return "the list of objects is cut short";
+    if (token == nullptr || token->text.empty()) return Error::invalid("the list of objects is cut short");
     page.continuation = token->text;
   }
   return page;

@@ -125,8 +125,7 @@ std::string seal(const Key& key, std::string_view place, std::string_view plain)
   return sealed;
 }
 
-std::optional<std::string> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed,
-                                  std::string& plain) {
+Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed, std::string& plain) {
   constexpr const char* kDamaged = "is damaged";
   Reader in(sealed);
   const std::string_view magic = in.raw(kSealMagic.size());
@@ -135,25 +134,28 @@ std::optional<std::string> unseal(const KeyRing& keys, std::string_view place, s
   const std::string_view written_to = in.bytes(kPlaceBytesMax);
   const uint32_t checksum = crc32c(sealed.substr(0, in.position()));
   if (in.u32() != checksum || !in.ok() || magic != kSealMagic || !is_node_id(std::string(secret)))
-    return kDamaged;
+    return Error::corrupt(kDamaged);
   if (format != kSealFormat)
-    return "has format " + std::to_string(format) + ", which this version of Patronus does not know";
+    return Error::unsupported("has format " + std::to_string(format) +
+                              ", which this version of Patronus does not know");
   const std::string_view head = sealed.substr(0, in.position());
   const auto key = std::ranges::find(keys, secret, &Key::secret);
   if (key == keys.end())
-    return "is encrypted with another cluster secret, whose fingerprint is " + std::string(secret);
+    return Error::denied("is encrypted with another cluster secret, whose fingerprint is " +
+                         std::string(secret));
 
   const std::string_view nonce = in.raw(kGcmNonceBytes);
   const std::string_view wrapped = in.raw(kKeyBytes + kGcmTagBytes);
   std::optional<std::string> object_key = in.ok() ? decrypt(key->bytes, nonce, head, wrapped) : std::nullopt;
-  if (!object_key) return kDamaged;
+  if (!object_key) return Error::corrupt(kDamaged);
   const std::optional<std::string> frame =
       decrypt(*object_key, std::string(kGcmNonceBytes, '\0'), head, sealed.substr(in.position()));
   auth::wipe(*object_key);
-  if (!frame) return kDamaged;
-  if (written_to != place) return "was swapped: it has the content of " + std::string(written_to);
-  if (!decompress(*frame, plain)) return kDamaged;
-  return std::nullopt;
+  if (!frame) return Error::corrupt(kDamaged);
+  if (written_to != place)
+    return Error::corrupt("was swapped: it has the content of " + std::string(written_to));
+  if (!decompress(*frame, plain)) return Error::corrupt(kDamaged);
+  return {};
 }
 
 }  // namespace patronus::archive

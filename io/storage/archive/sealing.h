@@ -8,11 +8,11 @@
 // name. The checksum only tells a damaged head from an unknown secret or format.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/auth/crypto.h"
 
 namespace patronus::archive {
@@ -30,9 +30,8 @@ using KeyRing = std::vector<Key>;
 // `plain` has at most limits::kArchivePlainBytesMax bytes.
 [[nodiscard]] std::string seal(const Key& key, std::string_view place, std::string_view plain);
 
-// The input may be anything. Returns what is wrong, as the rest of a sentence about the object, such as "is
+// The input may be anything. An error's message is the rest of a sentence about the object, such as "is
 // damaged". Otherwise `plain` has the content.
-[[nodiscard]] std::optional<std::string> unseal(const KeyRing& keys, std::string_view place,
-                                                std::string_view sealed, std::string& plain);
+Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed, std::string& plain);
 
 }  // namespace patronus::archive

@@ -59,19 +59,21 @@ bool is_name(std::string_view name) {
   });
 }
 
-Fault read_span(std::string_view key, const std::string& value, Duration least, Duration& into) {
+Result<> read_span(std::string_view key, const std::string& value, Duration least, Duration& into) {
   const std::optional<Duration> span = parse_duration(value);
   if (!span || *span < least)
-    return std::string(key) + "=" + value + " is no time, or too short; use for example 24h, at least " +
-           format_duration(least);
+    return Error::invalid(std::string(key) + "=" + value +
+                          " is no time, or too short; use for example 24h, at least " +
+                          format_duration(least));
   into = *span;
-  return std::nullopt;
+  return {};
 }
 
-Fault read_parameter(std::string_view key, const std::string& value, Target& target) {
+Result<> read_parameter(std::string_view key, const std::string& value, Target& target) {
   const bool is_s3 = target.kind == TargetKind::kS3;
   if (key == "name") {
-    if (!is_name(value)) return "name=" + value + " is no name; use small letters, digits, '-' and '_'";
+    if (!is_name(value))
+      return Error::invalid("name=" + value + " is no name; use small letters, digits, '-' and '_'");
     target.name = value;
   } else if (key == "retention") {
     return read_span(key, value, std::chrono::minutes(1), target.retention);
@@ -81,24 +83,25 @@ Fault read_parameter(std::string_view key, const std::string& value, Target& tar
     return read_span(key, value, std::chrono::milliseconds(100), target.sync_interval);
   } else if (key == "endpoint" && target.kind != TargetKind::kFile) {
     if (!value.starts_with("http://") && !value.starts_with("https://"))
-      return "endpoint=" + value + " is no URL; use for example http://127.0.0.1:9000";
+      return Error::invalid("endpoint=" + value + " is no URL; use for example http://127.0.0.1:9000");
     target.endpoint = value;
     while (target.endpoint.ends_with('/')) target.endpoint.pop_back();
   } else if (key == "region" && is_s3) {
-    if (!is_name(value)) return "region=" + value + " is no region; use for example eu-central-1";
+    if (!is_name(value))
+      return Error::invalid("region=" + value + " is no region; use for example eu-central-1");
     target.region = value;
   } else if (key == "force-path-style" && is_s3) {
     const std::optional<bool> is_on = parse_switch(value);
-    if (!is_on) return "force-path-style is true or false";
+    if (!is_on) return Error::invalid("force-path-style is true or false");
     target.force_path_style = *is_on;
   } else {
-    return "there is no parameter " + std::string(key) + " of " + std::string(word_of(target.kind)) +
-           " targets";
+    return Error::invalid("there is no parameter " + std::string(key) + " of " +
+                          std::string(word_of(target.kind)) + " targets");
   }
-  return std::nullopt;
+  return {};
 }
 
-Fault read_query(std::string_view query, Target& target) {
+Result<> read_query(std::string_view query, Target& target) {
   std::set<std::string, std::less<>> seen;
   while (!query.empty()) {
     const size_t end = query.find('&');
@@ -108,43 +111,48 @@ Fault read_query(std::string_view query, Target& target) {
     const std::string_view key = pair.substr(0, equals);
     const std::optional<std::string> value =
         equals == std::string_view::npos ? std::nullopt : decoded(pair.substr(equals + 1));
-    if (!value) return "'" + std::string(pair) + "' is no parameter; use name=value";
-    if (!seen.emplace(key).second) return std::string(key) + " is there twice";
-    if (Fault fault = read_parameter(key, *value, target)) return fault;
+    if (!value) return Error::invalid("'" + std::string(pair) + "' is no parameter; use name=value");
+    if (!seen.emplace(key).second) return Error::invalid(std::string(key) + " is there twice");
+    TRY(read_parameter(key, *value, target));
   }
-  return std::nullopt;
+  return {};
 }
 
-Fault read_place(std::string_view place, Target& target) {
+Result<> read_place(std::string_view place, Target& target) {
   const std::optional<std::string> plain = decoded(place);
   if (!plain)
-    return "it holds characters that a target can't have; a dollar sign that starts no variable is written "
-           "%24";
+    return Error::invalid(
+        "it holds characters that a target can't have; a dollar sign that starts no variable is written "
+        "%24");
   const size_t slash = plain->find('/');
   std::string host = plain->substr(0, slash);
   std::string path = slash == std::string::npos ? "" : plain->substr(slash + 1);
   while (path.ends_with('/')) path.pop_back();
-  if (!path.empty() && !is_plain_path(path)) return "its path has a segment that is empty, '.' or '..'";
+  if (!path.empty() && !is_plain_path(path))
+    return Error::invalid("its path has a segment that is empty, '.' or '..'");
   if (target.kind == TargetKind::kFile) {
     if (!host.empty() || path.empty())
-      return "a file target is an absolute path: file:///var/backups/patronus";
+      return Error::invalid("a file target is an absolute path: file:///var/backups/patronus");
     target.path = "/" + path;
-    return std::nullopt;
+    return {};
   }
   const size_t at = host.find('@');
   if (target.kind == TargetKind::kAzure) {
-    if (at == std::string::npos || at == 0) return "it names no account: abs://account@container/prefix";
+    if (at == std::string::npos || at == 0)
+      return Error::invalid("it names no account: abs://account@container/prefix");
     target.account = host.substr(0, at);
     host.erase(0, at + 1);
     if (target.account.find(':') != std::string::npos)
-      return "a key is no part of it; use LITESTREAM_AZURE_ACCOUNT_KEY";
+      return Error::invalid("a key is no part of it; use LITESTREAM_AZURE_ACCOUNT_KEY");
   } else if (at != std::string::npos) {
-    return "keys are no part of it; use LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY";
+    return Error::invalid(
+        "keys are no part of it; use LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY");
   }
-  if (host.empty() || host.find_first_of("@: ") != std::string::npos) return "it names no bucket";
+  if (host.empty() || host.find_first_of("@: ") != std::string::npos)
+    return Error::invalid("it names no bucket");
   target.bucket = host;
   target.path = path;
-  return std::nullopt;
+  return {};
 }
 
 std::string span_parameter(std::string_view key, Duration value, Duration usual) {
@@ -177,15 +185,15 @@ std::string Target::url() const {
   return text + query;
 }
 
-std::variant<Target, std::string> parse_target(std::string_view url) {
+Result<Target> parse_target(std::string_view url) {
   // Errors don't show the whole URL, since it may contain a secret.
   const size_t colon = url.find("://");
   const std::string_view word = url.substr(0, colon == std::string_view::npos ? 0 : colon);
   const auto* scheme = std::find_if(std::begin(kSchemes), std::end(kSchemes),
                                     [&](const Scheme& one) { return one.word == word; });
   if (scheme == std::end(kSchemes))
-    return "'" + std::string(word.empty() ? url.substr(0, 40) : word) + "' is no target of backups; use " +
-           std::string(kExamples);
+    return Error::invalid("'" + std::string(word.empty() ? url.substr(0, 40) : word) +
+                          "' is no target of backups; use " + std::string(kExamples));
   Target target;
   target.kind = scheme->kind;
   target.name = scheme->word;
@@ -194,34 +202,37 @@ std::variant<Target, std::string> parse_target(std::string_view url) {
   target.sync_interval = limits::kBackupSyncInterval;
   std::string_view rest = url.substr(colon + 3);
   const size_t mark = rest.find('?');
-  Fault fault = url.size() > limits::kBackupTargetBytesMax ? Fault("it is too long")
-                                                           : read_place(rest.substr(0, mark), target);
-  if (!fault && mark != std::string_view::npos) fault = read_query(rest.substr(mark + 1), target);
-  if (fault) return "a target of backups that begins with " + std::string(word) + ":// is wrong: " + *fault;
+  Result<> done = url.size() > limits::kBackupTargetBytesMax ? Error::invalid("it is too long")
+                                                             : read_place(rest.substr(0, mark), target);
+  if (done.ok() && mark != std::string_view::npos) done = read_query(rest.substr(mark + 1), target);
+  if (!done.ok())
+    return done.error().prefixed("a target of backups that begins with " + std::string(word) +
+                                 ":// is wrong: ");
   return target;
 }
 
-std::variant<std::vector<Target>, std::string> parse_targets(std::string_view text) {
+Result<std::vector<Target>> parse_targets(std::string_view text) {
   std::vector<Target> targets;
   std::set<std::string> names;
   std::set<std::string> places;
   for (const std::string& url : list_items(text)) {
-    std::variant<Target, std::string> read = parse_target(url);
-    if (auto* fault = std::get_if<std::string>(&read)) return std::move(*fault);
-    auto& target = std::get<Target>(read);
+    Target target = TRY(parse_target(url));
     if (targets.size() == limits::kBackupTargetsMax)
-      return "there are more than " + std::to_string(limits::kBackupTargetsMax) + " targets of backups";
+      return Error::invalid("there are more than " + std::to_string(limits::kBackupTargetsMax) +
+                            " targets of backups");
     if (target.name == word_of(target.kind)) {
       for (int n = 2; names.contains(target.name); ++n)
         target.name = std::string(word_of(target.kind)) + "-" + std::to_string(n);
     }
-    if (!names.insert(target.name).second) return "two targets of backups have the name " + target.name;
+    if (!names.insert(target.name).second)
+      return Error::invalid("two targets of backups have the name " + target.name);
     const std::string place = std::string(word_of(target.kind)) + " " + target.account + " " +
                               target.endpoint + " " + target.bucket + " " + target.path;
-    if (!places.insert(place).second) return "two targets of backups lead to the same place: " + target.url();
+    if (!places.insert(place).second)
+      return Error::invalid("two targets of backups lead to the same place: " + target.url());
     targets.push_back(std::move(target));
   }
-  if (targets.empty()) return "there is no target of backups; use " + std::string(kExamples);
+  if (targets.empty()) return Error::invalid("there is no target of backups; use " + std::string(kExamples));
   return targets;
 }
 
@@ -249,10 +260,8 @@ std::optional<ClusterId> parse_cluster_id(std::string_view text) {
   return id;
 }
 
-std::variant<Source, std::string> parse_source(std::string_view url) {
-  std::variant<Target, std::string> parsed = parse_target(url);
-  if (auto* failed = std::get_if<std::string>(&parsed)) return std::move(*failed);
-  Source source{std::move(std::get<Target>(parsed)), std::nullopt};
+Result<Source> parse_source(std::string_view url) {
+  Source source{TRY(parse_target(url)), std::nullopt};
   std::string& path = source.target.path;
   const size_t slash = path.rfind('/');
   source.cluster = parse_cluster_id(slash == std::string::npos ? path : path.substr(slash + 1));

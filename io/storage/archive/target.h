@@ -14,16 +14,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
 
 namespace patronus::backup {
-
-// One line with the error, or nullopt on success.
-using Fault = std::optional<std::string>;
 
 enum class TargetKind : uint8_t { kFile, kS3, kAzure, kGcs };
 
@@ -52,9 +49,9 @@ struct Target {
 [[nodiscard]] std::string_view word_of(TargetKind kind);
 
 // Parses one URL. The error is one line with the reason and a remedy.
-[[nodiscard]] std::variant<Target, std::string> parse_target(std::string_view url);
+Result<Target> parse_target(std::string_view url);
 // Parses a list of 1 to limits::kBackupTargetsMax URLs.
-[[nodiscard]] std::variant<std::vector<Target>, std::string> parse_targets(std::string_view text);
+Result<std::vector<Target>> parse_targets(std::string_view text);
 
 // Their URLs, as parse_targets() reads them.
 [[nodiscard]] std::string joined_urls(const std::vector<Target>& targets);
@@ -75,6 +72,6 @@ struct Source {
 
   friend bool operator==(const Source&, const Source&) = default;
 };
-[[nodiscard]] std::variant<Source, std::string> parse_source(std::string_view url);
+Result<Source> parse_source(std::string_view url);
 
 }  // namespace patronus::backup

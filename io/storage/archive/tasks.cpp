@@ -12,12 +12,12 @@ namespace {
 using Value = decltype(JobResult::value);
 
 template <typename T>
-Value value_of(std::variant<T, std::string>&& result) {
-  if (auto* failed = std::get_if<std::string>(&result)) return Failure{std::move(*failed)};
-  return std::get<T>(std::move(result));
+Value value_of(Result<T>&& result) {
+  if (!result.ok()) return result.error();
+  return std::move(*result);
 }
 
-Value value_of(Fault&& fault) { return fault ? Value(Failure{std::move(*fault)}) : Value(); }
+Value value_of(Result<>&& result) { return result.ok() ? Value() : Value(result.error()); }
 
 struct Running {
   const Job& job;
@@ -27,10 +27,9 @@ struct Running {
 
   Value operator()(const Survey& task) const {
     if (task.needs_copies) {
-      std::variant<backup::Listing, std::string> listed = objects.list(job.cluster.hex());
-      if (auto* failed = std::get_if<std::string>(&listed)) return Failure{std::move(*failed)};
-      if (std::ranges::count(std::get<backup::Listing>(listed).folders, job.node) == 0)
-        return Failure{"the node does not see the copies of its database there"};
+      const backup::Listing listed = TRY(objects.list(job.cluster.hex()));
+      if (std::ranges::count(listed.folders, job.node) == 0)
+        return Error::not_found("the node does not see the copies of its database there");
     }
     return value_of(survey(archive, task.known, job.node));
   }
@@ -41,15 +40,11 @@ struct Running {
   }
 
   Value operator()(const StoreBase& task) const {
-    std::variant<BaseSource, std::string> source = machine.copy_state();
-    if (auto* failed = std::get_if<std::string>(&source)) return Failure{std::move(*failed)};
-    return value_of(store_base(archive, std::get<BaseSource>(source), task.follows_gap, task.part_bytes));
+    return value_of(store_base(archive, TRY(machine.copy_state()), task.follows_gap, task.part_bytes));
   }
 
   Value operator()(const Prune& task) const {
-    std::variant<bool, std::string> pruned = prune(archive, task.now, job.target.retention);
-    if (auto* failed = std::get_if<std::string>(&pruned)) return Failure{std::move(*failed)};
-    return Pruned{std::get<bool>(pruned)};
+    return Pruned{TRY(prune(archive, task.now, job.target.retention))};
   }
 
   Value operator()(const Verify& task) const {
@@ -61,13 +56,10 @@ struct Running {
   }
 
   Value operator()(const Replay& task) const {
-    std::variant<Replayed, std::string> replayed =
-        replay(archive, task.point, machine.replay_hooks(),
-               [&](std::string_view bytes) { return machine.write_snapshot(bytes); });
-    if (const auto* done = std::get_if<Replayed>(&replayed)) {
-      if (Fault fault = machine.keep_snapshot(done->snapshot)) return Failure{std::move(*fault)};
-    }
-    return value_of(std::move(replayed));
+    const auto write = [&](std::string_view bytes) { return machine.write_snapshot(bytes); };
+    const Replayed replayed = TRY(replay(archive, task.point, machine.replay_hooks(), write));
+    TRY(machine.keep_snapshot(replayed.snapshot));
+    return replayed;
   }
 
   Value operator()(const ChangeQuery& query) const { return value_of(list_changes(archive, query)); }
@@ -75,12 +67,10 @@ struct Running {
   Value operator()(const Probe&) const {
     const std::string path = "test-" + job.node;
     std::string plain;
-    Fault fault = archive.store(path, job.node);
-    if (!fault) fault = archive.load(path, plain);
-    if (!fault) fault = archive.remove(path);
-    if (fault) return Failure{std::move(*fault)};
-    std::variant<std::vector<BaseName>, std::string> listed = archive.bases();
-    if (auto* failed = std::get_if<std::string>(&listed)) return Failure{std::move(*failed)};
+    TRY(archive.store(path, job.node));
+    TRY(archive.load(path, plain));
+    TRY(archive.remove(path));
+    TRY(archive.bases());
     return {};
   }
 };

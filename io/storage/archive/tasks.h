@@ -4,11 +4,11 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/archive/changes.h"
 #include "io/storage/archive/coverage.h"
 #include "io/storage/archive/replay.h"
@@ -63,13 +63,11 @@ struct Pruned {
 struct Progress {
   std::string text;
 };
-struct Failure {
-  std::string text;
-};
+
 struct JobResult {
   uint64_t ticket = 0;
   // Append and Probe have no value.
-  std::variant<std::monostate, Failure, Progress, Coverage, BaseName, Pruned, Verification, Replayed,
+  std::variant<std::monostate, Error, Progress, Coverage, BaseName, Pruned, Verification, Replayed,
                ChangePage>
       value;
 };
@@ -80,10 +78,10 @@ class Machine {
   virtual ~Machine() = default;
 
   // A copy of the state in the last checkpoint.
-  [[nodiscard]] virtual std::variant<BaseSource, std::string> copy_state() = 0;
+  virtual Result<BaseSource> copy_state() = 0;
   // Writes the next bytes of a snapshot, and then makes it one of those that the node keeps.
-  [[nodiscard]] virtual Fault write_snapshot(std::string_view bytes) = 0;
-  [[nodiscard]] virtual Fault keep_snapshot(const Snapshot& snapshot) = 0;
+  virtual Result<> write_snapshot(std::string_view bytes) = 0;
+  virtual Result<> keep_snapshot(const Snapshot& snapshot) = 0;
   [[nodiscard]] virtual ReplayHooks replay_hooks() = 0;
   // As Archive::expect().
   virtual void expect(std::vector<std::string>) {}  // NOLINT(performance-unnecessary-value-param)

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <functional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/storage/archive/archive.h"
 
@@ -16,17 +16,16 @@ namespace patronus::archive {
 struct BaseSource {
   Snapshot snapshot;
   // Sets `bytes` to exactly `count` bytes at this offset.
-  std::function<Fault(uint64_t offset, size_t count, std::string& bytes)> read;
+  std::function<Result<>(uint64_t offset, size_t count, std::string& bytes)> read;
 };
 
 // Each part is read back and compared, and the base is listed only after the last one. So every base in an
 // archive is a verified one. All nodes of a cluster must use the same `part_bytes`.
-[[nodiscard]] std::variant<BaseName, std::string> store_base(Archive& archive, const BaseSource& source,
-                                                             bool follows_gap, size_t part_bytes);
+Result<BaseName> store_base(Archive& archive, const BaseSource& source, bool follows_gap, size_t part_bytes);
 
 // Keeps the newest base that is older than `retention` at the time `now`, and everything after it. Its age
 // must show in lease time too, so a clock that jumps ahead removes nothing. Returns true if more is left to
 // remove.
-[[nodiscard]] std::variant<bool, std::string> prune(Archive& archive, const Stamp& now, Duration retention);
+Result<bool> prune(Archive& archive, const Stamp& now, Duration retention);
 
 }  // namespace patronus::archive

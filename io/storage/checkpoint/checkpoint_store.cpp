@@ -68,33 +68,33 @@ bool is_damage(int code) {
 }  // namespace
 
 // Some errors mean a full disk. LMDB reports a write that a full disk cut short as EIO (mdb_page_flush).
-CheckpointError CheckpointStore::error(std::string_view what, int code) const {
+Error CheckpointStore::error(std::string_view what, int code) const {
   if (code == kDamagedRun) return damaged("a block of its rows is missing or has a wrong checksum");
   if (code == kDamagedDescription)
-    return {CheckpointFault::kDamaged, "the checkpoint " + path_ + " does not say what it holds"};
+    return {ErrorKind::kCorrupt, "the checkpoint " + path_ + " does not say what it holds"};
   if (code == kLaterDescription)
-    return {CheckpointFault::kNewer, "a later version of patronusd has written the checkpoint " + path_};
+    return {ErrorKind::kUnsupported, "a later version of patronusd has written the checkpoint " + path_};
   const bool full =
       code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT || code == EMFILE || code == ENFILE ||
       (code == EIO && (has_less_room(path_, limits::kCheckpointSpareBytes) || is_over_quota(path_)));
   std::string text = "can't " + std::string(what) + " the checkpoint " + path_ + ": " + mdb_strerror(code);
-  return {full              ? CheckpointFault::kFull
-          : is_damage(code) ? CheckpointFault::kDamaged
-                            : CheckpointFault::kFailed,
+  return {full              ? ErrorKind::kNoRoom
+          : is_damage(code) ? ErrorKind::kCorrupt
+                            : ErrorKind::kFailed,
           std::move(text)};
 }
 
 // LMDB takes from the lock file which transaction is the last. A reader writes that number there if nobody
 // else has the lock open, and it may have opened the file that another one has just replaced.
-std::optional<CheckpointError> CheckpointStore::open_environment(unsigned flags, bool may_crash) {
+Result<> CheckpointStore::open_environment(unsigned flags, bool may_crash) {
   for (int tries = 0; tries < limits::kCheckpointOpenTries; ++tries) {
-    if (auto failed = open_files(flags, may_crash)) return failed;
-    if (has_own_lock() && (!is_reader_ || is_at(path_, environment_.get()))) return std::nullopt;
+    TRY(open_files(flags, may_crash));
+    if (has_own_lock() && (!is_reader_ || is_at(path_, environment_.get()))) return {};
     environment_.reset();
     if (is_reader_) {
       std::this_thread::sleep_for(limits::kCheckpointOpenPause);
-    } else if (auto failed = remove_file(lock_beside(path_))) {
-      return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
+    } else if (const auto failed = remove_file(lock_beside(path_)).failure()) {
+      return Error::failed(failed->message);
     }
   }
   return replaced();
@@ -114,12 +114,12 @@ bool CheckpointStore::has_own_lock() const {
   return before.me_last_txnid <= named + (is_reader_ ? 1 : 0) && named <= after.me_last_txnid;
 }
 
-CheckpointError CheckpointStore::replaced() const {
-  return {is_reader_ ? CheckpointFault::kDamaged : CheckpointFault::kFailed,
+Error CheckpointStore::replaced() const {
+  return {is_reader_ ? ErrorKind::kCorrupt : ErrorKind::kFailed,
           "the checkpoint " + path_ + " does not fit its lock file; it may just have been replaced"};
 }
 
-std::optional<CheckpointError> CheckpointStore::open_files(unsigned flags, bool may_crash) {
+Result<> CheckpointStore::open_files(unsigned flags, bool may_crash) {
   MDB_env* environment = nullptr;
   if (const int code = mdb_env_create(&environment)) return error("prepare", code);
   environment_.reset(environment);
@@ -128,21 +128,21 @@ std::optional<CheckpointError> CheckpointStore::open_files(unsigned flags, bool 
   // MDB_NOTLS: a reader belongs to its transaction, not to a thread.
   if (const int code = mdb_env_open(environment, path_.c_str(), MDB_NOSUBDIR | MDB_NOTLS | flags, 0600))
     return error("open", code);
-  if (may_crash || !is_short()) return std::nullopt;
+  if (may_crash || !is_short()) return {};
   // LMDB would crash when it reads pages after the end of the file. Usually nobody reads them: the node ended
   // between a commit and lengthen_file(), and only free pages are missing. Another process finds out.
-  if ((flags & MDB_RDONLY) != 0 || check_readable(path_, map_bytes_))
-    return CheckpointError{CheckpointFault::kDamaged, "the checkpoint " + path_ + " is cut short"};
+  if ((flags & MDB_RDONLY) != 0 || !check_readable(path_, map_bytes_).ok())
+    return Error::corrupt("the checkpoint " + path_ + " is cut short");
   if (const int code = lengthen_file(environment)) return error("lengthen", code);
-  return std::nullopt;
+  return {};
 }
 
 // The transaction is committed, so a full disk must not make the caller repeat it. The next one tries again.
-std::optional<CheckpointError> CheckpointStore::lengthen() {
+Result<> CheckpointStore::lengthen() {
   const int code = lengthen_file(environment_.get());
-  if (code == 0) return std::nullopt;
-  CheckpointError failed = error("lengthen", code);
-  return failed.fault == CheckpointFault::kFull ? std::nullopt : std::optional(std::move(failed));
+  if (code == 0) return {};
+  const Error failed = error("lengthen", code);
+  return failed.kind == ErrorKind::kNoRoom ? Result<>() : failed;
 }
 
 uint64_t CheckpointStore::file_bytes() const { return bytes_of_pages(environment_.get()); }
@@ -156,32 +156,30 @@ bool CheckpointStore::is_short() const {
          static_cast<uint64_t>(found.st_size) < needed;
 }
 
-std::optional<CheckpointError> CheckpointStore::open_tables(bool read_only) {
+Result<> CheckpointStore::open_tables(bool read_only) {
   if (!read_only && is_declared_full(path_)) return error("open", ENOSPC);
   Transaction transaction;
-  if (auto failed = start(read_only, transaction)) return failed;
+  TRY(start(read_only, transaction));
   for (const auto& [name, handle] : {std::pair(kRowsName, &rows_), std::pair(kAboutName, &about_)}) {
     if (const int code = mdb_dbi_open(transaction.get(), name, read_only ? 0U : MDB_CREATE, handle))
       return error("open", code);
   }
   if (const int code = mdb_txn_commit(transaction.release())) return error("open", code);
-  return std::nullopt;
+  return {};
 }
 
-std::variant<CheckpointStore, CheckpointError> CheckpointStore::open(const std::string& path,
-                                                                     size_t map_bytes, bool may_crash) {
+Result<CheckpointStore> CheckpointStore::open(const std::string& path, size_t map_bytes, bool may_crash) {
   CheckpointStore checkpoint_store(path, map_bytes);
-  if (auto failed = checkpoint_store.open_environment(0, may_crash)) return std::move(*failed);
-  if (auto failed = checkpoint_store.open_tables(false)) return std::move(*failed);
+  TRY(checkpoint_store.open_environment(0, may_crash));
+  TRY(checkpoint_store.open_tables(false));
   return checkpoint_store;
 }
 
-std::variant<CheckpointStore, CheckpointError> CheckpointStore::open_to_read(const std::string& path,
-                                                                             size_t map_bytes) {
+Result<CheckpointStore> CheckpointStore::open_to_read(const std::string& path, size_t map_bytes) {
   CheckpointStore checkpoint_store(path, map_bytes);
   checkpoint_store.is_reader_ = true;
-  if (auto failed = checkpoint_store.open_environment(MDB_RDONLY, false)) return std::move(*failed);
-  if (auto failed = checkpoint_store.open_tables(true)) return std::move(*failed);
+  TRY(checkpoint_store.open_environment(MDB_RDONLY, false));
+  TRY(checkpoint_store.open_tables(true));
   return checkpoint_store;
 }
 
@@ -189,8 +187,7 @@ void CheckpointStore::release_memory() {
   if (environment_ && is_at(path_, environment_.get()) && !is_short()) (void)reopen();
 }
 
-std::variant<CheckpointStore, CheckpointError> CheckpointStore::open_fresh(const std::string& path,
-                                                                           size_t map_bytes) {
+Result<CheckpointStore> CheckpointStore::open_fresh(const std::string& path, size_t map_bytes) {
   remove_fresh(path);
   return open(fresh_beside(path), map_bytes);
 }
@@ -202,51 +199,49 @@ void CheckpointStore::remove_fresh(const std::string& path) {
 
 // The old lock file, with LMDB's readers and transactions, is deleted. The directory is opened first, so that
 // nothing has changed if there are too many open files.
-std::optional<CheckpointError> CheckpointStore::replace_by(CheckpointStore fresh) {
+Result<> CheckpointStore::replace_by(CheckpointStore fresh) {
   fresh.environment_.reset();
-  std::variant<File, std::string> directory = File::open(folder_with(path_), O_RDONLY | O_DIRECTORY);
-  if (auto* failed = std::get_if<std::string>(&directory))
-    return CheckpointError{is_want_of_descriptors() ? CheckpointFault::kFull : CheckpointFault::kFailed,
-                           std::move(*failed)};
-  std::optional<std::string> failed = rename_file(fresh.path_, path_);
-  if (failed) return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
-  failed = remove_file(lock_beside(path_));
-  if (!failed) failed = remove_file(lock_beside(fresh.path_));
-  if (!failed && ::fsync(std::get<File>(directory).fd()) != 0)
-    failed = error_text("sync", std::get<File>(directory).path());
+  Result<File> directory = File::open(folder_with(path_), O_RDONLY | O_DIRECTORY);
+  if (!directory.ok())
+    return Error{is_want_of_descriptors() ? ErrorKind::kNoRoom : ErrorKind::kFailed, directory.message()};
+  Result<> done = rename_file(fresh.path_, path_);
+  if (!done.ok()) return Error::failed(done.message());
+  done = remove_file(lock_beside(path_));
+  if (done.ok()) done = remove_file(lock_beside(fresh.path_));
+  if (done.ok() && ::fsync(directory->fd()) != 0) done = file_error("sync", directory->path());
   fresh.path_ = path_;
   *this = std::move(fresh);
   // If it can't be opened, the next use tries again.
   (void)reopen();
-  if (failed) return CheckpointError{CheckpointFault::kFailed, std::move(*failed)};
-  return std::nullopt;
+  if (!done.ok()) return Error::failed(done.message());
+  return {};
 }
 
-std::optional<CheckpointError> CheckpointStore::reopen() {
+Result<> CheckpointStore::reopen() {
   environment_.reset();
-  std::optional<CheckpointError> failed = open_environment(0, false);
-  if (!failed) failed = open_tables(true);
-  if (failed) environment_.reset();
-  return failed;
+  Result<> done = open_environment(0, false);
+  if (done.ok()) done = open_tables(true);
+  if (!done.ok()) environment_.reset();
+  return done;
 }
 
-std::optional<CheckpointError> CheckpointStore::start(bool read_only, Transaction& transaction) {
-  if (auto failed = environment_ ? std::nullopt : reopen()) return failed;
+Result<> CheckpointStore::start(bool read_only, Transaction& transaction) {
+  if (!environment_) TRY(reopen());
   MDB_txn* begun = nullptr;
   if (const int code = mdb_txn_begin(environment_.get(), nullptr, read_only ? MDB_RDONLY : 0U, &begun))
     return error("begin with", code);
   transaction.reset(begun);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<CheckpointError> CheckpointStore::look(const Work& work) {
+Result<> CheckpointStore::look(const Work& work) {
   Transaction transaction;
-  if (auto failed = start(true, transaction)) return failed;
+  TRY(start(true, transaction));
   RunBlocks blocks(transaction.get());
   if (blocks.error() == 0) blocks.note(work(transaction.get(), blocks));
   // A writer with another lock file knows nothing of this reader, and may have reused the pages.
   if (is_reader_ && !has_own_lock()) return replaced();
-  return blocks.error() == 0 ? std::nullopt : std::optional(error("read", blocks.error()));
+  return blocks.error() == 0 ? Result<>() : error("read", blocks.error());
 }
 
 int CheckpointStore::describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description) {
@@ -277,7 +272,7 @@ int CheckpointStore::put_description(MDB_txn* transaction, const CheckpointDescr
   return mdb_put(transaction, about_, &key, &value, 0);
 }
 
-std::variant<std::optional<CheckpointInfo>, CheckpointError> CheckpointStore::about() {
+Result<std::optional<CheckpointInfo>> CheckpointStore::about() {
   std::optional<CheckpointDescription> description;
   const auto check = [&](MDB_txn* transaction, RunBlocks&) {
     MDB_stat rows{};
@@ -285,12 +280,11 @@ std::variant<std::optional<CheckpointInfo>, CheckpointError> CheckpointStore::ab
     if (const int code = mdb_stat(transaction, rows_, &rows)) return code;
     return rows.ms_entries == (description ? description->info.rows : 0) ? 0 : kDamagedDescription;
   };
-  if (auto failed = look(check)) return std::move(*failed);
+  TRY(look(check));
   return description ? std::optional(description->info) : std::nullopt;
 }
 
-int CheckpointStore::read_table(MDB_txn* transaction, const ReadRow& row,
-                                std::optional<std::string>& reason) const {
+int CheckpointStore::read_table(MDB_txn* transaction, const ReadRow& row, Result<>& reason) const {
   MDB_cursor* opened = nullptr;
   if (const int code = mdb_cursor_open(transaction, rows_, &opened)) return code;
   const LmdbCursor cursor(opened, mdb_cursor_close);
@@ -299,13 +293,13 @@ int CheckpointStore::read_table(MDB_txn* transaction, const ReadRow& row,
   int code = mdb_cursor_get(cursor.get(), &key, &value, MDB_FIRST);
   for (; code == 0; code = mdb_cursor_get(cursor.get(), &key, &value, MDB_NEXT)) {
     reason = row(lmdb_view(key), lmdb_view(value));
-    if (reason) break;
+    if (!reason.ok()) break;
   }
   return code == MDB_NOTFOUND ? 0 : code;
 }
 
-std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row, const ReadProgress& progress) {
-  std::optional<std::string> reason;
+Result<> CheckpointStore::read(const ReadRow& row, const ReadProgress& progress) {
+  Result<> reason;
   const auto read_all = [&](MDB_txn* transaction, RunBlocks& blocks) {
     std::optional<CheckpointDescription> description;
     if (const int code = describe(transaction, description)) return code;
@@ -316,23 +310,23 @@ std::optional<CheckpointError> CheckpointStore::read(const ReadRow& row, const R
       if (progress) progress(passed, all);
       const std::optional<std::string_view> value = merge.value(blocks);
       if (value && blocks.error() == 0) reason = row(merge.key(), *value);
-      if (reason) break;
+      if (!reason.ok()) break;
     }
     return 0;
   };
-  if (auto failed = look(read_all)) return failed;
-  return reason ? std::optional(damaged(*reason)) : std::nullopt;
+  TRY(look(read_all));
+  return reason.ok() ? Result<>() : damaged(reason.message());
 }
 
 void CheckpointStore::touch_all() {
-  const auto touch_row = [](std::string_view key, std::string_view value) -> std::optional<std::string> {
+  const auto touch_row = [](std::string_view key, std::string_view value) -> Result<> {
     touch_pages(key);
     touch_pages(value);
-    return std::nullopt;
+    return {};
   };
   (void)look([&](MDB_txn* transaction, RunBlocks& blocks) {
     std::optional<CheckpointDescription> description;
-    std::optional<std::string> reason;
+    Result<> reason;
     (void)describe(transaction, description);
     (void)read_table(transaction, touch_row, reason);
     if (description && description->set) {
@@ -346,7 +340,7 @@ bool CheckpointStore::has_whole_free_lists() {
   MDB_envinfo info{};
   mdb_env_info(environment_.get(), &info);
   Transaction transaction;
-  if (start(true, transaction)) return false;
+  if (!start(true, transaction).ok()) return false;
   MDB_cursor* opened = nullptr;
   if (mdb_cursor_open(transaction.get(), kFreePages, &opened) != 0) return false;
   const LmdbCursor cursor(opened, mdb_cursor_close);
@@ -366,12 +360,11 @@ bool CheckpointStore::has_whole_free_lists() {
   return code == MDB_NOTFOUND;
 }
 
-std::optional<CheckpointError> check_readable(const std::string& path, size_t map_bytes) {
-  if (::access(path.c_str(), F_OK) != 0) return std::nullopt;
+Result<> check_readable(const std::string& path, size_t map_bytes) {
+  if (::access(path.c_str(), F_OK) != 0) return {};
   const pid_t parent = ::getpid();
   const pid_t child = ::fork();
-  if (child < 0)
-    return CheckpointError{CheckpointFault::kFailed, std::string("can't fork: ") + std::strerror(errno)};
+  if (child < 0) return Error::failed(std::string("can't fork: ") + std::strerror(errno));
   if (child == 0) {
     // The child must not keep the data directory locked, or keep reading, if the node ends. Else a node that
     // is restarted at once would report that another process uses the directory.
@@ -380,20 +373,19 @@ std::optional<CheckpointError> check_readable(const std::string& path, size_t ma
     if (::getppid() != parent) ::_exit(1);
     // Errors of reading don't matter here, since the parent will find them too. What matters is that the
     // child reaches the end.
-    std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes, true);
-    if (auto* checkpoint_store = std::get_if<CheckpointStore>(&opened)) {
-      checkpoint_store->touch_all();
-      if (checkpoint_store->is_short() && !checkpoint_store->has_whole_free_lists()) ::_exit(1);
-      if (checkpoint_store->has_damaged_leftovers()) ::_exit(1);
+    Result<CheckpointStore> opened = CheckpointStore::open(path, map_bytes, true);
+    if (opened.ok()) {
+      opened->touch_all();
+      if (opened->is_short() && !opened->has_whole_free_lists()) ::_exit(1);
+      if (opened->has_damaged_leftovers()) ::_exit(1);
     }
     ::_exit(0);
   }
   int status = 0;
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
-  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return std::nullopt;
-  return CheckpointError{CheckpointFault::kDamaged,
-                         "the checkpoint " + path + " is damaged so badly that reading it ends a process"};
+  if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
+  return Error::corrupt("the checkpoint " + path + " is damaged so badly that reading it ends a process");
 }
 
 }  // namespace patronus

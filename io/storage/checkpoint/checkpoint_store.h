@@ -15,9 +15,9 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "core/node/effect.h"
 #include "io/storage/checkpoint/checkpoint_description.h"
@@ -27,90 +27,75 @@
 
 namespace patronus {
 
-enum class CheckpointFault : uint8_t {
-  // No space on the disk or in the map, or no file can be opened. The store has its last checkpoint; try
-  // again.
-  kFull,
-  kDamaged,  // the content isn't what a node wrote
-  kNewer,    // written by a later version of the program
-  kFailed,   // anything else; the content of the file is unknown now
-};
-struct CheckpointError {
-  CheckpointFault fault = CheckpointFault::kFailed;
-  std::string text;
-};
-
 enum class Folded : uint8_t {
   kNothing,    // no fold is due
   kStep,       // more may be due
   kTooLittle,  // there are so many runs that the next checkpoint should wait
 };
 
+// The kinds of its errors:
+//   kNoRoom       No space on the disk or in the map, or no file can be opened. The store has its last
+//   checkpoint; try again. kCorrupt      The content isn't what a node wrote. kUnsupported  A later version
+//   of the program has written it. kFailed       Anything else. The content of the file is unknown.
 class CheckpointStore {
  public:
   // Opens or creates the file. `map_bytes` is its maximum size; it grows with its content. `may_crash`: only
   // check_readable() sets it, in a process that may be lost.
-  [[nodiscard]] static std::variant<CheckpointStore, CheckpointError> open(const std::string& path,
-                                                                           size_t map_bytes,
-                                                                           bool may_crash = false);
+  static Result<CheckpointStore> open(const std::string& path, size_t map_bytes, bool may_crash = false);
 
   // Opens an existing file for reading while another process writes it. A damaged file can crash the caller,
-  // so call this in a separate process. If the file is replaced meanwhile, a call may fail with kDamaged.
-  [[nodiscard]] static std::variant<CheckpointStore, CheckpointError> open_to_read(const std::string& path,
-                                                                                   size_t map_bytes);
+  // so call this in a separate process. If the file is replaced meanwhile, a call may fail with kCorrupt.
+  static Result<CheckpointStore> open_to_read(const std::string& path, size_t map_bytes);
 
   // Opens an empty store beside the one at `path`, for replace_by(). A node that starts deletes one that is
   // left (transfer_files.h).
-  [[nodiscard]] static std::variant<CheckpointStore, CheckpointError> open_fresh(const std::string& path,
-                                                                                 size_t map_bytes);
+  static Result<CheckpointStore> open_fresh(const std::string& path, size_t map_bytes);
   static void remove_fresh(const std::string& path);
   size_t map_bytes() const { return map_bytes_; }
 
   // Empty if the store is new.
-  [[nodiscard]] std::variant<std::optional<CheckpointInfo>, CheckpointError> about();
+  Result<std::optional<CheckpointInfo>> about();
   // Reads all rows in key order. Stops if `row` returns a reason why the content is wrong; that is returned
-  // as kDamaged.
-  using ReadRow = std::function<std::optional<std::string>(std::string_view key, std::string_view value)>;
+  // as kCorrupt.
+  using ReadRow = std::function<Result<>(std::string_view key, std::string_view value)>;
   // If the rows are in runs, `progress` learns before each row how many of their bytes have been passed.
   using ReadProgress = std::function<void(uint64_t passed, uint64_t all)>;
-  [[nodiscard]] std::optional<CheckpointError> read(const ReadRow& row, const ReadProgress& progress = {});
+  Result<> read(const ReadRow& row, const ReadProgress& progress = {});
   // The error to return if the content is wrong for this reason.
-  CheckpointError damaged(const std::string& reason) const {
-    return {CheckpointFault::kDamaged, "the checkpoint " + path_ + " is damaged: " + reason};
+  Error damaged(const std::string& reason) const {
+    return {ErrorKind::kCorrupt, "the checkpoint " + path_ + " is damaged: " + reason};
   }
 
   // Writes a checkpoint: begin(), write() for each piece, commit(). Commit makes all of it durable, or
-  // nothing. After kFull from any of them, the checkpoint has all rows that it was given, and can go on.
-  [[nodiscard]] std::optional<CheckpointError> begin();
-  [[nodiscard]] std::optional<CheckpointError> write(std::vector<Row> rows);
+  // nothing. After kNoRoom from any of them, the checkpoint has all rows that it was given, and can go on.
+  Result<> begin();
+  Result<> write(std::vector<Row> rows);
   // The two halves of write(): take the rows into memory, and append until only so many bytes wait there.
   void add(std::vector<Row>&& rows) { draft_->add(std::move(rows)); }
-  [[nodiscard]] std::optional<CheckpointError> append_down_to(size_t waiting_bytes);
+  Result<> append_down_to(size_t waiting_bytes);
   // `installed`: see CheckpointInfo.
-  [[nodiscard]] std::optional<CheckpointError> commit(Incarnation incarnation, const CheckpointEnd& end,
-                                                      bool installed = false);
+  Result<> commit(Incarnation incarnation, const CheckpointEnd& end, bool installed = false);
   // Fills the table of a new store, in a transaction of its own for each call: for a cluster's version
   // without runs, commit() would do it in one, and occupy the disk for a second or more. Keys must ascend,
   // from call to call too. Until the first commit() the store counts as damaged, so give it its final name
   // only then.
-  [[nodiscard]] std::optional<CheckpointError> fill(const std::vector<Row>& rows);
+  Result<> fill(const std::vector<Row>& rows);
   // Clears `installed`: the log matches the store now. From now on a mismatch means damage.
-  [[nodiscard]] std::optional<CheckpointError> settle(const CheckpointInfo& about);
+  Result<> settle(const CheckpointInfo& about);
   bool is_writing() const { return draft_.has_value(); }
   // Gives the checkpoint up. The next one frees what it has written.
   void abandon() { draft_.reset(); }
 
   // Does one small transaction of folding, also while a checkpoint is written. No error changes the rows.
-  [[nodiscard]] std::variant<Folded, CheckpointError> fold();
+  Result<Folded> fold();
   // True if the disk has room for a copy of the store, and that would be better: the rows take less than a
   // third of the file, which LMDB never shortens, or they are in the table and may be in runs.
   [[nodiscard]] bool should_be_rewritten();
   // Writes the last checkpoint to a new store. Fails as soon as `stop` returns true.
-  [[nodiscard]] std::optional<CheckpointError> copy_to(CheckpointStore& other,
-                                                       const std::function<bool()>& stop);
+  Result<> copy_to(CheckpointStore& other, const std::function<bool()>& stop);
   // Gives the file of `fresh`, which has a checkpoint, the place of this one. Also after an error, this is
   // the store that has the name.
-  [[nodiscard]] std::optional<CheckpointError> replace_by(CheckpointStore fresh);
+  Result<> replace_by(CheckpointStore fresh);
 
   // Reads a byte of each page that read() may need.
   void touch_all();
@@ -136,28 +121,28 @@ class CheckpointStore {
   // Returns LMDB's error, or 0. An error of the blocks counts too.
   using Work = std::function<int(MDB_txn*, RunBlocks&)>;
 
-  std::optional<CheckpointError> open_environment(unsigned flags, bool may_crash);
-  std::optional<CheckpointError> open_files(unsigned flags, bool may_crash);
+  Result<> open_environment(unsigned flags, bool may_crash);
+  Result<> open_files(unsigned flags, bool may_crash);
   bool has_own_lock() const;
-  CheckpointError replaced() const;
-  std::optional<CheckpointError> open_tables(bool read_only);
-  std::optional<CheckpointError> reopen();
+  Error replaced() const;
+  Result<> open_tables(bool read_only);
+  Result<> reopen();
   CheckpointStore(std::string path, size_t map_bytes) : path_(std::move(path)), map_bytes_(map_bytes) {}
-  std::optional<CheckpointError> start(bool read_only, Transaction& transaction);
-  CheckpointError error(std::string_view what, int code) const;
+  Result<> start(bool read_only, Transaction& transaction);
+  Error error(std::string_view what, int code) const;
   // Do the work in a transaction that only reads, and in one that is committed.
-  std::optional<CheckpointError> look(const Work& work);
-  std::optional<CheckpointError> transact(const Work& work);
-  std::optional<CheckpointError> lengthen();
+  Result<> look(const Work& work);
+  Result<> transact(const Work& work);
+  Result<> lengthen();
   uint64_t file_bytes() const;
   // These return LMDB's error, or 0. A new store has no description.
   int describe(MDB_txn* transaction, std::optional<CheckpointDescription>& description);
   // The same for writing: if the record is damaged, it takes the one that this process knows.
   int recall(MDB_txn* transaction, std::optional<CheckpointDescription>& description);
   int put_description(MDB_txn* transaction, const CheckpointDescription& description) const;
-  int read_table(MDB_txn* transaction, const ReadRow& row, std::optional<std::string>& reason) const;
+  int read_table(MDB_txn* transaction, const ReadRow& row, Result<>& reason) const;
   int find_unpublished(MDB_txn* transaction, RunBlocks& blocks, std::vector<uint64_t>& ids);
-  std::optional<CheckpointError> erase_unpublished();
+  Result<> erase_unpublished();
 
   std::string path_;
   size_t map_bytes_;
@@ -172,9 +157,9 @@ class CheckpointStore {
   uint64_t next_run_ = 0;  // its id; 0 until the first transaction has looked
 };
 
-// Touches the whole file in a child process, to find damage that crashes the reader. Nullopt if the child
-// reached the end, even if rows are wrong, and no damage is in the way of begin(); else an error. The child
+// Touches the whole file in a child process, to find damage that crashes the reader. Succeeds if the child
+// reached the end, even if rows are wrong, and no damage is in the way of begin(). The child
 // inherits no open files and is killed if this process ends. Call it before the process starts threads.
-[[nodiscard]] std::optional<CheckpointError> check_readable(const std::string& path, size_t map_bytes);
+Result<> check_readable(const std::string& path, size_t map_bytes);
 
 }  // namespace patronus

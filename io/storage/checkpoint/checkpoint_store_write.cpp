@@ -5,6 +5,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/protocol.h"
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/file.h"
 #include "io/storage/limits.h"
@@ -60,9 +61,9 @@ int move_to_table(const CheckpointDraft& draft, RunBlocks& blocks, RowsTable&& t
 
 }  // namespace
 
-std::optional<CheckpointError> CheckpointStore::transact(const Work& work) {
+Result<> CheckpointStore::transact(const Work& work) {
   Transaction transaction;
-  if (auto failed = start(false, transaction)) return failed;
+  TRY(start(false, transaction));
   RunBlocks blocks(transaction.get());
   if (next_run_ == 0) {
     const std::vector<uint64_t> ids = blocks.ids();
@@ -73,13 +74,13 @@ std::optional<CheckpointError> CheckpointStore::transact(const Work& work) {
   if (blocks.error() == 0) blocks.note(mdb_txn_commit(transaction.release()));
   transaction.reset();
   if (blocks.error() == 0) return lengthen();
-  CheckpointError failed = error("write", blocks.error());
+  Error failed = error("write", blocks.error());
   // LMDB may refuse to continue after a failed write.
-  if (failed.fault == CheckpointFault::kFull) release_memory();
+  if (failed.kind == ErrorKind::kNoRoom) release_memory();
   return failed;
 }
 
-std::optional<CheckpointError> CheckpointStore::begin() {
+Result<> CheckpointStore::begin() {
   draft_.emplace();
   may_have_leftovers_ = true;
   // A process that was killed while it read the file would keep all pages that are freed later from being
@@ -99,7 +100,7 @@ int CheckpointStore::find_unpublished(MDB_txn* transaction, RunBlocks& blocks, s
 }
 
 // If it fails in begin(), the next step of the checkpoint goes on with it.
-std::optional<CheckpointError> CheckpointStore::erase_unpublished() {
+Result<> CheckpointStore::erase_unpublished() {
   std::vector<uint64_t> ids;
   const auto find = [&](MDB_txn* transaction, RunBlocks& blocks) {
     return find_unpublished(transaction, blocks, ids);
@@ -109,33 +110,33 @@ std::optional<CheckpointError> CheckpointStore::erase_unpublished() {
     return 0;
   };
   while (may_have_leftovers_) {
-    if (auto failed = look(find)) return failed;
+    TRY(look(find));
     may_have_leftovers_ = !ids.empty();
-    if (auto failed = may_have_leftovers_ ? transact(erase) : std::nullopt) return failed;
+    if (may_have_leftovers_) TRY(transact(erase));
   }
-  return std::nullopt;
+  return {};
 }
 
 // Checksums aren't compared: wrong bytes in a block that is only erased are no reason to give up the store.
 bool CheckpointStore::has_damaged_leftovers() {
   Transaction transaction;
-  if (std::holds_alternative<CheckpointError>(about()) || start(false, transaction)) return false;
+  if (!about().ok() || !start(false, transaction).ok()) return false;
   RunBlocks blocks(transaction.get());
   std::vector<uint64_t> ids;
   do {
     blocks.note(find_unpublished(transaction.get(), blocks, ids));
     if (!ids.empty()) blocks.erase_some(ids.front());
   } while (!ids.empty() && blocks.error() == 0);
-  return blocks.error() != 0 && error("read", blocks.error()).fault == CheckpointFault::kDamaged;
+  return blocks.error() != 0 && error("read", blocks.error()).kind == ErrorKind::kCorrupt;
 }
 
-std::optional<CheckpointError> CheckpointStore::write(std::vector<Row> rows) {
+Result<> CheckpointStore::write(std::vector<Row> rows) {
   add(std::move(rows));
   return append_down_to(limits::kDraftBytesMax);
 }
 
-std::optional<CheckpointError> CheckpointStore::append_down_to(size_t waiting_bytes) {
-  if (auto failed = erase_unpublished()) return failed;
+Result<> CheckpointStore::append_down_to(size_t waiting_bytes) {
+  TRY(erase_unpublished());
   while (draft_->waiting_bytes() > waiting_bytes) {
     CheckpointDraft::Progress progress;
     const auto append = [&](MDB_txn* transaction, RunBlocks& blocks) {
@@ -144,14 +145,14 @@ std::optional<CheckpointError> CheckpointStore::append_down_to(size_t waiting_by
       progress = draft_->write_step(blocks, last && last->set ? last->set->live : LiveBytes(), next_run_);
       return 0;
     };
-    if (auto failed = transact(append)) return failed;
+    TRY(transact(append));
     draft_->confirm(std::move(progress));
   }
-  return std::nullopt;
+  return {};
 }
 
 // With MDB_APPEND, LMDB fills its pages instead of splitting each in the middle.
-std::optional<CheckpointError> CheckpointStore::fill(const std::vector<Row>& rows) {
+Result<> CheckpointStore::fill(const std::vector<Row>& rows) {
   return transact([&](MDB_txn* transaction, RunBlocks&) {
     RowsTable table(transaction, rows_, MDB_APPEND);
     for (const Row& row : rows) table.write(row.key, row.value);
@@ -159,16 +160,14 @@ std::optional<CheckpointError> CheckpointStore::fill(const std::vector<Row>& row
   });
 }
 
-std::optional<CheckpointError> CheckpointStore::settle(const CheckpointInfo& about) {
-  if (std::optional<CheckpointError> failed = begin()) return failed;
+Result<> CheckpointStore::settle(const CheckpointInfo& about) {
+  TRY(begin());
   return commit(about.incarnation, about.end);
 }
 
-std::optional<CheckpointError> CheckpointStore::commit(Incarnation incarnation, const CheckpointEnd& end,
-                                                       bool installed) {
+Result<> CheckpointStore::commit(Incarnation incarnation, const CheckpointEnd& end, bool installed) {
   const bool may_have_runs = end.version >= protocol::kSortedRuns;
-  if (auto failed = may_have_runs ? append_down_to(limits::kRunStepBytes) : erase_unpublished())
-    return failed;
+  TRY(may_have_runs ? append_down_to(limits::kRunStepBytes) : erase_unpublished());
   CheckpointDescription next;
   const auto publish = [&](MDB_txn* transaction, RunBlocks& blocks) {
     std::optional<CheckpointDescription> last;
@@ -190,16 +189,16 @@ std::optional<CheckpointError> CheckpointStore::commit(Incarnation incarnation, 
     }
     return blocks.error() != 0 ? blocks.error() : put_description(transaction, next);
   };
-  if (auto failed = transact(publish)) return failed;
+  TRY(transact(publish));
   known_ = std::move(next);
   draft_.reset();
-  return std::nullopt;
+  return {};
 }
 
-std::variant<Folded, CheckpointError> CheckpointStore::fold() {
+Result<Folded> CheckpointStore::fold() {
   std::optional<CheckpointDescription> description;
   const auto read_it = [&](MDB_txn* transaction, RunBlocks&) { return recall(transaction, description); };
-  if (auto failed = look(read_it)) return std::move(*failed);
+  TRY(look(read_it));
   if (!description || !description->set) return Folded::kNothing;
   RunSet& set = *description->set;
   const std::optional<size_t> first =
@@ -211,10 +210,10 @@ std::variant<Folded, CheckpointError> CheckpointStore::fold() {
     next->step(blocks, set.runs);
     return blocks.error() != 0 ? blocks.error() : put_description(transaction, *description);
   };
-  if (auto failed = transact(step)) {
+  if (const auto failed = transact(step).failure()) {
     // After other errors the step may be in the file or not.
-    if (failed->fault != CheckpointFault::kFull) fold_.reset();
-    return std::move(*failed);
+    if (failed->kind != ErrorKind::kNoRoom) fold_.reset();
+    return *failed;
   }
   fold_ = next->is_done() ? std::nullopt : std::move(next);
   known_ = description;
@@ -225,27 +224,25 @@ std::variant<Folded, CheckpointError> CheckpointStore::fold() {
 bool CheckpointStore::should_be_rewritten() {
   std::optional<CheckpointDescription> description;
   const auto read_it = [&](MDB_txn* transaction, RunBlocks&) { return describe(transaction, description); };
-  if (look(read_it) || !description || description->info.end.version < protocol::kSortedRuns) return false;
+  if (!look(read_it).ok() || !description || description->info.end.version < protocol::kSortedRuns)
+    return false;
   const std::optional<RunSet>& set = description->set;
   if (set && file_bytes() <= 3 * std::min(set->bytes(), set->live.estimate()) + limits::kCheckpointSlackBytes)
     return false;
   return !has_less_room(path_, (set ? set->bytes() : file_bytes()) + 2 * limits::kCheckpointSpareBytes);
 }
 
-std::optional<CheckpointError> CheckpointStore::copy_to(CheckpointStore& other,
-                                                        const std::function<bool()>& stop) {
-  std::variant<std::optional<CheckpointInfo>, CheckpointError> found = about();
-  if (auto* failed = std::get_if<CheckpointError>(&found)) return std::move(*failed);
-  const std::optional<CheckpointInfo>& info = std::get<std::optional<CheckpointInfo>>(found);
-  if (!info) return std::nullopt;
-  std::optional<CheckpointError> failed = other.begin();
-  const auto copy = [&](std::string_view key, std::string_view value) -> std::optional<std::string> {
-    if (!failed) failed = other.write({{std::string(key), RowValue{std::string(value), {}}}});
-    if (!failed && stop()) failed = CheckpointError{CheckpointFault::kFailed, "the node stops"};
-    return failed ? std::optional(failed->text) : std::nullopt;
+Result<> CheckpointStore::copy_to(CheckpointStore& other, const std::function<bool()>& stop) {
+  const std::optional<CheckpointInfo> info = TRY(about());
+  if (!info) return {};
+  Result<> done = other.begin();
+  const auto copy = [&](std::string_view key, std::string_view value) -> Result<> {
+    if (done.ok()) done = other.write({{std::string(key), RowValue{std::string(value), {}}}});
+    if (done.ok() && stop()) done = Error::failed("the node stops");
+    return done;
   };
-  std::optional<CheckpointError> unread = read(copy);
-  if (failed || unread) return failed ? failed : unread;
+  const Result<> walked = read(copy);
+  TRY(done.ok() ? walked : done);
   return other.commit(info->incarnation, info->end, info->installed);
 }
 

@@ -72,17 +72,17 @@ void CheckpointWriter::take(Checkpoint&& piece) {
     is_lost_ = false;
   }
   const bool is_fresh = piece.all || fresh_;
-  std::optional<CheckpointError> error = is_lost_ ? std::nullopt : write(std::move(piece));
-  for (; error && error->fault == CheckpointFault::kFull; error = is_lost_ ? std::nullopt : try_again(end)) {
+  Result<> done = is_lost_ ? Result<>() : write(std::move(piece));
+  for (; done.is(ErrorKind::kNoRoom); done = is_lost_ ? Result<>() : try_again(end)) {
     // The new file must not keep the space from the log, and its rows aren't kept anywhere.
     is_lost_ = is_fresh;
     if (is_fresh) drop_fresh();
-    complain(error->text);
+    complain(done.message());
     if (!rest_until(std::chrono::steady_clock::now() + retry_)) return;
   }
-  if (error) {
+  if (!done.ok()) {
     failed_ = true;
-    return finish({error->text});
+    return finish({done.message()});
   }
   if (end && !is_lost_) {
     checkpoint_store_.release_memory();
@@ -92,31 +92,28 @@ void CheckpointWriter::take(Checkpoint&& piece) {
   catch_up();
 }
 
-std::optional<CheckpointError> CheckpointWriter::write(Checkpoint&& piece) {
-  if (piece.all) {
-    if (std::optional<CheckpointError> error = begin_fresh()) return error;
-  }
+Result<> CheckpointWriter::write(Checkpoint&& piece) {
+  if (piece.all) TRY(begin_fresh());
   CheckpointStore& checkpoint_store = fresh_ ? *fresh_ : checkpoint_store_;
-  if (auto error = checkpoint_store.is_writing() ? std::nullopt : checkpoint_store.begin()) {
+  if (Result<> begun = checkpoint_store.is_writing() ? Result<>() : checkpoint_store.begin(); !begun.ok()) {
     checkpoint_store.add(std::move(piece.rows));
-    return error;
+    return begun;
   }
-  if (std::optional<CheckpointError> error = checkpoint_store.write(std::move(piece.rows))) return error;
-  if (!piece.end) return std::nullopt;
-  if (std::optional<CheckpointError> error = checkpoint_store.commit(incarnation_, *piece.end)) return error;
-  return fresh_ ? take_over() : std::nullopt;
+  TRY(checkpoint_store.write(std::move(piece.rows)));
+  if (!piece.end) return {};
+  TRY(checkpoint_store.commit(incarnation_, *piece.end));
+  return fresh_ ? take_over() : Result<>();
 }
 
 Folded CheckpointWriter::fold() {
   owed_bytes_ -= std::min(owed_bytes_, limits::kRunStepBytes);
   if (worker_.is_stopping()) return Folded::kNothing;
-  const std::variant<Folded, CheckpointError> folded = checkpoint_store_.fold();
-  const auto* error = std::get_if<CheckpointError>(&folded);
-  if (error == nullptr) return std::get<Folded>(folded);
+  const Result<Folded> folded = checkpoint_store_.fold();
+  if (folded.ok()) return *folded;
   upkeep_at_.reset();
   // The rows are unchanged, but after an error of the disk they aren't trusted: the core writes them anew.
-  if (error->fault != CheckpointFault::kFull)
-    worker_.publish([&](Shared& shared) { shared.damage = error->text; });
+  if (!folded.is(ErrorKind::kNoRoom))
+    worker_.publish([&](Shared& shared) { shared.damage = folded.message(); });
   return Folded::kNothing;
 }
 
@@ -143,22 +140,22 @@ void CheckpointWriter::keep_up() {
 
 // If the copy fails, the store stays as it is. The cause may last, and each attempt can fill the disk.
 void CheckpointWriter::rewrite() {
-  std::optional<CheckpointError> error = begin_fresh();
-  if (!error) error = checkpoint_store_.copy_to(*fresh_, [this] { return worker_.is_stopping().load(); });
-  if (error) {
+  Result<> done = begin_fresh();
+  if (done.ok()) done = checkpoint_store_.copy_to(*fresh_, [this] { return worker_.is_stopping().load(); });
+  if (!done.ok()) {
     checkpoint_store_.release_memory();
-    note_damage(*error);
+    note_damage(done.error());
   } else {
-    error = take_over();
-    failed_ = error && error->fault != CheckpointFault::kFull;
-    if (failed_) finish({error->text});
+    done = take_over();
+    failed_ = !done.ok() && !done.is(ErrorKind::kNoRoom);
+    if (failed_) finish({done.message()});
   }
-  if (!error) return;
+  if (done.ok()) return;
   drop_fresh();
   if (failed_ || worker_.is_stopping()) return;
   rewrite_from_ = std::chrono::steady_clock::now() + limits::kRewriteRetry;
   worker_.publish([&](Shared& shared) {
-    shared.warning = error->text + "; the checkpoint store keeps its size, and is rewritten later";
+    shared.warning = done.message() + "; the checkpoint store keeps its size, and is rewritten later";
   });
 }
 
@@ -169,20 +166,19 @@ void CheckpointWriter::drop_fresh() {
 
 // A damaged checkpoint store can't be emptied, since LMDB would follow its damaged pages. So the new rows go
 // to a separate file, which is deleted if the disk fills up.
-std::optional<CheckpointError> CheckpointWriter::begin_fresh() {
+Result<> CheckpointWriter::begin_fresh() {
   fresh_.reset();
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_fresh(path_, map_bytes_);
-  if (auto* error = std::get_if<CheckpointError>(&opened)) return std::move(*error);
-  fresh_.emplace(std::move(std::get<CheckpointStore>(opened)));
-  return std::nullopt;
+  CheckpointStore opened = TRY(CheckpointStore::open_fresh(path_, map_bytes_));
+  fresh_.emplace(std::move(opened));
+  return {};
 }
 
-std::optional<CheckpointError> CheckpointWriter::take_over() {
+Result<> CheckpointWriter::take_over() {
   return checkpoint_store_.replace_by(*std::exchange(fresh_, std::nullopt));
 }
 
 // The store has kept the rows of the piece.
-std::optional<CheckpointError> CheckpointWriter::try_again(const std::optional<CheckpointEnd>& end) {
+Result<> CheckpointWriter::try_again(const std::optional<CheckpointEnd>& end) {
   // A fold frees pages within the file.
   while (fold() != Folded::kNothing) continue;
   return write({{}, end});
@@ -211,9 +207,9 @@ void CheckpointWriter::make_transfer_copy(std::string path) {
 
 std::optional<SnapshotMade> CheckpointWriter::take_transfer_copy() { return worker_.take(&Shared::made); }
 
-void CheckpointWriter::note_damage(const CheckpointError& error) {
-  if (error.fault != CheckpointFault::kDamaged) return;
-  worker_.locked([&](Shared& shared) { shared.damage = error.text; });
+void CheckpointWriter::note_damage(const Error& error) {
+  if (error.kind != ErrorKind::kCorrupt) return;
+  worker_.locked([&](Shared& shared) { shared.damage = error.message; });
 }
 
 std::optional<std::string> CheckpointWriter::take_damage() { return worker_.take(&Shared::damage); }
@@ -229,15 +225,15 @@ void CheckpointWriter::copy(std::string path, std::function<void(const SnapshotM
 }
 
 SnapshotMade CheckpointWriter::make(const std::string& path) {
-  std::variant<Snapshot, CheckpointError> made =
+  Result<Snapshot> made =
       write_transfer_copy(checkpoint_store_, path, [this] { return worker_.is_stopping().load(); });
   checkpoint_store_.release_memory();
   SnapshotMade result;
-  if (auto* error = std::get_if<CheckpointError>(&made)) {
-    note_damage(*error);
-    result.failure = std::move(error->text);
+  if (!made.ok()) {
+    note_damage(made.error());
+    result.failure = made.message();
   } else {
-    result.snapshot = std::get<Snapshot>(made);
+    result.snapshot = *made;
   }
   return result;
 }
@@ -252,16 +248,16 @@ void CheckpointWriter::make_snapshot(std::string directory, uint64_t ticket) {
 std::optional<SnapshotAnswer> CheckpointWriter::take_snapshot() { return worker_.take(&Shared::saved); }
 
 void CheckpointWriter::save(const std::string& directory, uint64_t ticket) {
-  std::variant<SnapshotInfo, CheckpointError> saved =
+  Result<SnapshotInfo> saved =
       save_snapshot(checkpoint_store_, directory, [this] { return worker_.is_stopping().load(); });
   checkpoint_store_.release_memory();
   SnapshotAnswer answer;
   answer.ticket = ticket;
-  if (auto* error = std::get_if<CheckpointError>(&saved)) {
-    note_damage(*error);
-    answer.failure = std::move(error->text);
+  if (!saved.ok()) {
+    note_damage(saved.error());
+    answer.failure = saved.message();
   } else {
-    answer.found = {std::get<SnapshotInfo>(saved)};
+    answer.found = {*saved};
   }
   worker_.publish([&](Shared& shared) { shared.saved = std::move(answer); });
 }

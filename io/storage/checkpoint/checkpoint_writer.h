@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/node/effect.h"
@@ -77,10 +78,10 @@ class CheckpointWriter {
   // Waits until this time. False if the writer stops first.
   bool rest_until(std::chrono::steady_clock::time_point time);
   void take(Checkpoint&& piece);
-  [[nodiscard]] std::optional<CheckpointError> write(Checkpoint&& piece);
-  [[nodiscard]] std::optional<CheckpointError> try_again(const std::optional<CheckpointEnd>& end);
-  [[nodiscard]] std::optional<CheckpointError> begin_fresh();
-  [[nodiscard]] std::optional<CheckpointError> take_over();
+  Result<> write(Checkpoint&& piece);
+  Result<> try_again(const std::optional<CheckpointEnd>& end);
+  Result<> begin_fresh();
+  Result<> take_over();
   void drop_fresh();
   void complain(const std::string& error);
   // One step. Nothing is folded after an error, until the next checkpoint ends.
@@ -92,7 +93,7 @@ class CheckpointWriter {
   void rewrite();
   void finish(Done&& done);
   SnapshotMade make(const std::string& path);
-  void note_damage(const CheckpointError& error);
+  void note_damage(const Error& error);
   void save(const std::string& directory, uint64_t ticket);
 
   const std::string path_;

@@ -2,17 +2,19 @@
 
 #include <utility>
 
+#include "core/base/result.h"
+
 namespace patronus {
 namespace {
 
 constexpr uint64_t kLoadedBetweenProgress = 10'000;
 
-StateFault fault_of(const CheckpointError& error) {
-  if (error.fault == CheckpointFault::kNewer)
-    return {StateFault::Kind::kNewer, BootVerdict::kFits, error.text};
-  const bool damaged = error.fault == CheckpointFault::kDamaged;
+StateFault fault_of(const Error& error) {
+  if (error.kind == ErrorKind::kUnsupported)
+    return {StateFault::Kind::kNewer, BootVerdict::kFits, error.message};
+  const bool damaged = error.kind == ErrorKind::kCorrupt;
   return {damaged ? StateFault::Kind::kDamaged : StateFault::Kind::kUnreadable, BootVerdict::kFits,
-          error.text};
+          error.message};
 }
 
 std::variant<Store, StateFault> build(CheckpointStore& checkpoint_store, const CheckpointInfo& about,
@@ -25,13 +27,13 @@ std::variant<Store, StateFault> build(CheckpointStore& checkpoint_store, const C
       progress(loader.rows(), about.rows > 0 ? 100 * loader.rows() / about.rows : percent_of_runs);
     return loader.add(key, value);
   };
-  if (const std::optional<CheckpointError> error = checkpoint_store.read(add, note)) return fault_of(*error);
-  std::variant<Store, std::string> built = std::move(loader).finish(about.end.state_hash);
-  if (const auto* reason = std::get_if<std::string>(&built)) {
+  if (const auto error = checkpoint_store.read(add, note).failure()) return fault_of(*error);
+  Result<Store> built = std::move(loader).finish(about.end.state_hash);
+  if (!built.ok()) {
     return StateFault{StateFault::Kind::kDamaged, BootVerdict::kFits,
-                      "the checkpoint is damaged: " + *reason};
+                      "the checkpoint is damaged: " + built.message()};
   }
-  return std::move(std::get<Store>(built));
+  return std::move(*built);
 }
 
 }  // namespace
@@ -41,30 +43,30 @@ std::string checkpoint_path(const std::string& directory) { return directory + "
 std::variant<LoadedState, StateFault> load_state(LogDirectory& directory, size_t map_bytes,
                                                  const LoadProgress& progress) {
   const std::string path = checkpoint_path(directory.path);
-  if (const std::optional<CheckpointError> error = check_readable(path, map_bytes)) return fault_of(*error);
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes);
-  if (const auto* error = std::get_if<CheckpointError>(&opened)) return fault_of(*error);
-  auto& checkpoint_store = std::get<CheckpointStore>(opened);
-  std::variant<std::optional<CheckpointInfo>, CheckpointError> read = checkpoint_store.about();
-  if (const auto* error = std::get_if<CheckpointError>(&read)) return fault_of(*error);
-  const CheckpointInfo about = std::get<std::optional<CheckpointInfo>>(read).value_or(CheckpointInfo{});
+  if (const auto error = check_readable(path, map_bytes).failure()) return fault_of(*error);
+  Result<CheckpointStore> opened = CheckpointStore::open(path, map_bytes);
+  if (!opened.ok()) return fault_of(opened.error());
+  auto& checkpoint_store = *opened;
+  Result<std::optional<CheckpointInfo>> read = checkpoint_store.about();
+  if (!read.ok()) return fault_of(read.error());
+  const CheckpointInfo about = read->value_or(CheckpointInfo{});
   const CheckpointOrigin origin{about.incarnation, about.end.base, about.installed};
   Judgement judgement = judge_boot(directory.recovered, origin);
   if (judgement.verdict == BootVerdict::kLogLeftBehind) {
-    if (auto failed = restart_log(directory, about.end.base))
-      return StateFault{StateFault::Kind::kUnreadable, BootVerdict::kFits, std::move(*failed)};
+    if (const auto failed = restart_log(directory, about.end.base).failure())
+      return StateFault{StateFault::Kind::kUnreadable, BootVerdict::kFits, failed->message};
     judgement = judge_boot(directory.recovered, origin);
   }
   if (judgement.verdict != BootVerdict::kFits) {
     return StateFault{StateFault::Kind::kMisfit, judgement.verdict, std::move(judgement.reason)};
   }
-  if (auto failed = load_entries(directory, about.end.base.index))
-    return StateFault{StateFault::Kind::kUnreadable, BootVerdict::kFits, std::move(*failed)};
+  if (const auto failed = load_entries(directory, about.end.base.index).failure())
+    return StateFault{StateFault::Kind::kUnreadable, BootVerdict::kFits, failed->message};
   if (!about.end.base.index) return LoadedState{std::move(checkpoint_store), Store{}};
   std::variant<Store, StateFault> built = build(checkpoint_store, about, progress);
   if (auto* fault = std::get_if<StateFault>(&built)) return std::move(*fault);
   if (about.installed) {
-    if (const std::optional<CheckpointError> error = checkpoint_store.settle(about)) return fault_of(*error);
+    if (const auto error = checkpoint_store.settle(about).failure()) return fault_of(*error);
   }
   checkpoint_store.release_memory();
   return LoadedState{std::move(checkpoint_store), std::move(std::get<Store>(built))};

@@ -41,29 +41,19 @@ void remove_old(const std::string& directory) {
 
 }  // namespace
 
-std::variant<SnapshotInfo, CheckpointError> save_snapshot(CheckpointStore& checkpoint_store,
-                                                          const std::string& directory,
-                                                          const std::function<bool()>& stop) {
+Result<SnapshotInfo> save_snapshot(CheckpointStore& checkpoint_store, const std::string& directory,
+                                   const std::function<bool()>& stop) {
   const std::string place = snapshots_place(directory);
   std::error_code error;
   fs::create_directory(place, error);
-  const auto failure = [](std::string text) {
-    return CheckpointError{CheckpointFault::kFailed, std::move(text)};
-  };
-  if (error) return failure("can't create " + place + ": " + error.message());
+  if (error) return Error::failed("can't create " + place + ": " + error.message());
   const std::string unnamed = place + "/unfinished";
-  std::variant<Snapshot, CheckpointError> written = write_transfer_copy(checkpoint_store, unnamed, stop);
-  if (auto* failed = std::get_if<CheckpointError>(&written)) return std::move(*failed);
-  const auto& snapshot = std::get<Snapshot>(written);
-  {
-    std::variant<File, std::string> opened = File::open(unnamed, O_RDWR);
-    if (auto* failed = std::get_if<std::string>(&opened)) return failure(std::move(*failed));
-    if (auto failed = std::get<File>(opened).sync_data()) return failure(std::move(*failed));
-  }
+  const Snapshot snapshot = TRY(write_transfer_copy(checkpoint_store, unnamed, stop));
+  TRY(TRY(File::open(unnamed, O_RDWR)).sync_data());
   const std::string id = snapshot_id(snapshot);
-  if (auto failed = keep_snapshot(directory, unnamed, id)) return failure(std::move(*failed));
+  TRY(keep_snapshot(directory, unnamed, id));
   const std::optional<SnapshotInfo> info = look_at(directory, id);
-  if (!info) return failure("the snapshot " + path_of(directory, id) + " is gone already");
+  if (!info) return Error::failed("the snapshot " + path_of(directory, id) + " is gone already");
   return *info;
 }
 
@@ -92,13 +82,12 @@ std::optional<SnapshotInfo> find_snapshot(const std::string& directory, const st
   return look_at(directory, id);
 }
 
-std::optional<std::string> keep_snapshot(const std::string& directory, const std::string& path,
-                                         const std::string& id) {
+Result<> keep_snapshot(const std::string& directory, const std::string& path, const std::string& id) {
   if (std::rename(path.c_str(), path_of(directory, id).c_str()) != 0)
-    return error_text("create", path_of(directory, id));
-  if (auto failed = sync_directory(snapshots_place(directory))) return failed;
+    return file_error("create", path_of(directory, id));
+  TRY(sync_directory(snapshots_place(directory)));
   remove_old(directory);
-  return std::nullopt;
+  return {};
 }
 
 SnapshotAnswer answer_query(const std::string& directory, const SnapshotQuery& query) {
@@ -110,19 +99,19 @@ SnapshotAnswer answer_query(const std::string& directory, const SnapshotQuery& q
   }
   const std::optional<SnapshotInfo> info = look_at(directory, query.id);
   if (!info || query.offset >= info->bytes) return answer;
-  std::variant<File, std::string> opened = File::open(path_of(directory, query.id), O_RDONLY);
-  if (auto* failed = std::get_if<std::string>(&opened)) {
-    answer.failure = std::move(*failed);
+  Result<File> opened = File::open(path_of(directory, query.id), O_RDONLY);
+  if (!opened.ok()) {
+    answer.failure = opened.message();
     return answer;
   }
-  const auto& file = std::get<File>(opened);
+  const auto& file = *opened;
   answer.bytes.resize(std::min<uint64_t>(limits::kSnapshotPartBytes, info->bytes - query.offset));
   for (size_t got = 0; got < answer.bytes.size();) {
     const ssize_t n = ::pread(file.fd(), answer.bytes.data() + got, answer.bytes.size() - got,
                               static_cast<off_t>(query.offset + got));
     if (n < 0 && errno == EINTR) continue;
     if (n <= 0) {
-      answer.failure = error_text("read", file.path());
+      answer.failure = file_error("read", file.path()).message;
       return answer;
     }
     got += static_cast<size_t>(n);

@@ -4,9 +4,9 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/snapshot/snapshot_file.h"
 
@@ -14,9 +14,8 @@ namespace patronus {
 
 // Writes the content of the checkpoint store to a durable snapshot file, then deletes the oldest files above
 // the limit. `stop` returns true to abort.
-[[nodiscard]] std::variant<SnapshotInfo, CheckpointError> save_snapshot(CheckpointStore& checkpoint_store,
-                                                                        const std::string& directory,
-                                                                        const std::function<bool()>& stop);
+Result<SnapshotInfo> save_snapshot(CheckpointStore& checkpoint_store, const std::string& directory,
+                                   const std::function<bool()>& stop);
 // Latest first.
 [[nodiscard]] std::vector<SnapshotInfo> list_snapshots(const std::string& directory);
 // The directory snapshots/ of a data directory, and the path of one file in it.
@@ -24,9 +23,8 @@ namespace patronus {
 [[nodiscard]] std::string snapshot_path(const std::string& directory, const std::string& id);
 [[nodiscard]] std::optional<SnapshotInfo> find_snapshot(const std::string& directory, const std::string& id);
 // Renames a synced file in snapshots/ to a snapshot's name, durably, then deletes the oldest files above the
-// limit. Returns the error, or nullopt.
-[[nodiscard]] std::optional<std::string> keep_snapshot(const std::string& directory, const std::string& path,
-                                                       const std::string& id);
+// limit.
+Result<> keep_snapshot(const std::string& directory, const std::string& path, const std::string& id);
 // Answers a query for the list or for a part of a file.
 [[nodiscard]] SnapshotAnswer answer_query(const std::string& directory, const SnapshotQuery& query);
 

@@ -29,9 +29,9 @@ class Output {
   explicit Output(File&& file) : file_(std::move(file)) {}
 
   // Writes `bytes` to the file and syncs it if there are enough of them, or if `all`.
-  std::optional<std::string> take(std::string& bytes, bool all) {
-    if (bytes.size() < limits::kWrittenBetweenSyncs && !all) return std::nullopt;
-    if (auto error = file_.write_at(at_, bytes)) return error;
+  Result<> take(std::string& bytes, bool all) {
+    if (bytes.size() < limits::kWrittenBetweenSyncs && !all) return {};
+    TRY(file_.write_at(at_, bytes));
     at_ += bytes.size();
     bytes.clear();
     return file_.sync_data();
@@ -43,20 +43,19 @@ class Output {
 };
 
 // Feeds the whole file to the decoder. Returns disk errors; `fault` is set if the content is wrong.
-std::optional<std::string> read_snapshot(File& file, snapshot::Decoder& decoder,
-                                         std::optional<std::string>& fault) {
+Result<> read_snapshot(File& file, snapshot::Decoder& decoder, Result<>& fault) {
   std::string piece(kReadBytes, '\0');
   for (off_t at = 0;;) {
     const ssize_t n = ::pread(file.fd(), piece.data(), piece.size(), at);
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return error_text("read", file.path());
+    if (n < 0) return file_error("read", file.path());
     if (n == 0) break;
     at += n;
     fault = decoder.feed(std::string_view(piece).substr(0, static_cast<size_t>(n)));
-    if (fault) return std::nullopt;
+    if (!fault.ok()) return {};
   }
   fault = decoder.finish();
-  return std::nullopt;
+  return {};
 }
 
 // Builds a new checkpoint store from a snapshot's rows. Also builds the state from them, to check them.
@@ -65,37 +64,36 @@ class Installation {
   Installation(CheckpointStore checkpoint_store, const LoadProgress& progress)
       : checkpoint_store_(std::move(checkpoint_store)), progress_(progress) {}
 
-  // Returns a reason to stop: a wrong row or a disk error. The latter is also kept in error().
-  std::optional<std::string> row(const CheckpointEnd& end, std::string_view key, std::string_view value) {
+  // Returns a reason to stop: a wrong row or a disk error. The latter is also kept in stored().
+  Result<> row(const CheckpointEnd& end, std::string_view key, std::string_view value) {
     if (!loader_) {
       loader_.emplace(end.base);
       has_runs_ = end.version >= protocol::kSortedRuns;
-      error_ = checkpoint_store_.begin();
-      if (error_) return error_->text;
+      stored_ = checkpoint_store_.begin();
+      TRY(stored_);
     }
     if (loader_->rows() % kRowsBetweenProgress == 0) progress_(loader_->rows(), 0);
-    if (auto reason = loader_->add(key, value)) return reason;
+    TRY(loader_->add(key, value));
     rows_.push_back({std::string(key), RowValue{std::string(value), {}}});
     bytes_ += key.size() + value.size();
-    return bytes_ < limits::kWrittenBetweenSyncs ? std::nullopt : flush();
+    return bytes_ < limits::kWrittenBetweenSyncs ? Result<>() : flush();
   }
   // Call this after the last row. Checks the state and makes the checkpoint store durable.
-  std::optional<std::string> finish(Incarnation incarnation, const CheckpointEnd& end) {
-    if (!loader_) return "it has no rows";
-    if (auto reason = flush()) return reason;
-    std::variant<Store, std::string> built = std::move(*loader_).finish(end.state_hash);
-    if (auto* reason = std::get_if<std::string>(&built)) return std::move(*reason);
-    error_ = checkpoint_store_.commit(incarnation, end, true);
-    return error_ ? std::optional(error_->text) : std::nullopt;
+  Result<> finish(Incarnation incarnation, const CheckpointEnd& end) {
+    if (!loader_) return Error::corrupt("it has no rows");
+    TRY(flush());
+    TRY(std::move(*loader_).finish(end.state_hash));
+    stored_ = checkpoint_store_.commit(incarnation, end, true);
+    return stored_;
   }
-  const std::optional<CheckpointError>& error() const { return error_; }
+  const Result<>& stored() const { return stored_; }
 
  private:
-  std::optional<std::string> flush() {
-    error_ = has_runs_ ? checkpoint_store_.write(std::move(rows_)) : checkpoint_store_.fill(rows_);
+  Result<> flush() {
+    stored_ = has_runs_ ? checkpoint_store_.write(std::move(rows_)) : checkpoint_store_.fill(rows_);
     rows_.clear();
     bytes_ = 0;
-    return error_ ? std::optional(error_->text) : std::nullopt;
+    return stored_;
   }
 
   CheckpointStore checkpoint_store_;
@@ -104,7 +102,7 @@ class Installation {
   bool has_runs_ = false;
   std::vector<Row> rows_;
   size_t bytes_ = 0;  // of rows_
-  std::optional<CheckpointError> error_;
+  Result<> stored_;
 };
 
 struct Unusable {
@@ -115,37 +113,36 @@ struct Unusable {
 using Installed = std::variant<std::monostate, Unusable, std::string>;
 
 // A full disk doesn't stop the node: it continues with the data that it has.
-Installed of_the_disk(const CheckpointError& error) {
-  if (error.fault == CheckpointFault::kFull) return Unusable{error.text};
-  return error.text;
+Installed of_the_disk(const Error& error) {
+  if (error.kind == ErrorKind::kNoRoom) return Unusable{error.message};
+  return error.message;
 }
 
-std::optional<std::string> misfit(const CheckpointEnd& end, const ClusterId& cluster,
-                                  Index checkpoint_store) {
-  if (end.base.configuration->cluster_id != cluster) return "it is of another cluster";
-  if (end.base.index <= checkpoint_store) return "the checkpoint holds as much already";
-  return std::nullopt;
+Result<> check_fit(const CheckpointEnd& end, const ClusterId& cluster, Index checkpoint_store) {
+  if (end.base.configuration->cluster_id != cluster) return Error::invalid("it is of another cluster");
+  if (end.base.index <= checkpoint_store) return Error::invalid("the checkpoint holds as much already");
+  return {};
 }
 
 Installed install(File& file, const std::string& path, Incarnation incarnation, const ClusterId& cluster,
                   Index checkpoint_index, size_t map_bytes, const LoadProgress& progress) {
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes);
-  if (auto* error = std::get_if<CheckpointError>(&opened)) return of_the_disk(*error);
-  Installation installation(std::move(std::get<CheckpointStore>(opened)), progress);
-  std::optional<std::string> fault;
+  Result<CheckpointStore> opened = CheckpointStore::open(path, map_bytes);
+  if (!opened.ok()) return of_the_disk(opened.error());
+  Installation installation(std::move(*opened), progress);
+  Result<> done;
   snapshot::Decoder* decoding = nullptr;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
     const CheckpointEnd& end = *decoding->end();
-    if (auto reason = misfit(end, cluster, checkpoint_index)) return reason;
+    TRY(check_fit(end, cluster, checkpoint_index));
     return installation.row(end, key, value);
   });
   decoding = &decoder;
-  if (auto error = read_snapshot(file, decoder, fault)) return std::move(*error);
-  if (!fault) fault = installation.finish(incarnation, *decoder.end());
-  if (installation.error()) return of_the_disk(*installation.error());
-  if (fault) {
+  if (const auto error = read_snapshot(file, decoder, done).failure()) return error->message;
+  if (done.ok()) done = installation.finish(incarnation, *decoder.end());
+  if (!installation.stored().ok()) return of_the_disk(installation.stored().error());
+  if (!done.ok()) {
     const bool is_old = decoder.end() && decoder.end()->base.index <= checkpoint_index;
-    return Unusable{std::move(*fault), is_old};
+    return Unusable{done.message(), is_old};
   }
   return std::monostate{};
 }
@@ -153,13 +150,11 @@ Installed install(File& file, const std::string& path, Incarnation incarnation, 
 // The index of the checkpoint store; 0 if there is none, or if it can't be read. The snapshot then replaces a
 // damaged one; if there is none, load_state() reports the damage.
 Index index_of_checkpoint(const std::string& path, size_t map_bytes) {
-  if (::access(path.c_str(), F_OK) != 0 || check_readable(path, map_bytes)) return Index{};
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes);
-  auto* checkpoint_store = std::get_if<CheckpointStore>(&opened);
-  if (checkpoint_store == nullptr) return Index{};
-  std::variant<std::optional<CheckpointInfo>, CheckpointError> about = checkpoint_store->about();
-  const auto* read = std::get_if<std::optional<CheckpointInfo>>(&about);
-  return read != nullptr && *read ? (*read)->end.base.index : Index{};
+  if (::access(path.c_str(), F_OK) != 0 || !check_readable(path, map_bytes).ok()) return Index{};
+  Result<CheckpointStore> opened = CheckpointStore::open(path, map_bytes);
+  if (!opened.ok()) return Index{};
+  const Result<std::optional<CheckpointInfo>> about = opened->about();
+  return about.ok() && *about ? (*about)->end.base.index : Index{};
 }
 
 }  // namespace
@@ -168,38 +163,35 @@ TransferPaths transfer_paths(const std::string& directory) {
   return {directory + "/artefact.made", directory + "/artefact.incoming", directory + "/artefact.arrived"};
 }
 
-std::variant<Snapshot, CheckpointError> write_transfer_copy(CheckpointStore& checkpoint_store,
-                                                            const std::string& path,
-                                                            const std::function<bool()>& stop) {
-  const auto failure = [](std::string why, CheckpointFault fault = CheckpointFault::kFailed) {
-    return CheckpointError{fault, "can't give the state away: " + std::move(why)};
+Result<Snapshot> write_transfer_copy(CheckpointStore& checkpoint_store, const std::string& path,
+                                     const std::function<bool()>& stop) {
+  const auto failure = [](std::string why, ErrorKind kind = ErrorKind::kFailed) {
+    return Error{kind, "can't give the state away: " + std::move(why)};
   };
-  std::variant<std::optional<CheckpointInfo>, CheckpointError> read = checkpoint_store.about();
-  if (auto* error = std::get_if<CheckpointError>(&read)) return std::move(*error);
-  const auto& about = std::get<std::optional<CheckpointInfo>>(read);
+  const std::optional<CheckpointInfo> about = TRY(checkpoint_store.about());
   if (!about) return failure("nothing of it is in the checkpoint yet");
   const std::string unfinished = path + ".new";
-  std::variant<File, std::string> opened = File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
-  if (auto* error = std::get_if<std::string>(&opened)) return failure(std::move(*error));
-  Output output(std::move(std::get<File>(opened)));
+  Result<File> opened = File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
+  if (!opened.ok()) return failure(opened.message());
+  Output output(std::move(*opened));
   std::string bytes;
-  std::optional<std::string> failed;  // error that isn't the checkpoint store's fault
+  Result<> outcome;  // error that isn't the checkpoint store's fault
   StateCopy copy(about->end, bytes);
-  const auto add = [&](std::string_view key, std::string_view value) -> std::optional<std::string> {
-    if (std::optional<std::string> wrong = copy.add(key, value, bytes)) return wrong;
-    failed = output.take(bytes, false);
-    if (!failed && bytes.empty() && stop()) failed = "the node stops";
-    return failed;
+  const auto add = [&](std::string_view key, std::string_view value) -> Result<> {
+    TRY(copy.add(key, value, bytes));
+    outcome = output.take(bytes, false);
+    if (outcome.ok() && bytes.empty() && stop()) outcome = Error::cancelled("the node stops");
+    return outcome;
   };
-  std::optional<CheckpointError> error = checkpoint_store.read(add);
-  if (!error) {
-    if (const auto wrong = copy.finish(bytes)) error = checkpoint_store.damaged(*wrong);
+  Result<> done = checkpoint_store.read(add);
+  if (done.ok()) {
+    if (const auto wrong = copy.finish(bytes).failure()) done = checkpoint_store.damaged(wrong->message);
   }
-  if (!error) failed = output.take(bytes, true);
-  if (!failed && !error) failed = rename_file(unfinished, path);
-  if (!failed && !error) return copy.snapshot();
+  if (done.ok()) outcome = output.take(bytes, true);
+  if (outcome.ok() && done.ok()) outcome = rename_file(unfinished, path);
+  if (outcome.ok() && done.ok()) return copy.snapshot();
   (void)remove_file(unfinished);
-  return failed ? failure(std::move(*failed)) : failure(std::move(error->text), error->fault);
+  return !outcome.ok() ? failure(outcome.message()) : failure(done.message(), done.error().kind);
 }
 
 Arrival install_arrived(const std::string& directory, Incarnation incarnation, const ClusterId& cluster,
@@ -209,17 +201,17 @@ Arrival install_arrived(const std::string& directory, Incarnation incarnation, c
   const std::string fresh = directory + "/image.new";
   for (const std::string& leftover :
        {paths.made, paths.made + ".new", paths.incoming, fresh, fresh + "-lock"}) {
-    if (auto error = remove_file(leftover)) return {*error, false};
+    if (const auto error = remove_file(leftover).failure()) return {error->message, false};
   }
   if (::access(paths.arrived.c_str(), F_OK) != 0) return {};
-  std::variant<File, std::string> opened = File::open(paths.arrived, O_RDWR);
-  if (auto* error = std::get_if<std::string>(&opened)) return {std::move(*error), false};
+  Result<File> opened = File::open(paths.arrived, O_RDWR);
+  if (!opened.ok()) return {opened.message(), false};
   const std::string checkpoint_store = checkpoint_path(directory);
-  const Installed installed = install(std::get<File>(opened), fresh, incarnation, cluster,
+  const Installed installed = install(*opened, fresh, incarnation, cluster,
                                       index_of_checkpoint(checkpoint_store, map_bytes), map_bytes, progress);
   if (const auto* error = std::get_if<std::string>(&installed)) return {*error, false};
   const auto* unusable = std::get_if<Unusable>(&installed);
-  std::optional<std::string> error;
+  Result<> done;
   if (unusable != nullptr && must) {
     (void)remove_file(fresh);
     (void)remove_file(fresh + "-lock");
@@ -227,20 +219,20 @@ Arrival install_arrived(const std::string& directory, Incarnation incarnation, c
   }
   if (unusable != nullptr) {
     complain("the state that was fetched is not used: " + unusable->reason);
-    error = remove_file(fresh);
+    done = remove_file(fresh);
   } else {
-    error = rename_file(fresh, checkpoint_store);
+    done = rename_file(fresh, checkpoint_store);
     // If another process still reads the old file, LMDB would take from its lock which transaction is the
     // last.
-    if (!error) error = remove_file(checkpoint_store + "-lock");
+    if (done.ok()) done = remove_file(checkpoint_store + "-lock");
   }
-  if (!error) error = remove_file(fresh + "-lock");
-  if (!error) error = sync_directory(directory);
-  if (!error) error = remove_file(paths.arrived);
+  if (done.ok()) done = remove_file(fresh + "-lock");
+  if (done.ok()) done = sync_directory(directory);
+  if (done.ok()) done = remove_file(paths.arrived);
   // A crash must not bring back a file that is cut short.
-  if (!error) error = sync_directory(directory);
-  if (!error) std::get<File>(opened).close_in_steps();
-  return {error.value_or(""), unusable != nullptr && !unusable->is_old};
+  if (done.ok()) done = sync_directory(directory);
+  if (done.ok()) opened->close_in_steps();
+  return {done.message(), unusable != nullptr && !unusable->is_old};
 }
 
 }  // namespace patronus

@@ -4,10 +4,9 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/snapshot/snapshot.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/checkpoint/load_state.h"
@@ -24,10 +23,9 @@ struct TransferPaths {
 // Writes the content of the checkpoint store to a snapshot file and checks it against the state's hash, since
 // a node that starts from the copy has nothing to compare it with. The file replaces the previous one once it
 // is complete. It isn't synced, since it can be written again. `stop` returns true to abort. The error is
-// kDamaged if the checkpoint store is damaged, else kFailed.
-[[nodiscard]] std::variant<Snapshot, CheckpointError> write_transfer_copy(CheckpointStore& checkpoint_store,
-                                                                          const std::string& path,
-                                                                          const std::function<bool()>& stop);
+// kCorrupt if the checkpoint store is damaged, else kFailed.
+Result<Snapshot> write_transfer_copy(CheckpointStore& checkpoint_store, const std::string& path,
+                                     const std::function<bool()>& stop);
 
 // Runs before a node starts. Deletes transfer files that a former process made or fetched incompletely. If a
 // complete snapshot has arrived, checks all of it and replaces the checkpoint store atomically. A snapshot

@@ -16,50 +16,49 @@
 namespace patronus {
 namespace {
 
-DatabaseFault fault_of(int code, const std::string& path) {
+ErrorKind kind_of_error(int code, const std::string& path) {
   switch (code & 0xff) {
     case SQLITE_FULL:
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
-      return DatabaseFault::kLags;
+      return ErrorKind::kTemporary;
     case SQLITE_IOERR:
       return has_less_room(path, limits::kCheckpointSpareBytes) || is_over_quota(path) || !has_descriptors()
-                 ? DatabaseFault::kLags
-                 : DatabaseFault::kDamaged;
+                 ? ErrorKind::kTemporary
+                 : ErrorKind::kCorrupt;
     case SQLITE_INTERRUPT:
-      return DatabaseFault::kStopped;
+      return ErrorKind::kCancelled;
     case SQLITE_READONLY:
-      return code == SQLITE_READONLY_DBMOVED ? DatabaseFault::kDamaged : DatabaseFault::kFailed;
+      return code == SQLITE_READONLY_DBMOVED ? ErrorKind::kCorrupt : ErrorKind::kFailed;
     case SQLITE_CANTOPEN:
-      return has_descriptors() ? DatabaseFault::kFailed : DatabaseFault::kLags;
+      return has_descriptors() ? ErrorKind::kFailed : ErrorKind::kTemporary;
     case SQLITE_PERM:
     case SQLITE_AUTH:
     case SQLITE_NOMEM:
-      return DatabaseFault::kFailed;
+      return ErrorKind::kFailed;
     // Includes a missing table and a duplicate row: only nodes write to this file.
     default:
-      return DatabaseFault::kDamaged;
+      return ErrorKind::kCorrupt;
   }
 }
 
 }  // namespace
 
-DatabaseError database_error(const std::string& path, std::string_view what, int code,
-                             std::string_view text) {
-  return {fault_of(code, path),
+Error database_error(const std::string& path, std::string_view what, int code, std::string_view text) {
+  return {kind_of_error(code, path),
           "can't " + std::string(what) + " the database " + path + ": " + std::string(text)};
 }
 
 uint64_t row_digest(std::string_view key, std::string_view value) { return hash64(key, hash64(value)); }
 
-DatabaseError Database::error(std::string_view what, int code) const {
+Error Database::error(std::string_view what, int code) const {
   return database_error(path_, what, code,
                         connection_ ? sqlite3_errmsg(connection_.get()) : sqlite3_errstr(code));
 }
 
-DatabaseError Database::undo(DatabaseError&& error) {
+Error Database::undo(const Error& error) {
   abandon();
-  return std::move(error);
+  return error;
 }
 
 void Database::abandon() {
@@ -68,20 +67,20 @@ void Database::abandon() {
   if (in_transaction()) (void)rollback_.step();
 }
 
-std::optional<DatabaseError> Database::begin(bool all) {
+Result<> Database::begin(bool all) {
   if (const int code = begin_.step(); code != SQLITE_DONE) return error("begin with", code);
   all_ = all;
   next_digest_ = all ? 0 : digest_.value_or(0);
-  if (!all) return std::nullopt;
+  if (!all) return {};
   if (const int code = forget_seen_.step(); code != SQLITE_DONE) return undo(error("begin with", code));
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::put(const std::vector<Row>& rows) {
+Result<> Database::put(const std::vector<Row>& rows) {
   for (const Row& row : rows) {
-    if (auto failed = row.value ? put(row) : erase(row.key)) return undo(std::move(*failed));
+    if (const auto failed = (row.value ? put(row) : erase(row.key)).failure()) return undo(*failed);
   }
-  return std::nullopt;
+  return {};
 }
 
 int Database::find(std::string_view key, std::optional<std::string>& value) {
@@ -107,7 +106,7 @@ int Database::forget(std::string_view key, std::string_view old_value) {
   return code == SQLITE_DONE ? SQLITE_OK : code;
 }
 
-std::optional<DatabaseError> Database::put(const Row& row) {
+Result<> Database::put(const Row& row) {
   const std::string value = row.value->text();
   if (all_) {
     see_.bind_blob(1, row.key);
@@ -117,36 +116,34 @@ std::optional<DatabaseError> Database::put(const Row& row) {
   if (const int code = find(row.key, old)) return error("read", code);
   next_digest_ += row_digest(row.key, value);
   if (old && !all_) next_digest_ -= row_digest(row.key, *old);
-  if (old == value) return std::nullopt;
+  if (old == value) return {};
   if (const int code = forget(row.key, old.value_or(""))) return error("write", code);
   put_row_.bind_blob(1, row.key);
   put_row_.bind_blob(2, value);
   if (const int code = put_row_.step(); code != SQLITE_DONE) return error("write", code);
   changed_.emplace(row.key);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::erase(std::string_view key) {
+Result<> Database::erase(std::string_view key) {
   std::optional<std::string> old;
   if (const int code = find(key, old)) return error("read", code);
-  if (!old) return std::nullopt;
+  if (!old) return {};
   if (!all_) next_digest_ -= row_digest(key, *old);
   if (const int code = forget(key, *old)) return error("write", code);
   delete_row_.bind_blob(1, key);
   if (const int code = delete_row_.step(); code != SQLITE_DONE) return error("write", code);
   changed_.emplace(key);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::drop_unseen() {
+Result<> Database::drop_unseen() {
   std::vector<std::string> keys;
   int code = unseen_.step();
   for (; code == SQLITE_ROW; code = unseen_.step()) keys.emplace_back(unseen_.blob(0));
   if (code != SQLITE_DONE) return error("read", code);
-  for (const std::string& key : keys) {
-    if (auto failed = erase(key)) return failed;
-  }
-  return std::nullopt;
+  for (const std::string& key : keys) TRY(erase(key));
+  return {};
 }
 
 int Database::insert(SqlTable table, const Columns& columns) {
@@ -156,7 +153,7 @@ int Database::insert(SqlTable table, const Columns& columns) {
   return code == SQLITE_DONE ? SQLITE_OK : code;
 }
 
-std::optional<DatabaseError> Database::derive() {
+Result<> Database::derive() {
   for (const std::string& key : changed_) {
     std::optional<std::string> value;
     if (const int code = find(key, value)) return error("read", code);
@@ -164,28 +161,25 @@ std::optional<DatabaseError> Database::derive() {
       sites_.insert(key.substr(1, key.find('\0', 1) - 1));
     if (!value) continue;
     std::optional<SqlRow> row;
-    if (!sql_row_of(key, *value, row))
-      return DatabaseError{DatabaseFault::kDamaged, "a row of " + path_ + " makes no sense"};
+    if (!sql_row_of(key, *value, row)) return Error::corrupt("a row of " + path_ + " makes no sense");
     if (!row) continue;
     if (const int code = insert(row->table, row->columns)) return error("write", code);
   }
-  for (const std::string& site : sites_) {
-    if (auto failed = derive_endpoints(site)) return failed;
-  }
+  for (const std::string& site : sites_) TRY(derive_endpoints(site));
   changed_.clear();
   sites_.clear();
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::derive_endpoints(const std::string& id) {
+Result<> Database::derive_endpoints(const std::string& id) {
   delete_endpoints_.bind_text(1, id);
   if (const int code = delete_endpoints_.step(); code != SQLITE_DONE) return error("write", code);
   const std::string key = SiteTable::key_of(id);
   std::optional<std::string> value;
   if (const int code = find(key, value)) return error("read", code);
-  if (!value) return std::nullopt;
+  if (!value) return {};
   const std::optional<Site> site = decode_site_row(key, *value);
-  if (!site) return DatabaseError{DatabaseFault::kDamaged, "a site in " + path_ + " makes no sense"};
+  if (!site) return Error::corrupt("a site in " + path_ + " makes no sense");
   for (size_t i = 0; i < site->fields.endpoints.size(); ++i) {
     const std::string place = EndpointTable::key_of({id, site->fields.endpoints[i].address});
     if (const int code = find(place, value)) return error("read", code);
@@ -195,21 +189,21 @@ std::optional<DatabaseError> Database::derive_endpoints(const std::string& id) {
     }
     if (const int code = insert(SqlTable::kEndpoints, columns)) return error("write", code);
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::put_meta(std::string_view key, const sqlite::Value& value) {
+Result<> Database::put_meta(std::string_view key, const sqlite::Value& value) {
   put_meta_.bind_text(1, key);
   put_meta_.bind(2, value);
   const int code = put_meta_.step();
-  return code == SQLITE_DONE ? std::nullopt : std::optional(error("write", code));
+  return code == SQLITE_DONE ? Result<>() : error("write", code);
 }
 
-std::optional<DatabaseError> Database::commit(const Base& base, const std::string& node_id, int64_t wall_ms) {
+Result<> Database::commit(const Base& base, const std::string& node_id, int64_t wall_ms) {
   if (all_) {
-    if (auto failed = drop_unseen()) return undo(std::move(*failed));
+    if (const auto failed = drop_unseen().failure()) return undo(*failed);
   }
-  if (auto failed = derive()) return undo(std::move(*failed));
+  if (const auto failed = derive().failure()) return undo(*failed);
   // A little shorter, so that a commit that comes slightly early still writes the heartbeat.
   const int64_t interval = in_ms(limits::kProjectionHeartbeat) * 9 / 10;
   const bool beats = wall_ms >= heartbeat_ms_ + interval || wall_ms < heartbeat_ms_;
@@ -224,10 +218,10 @@ std::optional<DatabaseError> Database::commit(const Base& base, const std::strin
       {"schema", int64_t{kDatabaseVersion}},
   };
   for (const auto& [key, value] : meta) {
-    if (auto failed = put_meta(key, value)) return undo(std::move(*failed));
+    if (const auto failed = put_meta(key, value).failure()) return undo(*failed);
   }
   if (beats) {
-    if (auto failed = put_meta("heartbeat_at", rfc3339(wall_ms))) return undo(std::move(*failed));
+    if (const auto failed = put_meta("heartbeat_at", rfc3339(wall_ms)).failure()) return undo(*failed);
   }
   if (const int code = commit_.step(); code != SQLITE_DONE) return undo(error("write", code));
   if (beats) heartbeat_ms_ = wall_ms;
@@ -238,16 +232,16 @@ std::optional<DatabaseError> Database::commit(const Base& base, const std::strin
 
 // Litestream's own checkpoints keep the WAL at a quarter of this size. This is for nodes without Litestream.
 // If Litestream holds the lock, that is no error: it does the checkpoint itself.
-std::optional<DatabaseError> Database::shorten_wal() {
+Result<> Database::shorten_wal() {
   constexpr int kStep = 1'024;
   constexpr auto kFrames = static_cast<int>(limits::kDatabaseWalBytes / kPageBytes);
   if (*wal_frames_ < kFrames) next_checkpoint_ = kFrames;
-  if (*wal_frames_ < next_checkpoint_) return std::nullopt;
+  if (*wal_frames_ < next_checkpoint_) return {};
   next_checkpoint_ = *wal_frames_ + kStep;
   const int code =
       sqlite3_wal_checkpoint_v2(connection_.get(), nullptr, SQLITE_CHECKPOINT_PASSIVE, nullptr, nullptr);
   const bool is_harmless = code == SQLITE_OK || code == SQLITE_BUSY || code == SQLITE_LOCKED;
-  return is_harmless ? std::nullopt : std::optional(error("write", code));
+  return is_harmless ? Result<>() : error("write", code);
 }
 
 }  // namespace patronus

@@ -15,9 +15,9 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/node/effect.h"
 #include "io/storage/database/table_columns.h"
 #include "io/storage/sqlite.h"
@@ -26,25 +26,15 @@ namespace patronus {
 
 inline constexpr int kPageBytes = 4'096;
 
-enum class DatabaseFault : uint8_t {
-  // The content isn't what was written, or another file has replaced the one that was opened.
-  kDamaged,
-  kForeign,  // written by another program or a later version
-  // The disk is full or another program holds the lock. The transaction is undone; try again.
-  kLags,
-  kFailed,   // can't be opened or written
-  kStopped,  // the caller stopped a check
-};
-struct DatabaseError {
-  DatabaseFault fault = DatabaseFault::kFailed;
-  std::string text;
-};
-
+// The kinds of its errors:
+//   kCorrupt      The content isn't what was written, or another file has replaced the one that was opened.
+//   kUnsupported  Another program or a later version has written it.
+//   kTemporary    The disk is full or another program holds the lock. The transaction is undone; try again.
+//   kFailed       It can't be opened or written.
 class Database {
  public:
-  // Opens the file; creates it if there is none. The error is kForeign if another program or a later version
-  // wrote the database, and kDamaged if the file isn't a database.
-  [[nodiscard]] static std::variant<Database, DatabaseError> open(const std::string& path);
+  // Opens the file; creates it if there is none.
+  static Result<Database> open(const std::string& path);
   Database(Database&&) = default;
   Database& operator=(Database&&) = delete;  // it would close the connection before its statements
   Database(const Database&) = delete;
@@ -54,10 +44,9 @@ class Database {
   // Writes a transaction: begin(), put() for each piece, commit(). Commit applies all of it, or nothing.
   // `all`: the rows that follow are the complete content, so others are deleted. Equal rows aren't written
   // again, so that Litestream has nothing to copy. An error undoes the transaction.
-  [[nodiscard]] std::optional<DatabaseError> begin(bool all);
-  [[nodiscard]] std::optional<DatabaseError> put(const std::vector<Row>& rows);
-  [[nodiscard]] std::optional<DatabaseError> commit(const Base& base, const std::string& node_id,
-                                                    int64_t wall_ms);
+  Result<> begin(bool all);
+  Result<> put(const std::vector<Row>& rows);
+  Result<> commit(const Base& base, const std::string& node_id, int64_t wall_ms);
   bool in_transaction() const { return connection_ && sqlite3_get_autocommit(connection_.get()) == 0; }
   void abandon();
 
@@ -65,13 +54,13 @@ class Database {
   // through SQLite's own handle, since closing a second descriptor would release SQLite's locks. A wrong size
   // is an error only after `kDatabaseSuspicions` checks in a row, since a checkpoint by another process
   // writes the header before it extends the file.
-  [[nodiscard]] std::optional<DatabaseError> check();
+  Result<> check();
   // True if the last check saw a wrong size that isn't an error yet.
   bool is_suspected() const { return suspicions_ > 0; }
   // The full check, with a new connection that has nothing in its cache: SQLite's integrity_check; whether
   // the readable tables match the rows; and whether the rows are those that were written, if this process has
-  // filled the database. kStopped if `stop` became true.
-  [[nodiscard]] std::optional<DatabaseError> check_all(const std::atomic<bool>& stop) const;
+  // filled the database. kCancelled if `stop` became true.
+  Result<> check_all(const std::atomic<bool>& stop) const;
 
   // Rows that this connection has written or deleted so far, in all tables.
   int64_t changes() const { return sqlite3_total_changes64(connection_.get()); }
@@ -87,26 +76,26 @@ class Database {
 
   explicit Database(std::string path) : path_(std::move(path)) {}
   static std::optional<Identity> identity_of(const std::string& path);
-  [[nodiscard]] static std::optional<DatabaseError> look(const std::string& path, bool& is_there);
-  [[nodiscard]] static std::optional<DatabaseError> create(const std::string& path);
-  [[nodiscard]] std::optional<DatabaseError> connect();
-  [[nodiscard]] std::optional<DatabaseError> prepare();
-  [[nodiscard]] std::optional<DatabaseError> put(const Row& row);
-  [[nodiscard]] std::optional<DatabaseError> erase(std::string_view key);
+  static Result<> look(const std::string& path, bool& is_there);
+  static Result<> create(const std::string& path);
+  Result<> connect();
+  Result<> prepare();
+  Result<> put(const Row& row);
+  Result<> erase(std::string_view key);
   // Reads a row's value; empty if there is none. Returns SQLITE_OK or an error code, like all functions here
   // that return int.
   [[nodiscard]] int find(std::string_view key, std::optional<std::string>& value);
   [[nodiscard]] int forget(std::string_view key, std::string_view old_value);
-  [[nodiscard]] std::optional<DatabaseError> drop_unseen();
+  Result<> drop_unseen();
   // Updates the readable tables for the changed rows.
-  [[nodiscard]] std::optional<DatabaseError> derive();
-  [[nodiscard]] std::optional<DatabaseError> derive_endpoints(const std::string& site);
+  Result<> derive();
+  Result<> derive_endpoints(const std::string& site);
   [[nodiscard]] int insert(SqlTable table, const Columns& columns);
-  [[nodiscard]] std::optional<DatabaseError> put_meta(std::string_view key, const sqlite::Value& value);
-  [[nodiscard]] std::optional<DatabaseError> shorten_wal();
-  [[nodiscard]] std::optional<DatabaseError> read_header(std::string& header, uint64_t& size) const;
-  DatabaseError error(std::string_view what, int code) const;
-  DatabaseError undo(DatabaseError&& error);
+  Result<> put_meta(std::string_view key, const sqlite::Value& value);
+  Result<> shorten_wal();
+  Result<> read_header(std::string& header, uint64_t& size) const;
+  Error error(std::string_view what, int code) const;
+  Error undo(const Error& error);
 
   std::string path_;
   sqlite::Connection connection_;  // declared before the statements: they must be destroyed first
@@ -135,13 +124,12 @@ class Database {
 
 // Turns SQLite's error code into an error. Some codes mean a full disk if the disk of `path` has little free
 // space.
-[[nodiscard]] DatabaseError database_error(const std::string& path, std::string_view what, int code,
-                                           std::string_view text);
+[[nodiscard]] Error database_error(const std::string& path, std::string_view what, int code,
+                                   std::string_view text);
 // Checks the content (database_check.cpp). The connection must be new, with nothing in its cache. `digest`:
 // the expected sum over all rows, if known.
-[[nodiscard]] std::optional<DatabaseError> check_content(sqlite3* connection, const std::string& path,
-                                                         const std::optional<uint64_t>& digest,
-                                                         const std::atomic<bool>& stop);
+Result<> check_content(sqlite3* connection, const std::string& path, const std::optional<uint64_t>& digest,
+                       const std::atomic<bool>& stop);
 [[nodiscard]] uint64_t row_digest(std::string_view key, std::string_view value);
 
 }  // namespace patronus

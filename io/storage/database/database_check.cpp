@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/storage/database/database.h"
 #include "io/storage/limits.h"
 
@@ -16,13 +17,13 @@ class Check {
  public:
   Check(sqlite3* connection, const std::string& path) : connection_(connection), path_(path) {}
 
-  std::optional<DatabaseError> structure() {
+  Result<> structure() {
     std::string answer;
     if (const int code = sqlite::ask(connection_, "PRAGMA integrity_check(1)", answer)) return failed(code);
-    return answer == "ok" ? std::nullopt : std::optional(damaged("is damaged: " + answer));
+    return answer == "ok" ? Result<>() : damaged("is damaged: " + answer);
   }
 
-  std::optional<DatabaseError> rows(const std::optional<uint64_t>& digest) {
+  Result<> rows(const std::optional<uint64_t>& digest) {
     sqlite::Statement all;
     if (const int code = all.prepare(connection_, "SELECT key, value FROM state_rows ORDER BY key"))
       return failed(code);
@@ -36,10 +37,10 @@ class Check {
     if (digest && sum != *digest) return damaged("has other rows than were written to it");
     for (const auto& [place, columns] : endpoints_)
       expected_[static_cast<size_t>(SqlTable::kEndpoints)] += hash_of(SqlTable::kEndpoints, columns);
-    return std::nullopt;
+    return {};
   }
 
-  std::optional<DatabaseError> table(SqlTable table) {
+  Result<> table(SqlTable table) {
     const std::string name(sql_table_name(table));
     sqlite::Statement all;
     if (const int code = all.prepare(connection_, "SELECT * FROM " + name)) return failed(code);
@@ -51,7 +52,7 @@ class Check {
       sum += hash_of(table, columns);
     }
     if (code != SQLITE_DONE) return failed(code);
-    if (sum == expected_[static_cast<size_t>(table)]) return std::nullopt;
+    if (sum == expected_[static_cast<size_t>(table)]) return {};
     return damaged("has a table " + name + " that is not what the rows of the state say");
   }
 
@@ -71,12 +72,10 @@ class Check {
     }
     return true;
   }
-  DatabaseError damaged(const std::string& how) const {
-    return {DatabaseFault::kDamaged, "the database " + path_ + " " + how};
+  Error damaged(const std::string& how) const {
+    return {ErrorKind::kCorrupt, "the database " + path_ + " " + how};
   }
-  DatabaseError failed(int code) const {
-    return database_error(path_, "check", code, sqlite3_errmsg(connection_));
-  }
+  Error failed(int code) const { return database_error(path_, "check", code, sqlite3_errmsg(connection_)); }
 
   sqlite3* connection_;
   const std::string& path_;
@@ -86,9 +85,8 @@ class Check {
 
 }  // namespace
 
-std::optional<DatabaseError> check_content(sqlite3* connection, const std::string& path,
-                                           const std::optional<uint64_t>& digest,
-                                           const std::atomic<bool>& stop) {
+Result<> check_content(sqlite3* connection, const std::string& path, const std::optional<uint64_t>& digest,
+                       const std::atomic<bool>& stop) {
   sqlite3_busy_timeout(connection, limits::kDatabaseBusyMs);
   sqlite3_extended_result_codes(connection, 1);
   sqlite3_progress_handler(
@@ -98,12 +96,10 @@ std::optional<DatabaseError> check_content(sqlite3* connection, const std::strin
   if (const int code = sqlite::run(connection, "PRAGMA mmap_size = 0; BEGIN"))
     return database_error(path, "check", code, sqlite3_errmsg(connection));
   Check check(connection, path);
-  if (auto failed = check.structure()) return failed;
-  if (auto failed = check.rows(digest)) return failed;
-  for (size_t i = 0; i < kSqlTables; ++i) {
-    if (auto failed = check.table(static_cast<SqlTable>(i))) return failed;
-  }
-  return std::nullopt;
+  TRY(check.structure());
+  TRY(check.rows(digest));
+  for (size_t i = 0; i < kSqlTables; ++i) TRY(check.table(static_cast<SqlTable>(i)));
+  return {};
 }
 
 }  // namespace patronus

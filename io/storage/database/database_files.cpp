@@ -52,18 +52,19 @@ std::set<size_t> quarantine_numbers(const fs::path& directory, const std::string
 // Why a node can't use this file. Empty for a damaged database of a node and for one that holds nothing:
 // those are quarantined later.
 std::optional<std::string> fault_of(const std::string& path, bool was_ours) {
-  const std::variant<Database, DatabaseError> opened = Database::open(path);
-  const auto* failed = std::get_if<DatabaseError>(&opened);
-  if (failed == nullptr) return std::nullopt;
-  switch (failed->fault) {
-    case DatabaseFault::kForeign:
-      return "can't be used: " + failed->text +
+  const Result<Database> opened = Database::open(path);
+  const std::optional<Error> failed = opened.failure();
+  if (!failed) return std::nullopt;
+  switch (failed->kind) {
+    case ErrorKind::kUnsupported:
+      return "can't be used: " + failed->message +
              "; use another file, or the version of patronusd that made it";
-    case DatabaseFault::kFailed:
-      return "can't be used: " + failed->text + "; use a writable place, or off for no database";
-    case DatabaseFault::kDamaged:
+    case ErrorKind::kFailed:
+      return "can't be used: " + failed->message + "; use a writable place, or off for no database";
+    case ErrorKind::kCorrupt:
       if (was_ours || holds_nothing(path)) return std::nullopt;
-      return "can't be used: " + failed->text + ", and no node has had its database there; use another file";
+      return "can't be used: " + failed->message +
+             ", and no node has had its database there; use another file";
     default:
       return std::nullopt;
   }
@@ -86,28 +87,30 @@ bool holds_nothing(const std::string& path) {
          others == "0";
 }
 
-std::variant<DatabaseLock, std::string> DatabaseLock::take(const std::string& path) {
+Result<DatabaseLock> DatabaseLock::take(const std::string& path) {
   const std::string named = "PATRONUS_DB_PATH='" + path + "' ";
   std::error_code error;
   if (fs::is_directory(path, error))
-    return named + "is a directory; name a file in it, such as " + path + "/dashboard.db";
+    return Error::failed(named + "is a directory; name a file in it, such as " + path + "/dashboard.db");
   fs::create_directories(directory_of(path), error);
   if (error) {
-    return named + "can't be used: can't create " + directory_of(path).string() + ": " + error.message() +
-           "; use a writable place, or off for no database";
+    return Error::failed(named + "can't be used: can't create " + directory_of(path).string() + ": " +
+                         error.message() + "; use a writable place, or off for no database");
   }
   const std::string lock_path = path + ".lock";
   const bool was_ours = fs::exists(lock_path, error);
-  std::variant<File, std::string> opened = File::open(lock_path, O_RDWR | O_CREAT);
-  if (auto* failed = std::get_if<std::string>(&opened))
-    return named + "can't be used: " + *failed + "; use a writable place, or off for no database";
-  DatabaseLock lock(std::move(std::get<File>(opened)));
-  if (!lock.file_.try_lock()) return named + "is in use by another process; give each node a file of its own";
+  Result<File> opened = File::open(lock_path, O_RDWR | O_CREAT);
+  if (!opened.ok())
+    return Error::failed(named + "can't be used: " + opened.message() +
+                         "; use a writable place, or off for no database");
+  DatabaseLock lock(std::move(*opened));
+  if (!lock.file_.try_lock())
+    return Error::failed(named + "is in use by another process; give each node a file of its own");
   std::optional<std::string> fault = fault_of(path, was_ours);
   if (!fault) return lock;
   // Else the lock file would say later that this file belongs to a node.
   if (!was_ours) fs::remove(lock_path, error);
-  return named + *fault;
+  return Error::invalid(named + *fault);
 }
 
 DatabaseQuarantine quarantine_database(const std::string& path) {
@@ -135,7 +138,7 @@ DatabaseQuarantine quarantine_database(const std::string& path) {
     for (const fs::path& part : parts_of(directory, oldest)) fs::remove_all(part, error);
     numbers.erase(numbers.begin());
   }
-  if (auto failed = sync_directory(directory.string())) return {"", *failed};
+  if (const auto failed = sync_directory(directory.string()).failure()) return {"", failed->message};
   return {aside, ""};
 }
 

@@ -4,10 +4,9 @@
 // the same suffixes.
 #pragma once
 
-#include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/file.h"
 
 namespace patronus {
@@ -18,7 +17,7 @@ class DatabaseLock {
   // Creates the directory and takes the lock. The error is one line that names PATRONUS_DB_PATH and says why
   // a node can't use this file: another process uses it, another program or a later version wrote it, or it
   // is damaged and was never a node's database.
-  [[nodiscard]] static std::variant<DatabaseLock, std::string> take(const std::string& path);
+  static Result<DatabaseLock> take(const std::string& path);
 
  private:
   explicit DatabaseLock(File&& file) : file_(std::move(file)) {}

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/base/bytes.h"
+#include "core/base/result.h"
 #include "io/storage/database/database.h"
 #include "io/storage/database/database_files.h"
 #include "io/storage/file.h"
@@ -68,37 +69,35 @@ std::optional<Database::Identity> Database::identity_of(const std::string& path)
 
 // Checks the file before SQLite opens it. Closing the descriptor releases no lock, since the process doesn't
 // have the database open yet.
-std::optional<DatabaseError> Database::look(const std::string& path, bool& is_there) {
+Result<> Database::look(const std::string& path, bool& is_there) {
   is_there = exists(path);
   if (!is_there) {
     // SQLite would apply an old WAL to the new database.
-    if (!exists(path + "-wal") && !exists(path + "-shm")) return std::nullopt;
-    return DatabaseError{DatabaseFault::kDamaged,
-                         "the database " + path + " is gone, and has left " + path + "-wal"};
+    if (!exists(path + "-wal") && !exists(path + "-shm")) return {};
+    return Error::corrupt("the database " + path + " is gone, and has left " + path + "-wal");
   }
-  std::variant<File, std::string> opened = File::open(path, O_RDONLY);
-  if (auto* failed = std::get_if<std::string>(&opened))
-    return DatabaseError{is_want_of_descriptors() ? DatabaseFault::kLags : DatabaseFault::kFailed, *failed};
+  Result<File> opened = File::open(path, O_RDONLY);
+  if (!opened.ok())
+    return Error{is_want_of_descriptors() ? ErrorKind::kTemporary : ErrorKind::kFailed, opened.message()};
   std::string header(kHeaderBytes, '\0');
-  const ssize_t read = ::pread(std::get<File>(opened).fd(), header.data(), header.size(), 0);
-  if (read < 0) return DatabaseError{DatabaseFault::kDamaged, error_text("read", path)};
+  const ssize_t read = ::pread(opened->fd(), header.data(), header.size(), 0);
+  if (read < 0) return Error::corrupt(file_error("read", path).message);
   header.resize(static_cast<size_t>(read));
   if (header.size() < kHeaderBytes || !header.starts_with(kMagic))
-    return DatabaseError{DatabaseFault::kDamaged, "what is in " + path + " is no database"};
+    return Error::corrupt("what is in " + path + " is no database");
   if (big_endian(header, kApplicationAt) == 0 && holds_nothing(path))
-    return DatabaseError{DatabaseFault::kDamaged, "an empty database has taken the place of " + path};
+    return Error::corrupt("an empty database has taken the place of " + path);
   if (big_endian(header, kApplicationAt) != kDatabaseApplication)
-    return DatabaseError{DatabaseFault::kForeign, path + " is the database of another program"};
+    return Error::unsupported(path + " is the database of another program");
   if (const uint32_t version = big_endian(header, kVersionAt); version != kDatabaseVersion) {
-    return DatabaseError{DatabaseFault::kForeign, path + " has tables of version " + std::to_string(version) +
-                                                      ", and this patronusd knows version " +
-                                                      std::to_string(kDatabaseVersion)};
+    return Error::unsupported(path + " has tables of version " + std::to_string(version) +
+                              ", and this patronusd knows version " + std::to_string(kDatabaseVersion));
   }
-  return std::nullopt;
+  return {};
 }
 
 // Creates the database under another name first, so that it is never incomplete.
-std::optional<DatabaseError> Database::create(const std::string& path) {
+Result<> Database::create(const std::string& path) {
   const std::string made = path + ".new";
   // The directory may have been deleted too.
   std::error_code ignored;
@@ -113,30 +112,28 @@ std::optional<DatabaseError> Database::create(const std::string& path) {
   }
   if (code != SQLITE_OK) return database_error(path, "create", code, sqlite3_errmsg(opened));
   if (sqlite3_close(connection.release()) != SQLITE_OK || ::rename(made.c_str(), path.c_str()) != 0)
-    return DatabaseError{DatabaseFault::kFailed, error_text("create", path)};
+    return Error::failed(file_error("create", path).message);
   const std::string directory = path.substr(0, path.find_last_of('/') + 1);
-  if (auto failed = sync_directory(directory.empty() ? "." : directory))
-    return DatabaseError{is_want_of_descriptors() ? DatabaseFault::kLags : DatabaseFault::kFailed, *failed};
-  return std::nullopt;
+  if (const auto failed = sync_directory(directory.empty() ? "." : directory).failure())
+    return Error{is_want_of_descriptors() ? ErrorKind::kTemporary : ErrorKind::kFailed, failed->message};
+  return {};
 }
 
-std::variant<Database, DatabaseError> Database::open(const std::string& path) {
+Result<Database> Database::open(const std::string& path) {
   bool is_there = false;
-  if (auto failed = look(path, is_there)) return std::move(*failed);
-  if (!is_there) {
-    if (auto failed = create(path)) return std::move(*failed);
-  }
+  TRY(look(path, is_there));
+  if (!is_there) TRY(create(path));
   Database database(path);
-  if (auto failed = database.connect()) return std::move(*failed);
-  if (auto failed = database.prepare()) return std::move(*failed);
+  TRY(database.connect());
+  TRY(database.prepare());
   std::string header;
   uint64_t size = 0;
-  if (auto failed = database.read_header(header, size)) return std::move(*failed);
+  TRY(database.read_header(header, size));
   database.header_ = constant_part(header);
   return database;
 }
 
-std::optional<DatabaseError> Database::connect() {
+Result<> Database::connect() {
   close_to_everybody(path_);
   identity_ = identity_of(path_);
   sqlite3* opened = nullptr;
@@ -149,8 +146,7 @@ std::optional<DatabaseError> Database::connect() {
   sqlite3_db_config(opened, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
   std::string mode;
   if (const int failed = sqlite::ask(opened, "PRAGMA journal_mode = WAL", mode)) return error("open", failed);
-  if (mode != "wal")
-    return DatabaseError{DatabaseFault::kFailed, "the database " + path_ + " can't be put into WAL mode"};
+  if (mode != "wal") return Error::failed("the database " + path_ + " can't be put into WAL mode");
   const std::string settings =
       kSettings + ("PRAGMA cache_size = -" + std::to_string(limits::kDatabaseCacheKiB));
   if (const int failed = sqlite::run(opened, settings)) return error("open", failed);
@@ -162,12 +158,11 @@ std::optional<DatabaseError> Database::connect() {
       },
       wal_frames_.get());
   if (!identity_ || identity_of(path_) != identity_)
-    return DatabaseError{DatabaseFault::kFailed,
-                         "the database " + path_ + " was replaced while it was opened"};
-  return std::nullopt;
+    return Error::failed("the database " + path_ + " was replaced while it was opened");
+  return {};
 }
 
-std::optional<DatabaseError> Database::prepare() {
+Result<> Database::prepare() {
   const std::pair<sqlite::Statement*, std::string_view> fixed[] = {
       {&begin_, "BEGIN IMMEDIATE"},
       {&commit_, "COMMIT"},
@@ -200,10 +195,10 @@ std::optional<DatabaseError> Database::prepare() {
     if (const int code = delete_[i].prepare(connection_.get(), "DELETE FROM " + name + where))
       return error("read", code);
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::read_header(std::string& header, uint64_t& size) const {
+Result<> Database::read_header(std::string& header, uint64_t& size) const {
   sqlite3_file* file = nullptr;
   int code = sqlite3_file_control(connection_.get(), "main", SQLITE_FCNTL_FILE_POINTER, &file);
   if (code != SQLITE_OK || file == nullptr || file->pMethods == nullptr) return error("read", code);
@@ -212,32 +207,29 @@ std::optional<DatabaseError> Database::read_header(std::string& header, uint64_t
   code = file->pMethods->xFileSize(file, &bytes);
   if (code == SQLITE_OK)
     code = file->pMethods->xRead(file, header.data(), static_cast<int>(header.size()), 0);
-  if (code == SQLITE_IOERR_SHORT_READ)
-    return DatabaseError{DatabaseFault::kDamaged, "the database " + path_ + " is cut short"};
+  if (code == SQLITE_IOERR_SHORT_READ) return Error::corrupt("the database " + path_ + " is cut short");
   if (code != SQLITE_OK) return database_error(path_, "read", code, sqlite3_errstr(code));
   size = static_cast<uint64_t>(bytes);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<DatabaseError> Database::check() {
+Result<> Database::check() {
   const std::optional<Identity> now = identity_of(path_);
-  if (!now) return DatabaseError{DatabaseFault::kDamaged, "the database " + path_ + " is gone"};
+  if (!now) return Error::corrupt("the database " + path_ + " is gone");
   if (now != identity_) {
-    return DatabaseError{DatabaseFault::kDamaged,
-                         "another file has taken the place of the database " + path_};
+    return Error::corrupt("another file has taken the place of the database " + path_);
   }
   std::string header;
   uint64_t size = 0;
-  if (auto failed = read_header(header, size)) return failed;
+  TRY(read_header(header, size));
   if (constant_part(header) != header_)
-    return DatabaseError{DatabaseFault::kDamaged, "the header of the database " + path_ + " is damaged"};
+    return Error::corrupt("the header of the database " + path_ + " is damaged");
   const uint64_t pages = big_endian(header, kPagesAt);
   const bool is_whole = pages > 0 && size >= pages * kPageBytes;
   suspicions_ = is_whole ? 0 : suspicions_ + 1;
-  if (suspicions_ < limits::kDatabaseSuspicions) return std::nullopt;
-  return DatabaseError{DatabaseFault::kDamaged, "the database " + path_ + " is cut short: it has " +
-                                                    std::to_string(size) + " bytes of " +
-                                                    std::to_string(pages * kPageBytes)};
+  if (suspicions_ < limits::kDatabaseSuspicions) return {};
+  return Error::corrupt("the database " + path_ + " is cut short: it has " + std::to_string(size) +
+                        " bytes of " + std::to_string(pages * kPageBytes));
 }
 
 uint64_t Database::bytes() const {
@@ -245,7 +237,7 @@ uint64_t Database::bytes() const {
   return ::stat(path_.c_str(), &file) == 0 ? static_cast<uint64_t>(file.st_size) : 0;
 }
 
-std::optional<DatabaseError> Database::check_all(const std::atomic<bool>& stop) const {
+Result<> Database::check_all(const std::atomic<bool>& stop) const {
   sqlite3* opened = nullptr;
   const int code = sqlite3_open_v2(path_.c_str(), &opened, SQLITE_OPEN_READONLY, nullptr);
   const sqlite::Connection connection(opened);

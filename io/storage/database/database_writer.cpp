@@ -54,16 +54,15 @@ void DatabaseWriter::run() {
 }
 
 void DatabaseWriter::open() {
-  std::variant<Database, DatabaseError> opened = Database::open(options_.path);
-  if (auto* failed = std::get_if<DatabaseError>(&opened)) {
+  Result<Database> opened = Database::open(options_.path);
+  if (!opened.ok()) {
     // DatabaseLock::take() refused files of other programs at the start, so this one appeared later and may
     // be quarantined.
-    if (failed->fault == DatabaseFault::kForeign) failed->fault = DatabaseFault::kDamaged;
-    return give_up(std::move(*failed));
+    return give_up(opened.is(ErrorKind::kUnsupported) ? Error::corrupt(opened.message()) : opened.error());
   }
-  database_.emplace(std::move(std::get<Database>(opened)));
-  if (auto failed = database_->check_all(worker_.is_stopping())) {
-    if (failed->fault != DatabaseFault::kStopped) give_up(std::move(*failed));
+  database_.emplace(std::move(*opened));
+  if (const auto failed = database_->check_all(worker_.is_stopping()).failure()) {
+    if (failed->kind != ErrorKind::kCancelled) give_up(*failed);
     return;
   }
   next_check_ = Clock::now() + options_.look_interval;
@@ -72,7 +71,7 @@ void DatabaseWriter::open() {
 }
 
 void DatabaseWriter::take(Project&& piece) {
-  if (auto failed = write(piece)) return give_up(std::move(*failed));
+  if (const auto failed = write(piece).failure()) return give_up(*failed);
   if (piece.end) {
     worker_.locked([this](Shared& shared) {
       ++shared.figures.transactions;
@@ -82,46 +81,44 @@ void DatabaseWriter::take(Project&& piece) {
   answer(Projected{piece.opening});
 }
 
-std::optional<DatabaseError> DatabaseWriter::write(const Project& piece) {
-  if (piece.begins) {
-    if (auto failed = database_->begin(piece.all)) return failed;
-  }
-  if (auto failed = database_->put(piece.rows)) return failed;
-  if (!piece.end) return std::nullopt;
+Result<> DatabaseWriter::write(const Project& piece) {
+  if (piece.begins) TRY(database_->begin(piece.all));
+  TRY(database_->put(piece.rows));
+  if (!piece.end) return {};
   const auto wall = std::chrono::system_clock::now().time_since_epoch();
   return database_->commit(*piece.end, options_.node_id,
                            std::chrono::duration_cast<std::chrono::milliseconds>(wall).count());
 }
 
 void DatabaseWriter::check() {
-  std::optional<DatabaseError> failed = database_->check();
-  const bool is_suspected = !failed && database_->is_suspected();
-  if (!failed && !is_suspected && Clock::now() >= next_whole_check_) {
-    failed = database_->check_all(worker_.is_stopping());
+  Result<> done = database_->check();
+  const bool is_suspected = done.ok() && database_->is_suspected();
+  if (done.ok() && !is_suspected && Clock::now() >= next_whole_check_) {
+    done = database_->check_all(worker_.is_stopping());
     next_whole_check_ = Clock::now() + options_.check_interval;
   }
   next_check_ = Clock::now() + (is_suspected ? limits::kDatabaseSuspicionPause : options_.look_interval);
-  if (!failed) {
+  if (done.ok()) {
     if (!is_suspected) answer(DatabaseReport{DatabaseState::kIntact, opening_, ""});
-  } else if (failed->fault == DatabaseFault::kDamaged) {
-    give_up(std::move(*failed));
+  } else if (done.is(ErrorKind::kCorrupt)) {
+    give_up(done.error());
   }
   // A check that couldn't run says nothing about the database; the next one follows soon.
 }
 
-void DatabaseWriter::give_up(DatabaseError&& error) {
+void DatabaseWriter::give_up(const Error& error) {
   // Report first, so that load balancers stop sending requests to this node.
   const DatabaseState state =
-      error.fault == DatabaseFault::kLags ? DatabaseState::kLags : DatabaseState::kDamaged;
+      error.kind == ErrorKind::kTemporary ? DatabaseState::kLags : DatabaseState::kDamaged;
   database_.reset();
   retry_at_ = Clock::now() + options_.retry;
-  answer(DatabaseReport{state, opening_, error.text});
-  if (error.fault != DatabaseFault::kDamaged) return;
+  answer(DatabaseReport{state, opening_, error.message});
+  if (error.kind != ErrorKind::kCorrupt) return;
   const DatabaseQuarantine aside = quarantine_database(options_.path);
   if (!aside.failure.empty())
-    return answer(DatabaseReport{state, opening_, error.text + "; " + aside.failure});
+    return answer(DatabaseReport{state, opening_, error.message + "; " + aside.failure});
   worker_.locked([](Shared& shared) { ++shared.figures.rebuilt; });
-  answer(Quarantine{error.text + "; " +
+  answer(Quarantine{error.message + "; " +
                     (aside.name.empty() ? "nothing was left of it" : "set aside as " + aside.name) +
                     ", and made again from the state"});
   const Clock::time_point now = Clock::now();

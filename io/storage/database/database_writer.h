@@ -11,6 +11,7 @@
 #include <string>
 #include <variant>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/node/effect.h"
 #include "core/node/event.h"
@@ -65,10 +66,10 @@ class DatabaseWriter {
   void run();
   void open();
   void take(Project&& piece);
-  [[nodiscard]] std::optional<DatabaseError> write(const Project& piece);
+  Result<> write(const Project& piece);
   void check();
   // Closes the database, and quarantines it if it is damaged.
-  void give_up(DatabaseError&& error);
+  void give_up(const Error& error);
   void answer(Answer&& one);
 
   const Options options_;

@@ -20,17 +20,17 @@ constexpr const char* kRestoringUnfinished = "restoring.new";  // as replace_fil
 
 std::string path_of(const std::string& directory) { return directory + "/" + kName; }
 
-std::optional<std::string> remove(const std::string& directory, const char* name) {
+Result<> remove(const std::string& directory, const char* name) {
   const std::string path = directory + "/" + name;
   std::error_code error;
   std::filesystem::remove(path, error);
-  if (error) return "can't remove " + path + ": " + error.message();
+  if (error) return Error::failed("can't remove " + path + ": " + error.message());
   return sync_directory(directory);
 }
 
 }  // namespace
 
-std::optional<std::string> write_founding_note(const std::string& directory, const ClusterId& cluster) {
+Result<> write_founding_note(const std::string& directory, const ClusterId& cluster) {
   std::string bytes;
   Writer out(bytes);
   out.u32(kFoundingMagic);
@@ -39,25 +39,21 @@ std::optional<std::string> write_founding_note(const std::string& directory, con
   return replace_file(directory, kName, bytes);
 }
 
-std::variant<std::optional<ClusterId>, std::string> read_founding_note(const std::string& directory) {
+Result<std::optional<ClusterId>> read_founding_note(const std::string& directory) {
   const std::string path = path_of(directory);
-  std::variant<std::optional<std::string>, std::string> read = read_if_there(path, kFoundingNoteBytesMax);
-  if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-  const auto& bytes = std::get<std::optional<std::string>>(read);
+  const std::optional<std::string> bytes = TRY(read_if_there(path, kFoundingNoteBytesMax));
   if (!bytes) return std::optional<ClusterId>();
   Reader in(*bytes);
   const bool known = in.u32() == kFoundingMagic;
   const ClusterId cluster = decode<ClusterId>(in);
   const uint32_t expected = crc32c(std::string_view(*bytes).substr(0, in.position()));
   if (known && in.u32() == expected && in.done() && cluster) return std::optional<ClusterId>(cluster);
-  return path + " is damaged; remove it, and say again that this node shall found a cluster";
+  return Error::corrupt(path + " is damaged; remove it, and say again that this node shall found a cluster");
 }
 
-std::optional<std::string> remove_founding_note(const std::string& directory) {
-  return remove(directory, kName);
-}
+Result<> remove_founding_note(const std::string& directory) { return remove(directory, kName); }
 
-std::optional<std::string> write_first_node_note(const std::string& directory) {
+Result<> write_first_node_note(const std::string& directory) {
   return replace_file(directory, kFirstNode, "this node founds the cluster\n");
 }
 
@@ -68,11 +64,9 @@ bool has_first_node_note(const std::string& directory) {
   return std::filesystem::exists(first_node_note(directory), error);
 }
 
-std::optional<std::string> remove_first_node_note(const std::string& directory) {
-  return remove(directory, kFirstNode);
-}
+Result<> remove_first_node_note(const std::string& directory) { return remove(directory, kFirstNode); }
 
-std::optional<std::string> write_restore_note(const std::string& directory, const ClusterId& cluster) {
+Result<> write_restore_note(const std::string& directory, const ClusterId& cluster) {
   return replace_file(directory, kRestoring, cluster.hex());
 }
 
@@ -82,15 +76,12 @@ bool has_restore_note(const std::string& directory) {
 }
 
 bool was_restoring(const std::string& directory, const ClusterId& cluster) {
-  const std::variant<std::optional<std::string>, std::string> read =
+  const Result<std::optional<std::string>> read =
       read_if_there(directory + "/" + kRestoring, kFoundingNoteBytesMax);
-  const auto* text = std::get_if<std::optional<std::string>>(&read);
-  return text != nullptr && *text == cluster.hex();
+  return read.ok() && *read == cluster.hex();
 }
 
-std::optional<std::string> remove_restore_note(const std::string& directory) {
-  return remove(directory, kRestoring);
-}
+Result<> remove_restore_note(const std::string& directory) { return remove(directory, kRestoring); }
 
 std::string data_in(const std::string& directory) {
   std::error_code error;

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 
 namespace patronus {
@@ -17,30 +17,27 @@ inline constexpr std::string_view kAddressFile = "addresses";
 inline constexpr std::string_view kOutageFile = "outage";
 
 // Tells the node to continue from the data in the directory as a new cluster with the id `cluster`. The note
-// is durable on return. Returns the error, or nullopt.
-[[nodiscard]] std::optional<std::string> write_founding_note(const std::string& directory,
-                                                             const ClusterId& cluster);
+// is durable on return.
+Result<> write_founding_note(const std::string& directory, const ClusterId& cluster);
 // Empty if there is no note. The error is one line for the operator.
-[[nodiscard]] std::variant<std::optional<ClusterId>, std::string> read_founding_note(
-    const std::string& directory);
-[[nodiscard]] std::optional<std::string> remove_founding_note(const std::string& directory);
+Result<std::optional<ClusterId>> read_founding_note(const std::string& directory);
+Result<> remove_founding_note(const std::string& directory);
 
 // Tells an empty node to bootstrap a cluster as its first node; others join it later. With
 // PATRONUS_FOUNDING_NODES=0 a node without this note waits until it is admitted. So a node with a wiped disk
 // never bootstraps a second cluster.
-[[nodiscard]] std::optional<std::string> write_first_node_note(const std::string& directory);
+Result<> write_first_node_note(const std::string& directory);
 [[nodiscard]] std::string first_node_note(const std::string& directory);
 [[nodiscard]] bool has_first_node_note(const std::string& directory);
-[[nodiscard]] std::optional<std::string> remove_first_node_note(const std::string& directory);
+Result<> remove_first_node_note(const std::string& directory);
 
 // Stays while a backup is being restored into the directory, as a cluster with the id `cluster`. If it is
 // still there, the restore was interrupted, and everything else in the directory is incomplete.
-[[nodiscard]] std::optional<std::string> write_restore_note(const std::string& directory,
-                                                            const ClusterId& cluster);
+Result<> write_restore_note(const std::string& directory, const ClusterId& cluster);
 [[nodiscard]] bool has_restore_note(const std::string& directory);
 // Whether the interrupted restore was to make this cluster.
 [[nodiscard]] bool was_restoring(const std::string& directory, const ClusterId& cluster);
-[[nodiscard]] std::optional<std::string> remove_restore_note(const std::string& directory);
+Result<> remove_restore_note(const std::string& directory);
 
 // The name of a file in the directory that belongs to a node's data; empty if there is none, or no directory.
 // The lock, lost+found, and the notes of the first node and of a restore don't count.

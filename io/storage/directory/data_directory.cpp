@@ -17,8 +17,8 @@ struct Distrust {
 };
 using Attempt = std::variant<OpenedData, Distrust, std::string>;
 
-std::string no_trust(const std::string& path, const std::string& reason, const std::string& instead) {
-  return reason + "; this node can't trust " + path + " and does not start: " + instead;
+Error no_trust(const std::string& path, const std::string& reason, const std::string& instead) {
+  return Error::corrupt(reason + "; this node can't trust " + path + " and does not start: " + instead);
 }
 
 std::string how_to_migrate(const std::string& path) {
@@ -39,19 +39,17 @@ bool is_whole_without_checkpoint(const wal::Recovered& recovered) {
 // The cluster of the checkpoint store; zero if it can't be read.
 ClusterId cluster_of_checkpoint(const OpenData& how) {
   const std::string path = checkpoint_path(how.path);
-  if (check_readable(path, how.map_bytes)) return {};
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, how.map_bytes);
-  auto* checkpoint_store = std::get_if<CheckpointStore>(&opened);
-  if (checkpoint_store == nullptr) return {};
-  const std::variant<std::optional<CheckpointInfo>, CheckpointError> about = checkpoint_store->about();
-  const auto* read = std::get_if<std::optional<CheckpointInfo>>(&about);
-  if (read == nullptr || !*read || !(*read)->end.base.configuration) return {};
-  return (*read)->end.base.configuration->cluster_id;
+  if (!check_readable(path, how.map_bytes).ok()) return {};
+  Result<CheckpointStore> opened = CheckpointStore::open(path, how.map_bytes);
+  if (!opened.ok()) return {};
+  const Result<std::optional<CheckpointInfo>> about = opened->about();
+  if (!about.ok() || !*about || !(*about)->end.base.configuration) return {};
+  return (*about)->end.base.configuration->cluster_id;
 }
 
 Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optional<RebuildNote>& note,
                 const std::optional<ClusterId>& founds) {
-  if (auto failed = read_log(directory, how.incarnation())) return std::move(*failed);
+  if (const auto failed = read_log(directory, how.incarnation()).failure()) return failed->message;
   const wal::Recovered& recovered = directory.recovered;
   if (recovered.verdict == wal::Verdict::kCorrupt) {
     if (wal::is_of_first_release(recovered.newer_format.value_or(0))) return how_to_migrate(how.path);
@@ -90,54 +88,48 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
 
 // Sets forces_new_cluster, unless the node has bootstrapped that cluster already; then removes the note. An
 // empty directory is an error, since there is no data to continue from.
-std::optional<std::string> take_founding_note(const OpenData& how, OpenedData& opened) {
-  std::variant<std::optional<ClusterId>, std::string> note = read_founding_note(how.path);
-  if (auto* failed = std::get_if<std::string>(&note)) return std::move(*failed);
-  opened.forces_new_cluster = std::get<std::optional<ClusterId>>(note);
-  if (!opened.forces_new_cluster) return std::nullopt;
+Result<> take_founding_note(const OpenData& how, OpenedData& opened) {
+  opened.forces_new_cluster = TRY(read_founding_note(how.path));
+  if (!opened.forces_new_cluster) return {};
   const wal::Recovered& recovered = opened.directory.recovered;
   if (recovered.hard.cluster_id != *opened.forces_new_cluster) {
-    if (opened.state.store.applied() || !recovered.entries.empty()) return std::nullopt;
-    return how.path +
-           " shall begin a cluster and has nothing of one; restore the snapshot again, into an empty one";
+    if (opened.state.store.applied() || !recovered.entries.empty()) return {};
+    return Error::failed(
+        how.path +
+        " shall begin a cluster and has nothing of one; restore the snapshot again, into an empty one");
   }
   opened.forces_new_cluster.reset();
   return remove_founding_note(how.path);
 }
 
-std::optional<std::string> take_first_node_note(const OpenData& how, OpenedData& opened) {
-  if (!has_first_node_note(how.path)) return std::nullopt;
+Result<> take_first_node_note(const OpenData& how, OpenedData& opened) {
+  if (!has_first_node_note(how.path)) return {};
   opened.founds_first = !opened.directory.recovered.hard.cluster_id;
-  return opened.founds_first ? std::nullopt : remove_first_node_note(how.path);
+  return opened.founds_first ? Result<>() : remove_first_node_note(how.path);
 }
 
 }  // namespace
 
-std::variant<OpenedData, std::string> open_data(const OpenData& how) {
-  std::variant<LogDirectory, std::string> locked = lock_directory(how.path);
-  if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
-  auto& directory = std::get<LogDirectory>(locked);
+Result<OpenedData> open_data(const OpenData& how) {
+  LogDirectory directory = TRY(lock_directory(how.path));
   // At most two quarantines: of the checkpoint store, then of everything. An empty directory can be opened
   // unless the disk fails.
   for (int left = 2;; --left) {
-    std::variant<std::optional<RebuildNote>, std::string> note = read_rebuild_note(how.path);
-    if (auto* failed = std::get_if<std::string>(&note))
-      return *failed + "; check the disk and its free space";
-    std::variant<std::optional<ClusterId>, std::string> founds = read_founding_note(how.path);
-    if (auto* failed = std::get_if<std::string>(&founds))
-      return *failed + "; check the disk and its free space";
-    Attempt result = attempt(how, directory, std::get<std::optional<RebuildNote>>(note),
-                             std::get<std::optional<ClusterId>>(founds));
-    if (auto* failed = std::get_if<std::string>(&result)) return std::move(*failed);
+    Result<std::optional<RebuildNote>> note = read_rebuild_note(how.path);
+    if (!note.ok()) return note.error().suffixed("; check the disk and its free space");
+    Result<std::optional<ClusterId>> founds = read_founding_note(how.path);
+    if (!founds.ok()) return founds.error().suffixed("; check the disk and its free space");
+    Attempt result = attempt(how, directory, *note, *founds);
+    if (auto* failed = std::get_if<std::string>(&result)) return Error::failed(std::move(*failed));
     if (auto* opened = std::get_if<OpenedData>(&result)) {
       const bool joined = opened->rebuild && opened->directory.recovered.hard.cluster_id;
       if (joined) {
-        if (auto failed = remove_rebuild_note(how.path))
-          return *failed + "; check the disk and its free space";
+        if (const auto failed = remove_rebuild_note(how.path).failure())
+          return failed->suffixed("; check the disk and its free space");
         opened->rebuild.reset();
       }
-      if (auto failed = take_founding_note(how, *opened)) return std::move(*failed);
-      if (auto failed = take_first_node_note(how, *opened)) return std::move(*failed);
+      TRY(take_founding_note(how, *opened));
+      TRY(take_first_node_note(how, *opened));
       return std::move(*opened);
     }
     const auto& distrust = std::get<Distrust>(result);

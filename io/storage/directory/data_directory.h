@@ -5,8 +5,8 @@
 #include <functional>
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/storage/checkpoint/load_state.h"
 #include "io/storage/directory/rebuild.h"
 #include "io/storage/log/log_directory.h"
@@ -34,6 +34,6 @@ struct OpenData {
 };
 
 // The error is one line for the operator: which process uses the directory, or what is damaged, and a remedy.
-[[nodiscard]] std::variant<OpenedData, std::string> open_data(const OpenData& how);
+Result<OpenedData> open_data(const OpenData& how);
 
 }  // namespace patronus

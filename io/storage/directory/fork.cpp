@@ -35,68 +35,65 @@ bool is_file_of_node(const std::string& name) {
 }
 
 // All files of the directory are deleted, so they must all be a node's.
-std::optional<std::string> check_is_of_node(const std::string& directory) {
+Result<> check_is_of_node(const std::string& directory) {
   std::error_code error;
   if (!std::filesystem::exists(checkpoint_path(directory), error))
-    return directory + " is not the data directory of a node; name the copy by --data-dir";
+    return Error::failed(directory + " is not the data directory of a node; name the copy by --data-dir");
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     if (!is_file_of_node(at->path().filename().string()))
-      return at->path().string() +
-             " would be deleted with the copy's data; keep it outside the data directory";
+      return Error::failed(at->path().string() +
+                           " would be deleted with the copy's data; keep it outside the data directory");
   }
-  return std::nullopt;
+  return {};
 }
 
 // Marks the directory as incomplete, and forgets where the original's nodes are.
-std::optional<std::string> give_up_copy(const std::string& directory, const ClusterId& cluster) {
-  if (auto failed = write_restore_note(directory, cluster)) return failed;
+Result<> give_up_copy(const std::string& directory, const ClusterId& cluster) {
+  TRY(write_restore_note(directory, cluster));
   std::error_code ignored;
   std::filesystem::remove(std::filesystem::path(directory) / kAddressFile, ignored);
-  return std::nullopt;
+  return {};
 }
 
-std::variant<StateContent, std::string> take_state(const RestoreOptions& options) {
+Result<StateContent> take_state(const RestoreOptions& options) {
   OpenData how;
   how.path = options.directory;
   how.map_bytes = checkpoint_map_bytes();
   how.incarnation = [&options] { return options.incarnation; };
   how.progress = [](uint64_t, uint64_t) {};
   how.say = [](const std::string&) {};
-  std::variant<OpenedData, std::string> opened = open_data(how);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-  auto& data = std::get<OpenedData>(opened);
+  OpenedData data = TRY(open_data(how));
   Store& store = data.state.store;
-  if (auto failed = apply_all(data.directory.recovered.entries, store)) return std::move(*failed);
+  TRY(apply_all(data.directory.recovered.entries, store));
   StateContent content{store.checkpoint_end(), {}};
-  if (!content.end.base.configuration) return options.directory + " has no data of a cluster";
+  if (!content.end.base.configuration)
+    return Error::not_found(options.directory + " has no data of a cluster");
   // The new cluster remembers the one that it continues. That must be none that exists.
   content.end.base.configuration->cluster_id =
       ClusterId{{options.incarnation.value, options.incarnation.value}};
   store.for_each_row([&](std::string_view key, const RowValue& value) {
     if (!stays_with_original(key)) content.rows.emplace_back(key, value.text());
   });
-  if (auto failed = give_up_copy(options.directory, options.cluster)) return std::move(*failed);
+  TRY(give_up_copy(options.directory, options.cluster));
   return content;
 }
 
 }  // namespace
 
-std::variant<SnapshotSummary, std::string> fork_directory(const RestoreOptions& options) {
-  if (auto failed = check_is_of_node(options.directory)) return std::move(*failed);
-  std::variant<StateContent, std::string> state = take_state(options);
-  if (auto* failed = std::get_if<std::string>(&state)) return std::move(*failed);
-  return restore_state(std::move(std::get<StateContent>(state)), options);
+Result<SnapshotSummary> fork_directory(const RestoreOptions& options) {
+  TRY(check_is_of_node(options.directory));
+  StateContent state = TRY(take_state(options));
+  return restore_state(std::move(state), options);
 }
 
-std::optional<std::string> join_fork(const std::string& directory, const ClusterId& cluster) {
-  if (auto failed = check_is_of_node(directory)) return failed;
+Result<> join_fork(const std::string& directory, const ClusterId& cluster) {
+  TRY(check_is_of_node(directory));
   {
-    std::variant<LogDirectory, std::string> locked = lock_directory(directory);
-    if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
-    if (auto failed = give_up_copy(directory, cluster)) return failed;
+    LogDirectory locked = TRY(lock_directory(directory));
+    TRY(give_up_copy(directory, cluster));
   }
-  if (auto failed = drop_interrupted_restore(directory)) return failed;
+  TRY(drop_interrupted_restore(directory));
   return write_rebuild_note(directory, {cluster});
 }
 

@@ -1,10 +1,9 @@
 // Turns copies of a cluster's data directories into a cluster of their own, such as for staging.
 #pragma once
 
-#include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/storage/directory/restore.h"
 
@@ -15,9 +14,9 @@ namespace patronus {
 // nodes. The new cluster doesn't know the id of the original, so neither accepts the other's nodes. If this
 // is interrupted, the node doesn't start, and the directory must be copied again. The error is one line for
 // the operator.
-[[nodiscard]] std::variant<SnapshotSummary, std::string> fork_directory(const RestoreOptions& options);
+Result<SnapshotSummary> fork_directory(const RestoreOptions& options);
 
 // Empties another copy, and lets its node join only the cluster with this id.
-[[nodiscard]] std::optional<std::string> join_fork(const std::string& directory, const ClusterId& cluster);
+Result<> join_fork(const std::string& directory, const ClusterId& cluster);
 
 }  // namespace patronus

@@ -36,7 +36,7 @@ std::string text_of(const char* what, const fs::path& path, const std::error_cod
   return std::string("can't ") + what + " " + path.string() + ": " + error.message();
 }
 
-std::optional<std::string> write_note(const std::string& directory, const Note& note) {
+Result<> write_note(const std::string& directory, const Note& note) {
   std::string bytes;
   Writer out(bytes);
   out.u32(kRebuildMagic);
@@ -59,11 +59,8 @@ QuarantineResult next_quarantine(const std::string& directory) {
               "/aside-1 and so on; check the disk, then remove these"};
 }
 
-std::variant<std::optional<Note>, std::string> read_note(const std::string& directory) {
-  std::variant<std::optional<std::string>, std::string> read =
-      read_if_there(note_path(directory), kRebuildNoteBytesMax);
-  if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-  const auto& bytes = std::get<std::optional<std::string>>(read);
+Result<std::optional<Note>> read_note(const std::string& directory) {
+  const std::optional<std::string> bytes = TRY(read_if_there(note_path(directory), kRebuildNoteBytesMax));
   if (!bytes) return std::optional<Note>();
   Reader in(*bytes);
   const bool known = in.u32() == kRebuildMagic;
@@ -77,7 +74,7 @@ std::variant<std::optional<Note>, std::string> read_note(const std::string& dire
   // The note is damaged. It was written because the directory couldn't be trusted, so quarantine what is
   // left.
   const QuarantineResult fresh = next_quarantine(directory);
-  if (!fresh.failure.empty()) return fresh.failure;
+  if (!fresh.failure.empty()) return Error::failed(fresh.failure);
   return std::optional<Note>(Note{true, {}, fresh.name});
 }
 
@@ -88,49 +85,47 @@ bool is_moved(const std::string& name) {
          name == kCommitNoteName;
 }
 
-std::optional<std::string> move_all(const std::string& directory, const std::string& aside) {
+Result<> move_all(const std::string& directory, const std::string& aside) {
   std::error_code error;
   const fs::path to = fs::path(directory) / aside;
   fs::create_directory(to, error);
-  if (error) return text_of("create", to, error);
+  if (error) return Error::failed(text_of("create", to, error));
   std::vector<fs::path> found;
   for (fs::directory_iterator at(directory, error), end; !error && at != end; at.increment(error)) {
     if (is_moved(at->path().filename().string())) found.push_back(at->path());
   }
-  if (error) return text_of("list", directory, error);
+  if (error) return Error::failed(text_of("list", directory, error));
   for (const fs::path& path : found) {
     fs::rename(path, to / path.filename(), error);
-    if (error) return text_of("set aside", path, error);
+    if (error) return Error::failed(text_of("set aside", path, error));
   }
-  if (auto failed = sync_directory(to.string())) return failed;
+  TRY(sync_directory(to.string()));
   return sync_directory(directory);
 }
 
 }  // namespace
 
-std::variant<std::optional<RebuildNote>, std::string> read_rebuild_note(const std::string& directory) {
-  std::variant<std::optional<Note>, std::string> read = read_note(directory);
-  if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-  const std::optional<Note>& note = std::get<std::optional<Note>>(read);
+Result<std::optional<RebuildNote>> read_rebuild_note(const std::string& directory) {
+  const std::optional<Note> note = TRY(read_note(directory));
   if (!note) return std::optional<RebuildNote>();
   if (note->moving) {
-    if (auto failed = move_all(directory, note->aside)) return std::move(*failed);
-    if (auto failed = write_note(directory, {false, note->cluster, note->aside})) return std::move(*failed);
+    TRY(move_all(directory, note->aside));
+    TRY(write_note(directory, {false, note->cluster, note->aside}));
   }
   return std::optional<RebuildNote>(RebuildNote{note->cluster});
 }
 
-std::optional<std::string> write_rebuild_note(const std::string& directory, const RebuildNote& note) {
+Result<> write_rebuild_note(const std::string& directory, const RebuildNote& note) {
   return write_note(directory, {false, note.cluster, ""});
 }
 
 QuarantineResult quarantine(const std::string& directory, const ClusterId& cluster) {
   QuarantineResult result = next_quarantine(directory);
   if (!result.failure.empty()) return result;
-  std::optional<std::string> failed = write_note(directory, {true, cluster, result.name});
-  if (!failed) failed = move_all(directory, result.name);
-  if (!failed) failed = write_note(directory, {false, cluster, result.name});
-  result.failure = failed.value_or("");
+  Result<> done = write_note(directory, {true, cluster, result.name});
+  if (done.ok()) done = move_all(directory, result.name);
+  if (done.ok()) done = write_note(directory, {false, cluster, result.name});
+  result.failure = done.message();
   return result;
 }
 
@@ -142,14 +137,14 @@ QuarantineResult quarantine_checkpoints(const std::string& directory) {
   fs::create_directory(to, error);
   if (!error) fs::rename(checkpoint_path(directory), to / "image.mdb", error);
   if (error) result.failure = text_of("set aside", checkpoint_path(directory), error);
-  if (result.failure.empty()) result.failure = sync_directory(directory).value_or("");
+  if (result.failure.empty()) result.failure = sync_directory(directory).message();
   return result;
 }
 
-std::optional<std::string> remove_rebuild_note(const std::string& directory) {
+Result<> remove_rebuild_note(const std::string& directory) {
   std::error_code error;
   fs::remove(note_path(directory), error);
-  if (error) return text_of("remove", note_path(directory), error);
+  if (error) return Error::failed(text_of("remove", note_path(directory), error));
   return sync_directory(directory);
 }
 

@@ -5,8 +5,8 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 
 namespace patronus {
@@ -17,12 +17,10 @@ struct RebuildNote {
 
 // Reads the note; empty if there is none. First completes a quarantine that a crash interrupted, so call this
 // before you read anything else in the directory. The error is one line for the operator.
-[[nodiscard]] std::variant<std::optional<RebuildNote>, std::string> read_rebuild_note(
-    const std::string& directory);
+Result<std::optional<RebuildNote>> read_rebuild_note(const std::string& directory);
 
 // Writes the note in an empty directory: the node waits for its data from that cluster, and joins no other.
-[[nodiscard]] std::optional<std::string> write_rebuild_note(const std::string& directory,
-                                                            const RebuildNote& note);
+Result<> write_rebuild_note(const std::string& directory, const RebuildNote& note);
 
 // The directory with the quarantined files, relative to the data directory, or the error.
 struct QuarantineResult {
@@ -36,6 +34,6 @@ struct QuarantineResult {
 [[nodiscard]] QuarantineResult quarantine_checkpoints(const std::string& directory);
 
 // Call this once the node has joined its cluster.
-[[nodiscard]] std::optional<std::string> remove_rebuild_note(const std::string& directory);
+Result<> remove_rebuild_note(const std::string& directory);
 
 }  // namespace patronus

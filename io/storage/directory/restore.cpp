@@ -48,79 +48,74 @@ SnapshotSummary summary_of(const Base& base, const Store& store) {
 }
 
 template <typename Decoder>
-std::optional<std::string> feed_file(const std::string& path, Decoder& decoder) {
-  std::variant<File, std::string> opened = File::open(path, O_RDONLY);
-  if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
-  const auto& file = std::get<File>(opened);
+Result<> feed_file(const std::string& path, Decoder& decoder) {
+  const File file = TRY(File::open(path, O_RDONLY));
   std::string piece(limits::kMiB, '\0');
   for (off_t at = 0;;) {
     const ssize_t n = ::pread(file.fd(), piece.data(), piece.size(), at);
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return error_text("read", path);
+    if (n < 0) return file_error("read", path);
     if (n == 0) break;
     at += n;
-    if (auto fault = decoder.feed(std::string_view(piece).substr(0, static_cast<size_t>(n))))
-      return path + " is no sound snapshot: " + *fault;
+    TRY(decoder.feed(std::string_view(piece).substr(0, static_cast<size_t>(n)))
+            .prefixed(path + " is no sound snapshot: "));
   }
-  if (auto fault = decoder.finish()) return path + " is no sound snapshot: " + *fault;
-  return std::nullopt;
+  TRY(decoder.finish().prefixed(path + " is no sound snapshot: "));
+  return {};
 }
 
 // Builds the state from the rows, and updates its hash and the summary.
-std::optional<std::string> build(Content& content) {
+Result<> build(Content& content) {
   StoreLoader loader(content.end.base);
-  for (const auto& [key, value] : content.rows) {
-    if (auto fault = loader.add(key, value)) return fault;
-  }
-  std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
-  if (auto* fault = std::get_if<std::string>(&store)) return std::move(*fault);
-  content.end = std::get<Store>(store).checkpoint_end();
+  for (const auto& [key, value] : content.rows) TRY(loader.add(key, value));
+  Store store = TRY(std::move(loader).finish(std::nullopt));
+  content.end = store.checkpoint_end();
   const Snapshot snapshot = content.summary.snapshot;
-  content.summary = summary_of(content.end.base, std::get<Store>(store));
+  content.summary = summary_of(content.end.base, store);
   if (snapshot.bytes != 0) content.summary.snapshot = snapshot;
-  return std::nullopt;
+  return {};
 }
 
 // The first release hashed its state in another way, so only the file's own checksums protect its rows.
-std::variant<Content, std::string> read_first_release(const std::string& path) {
+Result<Content> read_first_release(const std::string& path) {
   Content content;
   snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
     content.rows.emplace_back(key, value);
-    return std::optional<std::string>();
+    return Result<>();
   });
-  if (auto error = feed_file(path, decoder)) return std::move(*error);
+  TRY(feed_file(path, decoder));
   content.end = *decoder.end();
   content.summary.snapshot = decoder.snapshot();
-  std::optional<std::string> fault = first_release::convert(content.rows, content.end.base.stamp);
-  if (!fault) fault = build(content);
-  if (fault) return path + " is no sound snapshot: " + *fault;
+  Result<> done = first_release::convert(content.rows, content.end.base.stamp);
+  if (done.ok()) done = build(content);
+  if (!done.ok()) return done.error().prefixed(path + " is no sound snapshot: ");
   return content;
 }
 
 // Keeps the rows only if `keep_rows`: they take as much memory as the state.
-std::variant<Content, std::string> read_all(const std::string& path, bool keep_rows) {
+Result<Content> read_all(const std::string& path, bool keep_rows) {
   Content content;
   std::optional<StoreLoader> loader;
-  std::optional<std::string> fault;
+  Result<> done;
   bool is_of_first_release = false;
   snapshot::Decoder* decoding = nullptr;
   // The row that tells the release may come after one that makes no sense in this release.
   snapshot::Decoder decoder([&](std::string_view key, std::string_view value) {
     if (!loader) loader.emplace(decoding->end()->base);
-    if (keep_rows && !fault) content.rows.emplace_back(key, value);
-    if (!fault) fault = loader->add(key, value);
+    if (keep_rows && done.ok()) content.rows.emplace_back(key, value);
+    if (done.ok()) done = loader->add(key, value);
     is_of_first_release = is_of_first_release || first_release::wrote(key, value);
-    return std::optional<std::string>();
+    return Result<>();
   });
   decoding = &decoder;
-  if (auto error = feed_file(path, decoder)) return std::move(*error);
+  TRY(feed_file(path, decoder));
   if (is_of_first_release) return read_first_release(path);
-  if (!loader) fault = "it has no rows";
-  if (fault) return path + " is no sound snapshot: " + *fault;
+  if (!loader) done = Error::corrupt("it has no rows");
+  if (!done.ok()) return done.error().prefixed(path + " is no sound snapshot: ");
   content.end = *decoder.end();
-  std::variant<Store, std::string> store = std::move(*loader).finish(content.end.state_hash);
-  if (const auto* wrong = std::get_if<std::string>(&store)) return path + " is no sound snapshot: " + *wrong;
-  content.summary = summary_of(content.end.base, std::get<Store>(store));
+  Store store =
+      TRY(std::move(*loader).finish(content.end.state_hash).prefixed(path + " is no sound snapshot: "));
+  content.summary = summary_of(content.end.base, store);
   content.summary.snapshot = decoder.snapshot();
   return content;
 }
@@ -132,7 +127,7 @@ void remove_rows(Content& content, RowKind kind) {
 
 // Clients may have seen revisions of the lost cluster that its backup doesn't have. So the new cluster's
 // revisions begin above those, and no watch can resume from before the restore.
-std::optional<std::string> begin_above(Content& content) {
+Result<> begin_above(Content& content) {
   remove_rows(content, RowKind::kCompacted);
   remove_rows(content, RowKind::kChange);
   remove_rows(content, RowKind::kHistory);
@@ -145,17 +140,14 @@ std::optional<std::string> begin_above(Content& content) {
   return build(content);
 }
 
-std::optional<std::string> write_state(const Content& content, const std::string& directory) {
-  std::variant<File, std::string> opened =
-      File::open(transfer_paths(directory).arrived, O_WRONLY | O_CREAT | O_EXCL);
-  if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
-  auto& file = std::get<File>(opened);
+Result<> write_state(const Content& content, const std::string& directory) {
+  File file = TRY(File::open(transfer_paths(directory).arrived, O_WRONLY | O_CREAT | O_EXCL));
   std::string bytes;
   uint64_t at = 0;
-  std::optional<std::string> failed;
+  Result<> done;
   const auto flush = [&](bool all) {
-    if (failed || (bytes.size() < limits::kMiB && !all)) return;
-    failed = file.write_at(at, bytes);
+    if (!done.ok() || (bytes.size() < limits::kMiB && !all)) return;
+    done = file.write_at(at, bytes);
     at += bytes.size();
     bytes.clear();
   };
@@ -166,110 +158,93 @@ std::optional<std::string> write_state(const Content& content, const std::string
   }
   encoder.finish(bytes);
   flush(true);
-  return failed ? failed : file.sync_data();
+  return !done.ok() ? done : file.sync_data();
 }
 
 // Writes the log of an empty node in the snapshot's cluster. The node then installs the snapshot like one
 // that it received from another node, and restarts the log after it.
-std::optional<std::string> write_log(const Content& content, const std::string& directory,
-                                     Incarnation incarnation) {
+Result<> write_log(const Content& content, const std::string& directory, Incarnation incarnation) {
   const wal::Position first = wal::first_position(incarnation);
-  if (auto failed = create_segment(directory, incarnation, first)) return failed;
+  TRY(create_segment(directory, incarnation, first));
   wal::Encoder encoder(incarnation, first, segment_bytes(), HardState{});
   const Persist hard{
       PersistId{1}, HardState{content.end.base.term, NodeId{}, content.summary.cluster, 1}, {}};
   const wal::Write write = encoder.encode({&hard, 1});
-  std::variant<File, std::string> opened = File::open(segment_path(directory, write.segment), O_RDWR);
-  if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
-  auto& file = std::get<File>(opened);
-  if (auto failed = file.write_at(write.offset, write.bytes)) return failed;
+  File file = TRY(File::open(segment_path(directory, write.segment), O_RDWR));
+  TRY(file.write_at(write.offset, write.bytes));
   return file.sync_data();
 }
 
 // Deletes everything but the notes.
-std::optional<std::string> clear(const std::string& directory) {
+Result<> clear(const std::string& directory) {
   std::error_code error;
   for (std::string name = data_in(directory); !name.empty(); name = data_in(directory)) {
     fs::remove_all(directory + "/" + name, error);
-    if (error) return "can't delete " + directory + "/" + name + ": " + error.message();
+    if (error) return Error::failed("can't delete " + directory + "/" + name + ": " + error.message());
   }
-  return std::nullopt;
+  return {};
 }
 
 // Creates the data directory of a cluster's first node, which starts with this state.
-std::variant<SnapshotSummary, std::string> found(const Content& content, const RestoreOptions& options) {
-  std::variant<LogDirectory, std::string> locked = lock_directory(options.directory);
-  if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
-  if (has_restore_note(options.directory)) {
-    if (auto failed = clear(options.directory)) return std::move(*failed);
-  }
+Result<SnapshotSummary> found(const Content& content, const RestoreOptions& options) {
+  LogDirectory locked = TRY(lock_directory(options.directory));
+  if (has_restore_note(options.directory)) TRY(clear(options.directory));
   if (const std::string name = data_in(options.directory); !name.empty())
-    return options.directory + " is not empty (" + name + "); restore into an empty data directory";
-  std::optional<std::string> failed = write_restore_note(options.directory, options.cluster);
-  if (!failed && options.before_writing) failed = options.before_writing();
-  if (!failed) failed = write_state(content, options.directory);
-  if (!failed) failed = write_log(content, options.directory, options.incarnation);
-  if (!failed) failed = write_founding_note(options.directory, options.cluster);
-  if (!failed) failed = remove_restore_note(options.directory);
-  if (!failed) return content.summary;
+    return Error::failed(options.directory + " is not empty (" + name +
+                         "); restore into an empty data directory");
+  Result<> done = write_restore_note(options.directory, options.cluster);
+  if (done.ok() && options.before_writing) done = options.before_writing();
+  if (done.ok()) done = write_state(content, options.directory);
+  if (done.ok()) done = write_log(content, options.directory, options.incarnation);
+  if (done.ok()) done = write_founding_note(options.directory, options.cluster);
+  if (done.ok()) done = remove_restore_note(options.directory);
+  if (done.ok()) return content.summary;
   // The directory was empty before. If it can't be emptied, the note stays, and the node doesn't start.
-  if (!clear(options.directory) && !options.before_writing) (void)remove_restore_note(options.directory);
-  return std::move(*failed);
+  if (clear(options.directory).ok() && !options.before_writing) (void)remove_restore_note(options.directory);
+  return done.error();
 }
 
 }  // namespace
 
-std::optional<std::string> drop_interrupted_restore(const std::string& directory) {
-  if (!has_restore_note(directory)) return std::nullopt;
-  std::variant<LogDirectory, std::string> locked = lock_directory(directory);
-  if (auto* failed = std::get_if<std::string>(&locked)) return std::move(*failed);
-  if (auto failed = clear(directory)) return failed;
+Result<> drop_interrupted_restore(const std::string& directory) {
+  if (!has_restore_note(directory)) return {};
+  LogDirectory locked = TRY(lock_directory(directory));
+  TRY(clear(directory));
   return remove_restore_note(directory);
 }
 
-std::variant<SnapshotSummary, std::string> check_snapshot(const std::string& file) {
-  std::variant<Content, std::string> content = read_all(file, false);
-  if (auto* failed = std::get_if<std::string>(&content)) return std::move(*failed);
-  return std::get<Content>(content).summary;
-}
+Result<SnapshotSummary> check_snapshot(const std::string& file) { return TRY(read_all(file, false)).summary; }
 
-std::variant<SnapshotContent, std::string> restorable_content(const std::string& file,
-                                                              const RestoreTarget& target) {
+Result<SnapshotContent> restorable_content(const std::string& file, const RestoreTarget& target) {
   RestoreSource source(false, limits::kStagedPieceRowsMax, target);
-  if (auto failed = feed_file(file, source)) return std::move(*failed);
+  TRY(feed_file(file, source));
   return source.content();
 }
 
-std::variant<SnapshotSummary, std::string> restore_snapshot(const RestoreOptions& options) {
-  std::variant<Content, std::string> read = read_all(options.file, true);
-  if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-  auto& content = std::get<Content>(read);
+Result<SnapshotSummary> restore_snapshot(const RestoreOptions& options) {
+  Content content = TRY(read_all(options.file, true));
   if (!options.keep_sessions) remove_rows(content, RowKind::kSession);
-  if (auto failed = begin_above(content)) return options.file + " can't be restored: " + *failed;
+  TRY(begin_above(content).prefixed(options.file + " can't be restored: "));
   return found(content, options);
 }
 
-std::variant<SnapshotSummary, std::string> restore_database(DatabaseContent&& database, const NodeId& founder,
-                                                            const RestoreOptions& options) {
-  if (auto fault = first_release::convert(database.rows, database.stamp))
-    return "the backup can't be restored: " + *fault;
+Result<SnapshotSummary> restore_database(DatabaseContent&& database, const NodeId& founder,
+                                         const RestoreOptions& options) {
+  TRY(first_release::convert(database.rows, database.stamp).prefixed("the backup can't be restored: "));
   std::optional<StateContent> snapshot;
   if (!options.file.empty()) {
-    std::variant<Content, std::string> read = read_all(options.file, true);
-    if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-    snapshot = std::move(std::get<Content>(read));
+    snapshot = TRY(read_all(options.file, true));
   }
-  std::variant<StateContent, std::string> merged =
-      merge_states(std::move(database), std::move(snapshot), founder, options.incarnation);
-  if (auto* failed = std::get_if<std::string>(&merged)) return "the backup can't be restored: " + *failed;
-  return restore_state(std::move(std::get<StateContent>(merged)), options);
+  StateContent merged =
+      TRY(merge_states(std::move(database), std::move(snapshot), founder, options.incarnation)
+              .prefixed("the backup can't be restored: "));
+  return restore_state(std::move(merged), options);
 }
 
-std::variant<SnapshotSummary, std::string> restore_state(StateContent&& state,
-                                                         const RestoreOptions& options) {
+Result<SnapshotSummary> restore_state(StateContent&& state, const RestoreOptions& options) {
   Content content;
   static_cast<StateContent&>(content) = std::move(state);
-  if (auto failed = begin_above(content)) return "the backup can't be restored: " + *failed;
+  TRY(begin_above(content).prefixed("the backup can't be restored: "));
   return found(content, options);
 }
 

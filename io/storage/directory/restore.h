@@ -2,10 +2,9 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "core/snapshot/snapshot.h"
 #include "io/storage/directory/restore_merge.h"
@@ -27,11 +26,10 @@ struct SnapshotSummary {
 
 // Reads the whole file and builds the state from it, as a restore does. The error is one line for the
 // operator.
-[[nodiscard]] std::variant<SnapshotSummary, std::string> check_snapshot(const std::string& file);
+Result<SnapshotSummary> check_snapshot(const std::string& file);
 
 // What a restore into a running cluster takes from the file.
-[[nodiscard]] std::variant<SnapshotContent, std::string> restorable_content(const std::string& file,
-                                                                            const RestoreTarget& target = {});
+Result<SnapshotContent> restorable_content(const std::string& file, const RestoreTarget& target = {});
 
 // Revisions of the new cluster begin that much above the backup's: more than a cluster writes in half a day.
 inline constexpr uint64_t kRevisionsSkipped = 1'000'000'000;
@@ -44,24 +42,22 @@ struct RestoreOptions {
   ClusterId cluster;           // the new cluster's id
   // Called before the data directory is written, when it is locked and empty. An error ends the restore. May
   // be empty. If it is set, the note stays after an error too, so that the node tries again.
-  std::function<std::optional<std::string>()> before_writing;
+  std::function<Result<>()> before_writing;
 };
 // Creates the data directory. If this is interrupted, a note stays there (bootstrap_note.h): the node doesn't
 // start, and the restore can be repeated.
-[[nodiscard]] std::variant<SnapshotSummary, std::string> restore_snapshot(const RestoreOptions& options);
+Result<SnapshotSummary> restore_snapshot(const RestoreOptions& options);
 
 // The same from rows, instead of `options.file`.
-[[nodiscard]] std::variant<SnapshotSummary, std::string> restore_state(StateContent&& state,
-                                                                       const RestoreOptions& options);
+Result<SnapshotSummary> restore_state(StateContent&& state, const RestoreOptions& options);
 
 // Deletes what an interrupted restore has left in the directory, and the note. Does nothing if there is no
 // note.
-[[nodiscard]] std::optional<std::string> drop_interrupted_restore(const std::string& directory);
+Result<> drop_interrupted_restore(const std::string& directory);
 
 // The same from the rows of a dashboard database and, if `options.file` is set, a snapshot that isn't newer
 // than the database (restore_merge.h). Sessions are removed. `founder` is the node's id.
-[[nodiscard]] std::variant<SnapshotSummary, std::string> restore_database(DatabaseContent&& database,
-                                                                          const NodeId& founder,
-                                                                          const RestoreOptions& options);
+Result<SnapshotSummary> restore_database(DatabaseContent&& database, const NodeId& founder,
+                                         const RestoreOptions& options);
 
 }  // namespace patronus

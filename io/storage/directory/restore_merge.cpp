@@ -101,17 +101,17 @@ protocol::Version version_of(const DatabaseContent& database) {
 
 }  // namespace
 
-std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
-                                                     std::optional<StateContent>&& snapshot,
-                                                     const NodeId& founder, Incarnation incarnation) {
-  if (!database.cluster || !database.index) return "the database is of no cluster";
+Result<StateContent> merge_states(DatabaseContent&& database, std::optional<StateContent>&& snapshot,
+                                  const NodeId& founder, Incarnation incarnation) {
+  if (!database.cluster || !database.index) return Error::failed("the database is of no cluster");
   if (version_of(database) > protocol::kNewest)
-    return "a later version of patronusd has written the database";
-  if (!snapshot && (!is_node_id(founder) || !incarnation)) return "'" + founder + "' is no node's id";
+    return Error::unsupported("a later version of patronusd has written the database");
+  if (!snapshot && (!is_node_id(founder) || !incarnation))
+    return Error::failed("'" + founder + "' is no node's id");
   if (snapshot && snapshot->end.base.configuration->cluster_id != database.cluster)
-    return "database and snapshot are of different clusters";
+    return Error::failed("database and snapshot are of different clusters");
   if (snapshot && snapshot->end.base.index > database.index)
-    return "the snapshot is of a later entry than the database";
+    return Error::failed("the snapshot is of a later entry than the database");
   StateContent merged;
   merged.end.base = base_of(database, snapshot, founder, incarnation);
   const bool has_access_keys = version_of(database) >= protocol::kAccessInDatabase;
@@ -121,7 +121,7 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
   };
   for (auto& row : database.rows) {
     if (row.first.empty() || !is_in_database(row.first))
-      return "the database holds a row of the state that does not belong there";
+      return Error::failed("the database holds a row of the state that does not belong there");
     merged.rows.push_back(std::move(row));
   }
   std::sort(merged.rows.begin(), merged.rows.end());
@@ -131,7 +131,8 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
     if (is_settings_row(key)) configured.insert(key);
     const auto kind = static_cast<RowKind>(key.front());
     if (kind != RowKind::kSite && kind != RowKind::kPolicy) continue;
-    if (auto fault = tables.load_row(key, value, {merged.end.base.index})) return std::move(*fault);
+    if (auto fault = tables.load_row(key, value, {merged.end.base.index}))
+      return Error::corrupt(std::move(*fault));
   }
   if (snapshot) {
     for (const auto& [key, application] : owned_namespaces(merged.rows)) configured.insert(key);
@@ -150,12 +151,9 @@ std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
   }
   std::sort(merged.rows.begin(), merged.rows.end());
   StoreLoader loader(merged.end.base);
-  for (const auto& [key, value] : merged.rows) {
-    if (auto fault = loader.add(key, value)) return std::move(*fault);
-  }
-  std::variant<Store, std::string> store = std::move(loader).finish(std::nullopt);
-  if (auto* fault = std::get_if<std::string>(&store)) return std::move(*fault);
-  merged.end = std::get<Store>(store).checkpoint_end();
+  for (const auto& [key, value] : merged.rows) TRY(loader.add(key, value));
+  Store store = TRY(std::move(loader).finish(std::nullopt));
+  merged.end = store.checkpoint_end();
   return merged;
 }
 

@@ -5,9 +5,9 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "core/node/effect.h"
 #include "core/state/rows.h"
@@ -35,9 +35,7 @@ struct DatabaseContent {
 // database, all others from the snapshot, which may be older. Sessions are left out. Without a snapshot the
 // state contains only the database's rows, and its configuration is `founder` alone. Returns a reason if the
 // snapshot is from another cluster or newer than the database, or if the rows contradict each other.
-[[nodiscard]] std::variant<StateContent, std::string> merge_states(DatabaseContent&& database,
-                                                                   std::optional<StateContent>&& snapshot,
-                                                                   const NodeId& founder,
-                                                                   Incarnation incarnation);
+Result<StateContent> merge_states(DatabaseContent&& database, std::optional<StateContent>&& snapshot,
+                                  const NodeId& founder, Incarnation incarnation);
 
 }  // namespace patronus

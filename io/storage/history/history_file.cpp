@@ -52,7 +52,7 @@ const std::string kSetUp =
 
 }  // namespace
 
-std::variant<HistoryFile, HistoryFile::Error> HistoryFile::open(const std::string& path) {
+Result<HistoryFile> HistoryFile::open(const std::string& path) {
   HistoryFile file;
   const int code = file.prepare(path);
   if (code != SQLITE_OK) return file.error(code);
@@ -100,25 +100,25 @@ int HistoryFile::load_tracks() {
   return code == SQLITE_DONE ? SQLITE_OK : code;
 }
 
-std::optional<HistoryFile::Error> HistoryFile::write(const std::vector<history::Record>& records,
-                                                     const history::Retention* retention, int64_t now) {
+Result<> HistoryFile::write(const std::vector<history::Record>& records, const history::Retention* retention,
+                            int64_t now) {
   // Thinning comes first and by itself, since it makes room in a full file.
   if (retention != nullptr) {
     const size_t tracks = kThinnedPerRecord * records.size() + 1;
-    if (auto failed = transact([&] { return thin(*retention, now, tracks); })) return failed;
+    TRY(transact([&] { return thin(*retention, now, tracks); }));
   }
   return transact([&] { return put(records); });
 }
 
-std::optional<HistoryFile::Error> HistoryFile::transact(const std::function<int()>& change) {
+Result<> HistoryFile::transact(const std::function<int()>& change) {
   int code = sqlite::run(connection_.get(), "BEGIN");
   if (code == SQLITE_OK) code = change();
   if (code == SQLITE_OK) code = sqlite::run(connection_.get(), "COMMIT");
-  if (code == SQLITE_OK) return std::nullopt;
+  if (code == SQLITE_OK) return {};
   Error failure = error(code);
   // SQLite may have done it already.
   if (sqlite3_get_autocommit(connection_.get()) == 0) (void)sqlite::run(connection_.get(), "ROLLBACK");
-  if (!failure.is_damaged && load_tracks() != SQLITE_OK) failure.is_damaged = true;
+  if (failure.kind != ErrorKind::kCorrupt && load_tracks() != SQLITE_OK) failure.kind = ErrorKind::kCorrupt;
   return failure;
 }
 
@@ -255,8 +255,7 @@ int HistoryFile::thin_level(int64_t track, size_t level, int64_t until) {
   return put_block(track, level + 1, history::summarise(points, kLevels[level + 1].step));
 }
 
-std::variant<std::vector<Point>, HistoryFile::Error> HistoryFile::read(const std::string& track, int64_t from,
-                                                                       int64_t to) {
+Result<std::vector<Point>> HistoryFile::read(const std::string& track, int64_t from, int64_t to) {
   std::vector<Point> found;
   const auto at = ids_.find(track);
   if (at == ids_.end()) return found;
@@ -293,12 +292,12 @@ uint64_t HistoryFile::bytes() const {
   return code == SQLITE_OK && !used.empty() ? std::stoull(used) * kHistoryPageBytes : 0;
 }
 
-HistoryFile::Error HistoryFile::error(int code) const {
+Error HistoryFile::error(int code) const {
   const int kind = code & 0xff;
   // Nothing but the content can cause these.
   const bool is_damaged = kind == SQLITE_CORRUPT || kind == SQLITE_NOTADB || kind == SQLITE_CONSTRAINT ||
                           kind == SQLITE_MISMATCH || kind == SQLITE_ERROR;
-  return {sqlite3_errstr(code), is_damaged};
+  return {is_damaged ? ErrorKind::kCorrupt : ErrorKind::kFailed, sqlite3_errstr(code)};
 }
 
 }  // namespace patronus

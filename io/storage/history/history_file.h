@@ -5,11 +5,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/history/point.h"
 #include "io/storage/history/thinning.h"
 #include "io/storage/sqlite.h"
@@ -18,24 +17,19 @@ namespace patronus {
 
 class HistoryFile {
  public:
-  struct Error {
-    std::string text;
-    bool is_damaged = false;  // the file must be deleted; otherwise the cause may end, such as a full disk
-  };
-
-  // Creates the file if there is none. One of another version counts as damaged.
-  [[nodiscard]] static std::variant<HistoryFile, Error> open(const std::string& path);
+  // Creates the file if there is none. After an error of the kind kCorrupt, from any call, the file must be
+  // deleted; one of another version counts as such. The cause of other errors may end, such as a full disk.
+  static Result<HistoryFile> open(const std::string& path);
   // Deletes the file and its WAL. It must not be open.
   static void remove(const std::string& path);
 
   // Writes all records or none. With `retention`, it first moves old points of some tracks to levels with
   // less detail, and deletes the oldest: as of `now`, in Unix seconds.
-  [[nodiscard]] std::optional<Error> write(const std::vector<history::Record>& records,
-                                           const history::Retention* retention, int64_t now);
+  Result<> write(const std::vector<history::Record>& records, const history::Retention* retention,
+                 int64_t now);
   // The points that may be from `from` to `to`, of all levels, in no order. Rows that can't be decoded are
   // deleted.
-  [[nodiscard]] std::variant<std::vector<history::Point>, Error> read(const std::string& track, int64_t from,
-                                                                      int64_t to);
+  Result<std::vector<history::Point>> read(const std::string& track, int64_t from, int64_t to);
   // The tracks whose names begin so.
   [[nodiscard]] std::vector<std::string> tracks(const std::string& prefix) const;
   // Without free pages.
@@ -48,7 +42,7 @@ class HistoryFile {
     Points points;
   };
 
-  [[nodiscard]] std::optional<Error> transact(const std::function<int()>& change);
+  Result<> transact(const std::function<int()>& change);
   [[nodiscard]] int prepare(const std::string& path);
   [[nodiscard]] int load_tracks();
   [[nodiscard]] int put(const std::vector<history::Record>& records);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/storage/file.h"
 
 namespace patronus {
@@ -113,28 +114,30 @@ void HistoryWorker::flush(int64_t now) {
       std::chrono::duration_cast<std::chrono::seconds>(Clock::now().time_since_epoch()).count();
   retention_.follow(file_->bytes(), monotonic);
   const bool may_thin = clock_.is_steady(now, monotonic);
-  if (const auto failed = file_->write(records, may_thin ? &retention_ : nullptr, now)) return fail(*failed);
+  if (const auto failed = file_->write(records, may_thin ? &retention_ : nullptr, now).failure())
+    return fail(*failed);
   complaint_.clear();
 }
 
 bool HistoryWorker::open() {
   for (int attempt = 0; !file_ && attempt < 2; ++attempt) {
-    std::variant<HistoryFile, HistoryFile::Error> opened = HistoryFile::open(path_);
-    if (auto* file = std::get_if<HistoryFile>(&opened)) {
-      file_.emplace(std::move(*file));
+    Result<HistoryFile> opened = HistoryFile::open(path_);
+    if (opened.ok()) {
+      file_.emplace(std::move(*opened));
     } else {
-      fail(std::get<HistoryFile::Error>(opened));
-      if (!std::get<HistoryFile::Error>(opened).is_damaged) break;
+      fail(opened.error());
+      if (!opened.is(ErrorKind::kCorrupt)) break;
     }
   }
   return file_.has_value();
 }
 
-void HistoryWorker::fail(const HistoryFile::Error& error) {
-  if (!error.is_damaged) return complain("can't write the node's history in " + path_ + ": " + error.text);
+void HistoryWorker::fail(const Error& error) {
+  if (error.kind != ErrorKind::kCorrupt)
+    return complain("can't write the node's history in " + path_ + ": " + error.message);
   file_.reset();
   HistoryFile::remove(path_);
-  complain("the node's history in " + path_ + " was damaged (" + error.text + "); it begins again, empty");
+  complain("the node's history in " + path_ + " was damaged (" + error.message + "); it begins again, empty");
 }
 
 void HistoryWorker::complain(std::string text) {
@@ -175,10 +178,10 @@ std::vector<history::Point> HistoryWorker::points_of(const std::string& track, c
   std::vector<history::Point> points;
   if (file_ || open()) {
     auto read = file_->read(track, query.from, query.to);
-    if (const auto* failed = std::get_if<HistoryFile::Error>(&read)) {
-      fail(*failed);
+    if (read.ok()) {
+      points = std::move(*read);
     } else {
-      points = std::move(std::get<std::vector<history::Point>>(read));
+      fail(read.error());
     }
   }
   const auto add = [&](const std::vector<history::Point>& more, int64_t after) {

@@ -48,7 +48,7 @@ class HistoryWorker {
   void run();
   void flush(int64_t now);
   [[nodiscard]] bool open();
-  void fail(const HistoryFile::Error& error);
+  void fail(const Error& error);
   void complain(std::string text);
   [[nodiscard]] history::Answer answer(history::Query&& query);
   [[nodiscard]] std::vector<history::Point> points_of(const std::string& track, const history::Query& query);

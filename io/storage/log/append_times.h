@@ -4,9 +4,9 @@
 
 #include <cstddef>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 
 namespace patronus {
@@ -19,8 +19,8 @@ struct AppendTrial {
   Duration limit = Duration::max();  // makes no more appends after this time
 };
 
-// The duration of each append, in order; at least one. A string is an error. The file disappears with the
+// The duration of each append, in order; at least one.  The file disappears with the
 // process, however that ends.
-[[nodiscard]] std::variant<std::vector<Duration>, std::string> time_appends(const AppendTrial& trial);
+Result<std::vector<Duration>> time_appends(const AppendTrial& trial);
 
 }  // namespace patronus

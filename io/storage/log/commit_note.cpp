@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <utility>
-#include <variant>
 
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
@@ -31,17 +30,14 @@ std::string encode_commit_note(Incarnation incarnation, const EntryId& entry) {
 
 }  // namespace
 
-std::optional<std::string> write_commit_note(const std::string& directory, Incarnation incarnation,
-                                             const EntryId& entry) {
-  std::variant<File, std::string> opened = File::open(commit_note_path(directory), O_WRONLY | O_CREAT);
-  if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
-  return std::get<File>(opened).write_at(0, encode_commit_note(incarnation, entry));
+Result<> write_commit_note(const std::string& directory, Incarnation incarnation, const EntryId& entry) {
+  File opened = TRY(File::open(commit_note_path(directory), O_WRONLY | O_CREAT));
+  return opened.write_at(0, encode_commit_note(incarnation, entry));
 }
 
 EntryId read_commit_note(const std::string& directory, Incarnation incarnation) {
   const auto read = read_if_there(commit_note_path(directory), kCommitNoteBytesMax);
-  const auto* content = std::get_if<std::optional<std::string>>(&read);
-  const std::string bytes = content == nullptr ? "" : content->value_or("");
+  const std::string bytes = read.ok() ? read->value_or("") : "";
   Reader in(bytes);
   (void)in.u64();
   const EntryId entry{Index{in.u64()}, Term{in.u64()}};

@@ -3,10 +3,10 @@
 // the node then knows only what its checkpoint says.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "core/raft/entry.h"
 
@@ -14,9 +14,7 @@ namespace patronus {
 
 inline constexpr std::string_view kCommitNoteName = "commit";
 
-// Returns the error, or nullopt.
-[[nodiscard]] std::optional<std::string> write_commit_note(const std::string& directory,
-                                                           Incarnation incarnation, const EntryId& entry);
+Result<> write_commit_note(const std::string& directory, Incarnation incarnation, const EntryId& entry);
 // Index 0 if there is no valid note of this incarnation.
 [[nodiscard]] EntryId read_commit_note(const std::string& directory, Incarnation incarnation);
 

@@ -2,11 +2,10 @@
 // the node runs.
 #pragma once
 
-#include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/raft/base.h"
 #include "core/wal/recovery.h"
 #include "io/storage/file.h"
@@ -21,26 +20,24 @@ struct LogDirectory {
 
 // Creates the directory if there is none, and takes its lock. The error is one line for the operator with the
 // reason and a remedy.
-[[nodiscard]] std::variant<LogDirectory, std::string> lock_directory(const std::string& path);
+Result<LogDirectory> lock_directory(const std::string& path);
 // Deletes everything in the directory, unless a process uses it. For a replica's own directory only.
-[[nodiscard]] std::optional<std::string> empty_directory(const std::string& path);
+Result<> empty_directory(const std::string& path);
 // Reads the log into `directory.recovered`, without its entries. If the verdict is kCorrupt, the files are
 // unchanged. A new log gets the incarnation `fresh`. A torn last batch is truncated: overwritten with zeros.
 // Returns disk errors only, as one line for the operator.
-[[nodiscard]] std::optional<std::string> read_log(LogDirectory& directory, Incarnation fresh);
+Result<> read_log(LogDirectory& directory, Incarnation fresh);
 // Adds the entries that a node with this checkpoint needs in memory.
-[[nodiscard]] std::optional<std::string> load_entries(LogDirectory& directory, Index checkpointed);
+Result<> load_entries(LogDirectory& directory, Index checkpointed);
 // For any thread, also while the node runs.
-[[nodiscard]] std::variant<std::vector<Entry>, std::string> read_entries(const std::string& directory,
-                                                                         Incarnation incarnation,
-                                                                         const wal::Extent& extent);
+Result<std::vector<Entry>> read_entries(const std::string& directory, Incarnation incarnation,
+                                        const wal::Extent& extent);
 // Locks the directory and reads the whole log. Here a corrupt log is an error too.
-[[nodiscard]] std::variant<LogDirectory, std::string> open_log_directory(const std::string& path,
-                                                                         Incarnation fresh);
+Result<LogDirectory> open_log_directory(const std::string& path, Incarnation fresh);
 
 // Restarts the log after a checkpoint that was received from another node and is ahead of the log
 // (core/wal/judgement.h), and reads it again. The error is one line for the operator.
-[[nodiscard]] std::optional<std::string> restart_log(LogDirectory& directory, const Base& checkpoint_store);
+Result<> restart_log(LogDirectory& directory, const Base& checkpoint_store);
 
 [[nodiscard]] std::string segment_path(const std::string& directory, uint64_t segment);
 

@@ -70,45 +70,33 @@ void LogWriter::run() {
 std::optional<LogWriter::Done> LogWriter::execute(const wal::Write& write) {
   while (true) {
     const auto began = std::chrono::steady_clock::now();
-    std::optional<SegmentError> error = try_to_write(write);
-    if (!error || !error->no_room) {
+    Result<> done = try_to_write(write);
+    if (!done.is(ErrorKind::kNoRoom)) {
       const Duration took = std::chrono::steady_clock::now() - began;
       // On a copy-on-write filesystem the disk may have been full although the next segment exists.
-      if (!error && next_.ready()) tell_room(false, "");
-      return Done{took, error ? std::move(error->text) : ""};
+      if (done.ok() && next_.ready()) tell_room(false, "");
+      return Done{took, done.message()};
     }
-    tell_room(true, std::move(error->text));
+    tell_room(true, done.message());
     if (!wait_for_room()) return std::nullopt;
   }
 }
 
-std::optional<SegmentError> LogWriter::try_to_write(const wal::Write& write) {
+Result<> LogWriter::try_to_write(const wal::Write& write) {
   if (write.new_segment && segment_number_ != write.segment) {
-    while (!next_.ready()) {
-      if (auto error = next_.work()) return error;
-    }
-    std::variant<File, SegmentError> taken = next_.take(incarnation_, *write.new_segment);
-    if (auto* error = std::get_if<SegmentError>(&taken)) return std::move(*error);
-    segment_ = std::move(std::get<File>(taken));
+    while (!next_.ready()) TRY(next_.work());
+    segment_ = TRY(next_.take(incarnation_, *write.new_segment));
     segment_number_ = write.segment;
     prepare_failed_ = false;
     next_step_ = {};
   }
   PATRONUS_ASSERT(write.segment == segment_number_, "batches go to the segment in use");
-  if (!segment_.is_open()) {
-    std::variant<File, std::string> opened = File::open(segment_path(directory_, segment_number_), O_RDWR);
-    if (auto* error = std::get_if<std::string>(&opened))
-      return SegmentError{std::move(*error), is_want_of_descriptors()};
-    segment_ = std::move(std::get<File>(opened));
-  }
+  if (!segment_.is_open()) segment_ = TRY(File::open(segment_path(directory_, segment_number_), O_RDWR));
   // On a copy-on-write filesystem even a write into an existing segment can need space. It can be repeated,
   // since nothing was synced yet.
-  if (auto error = segment_.write_at(write.offset, write.bytes)) {
-    const bool no_room = is_want_of_room();
-    return SegmentError{std::move(*error), no_room};
-  }
-  if (auto error = segment_.sync_data()) return SegmentError{std::move(*error), false};
-  return std::nullopt;
+  TRY(segment_.write_at(write.offset, write.bytes));
+  if (const auto error = segment_.sync_data().failure()) return Error::failed(error->message);
+  return {};
 }
 
 bool LogWriter::wait_for_room() {
@@ -128,19 +116,19 @@ bool LogWriter::compact() {
 bool LogWriter::remove_first() {
   const std::string path = segment_path(directory_, first_segment_);
   if (::unlink(path.c_str()) != 0 && errno != ENOENT) return false;
-  if (sync_directory(directory_)) return false;
+  if (!sync_directory(directory_).ok()) return false;
   ++first_segment_;
   next_step_ = {};
   return true;
 }
 
 void LogWriter::prepare() {
-  std::optional<SegmentError> error = next_.work(limits::kLogSpareBytes);
-  const bool lacks_room = error && error->no_room;
-  prepare_failed_ = error && !lacks_room;
+  Result<> done = next_.work(limits::kLogSpareBytes);
+  const bool lacks_room = done.is(ErrorKind::kNoRoom);
+  prepare_failed_ = !done.ok() && !lacks_room;
   // Pauses keep the disk free for batches.
   next_step_ = std::chrono::steady_clock::now() + (lacks_room ? retry_ : limits::kSegmentStepPause);
-  if (lacks_room) tell_room(true, std::move(error->text));
+  if (lacks_room) tell_room(true, done.message());
   if (next_.ready()) tell_room(false, "");
 }
 

@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/wal/format.h"
 #include "io/base/worker.h"
@@ -63,7 +64,7 @@ class LogWriter {
   void run();
   // Nullopt if the writer was stopped while it waited for free space.
   [[nodiscard]] std::optional<Done> execute(const wal::Write& write);
-  [[nodiscard]] std::optional<SegmentError> try_to_write(const wal::Write& write);
+  Result<> try_to_write(const wal::Write& write);
   // Does one step of preparing the next segment. An error matters only once the segment is needed.
   void prepare();
   // Waits for the retry pause, or until this writer can remove old segments. False if the writer must stop.

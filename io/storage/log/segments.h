@@ -3,12 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
-#include <variant>
 
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "core/wal/format.h"
 #include "io/storage/file.h"
@@ -19,19 +18,8 @@ namespace patronus {
 // this on a thread of a writer.
 [[nodiscard]] inline size_t segment_bytes() { return CEILING(kSegmentBytes, limits::kWalSegmentBytes); }
 
-// True if errno says that the disk is full or that no more files can be opened.
-[[nodiscard]] bool is_want_of_room();
-
-// Creates a complete segment, zeros and header, and makes it and its directory entry durable. Returns the
-// error, or nullopt.
-[[nodiscard]] std::optional<std::string> create_segment(const std::string& directory, Incarnation incarnation,
-                                                        const wal::Position& start);
-
-struct SegmentError {
-  std::string text;
-  // The disk or the user's quota is full, or no more files can be opened. Trying again later may work.
-  bool no_room = false;
-};
+// Creates a complete segment, zeros and header, and makes it and its directory entry durable.
+Result<> create_segment(const std::string& directory, Incarnation incarnation, const wal::Position& start);
 
 // Creates a segment in steps, under a temporary name. The file stays open, so switching to a prepared segment
 // needs no new file descriptor.
@@ -41,15 +29,15 @@ class PreparedSegment {
 
   // Does the next step. It starts only if the disk has space for the whole segment and `spare` bytes more. If
   // the disk fills up anyway, the partial file is removed, since others need the space more.
-  [[nodiscard]] std::optional<SegmentError> work(uint64_t spare = 0);
+  Result<> work(uint64_t spare = 0);
   bool ready() const { return zeroed_ready_; }
   // Writes the header, gives the segment its final name and returns the open file. Requires ready(). After
   // this the next segment can be prepared.
-  [[nodiscard]] std::variant<File, SegmentError> take(Incarnation incarnation, const wal::Position& start);
+  Result<File> take(Incarnation incarnation, const wal::Position& start);
 
  private:
-  SegmentError give_up(std::string text);
-  std::optional<SegmentError> begin();
+  Error give_up(const Error& error);
+  Result<> begin();
 
   std::string directory_;
   std::string temporary_;

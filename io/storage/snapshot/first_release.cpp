@@ -108,9 +108,8 @@ bool wrote(std::string_view key, std::string_view value) {
          (kind_of(key) == kItsTableSchema && key.size() == 1);
 }
 
-std::optional<std::string> convert(Rows& rows, const Stamp& now) {
-  if (std::ranges::none_of(rows, [](const auto& row) { return wrote(row.first, row.second); }))
-    return std::nullopt;
+Result<> convert(Rows& rows, const Stamp& now) {
+  if (std::ranges::none_of(rows, [](const auto& row) { return wrote(row.first, row.second); })) return {};
   std::erase_if(rows, [](const auto& row) {
     const RowKind kind = kind_of(row.first);
     return kind == kItsRestore || kind == kItsStagedPiece || kind == kItsTableSchema;
@@ -118,11 +117,11 @@ std::optional<std::string> convert(Rows& rows, const Stamp& now) {
   for (auto& [key, value] : rows) {
     Converted bytes = converted(kind_of(key), value, now);
     if (!bytes)
-      return "a row of kind " + std::to_string(static_cast<int>(kind_of(key))) +
-             " of the first release makes no sense";
+      return Error::corrupt("a row of kind " + std::to_string(static_cast<int>(kind_of(key))) +
+                            " of the first release makes no sense");
     value = std::move(*bytes);
   }
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace patronus::first_release

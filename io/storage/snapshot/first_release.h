@@ -2,12 +2,12 @@
 // as those of the second, but some rows differ.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/raft/entry.h"
 
 namespace patronus::first_release {
@@ -19,7 +19,7 @@ using Rows = std::vector<std::pair<std::string, std::string>>;  // in ascending 
 [[nodiscard]] bool wrote(std::string_view key, std::string_view value);
 
 // Converts them in place, if that release wrote them. `now` is the time of the state. A restore that was
-// under way, and the report of the last one, are dropped. Returns what is wrong with the rows.
-[[nodiscard]] std::optional<std::string> convert(Rows& rows, const Stamp& now);
+// under way, and the report of the last one, are dropped.
+Result<> convert(Rows& rows, const Stamp& now);
 
 }  // namespace patronus::first_release

@@ -87,17 +87,17 @@ void Encoder::finish(std::string& out) {
   out += end;
 }
 
-std::optional<std::string> Decoder::feed(std::string_view bytes) {
+Result<> Decoder::feed(std::string_view bytes) {
   held_ += bytes;
   bool goes_on = true;
-  while (goes_on && !fault_) {
+  while (goes_on && read_.ok()) {
     if (ended_) {
-      if (!held_.empty()) fault_ = "there is something after its end";
+      if (!held_.empty()) read_ = Error::corrupt("there is something after its end");
       break;
     }
     goes_on = end_ ? take_block() : take_head();
   }
-  return fault_;
+  return read_;
 }
 
 void Decoder::chain(size_t bytes) {
@@ -113,24 +113,25 @@ bool Decoder::take_head() {
   const uint32_t format = in.u32();
   const uint32_t length = in.u32();
   if (magic != kMagic) {
-    fault_ = "it is not a snapshot";
+    read_ = Error::corrupt("it is not a snapshot");
   } else if (format != kFormat && format != kFormatWithVersion) {
-    fault_ = "it is of format " + std::to_string(format) + ", which this version of patronusd does not know";
+    read_ = Error::unsupported("it is of format " + std::to_string(format) +
+                               ", which this version of patronusd does not know");
   } else if (length > kHeadBytesMax) {
-    fault_ = "its head is damaged";
+    read_ = Error::corrupt("its head is damaged");
   }
-  if (fault_ || in.remaining() < length + 4) return false;
+  if (!read_.ok() || in.remaining() < length + 4) return false;
   const std::string_view what = in.raw(length);
   const uint32_t expected = crc32c(std::string_view(held_).substr(0, in.position()));
   const bool whole = in.u32() == expected;
   if (whole) end_ = decode_end(what, format);
   if (!end_) {
-    fault_ = "its head is damaged";
+    read_ = Error::corrupt("its head is damaged");
     return false;
   }
   if (end_->version > protocol::kNewest) {
-    fault_ = "it is of a cluster at version " + std::to_string(end_->version) +
-             ", and this program knows up to " + std::to_string(protocol::kNewest);
+    read_ = Error::unsupported("it is of a cluster at version " + std::to_string(end_->version) +
+                               ", and this program knows up to " + std::to_string(protocol::kNewest));
     return false;
   }
   chain(in.position());
@@ -144,7 +145,7 @@ bool Decoder::take_block() {
   if (length == 0) {
     if (held_.size() < kEndBytes) return false;
     const uint64_t rows = in.u64();
-    if (rows != rows_ || in.u64() != hash_) fault_ = "its end does not fit what was read";
+    if (rows != rows_ || in.u64() != hash_) read_ = Error::corrupt("its end does not fit what was read");
     bytes_ += kEndBytes;
     held_.erase(0, kEndBytes);
     ended_ = true;
@@ -153,35 +154,35 @@ bool Decoder::take_block() {
   const uint32_t count = in.u32();
   const uint32_t expected = in.u32();
   if (length > limits::kSnapshotBlockBytesMax) {
-    fault_ = "a block of it is damaged";
+    read_ = Error::corrupt("a block of it is damaged");
     return false;
   }
   if (!in.ok() || in.remaining() < length) return false;
   const std::string_view rows = in.raw(length);
   if (crc32c(rows) != expected) {
-    fault_ = "a block of it is damaged";
+    read_ = Error::corrupt("a block of it is damaged");
     return false;
   }
-  fault_ = take_rows(rows, count);
+  read_ = take_rows(rows, count);
   chain(kBlockHeadBytes + length);
   return true;
 }
 
-std::optional<std::string> Decoder::take_rows(std::string_view rows, uint32_t count) {
+Result<> Decoder::take_rows(std::string_view rows, uint32_t count) {
   Reader in(rows);
   for (uint32_t i = 0; i < count; ++i) {
     const std::string_view key = in.bytes(limits::kRowKeyBytesMax);
     const std::string_view value = in.bytes(limits::kSnapshotBlockBytesMax);
-    if (!in.ok()) return "a block of it does not hold what it says";
-    if (auto reason = row_(key, value)) return reason;
+    if (!in.ok()) return Error::corrupt("a block of it does not hold what it says");
+    TRY(row_(key, value));
     ++rows_;
   }
-  return in.done() ? std::nullopt : std::optional<std::string>("a block of it does not hold what it says");
+  return in.done() ? Result<>() : Error::corrupt("a block of it does not hold what it says");
 }
 
-std::optional<std::string> Decoder::finish() const {
-  if (fault_) return fault_;
-  return ended_ ? std::nullopt : std::optional<std::string>("it is cut short");
+Result<> Decoder::finish() const {
+  TRY(read_);
+  return ended_ ? Result<>() : Error::corrupt("it is cut short");
 }
 
 }  // namespace patronus::snapshot

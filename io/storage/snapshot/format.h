@@ -17,6 +17,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
 #include "core/snapshot/snapshot.h"
 #include "core/state/checkpoint.h"
 
@@ -49,15 +50,14 @@ class Encoder {
 // verified.
 class Decoder {
  public:
-  // Called with each row. If it returns a reason, decoding ends.
-  using Row = std::function<std::optional<std::string>(std::string_view key, std::string_view value)>;
+  // Called with each row. If it fails, decoding ends.
+  using Row = std::function<Result<>(std::string_view key, std::string_view value)>;
   explicit Decoder(Row row) : row_(std::move(row)) {}
 
-  // The next bytes, in pieces of any size. Returns nullopt, or what is wrong with them; then it must not be
-  // called again.
-  [[nodiscard]] std::optional<std::string> feed(std::string_view bytes);
-  // Call it after the last bytes. Returns nullopt if they were a complete snapshot, else what is wrong.
-  [[nodiscard]] std::optional<std::string> finish() const;
+  // The next bytes, in pieces of any size. After an error it must not be called again.
+  Result<> feed(std::string_view bytes);
+  // Call it after the last bytes. Fails unless they were a complete snapshot.
+  Result<> finish() const;
 
   // The snapshot's position and hash, once the head has been read. It always has a configuration.
   const std::optional<CheckpointEnd>& end() const { return end_; }
@@ -69,7 +69,7 @@ class Decoder {
   // These remove complete data from the front of held_. They return false if more is needed or on a fault.
   bool take_head();
   bool take_block();
-  std::optional<std::string> take_rows(std::string_view rows, uint32_t count);
+  Result<> take_rows(std::string_view rows, uint32_t count);
   void chain(size_t bytes);
 
   Row row_;
@@ -79,7 +79,7 @@ class Decoder {
   uint64_t hash_ = 0;
   uint64_t bytes_ = 0;
   bool ended_ = false;
-  std::optional<std::string> fault_;
+  Result<> read_;
 };
 
 }  // namespace patronus::snapshot

@@ -45,68 +45,71 @@ RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max, RestoreTar
   for (const RestoredNamespace& one : target_.selection) selected_keys_[one.from] = 0;
 }
 
-std::optional<std::string> RestoreSource::feed(std::string_view bytes) { return decoder_.feed(bytes); }
+Result<> RestoreSource::feed(std::string_view bytes) { return decoder_.feed(bytes); }
 
-std::optional<std::string> RestoreSource::finish() {
-  if (auto fault = decoder_.finish()) return fault;
+Result<> RestoreSource::finish() {
+  TRY(decoder_.finish());
   if (target_.version < protocol::kSiteRouting && needs_third_version(tables_))
-    return "it has sites or policies that this cluster can store only once all its nodes are upgraded";
-  if (auto fault = close_piece()) return fault;
+    return Error::unsupported(
+        "it has sites or policies that this cluster can store only once all its nodes are upgraded");
+  TRY(close_piece());
   // Only a state that outgrew its own quota may exceed this one.
   const bool is_too_large =
       own_quota() > target_.quota && sum_.cost > staging_limit(target_.quota, protocol::kQuotaByGrowth);
-  return is_too_large ? std::optional<std::string>(kAboveQuota) : std::nullopt;
+  return is_too_large ? Error::no_room(kAboveQuota) : Result<>();
 }
 
 size_t RestoreSource::own_quota() const {
   return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax));
 }
 
-std::optional<std::string> RestoreSource::add(std::string_view key, std::string_view value) {
-  if (key.empty()) return "a row of it has no key";
+Result<> RestoreSource::add(std::string_view key, std::string_view value) {
+  if (key.empty()) return Error::corrupt("a row of it has no key");
   if (is_key_row(key)) return add_key(key, value);
   if (const ElementName element = ElementName::of(key); collections_.contains(element.collection)) {
     if (target_.version < protocol::kLargeElements && ElementPart::of(element.name))
-      return "it has large elements, which this cluster can store only once all its nodes are upgraded";
+      return Error::unsupported(
+          "it has large elements, which this cluster can store only once all its nodes are upgraded");
     return put({kStagedElements, key, {}, value});
   }
-  if (!is_whole() || !is_staged_table_row(key)) return std::nullopt;
-  if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return fault;
+  if (!is_whole() || !is_staged_table_row(key)) return {};
+  if (auto fault = tables_.load_row(key, value, {decoder_.end()->base.index})) return Error::corrupt(*fault);
   return put({kStagedTables, key, {}, value});
 }
 
-std::optional<std::string> RestoreSource::add_settings(std::string_view key, std::string_view value) {
+Result<> RestoreSource::add_settings(std::string_view key, std::string_view value) {
   constexpr const char* kFault = "the settings of a namespace in it make no sense";
   const std::optional<KeyView> row = decode_key_row(key, value);
-  if (!row) return kFault;
+  if (!row) return Error::corrupt(kFault);
   if (!is_whole()) {
-    if (!selected_keys_.contains(row->key)) return std::nullopt;
+    if (!selected_keys_.contains(row->key)) return {};
     std::optional<NamespaceSettings> settings = deserialized<NamespaceSettings>(row->value);
-    if (!settings) return kFault;
+    if (!settings) return Error::corrupt(kFault);
     selected_settings_.insert_or_assign(std::string(row->key), std::move(*settings));
   }
   return put({kSettingsNamespace, row->key, {}, row->value});
 }
 
 // It only tells that the application's namespaces were private.
-std::optional<std::string> RestoreSource::add_application(std::string_view key, std::string_view value) {
+Result<> RestoreSource::add_application(std::string_view key, std::string_view value) {
   const std::optional<KeyView> row = decode_key_row(key, value);
   const std::vector<std::string> namespaces =
       row ? namespaces_of_application(row->key, row->value) : std::vector<std::string>();
-  if (namespaces.empty()) return "an application in it makes no sense";
+  if (namespaces.empty()) return Error::corrupt("an application in it makes no sense");
   if (target_.version < protocol::kApplications)
-    return "it has applications, whose keys this cluster can keep private only once all its nodes are "
-           "upgraded";
+    return Error::unsupported(
+        "it has applications, whose keys this cluster can keep private only once all its nodes are "
+        "upgraded");
   bool is_needed = is_whole();
   for (const std::string& ns : namespaces) {
     if (!selected_keys_.contains(ns)) continue;
     selected_settings_.emplace(ns, NamespaceSettings{.is_private = true});
     is_needed = true;
   }
-  return is_needed ? put({kApplicationNamespace, row->key, {}, row->value}) : std::nullopt;
+  return is_needed ? put({kApplicationNamespace, row->key, {}, row->value}) : Result<>();
 }
 
-std::optional<std::string> RestoreSource::add_key(std::string_view key, std::string_view value) {
+Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
   if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings)
     return add_settings(key, value);
@@ -116,33 +119,33 @@ std::optional<std::string> RestoreSource::add_key(std::string_view key, std::str
     if (row && row->key == kClusterSettingsKey)
       quota_ = quota_set_in(deserialized<ClusterSettings>(row->value).value_or(ClusterSettings{}));
   }
-  if (name.ns.starts_with('_')) return std::nullopt;  // the system's own keys
+  if (name.ns.starts_with('_')) return {};  // the system's own keys
   const auto selected = selected_keys_.find(name.ns);
-  if (!is_whole() && selected == selected_keys_.end()) return std::nullopt;
+  if (!is_whole() && selected == selected_keys_.end()) return {};
   const std::optional<Clearing> clearing =
       is_clearing_row(key) ? deserialized<Clearing>(value) : std::nullopt;
   if (clearing) {
     cleared_.emplace(name.ns, clearing->revision);
-    return std::nullopt;
+    return {};
   }
   const std::optional<KeyView> row = decode_key_row(key, value);
   if (!row || namespace_fault(name.ns) || row->value.size() > limits::kWideValueBytesMax)
-    return "a key in it makes no sense";
+    return Error::corrupt("a key in it makes no sense");
   if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
-    return std::nullopt;
+    return {};
   if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes ||
       !version_has_type(target_.version, row->type))
-    return "it has keys that this cluster can store only once all its nodes are upgraded";
+    return Error::unsupported("it has keys that this cluster can store only once all its nodes are upgraded");
   const int64_t ttl_ms =
       row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
   // It had expired when the snapshot was taken, and only waited to be removed.
-  if (row->expires_lease_ms != 0 && ttl_ms <= 0) return std::nullopt;
+  if (row->expires_lease_ms != 0 && ttl_ms <= 0) return {};
   if (uint64_t* count = left_out_as(*row)) {
     ++*count;
     auto& namespaces = left_out_.namespaces;
     if (namespaces.size() < limits::kLeftOutNamespacesMax || namespaces.contains(name.ns))
       ++namespaces[std::string(name.ns)];
-    return std::nullopt;
+    return {};
   }
   ++keys_;
   if (!is_whole()) ++selected->second;
@@ -161,23 +164,21 @@ uint64_t* RestoreSource::left_out_as(const KeyView& row) {
   return new_key_fault(row.key) ? &left_out_.misnamed : nullptr;
 }
 
-std::optional<std::string> RestoreSource::put(const StagedRow& row) {
+Result<> RestoreSource::put(const StagedRow& row) {
   const size_t more = 16 + row.ns.size() + row.key.size() + row.content_type.size() + row.value.size();
   const size_t bytes_max = CEILING(kStagedPieceBytes, limits::kStagedPieceBytes);
   const bool is_full =
       piece_.count > 0 && (piece_.rows.size() + more > bytes_max || piece_.count >= piece_rows_max_);
-  if (is_full) {
-    if (auto fault = close_piece()) return fault;
-  }
+  if (is_full) TRY(close_piece());
   put_staged(piece_.rows, row);
   ++piece_.count;
-  return std::nullopt;
+  return {};
 }
 
-std::optional<std::string> RestoreSource::close_piece() {
-  if (piece_.count == 0) return std::nullopt;
-  if (!sum_.add(piece_.rows)) return "its keys are not in order";
-  if (sum_.cost > staging_limit(target_.quota, target_.version)) return kAboveQuota;
+Result<> RestoreSource::close_piece() {
+  if (piece_.count == 0) return {};
+  if (!sum_.add(piece_.rows)) return Error::corrupt("its keys are not in order");
+  if (sum_.cost > staging_limit(target_.quota, target_.version)) return Error::no_room(kAboveQuota);
   staged_bytes_ += piece_.rows.size();
   if (keep_pieces_) {
     done_.push_back(std::exchange(piece_, {}));
@@ -185,7 +186,7 @@ std::optional<std::string> RestoreSource::close_piece() {
     piece_.rows.clear();
     piece_.count = 0;
   }
-  return std::nullopt;
+  return {};
 }
 
 SnapshotContent RestoreSource::content() const {

@@ -14,6 +14,7 @@
 #include <string_view>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/restore/staged_rows.h"
 #include "core/state/tables/tables.h"
@@ -35,12 +36,11 @@ class RestoreSource {
   RestoreSource(const RestoreSource&) = delete;
   RestoreSource& operator=(const RestoreSource&) = delete;
 
-  // The next bytes, in pieces of any size. Returns nullopt, or what is wrong with them; then it must not be
-  // called again.
-  [[nodiscard]] std::optional<std::string> feed(std::string_view bytes);
-  // Call it after the last bytes. Returns nullopt if they were a complete snapshot, else what is wrong.
+  // The next bytes, in pieces of any size. After an error it must not be called again.
+  Result<> feed(std::string_view bytes);
+  // Call it after the last bytes. Fails unless they were a complete snapshot.
   // Completes the last piece.
-  [[nodiscard]] std::optional<std::string> finish();
+  Result<> finish();
   // Valid after finish().
   SnapshotContent content() const;
 
@@ -48,16 +48,16 @@ class RestoreSource {
   [[nodiscard]] std::optional<Piece> take();
 
  private:
-  std::optional<std::string> add(std::string_view key, std::string_view value);
-  std::optional<std::string> add_key(std::string_view key, std::string_view value);
-  std::optional<std::string> add_settings(std::string_view key, std::string_view value);
-  std::optional<std::string> add_application(std::string_view key, std::string_view value);
+  Result<> add(std::string_view key, std::string_view value);
+  Result<> add_key(std::string_view key, std::string_view value);
+  Result<> add_settings(std::string_view key, std::string_view value);
+  Result<> add_application(std::string_view key, std::string_view value);
   size_t own_quota() const;
   bool is_whole() const { return target_.selection.empty(); }
   // The count that the key belongs to if it is left out; null if it is restored.
   uint64_t* left_out_as(const KeyView& row);
-  std::optional<std::string> put(const StagedRow& row);
-  std::optional<std::string> close_piece();
+  Result<> put(const StagedRow& row);
+  Result<> close_piece();
 
   bool keep_pieces_;
   size_t piece_rows_max_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/storage/snapshot/limits.h"
 
 namespace patronus {
@@ -57,11 +58,11 @@ bool SnapshotReading::go_on(const ReadAt& read, size_t bytes_max, SnapshotAnswer
     at_ += more.size();
     left -= std::min(left, more.size());
     at_end_ = more.empty();
-    std::optional<std::string> fault = at_end_ ? source_->finish() : source_->feed(more);
-    if (!fault && at_end_ && snapshot_id(source_->content().snapshot) != id_)
-      fault = "its content does not fit its name";
-    if (!fault) continue;
-    out.damage = std::move(*fault);
+    Result<> fed = at_end_ ? source_->finish() : source_->feed(more);
+    if (fed.ok() && at_end_ && snapshot_id(source_->content().snapshot) != id_)
+      fed = Error::corrupt("its content does not fit its name");
+    if (fed.ok()) continue;
+    out.damage = fed.message();
     return false;
   }
   return true;

@@ -4,18 +4,18 @@
 
 namespace patronus {
 
-std::optional<std::string> StateCopy::add(std::string_view key, std::string_view value, std::string& out) {
-  std::optional<std::string> wrong = check_.add(key, value);
-  if (wrong && !MUTANT(kGiveUnchecked)) return wrong;
+Result<> StateCopy::add(std::string_view key, std::string_view value, std::string& out) {
+  Result<> done = check_.add(key, value);
+  if (!done.ok() && !MUTANT(kGiveUnchecked)) return done;
   encoder_.add(key, value, out);
-  return std::nullopt;
+  return {};
 }
 
-std::optional<std::string> StateCopy::finish(std::string& out) {
-  std::optional<std::string> wrong = check_.fault(expected_hash_);
-  if (wrong && !MUTANT(kGiveUnchecked)) return wrong;
+Result<> StateCopy::finish(std::string& out) {
+  Result<> done = check_.check(expected_hash_);
+  if (!done.ok() && !MUTANT(kGiveUnchecked)) return done;
   encoder_.finish(out);
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace patronus

@@ -2,10 +2,10 @@
 // store must not be used: a node that starts from it has nothing to compare it with.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
 #include "core/snapshot/snapshot.h"
 #include "core/state/checkpoint.h"
 #include "core/state/store.h"
@@ -19,11 +19,10 @@ class StateCopy {
   StateCopy(const CheckpointEnd& of, std::string& out)
       : encoder_(of, out), check_(of.base, false), expected_hash_(of.state_hash) {}
 
-  // Adds a row of the checkpoint store; rows must come in ascending order of their keys. Returns nullopt, or
+  // Adds a row of the checkpoint store; rows must come in ascending order of their keys. An error says
   // how the store is damaged; then it must not be called again.
-  [[nodiscard]] std::optional<std::string> add(std::string_view key, std::string_view value,
-                                               std::string& out);
-  [[nodiscard]] std::optional<std::string> finish(std::string& out);
+  Result<> add(std::string_view key, std::string_view value, std::string& out);
+  Result<> finish(std::string& out);
   // Valid after finish().
   Snapshot snapshot() const { return encoder_.snapshot(); }
 

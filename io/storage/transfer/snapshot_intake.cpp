@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/storage/checkpoint/snapshot_files.h"
 #include "io/storage/limits.h"
 #include "io/storage/snapshot/limits.h"
@@ -48,19 +49,19 @@ void SnapshotIntake::take(const std::string& directory, const SnapshotQuery& que
     out.damage = "it is larger than any state can be";
     return throw_away();
   }
-  std::optional<std::string> failed = file_.write_at(bytes_, query.bytes);
+  Result<> done = file_.write_at(bytes_, query.bytes);
   unsynced_ += query.bytes.size();
-  if (!failed && unsynced_ >= limits::kWrittenBetweenSyncs) {
-    failed = file_.sync_data();
+  if (done.ok() && unsynced_ >= limits::kWrittenBetweenSyncs) {
+    done = file_.sync_data();
     unsynced_ = 0;
   }
-  if (failed) {
+  if (!done.ok()) {
     // Free the space: something more important may need it.
-    out.failure = std::move(*failed);
+    out.failure = done.message();
     return throw_away();
   }
   feed(query.bytes, out);
-  if (out.damage.empty() && !decoder_->finish()) complete(directory, out);
+  if (out.damage.empty() && decoder_->finish().ok()) complete(directory, out);
 }
 
 bool SnapshotIntake::open(const std::string& directory, const SnapshotQuery& query, SnapshotAnswer& out) {
@@ -75,25 +76,25 @@ bool SnapshotIntake::open(const std::string& directory, const SnapshotQuery& que
   file_.close();
   id_.clear();
   const std::string path = place + "/" + query.id + std::string(kIncomingSuffix);
-  std::variant<File, std::string> opened = File::open(path, O_RDWR | O_CREAT);
-  if (auto* failed = std::get_if<std::string>(&opened)) {
-    out.failure = std::move(*failed);
+  Result<File> opened = File::open(path, O_RDWR | O_CREAT);
+  if (!opened.ok()) {
+    out.failure = opened.message();
     return false;
   }
-  file_ = std::move(std::get<File>(opened));
+  file_ = std::move(*opened);
   id_ = query.id;
   path_ = path;
   bytes_ = 0;
   unsynced_ = 0;
-  decoder_ = std::make_unique<snapshot::Decoder>(
-      [](std::string_view, std::string_view) -> std::optional<std::string> { return std::nullopt; });
+  decoder_ =
+      std::make_unique<snapshot::Decoder>([](std::string_view, std::string_view) -> Result<> { return {}; });
   // Check what was written before a restart, or before another upload interrupted this one.
   std::string piece(limits::kMiB, '\0');
   while (out.damage.empty()) {
     const ssize_t n = ::pread(file_.fd(), piece.data(), piece.size(), static_cast<off_t>(bytes_));
     if (n < 0 && errno == EINTR) continue;
     if (n < 0) {
-      out.failure = error_text("read", path);
+      out.failure = file_error("read", path).message;
       throw_away();
       return false;
     }
@@ -126,8 +127,8 @@ bool SnapshotIntake::make_way(const std::string& place, const SnapshotQuery& que
 void SnapshotIntake::feed(std::string_view bytes, SnapshotAnswer& out) {
   bytes_ += bytes.size();
   out.wanted = bytes_;
-  if (std::optional<std::string> fault = decoder_->feed(bytes)) {
-    out.damage = std::move(*fault);
+  if (const auto fault = decoder_->feed(bytes).failure()) {
+    out.damage = fault->message;
     throw_away();
   }
 }
@@ -137,10 +138,10 @@ void SnapshotIntake::complete(const std::string& directory, SnapshotAnswer& out)
     out.damage = "its content does not fit its name";
     return throw_away();
   }
-  std::optional<std::string> failed = file_.sync_data();
-  if (!failed) failed = keep_snapshot(directory, path_, id_);
-  if (failed) {
-    out.failure = std::move(*failed);
+  Result<> done = file_.sync_data();
+  if (done.ok()) done = keep_snapshot(directory, path_, id_);
+  if (!done.ok()) {
+    out.failure = done.message();
     return throw_away();
   }
   if (std::optional<SnapshotInfo> kept = find_snapshot(directory, id_)) out.found = {std::move(*kept)};

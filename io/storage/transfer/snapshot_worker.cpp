@@ -80,9 +80,9 @@ std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Made& made) {
   // The open file may have been replaced by a new one with the same name; the old one is no longer sent.
   made_.reset();
   made_file_.close_in_steps();
-  std::variant<File, std::string> opened = File::open(paths_.made, O_RDWR);
-  if (auto* file = std::get_if<File>(&opened)) {
-    made_file_ = std::move(*file);
+  Result<File> opened = File::open(paths_.made, O_RDWR);
+  if (opened.ok()) {
+    made_file_ = std::move(*opened);
     made_ = made.snapshot;
   }
   return std::nullopt;
@@ -92,40 +92,39 @@ std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const SendPart& want
   Read read{wanted, {}};
   if (made_ != wanted.snapshot) return read;
   const size_t count = std::min<uint64_t>(limits::kTransferPartBytes, wanted.snapshot.bytes - wanted.offset);
-  if (made_file_.read_at(wanted.offset, count, read.bytes) || read.bytes.size() < count) read.bytes.clear();
+  if (!made_file_.read_at(wanted.offset, count, read.bytes).ok() || read.bytes.size() < count)
+    read.bytes.clear();
   return read;
 }
 
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Entries& wanted) {
   auto read = read_entries(wanted.directory, wanted.incarnation, wanted.extent);
-  if (auto* failure = std::get_if<std::string>(&read)) return LogRead{{}, std::move(*failure)};
-  return LogRead{std::get<std::vector<Entry>>(std::move(read))};
+  if (!read.ok()) return LogRead{{}, read.message()};
+  return LogRead{std::move(*read)};
 }
 
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const SnapshotPart& part) {
-  return PartWritten{part.offset, keep_now(part).value_or("")};
+  return PartWritten{part.offset, keep_now(part).message()};
 }
 
-std::optional<std::string> SnapshotWorker::keep_now(const SnapshotPart& part) {
+Result<> SnapshotWorker::keep_now(const SnapshotPart& part) {
   if (incoming_ != part.snapshot) {
-    std::variant<File, std::string> opened = File::open(paths_.incoming, O_RDWR | O_CREAT | O_TRUNC);
-    if (auto* error = std::get_if<std::string>(&opened)) return std::move(*error);
-    incoming_file_ = std::move(std::get<File>(opened));
+    incoming_file_ = TRY(File::open(paths_.incoming, O_RDWR | O_CREAT | O_TRUNC));
     incoming_ = part.snapshot;
   }
-  std::optional<std::string> failed = incoming_file_.write_at(part.offset, part.bytes.view());
+  Result<> done = incoming_file_.write_at(part.offset, part.bytes.view());
   unsynced_ += part.bytes.size();
-  if (!failed && unsynced_ >= limits::kWrittenBetweenSyncs) {
-    failed = incoming_file_.sync_data();
+  if (done.ok() && unsynced_ >= limits::kWrittenBetweenSyncs) {
+    done = incoming_file_.sync_data();
     unsynced_ = 0;
   }
   // Free the space: something more important may need it.
-  if (failed) {
+  if (!done.ok()) {
     incoming_.reset();
     incoming_file_.close();
     (void)::unlink(paths_.incoming.c_str());
   }
-  return failed;
+  return done;
 }
 
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Query& query) {
@@ -147,19 +146,20 @@ void SnapshotWorker::read_on(const Query& query, SnapshotAnswer& answer) {
   if (wanted.from_start) {
     const std::optional<SnapshotInfo> info = find_snapshot(query.directory, wanted.id);
     if (!info) return;
-    std::variant<File, std::string> opened = File::open(snapshot_path(query.directory, wanted.id), O_RDONLY);
-    if (auto* failed = std::get_if<std::string>(&opened)) {
-      answer.failure = std::move(*failed);
+    Result<File> opened = File::open(snapshot_path(query.directory, wanted.id), O_RDONLY);
+    if (!opened.ok()) {
+      answer.failure = opened.message();
       return;
     }
-    reading_file_ = std::move(std::get<File>(opened));
+    reading_file_ = std::move(*opened);
   }
   // The file stays open, so it can be read to its end even if it is deleted meanwhile.
   answer.found = {{wanted.id, index_in_snapshot_id(wanted.id).value_or(Index{}), 0, {}}};
   const auto read = [this](uint64_t offset,
                            size_t bytes_max) -> std::variant<std::string, SnapshotReading::Failed> {
     std::string bytes;
-    if (auto error = reading_file_.read_at(offset, bytes_max, bytes)) return SnapshotReading::Failed{*error};
+    if (const auto error = reading_file_.read_at(offset, bytes_max, bytes).failure())
+      return SnapshotReading::Failed{error->message};
     return bytes;
   };
   reading_.answer(wanted, read, answer);
@@ -167,24 +167,24 @@ void SnapshotWorker::read_on(const Query& query, SnapshotAnswer& answer) {
 }
 
 std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Arrive& arrive) {
-  return Arrived{arrive_now(arrive.snapshot).value_or("")};
+  return Arrived{arrive_now(arrive.snapshot).message()};
 }
 
-std::optional<std::string> SnapshotWorker::arrive_now(const Snapshot& snapshot) {
-  if (incoming_ != snapshot) return "the state that was fetched is gone";
-  if (auto failed = incoming_file_.sync_data()) return failed;
+Result<> SnapshotWorker::arrive_now(const Snapshot& snapshot) {
+  if (incoming_ != snapshot) return Error::failed("the state that was fetched is gone");
+  TRY(incoming_file_.sync_data());
   // Open the directory before the rename, which can't be undone.
   const std::string place = paths_.arrived.substr(0, paths_.arrived.rfind('/'));
-  std::variant<File, std::string> directory = File::open(place, O_RDONLY | O_DIRECTORY);
-  while (std::holds_alternative<std::string>(directory) && is_want_of_descriptors()) {
+  Result<File> directory = File::open(place, O_RDONLY | O_DIRECTORY);
+  while (!directory.ok() && is_want_of_descriptors()) {
     std::this_thread::sleep_for(kDescriptorRetry);
     directory = File::open(place, O_RDONLY | O_DIRECTORY);
   }
-  if (auto* failed = std::get_if<std::string>(&directory)) return std::move(*failed);
+  if (!directory.ok()) return directory.error();
   if (std::rename(paths_.incoming.c_str(), paths_.arrived.c_str()) != 0)
-    return error_text("create", paths_.arrived);
-  if (::fsync(std::get<File>(directory).fd()) != 0) return error_text("sync", place);
-  return std::nullopt;
+    return file_error("create", paths_.arrived);
+  if (::fsync(directory->fd()) != 0) return file_error("sync", place);
+  return {};
 }
 
 }  // namespace patronus

@@ -8,6 +8,7 @@
 #include <string>
 #include <variant>
 
+#include "core/base/result.h"
 #include "core/node/effect.h"
 #include "core/node/event.h"
 #include "core/wal/extents.h"
@@ -85,8 +86,8 @@ class SnapshotWorker {
   std::optional<Done> execute(const Query& query);
   static std::optional<Done> execute(const Entries& wanted);
   void read_on(const Query& query, SnapshotAnswer& answer);
-  std::optional<std::string> keep_now(const SnapshotPart& part);
-  std::optional<std::string> arrive_now(const Snapshot& snapshot);
+  Result<> keep_now(const SnapshotPart& part);
+  Result<> arrive_now(const Snapshot& snapshot);
 
   const TransferPaths paths_;
 

@@ -115,8 +115,8 @@ void JoinTrials::expect_authority_everywhere() {
 auth::JoinToken JoinTrials::invite(const std::string& body) {
   const HttpAnswer made = insist(ask_as_admin(any(), "POST", kInvite, body), 201, "inviting a machine");
   const auto parsed = auth::parse_join_token(json::text_of(read(made), "token"));
-  if (const auto* why = std::get_if<std::string>(&parsed)) fail("an invitation " + *why);
-  const auto& token = std::get<auth::JoinToken>(parsed);
+  if (!parsed.ok()) fail("an invitation " + parsed.message());
+  const auto& token = *parsed;
   std::vector<std::string> addresses;
   for (const Host* one : nodes_) addresses.push_back(one->name() + ":8443");
   const int64_t left_ms = parse_time(json::text_of(read(made), "expires_at")).value_or(0) - wall_ms();

@@ -113,7 +113,7 @@ void LagTrials::requests_see_earlier_writes() {
     const HttpAnswer invited = ask(ask_as_admin(first, "POST", "/api/v1/cluster/join-tokens"));
     expect(invited, 201, "inviting a machine");
     const auto token = auth::parse_join_token(json::text_of(read(invited), "token"));
-    if (const auto* why = std::get_if<std::string>(&token)) fail("an invitation " + *why);
+    if (!token.ok()) fail("an invitation " + token.message());
     const HttpAnswer written = ask(put(first, "news", std::to_string(round)));
     expect_written(written, "a write");
     const auto log_in_with = [&](const std::string& word) {
@@ -124,7 +124,7 @@ void LagTrials::requests_see_earlier_writes() {
                       R"({"email":")" + user.email + R"(","password":")" + word + "\"}",
                       ""};
     };
-    const std::string secret = json::base64url_encode(std::get<auth::JoinToken>(token).secret);
+    const std::string secret = json::base64url_encode(token->secret);
     const std::string machine =
         R"({"id":"machine-)" + std::to_string(round) + R"(","certificate_request":"key"})";
     const std::vector<HttpAnswer> answers = ask_held_back(

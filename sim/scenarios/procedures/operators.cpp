@@ -107,12 +107,12 @@ void OperatorTrials::a_snapshot_has_what_was_confirmed() {
   const std::string* bytes = host(node).snapshot(text_between(made.body, "\"id\":\"", "\""));
   if (bytes == nullptr) fail("a snapshot is not there: " + made.body);
   bool is_there = false;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view row) -> std::optional<std::string> {
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view row) -> Result<> {
     if (static_cast<RowKind>(key.front()) == RowKind::kKey && key.ends_with("kept"))
       is_there = decode_key_row(key, row).value().value == value;
-    return std::nullopt;
+    return {};
   });
-  if (const auto fault = decoder.feed(*bytes)) fail("a snapshot can't be read: " + *fault);
+  if (const auto fault = decoder.feed(*bytes).failure()) fail("a snapshot can't be read: " + fault->message);
   if (!is_there) fail("a snapshot lacks what was confirmed before it");
 }
 

@@ -125,13 +125,13 @@ std::string SnapshotTrials::download(HostId node, const std::string& id) {
 // The same state has the same rows, in every snapshot.
 void SnapshotTrials::expect_whole_state(const Host& one, const std::string& bytes) const {
   std::map<std::string, std::string> saved;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view row) -> std::optional<std::string> {
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view row) -> Result<> {
     saved.emplace(key, row);
-    return std::nullopt;
+    return {};
   });
-  std::optional<std::string> fault = decoder.feed(bytes);
-  if (!fault) fault = decoder.finish();
-  if (fault) fail("a snapshot can't be read: " + *fault);
+  Result<> read = decoder.feed(bytes);
+  if (read.ok()) read = decoder.finish();
+  if (!read.ok()) fail("a snapshot can't be read: " + read.message());
   const Store& store = one.node().store();
   if (store.applied() != decoder.end()->base.index) return;
   std::map<std::string, std::string> rows;

@@ -3,9 +3,9 @@
 #include <filesystem>
 #include <optional>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/snapshot/format.h"
 #include "sim/world/violation.h"
@@ -13,8 +13,8 @@
 namespace patronus::sim {
 namespace {
 
-void demand_written(const std::optional<CheckpointError>& failure) {
-  if (failure) throw Violation("files", failure->text);
+void demand_written(const Result<>& written) {
+  if (!written.ok()) throw Violation("files", written.message());
 }
 
 }  // namespace
@@ -23,33 +23,34 @@ std::string difference(const std::string& path, const Disk::CheckpointStore& wan
   const bool is_empty = !wanted.end.base.index;
   if (!std::filesystem::exists(path)) return is_empty ? "" : "it is gone";
   // When LMDB opens a file for writing, it clears megabytes of memory.
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_to_read(path, kMapBytes);
-  if (const auto* error = std::get_if<CheckpointError>(&opened)) return error->text;
-  auto& store = std::get<CheckpointStore>(opened);
-  const std::variant<std::optional<CheckpointInfo>, CheckpointError> read = store.about();
-  if (const auto* error = std::get_if<CheckpointError>(&read)) return error->text;
-  const auto& about = std::get<std::optional<CheckpointInfo>>(read);
+  Result<CheckpointStore> opened = CheckpointStore::open_to_read(path, kMapBytes);
+  if (!opened.ok()) return opened.message();
+  auto& store = *opened;
+  const Result<std::optional<CheckpointInfo>> read = store.about();
+  if (!read.ok()) return read.message();
+  const auto& about = *read;
   if (!about || is_empty) return !about && is_empty ? "" : "it has a checkpoint or not";
   if (*about != CheckpointInfo{wanted.incarnation, wanted.end, about->rows, wanted.installed})
     return "it is of entry " + std::to_string(about->end.base.index.value) + " and not of entry " +
            std::to_string(wanted.end.base.index.value);
   auto row = wanted.rows.begin();
-  const auto is_other = [&](std::string_view key, std::string_view value) -> std::optional<std::string> {
-    if (row == wanted.rows.end() || row->first != key || row->second != value) return "another row";
+  const auto is_other = [&](std::string_view key, std::string_view value) -> Result<> {
+    if (row == wanted.rows.end() || row->first != key || row->second != value)
+      return Error::corrupt("another row");
     ++row;
-    return std::nullopt;
+    return {};
   };
-  const std::optional<CheckpointError> other = store.read(is_other);
-  return other ? other->text : row == wanted.rows.end() ? "" : "rows are missing";
+  const Result<> other = store.read(is_other);
+  return !other.ok() ? other.message() : row == wanted.rows.end() ? "" : "rows are missing";
 }
 
 void write_checkpoint(const std::string& path, const Disk::CheckpointStore& wanted) {
   std::filesystem::remove(path);
   std::filesystem::remove(path + "-lock");
   if (!wanted.end.base.index) return;
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, kMapBytes);
-  if (const auto* error = std::get_if<CheckpointError>(&opened)) throw Violation("files", error->text);
-  auto& store = std::get<CheckpointStore>(opened);
+  Result<CheckpointStore> opened = CheckpointStore::open(path, kMapBytes);
+  if (!opened.ok()) throw Violation("files", opened.message());
+  auto& store = *opened;
   std::vector<Row> rows;
   for (const auto& [key, value] : wanted.rows) rows.push_back({key, RowValue{value, {}}});
   demand_written(store.begin());

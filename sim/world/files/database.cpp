@@ -7,6 +7,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/values/limits.h"
 #include "io/storage/limits.h"
 #include "sim/world/files/content.h"
@@ -43,13 +44,12 @@ std::string blob(sqlite3_stmt* row, int column) {
 void DatabaseFile::open(bool is_damaged) {
   {
     const std::lock_guard lock(opening_files);
-    std::variant<DatabaseLock, std::string> taken = DatabaseLock::take(path_);
-    if (const auto* refusal = std::get_if<std::string>(&taken)) throw Violation("files", *refusal);
-    if (std::holds_alternative<DatabaseLock>(DatabaseLock::take(path_)))
-      throw Violation("files", "two processes can use the same database");
+    Result<DatabaseLock> taken = DatabaseLock::take(path_);
+    if (!taken.ok()) throw Violation("files", taken.message());
+    if (DatabaseLock::take(path_).ok()) throw Violation("files", "two processes can use the same database");
     writer_ = std::make_unique<DatabaseWriter>(
         DatabaseWriter::Options{path_, node_, limits::kDatabaseCheckInterval, std::chrono::milliseconds(1)},
-        std::move(std::get<DatabaseLock>(taken)), bell_.rope());
+        std::move(*taken), bell_.rope());
   }
   is_writing_ = false;
   written_.reset();

@@ -13,8 +13,7 @@
 
 namespace patronus::sim {
 
-std::variant<OpenedData, std::string> open_directory(const std::string& directory, Incarnation fresh,
-                                                     bool has_peers) {
+Result<OpenedData> open_directory(const std::string& directory, Incarnation fresh, bool has_peers) {
   OpenData how;
   how.path = directory;
   how.map_bytes = kMapBytes;
@@ -23,9 +22,8 @@ std::variant<OpenedData, std::string> open_directory(const std::string& director
   how.progress = [](uint64_t, uint64_t) {};
   how.say = [](const std::string&) {};
   const std::lock_guard lock(opening_files);
-  std::variant<OpenedData, std::string> data = open_data(how);
-  if (std::holds_alternative<OpenedData>(data) &&
-      std::holds_alternative<LogDirectory>(lock_directory(directory)))
+  Result<OpenedData> data = open_data(how);
+  if (data.ok() && lock_directory(directory).ok())
     throw Violation("files", "two processes can use the same data directory");
   return data;
 }

@@ -2,8 +2,8 @@
 #pragma once
 
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/wal/recovery.h"
 #include "io/storage/directory/data_directory.h"
 
@@ -11,8 +11,7 @@ namespace patronus::sim {
 
 // Opens a data directory as a node does at its start. `fresh` is the incarnation of a new one. The string
 // says why a node can't start from it.
-[[nodiscard]] std::variant<OpenedData, std::string> open_directory(const std::string& directory,
-                                                                   Incarnation fresh, bool has_peers);
+Result<OpenedData> open_directory(const std::string& directory, Incarnation fresh, bool has_peers);
 
 // Writes to the log that the node has joined this cluster. The directory must be closed.
 void join_cluster(const std::string& directory, const wal::Recovered& log, const ClusterId& cluster);

@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "core/base/archive.h"
+#include "core/base/result.h"
 #include "core/state/kv/access_keys.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/rights/application.h"
@@ -91,11 +92,9 @@ void add_settings_of_removed(const Backup& latest, const Backup& older, auto& ro
 }
 
 // The message for the operator.
-void check_restored(const std::variant<SnapshotSummary, std::string>& result, const Backup& backup,
-                    bool has_sessions) {
-  if (const auto* failure = std::get_if<std::string>(&result))
-    throw Violation("files", "a snapshot can't be restored: " + *failure);
-  const auto& told = std::get<SnapshotSummary>(result);
+void check_restored(const Result<SnapshotSummary>& result, const Backup& backup, bool has_sessions) {
+  if (!result.ok()) throw Violation("files", "a snapshot can't be restored: " + result.message());
+  const auto& told = *result;
   const bool is_right =
       told.snapshot == backup.snapshot && told.cluster == backup.end.base.configuration->cluster_id &&
       told.term == backup.end.base.term && told.keys == count_keys(backup) &&
@@ -111,22 +110,22 @@ void check_restored(const std::variant<SnapshotSummary, std::string>& result, co
 Backup read_backup(const std::string& file) {
   Backup backup;
   backup.file = file;
-  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+  snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
     backup.rows.emplace(key, value);
-    return std::nullopt;
+    return {};
   });
-  std::optional<std::string> fault = decoder.feed(bytes_in(file));
-  if (!fault) fault = decoder.finish();
-  if (fault) throw Violation("files", "a snapshot can't be read: " + *fault);
+  Result<> done = decoder.feed(bytes_in(file));
+  if (done.ok()) done = decoder.finish();
+  if (!done.ok()) throw Violation("files", "a snapshot can't be read: " + done.message());
   backup.snapshot = decoder.snapshot();
   backup.end = *decoder.end();
   return backup;
 }
 
 OpenedData Restores::open(const std::string& directory) {
-  std::variant<OpenedData, std::string> opened = open_directory(directory, Incarnation{1}, true);
-  if (const auto* failure = std::get_if<std::string>(&opened)) throw Violation("files", *failure);
-  return std::move(std::get<OpenedData>(opened));
+  Result<OpenedData> opened = open_directory(directory, Incarnation{1}, true);
+  if (!opened.ok()) throw Violation("files", opened.message());
+  return std::move(*opened);
 }
 
 std::string Restores::new_directory(const std::string& name) {
@@ -138,7 +137,8 @@ std::string Restores::new_directory(const std::string& name) {
 void Restores::found_first() {
   const std::string directory = scratch_ + "/first";
   std::filesystem::create_directory(directory);
-  if (const auto failure = write_first_node_note(directory)) throw Violation("files", *failure);
+  if (const auto failure = write_first_node_note(directory).failure())
+    throw Violation("files", failure->message);
   for (int start = 0; start < 2; ++start) {
     const OpenedData data = open(directory);
     if (!data.founds_first || data.directory.recovered.verdict == wal::Verdict::kCorrupt)
@@ -158,7 +158,7 @@ void Restores::restore(const Backup& backup) {
   options.incarnation = kRestoredDirectory;
   options.cluster = kRestoredCluster;
   check_restored(restore_snapshot(options), backup, options.keep_sessions);
-  if (!std::holds_alternative<std::string>(restore_snapshot(options)))
+  if (!!restore_snapshot(options).ok())
     throw Violation("files", "a snapshot is restored into a directory that isn't empty");
   Rows rows = backup.rows;
   if (!options.keep_sessions)
@@ -197,7 +197,7 @@ void Restores::restore_merged(const Backup& latest, const Backup& older) {
     add_settings_of_removed(latest, older, rows);
   }
   const auto done = restore_database(std::move(database), "founder", options);
-  if (const auto* failure = std::get_if<std::string>(&done)) throw Violation("files", *failure);
+  if (!done.ok()) throw Violation("files", done.message());
   expect(options.directory, rows, base.index);
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/wal/judgement.h"
 #include "io/storage/checkpoint/load_state.h"
 #include "io/storage/checkpoint/transfer_files.h"
@@ -25,8 +26,8 @@ void demand_same(bool holds, const char* what) {
   if (!holds) throw Violation("files", std::string("a start from real files differs: ") + what);
 }
 
-void demand_done(const std::optional<std::string>& failure) {
-  if (failure) throw Violation("files", *failure);
+void demand_done(const Result<>& done) {
+  if (!done.ok()) throw Violation("files", done.message());
 }
 
 void compare_recovered(const wal::Recovered& found, const wal::Recovered& wanted) {
@@ -78,9 +79,9 @@ void Files::start(const Disk& disk, const wal::Recovered& recovered, const Store
   const std::optional<ClusterId> note = has_data ? new_cluster : std::nullopt;
   follow_new_cluster(note);
   const size_t aside = directories_aside();
-  std::variant<OpenedData, std::string> opened = open_directory(directory_, recovered.incarnation, true);
-  if (const auto* failure = std::get_if<std::string>(&opened)) throw Violation("files", *failure);
-  auto& data = std::get<OpenedData>(opened);
+  Result<OpenedData> opened = open_directory(directory_, recovered.incarnation, true);
+  if (!opened.ok()) throw Violation("files", opened.message());
+  auto& data = *opened;
   demand_same(directories_aside() == aside, "it is set aside");
   compare_recovered(data.directory.recovered, recovered);
   demand_same(data.state.store.base() == state.base(), "what the state is of");
@@ -119,19 +120,18 @@ void Files::refuse(const Disk& disk, const ClusterId& cluster) {
       judge_boot(log, {store.incarnation, store.end.base, store.installed}).verdict == BootVerdict::kFits;
   const Incarnation fresh{1};
   if (!keeps_log) {
-    demand_same(std::holds_alternative<std::string>(open_directory(directory_, fresh, false)),
+    demand_same(!open_directory(directory_, fresh, false).ok(),
                 "a damaged directory is given up although no other node has its data");
   }
   if (directories_aside() == limits::kQuarantinedMax) {
-    demand_same(std::holds_alternative<std::string>(open_directory(directory_, fresh, true)),
-                "too many are set aside");
+    demand_same(!open_directory(directory_, fresh, true).ok(), "too many are set aside");
     empty_aside();
   }
   const size_t aside = directories_aside();
   {
-    const std::variant<OpenedData, std::string> opened = open_directory(directory_, fresh, true);
-    if (const auto* failure = std::get_if<std::string>(&opened)) throw Violation("files", *failure);
-    const auto& data = std::get<OpenedData>(opened);
+    const Result<OpenedData> opened = open_directory(directory_, fresh, true);
+    if (!opened.ok()) throw Violation("files", opened.message());
+    const auto& data = *opened;
     demand_same(directories_aside() == aside + 1, "a damaged one is not set aside");
     demand_same(!data.state.store.applied(), "there is a state after damage");
     demand_same(data.directory.recovered.entries == (keeps_log ? log.entries : std::vector<Entry>()),
@@ -150,8 +150,8 @@ void Files::set_aside(const ClusterId& cluster) {
   const QuarantineResult result = quarantine(directory_, cluster);
   if (!result.failure.empty()) throw Violation("files", result.failure);
   demand_same(log_.segments().empty() && !fs::exists(checkpoint_path(directory_)), "what is left of it");
-  const std::variant<std::optional<RebuildNote>, std::string> note = read_rebuild_note(directory_);
-  const auto* found = std::get_if<std::optional<RebuildNote>>(&note);
+  const Result<std::optional<RebuildNote>> note = read_rebuild_note(directory_);
+  const auto* found = note.if_ok();
   demand_same(found != nullptr && *found && (*found)->cluster == cluster, "the note about its cluster");
 }
 

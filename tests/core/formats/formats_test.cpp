@@ -88,8 +88,8 @@ TEST(Encodings, RowsAreRead) {
     Reader in(state);
     StoreLoader loader(decode_base(in));
     for (const auto& [key, value] : lines_of(fixture, "row"))
-      ASSERT_EQ(loader.add(from_hex(key), value), std::nullopt) << key;
-    EXPECT_EQ(loader.fault(in.u64()), std::nullopt);
+      ASSERT_EQ(loader.add(from_hex(key), value).message(), "") << key;
+    EXPECT_EQ(loader.check(in.u64()).message(), "");
   }
 }
 
@@ -104,7 +104,7 @@ TEST(Encodings, NothingLacksASample) {
   }
   // The next kind is one that no table has.
   const std::string next(1, static_cast<char>(kinds.size() + 1));
-  EXPECT_EQ(StoreLoader(Base{}).add(next, ""), "a row of a kind that this version does not know");
+  EXPECT_EQ(StoreLoader(Base{}).add(next, "").message(), "a row of a kind that this version does not know");
 }
 
 }  // namespace

@@ -91,11 +91,11 @@ TEST(Upgrade, TheStateKnowsItsVersion) {
   const Store& store = (*node).store();
   StoreLoader loader(store.base());
   store.for_each_row([&](std::string_view key, const RowValue& value) {
-    EXPECT_EQ(loader.add(key, value.text()), std::nullopt);
+    EXPECT_EQ(loader.add(key, value.text()).message(), "");
   });
-  const std::variant<Store, std::string> loaded = std::move(loader).finish(store.hash());
-  ASSERT_TRUE(std::holds_alternative<Store>(loaded));
-  EXPECT_EQ(std::get<Store>(loaded).checkpoint_end().version, protocol::kNewest);
+  const Result<Store> loaded = std::move(loader).finish(store.hash());
+  ASSERT_TRUE(loaded.ok());
+  EXPECT_EQ(loaded->checkpoint_end().version, protocol::kNewest);
 }
 
 }  // namespace

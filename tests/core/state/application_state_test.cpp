@@ -43,7 +43,7 @@ class Applications : public Tenants {
   static Authority as(const std::string& token) { return {"", token, UserRole::kOperator}; }
   void restore(const std::string& snapshot, const RestoreSelection& selection) {
     RestoreSource source(true, 3, {.version = store.version(), .selection = selection});
-    ASSERT_FALSE(source.feed(snapshot) || source.finish());
+    ASSERT_TRUE(source.feed(snapshot).ok() && source.finish().ok());
     const SnapshotContent content = source.content();
     const std::string id = std::to_string(store.applied().value);
     write(RestoreOp{BeginRestoreOp{id, store.applied(), 2, {{1, 2}}, content.rows, selection}});

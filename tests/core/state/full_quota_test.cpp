@@ -27,7 +27,7 @@ class UsedUpQuota : public Tenants {
   }
   Outcome restore(const std::string& snapshot) {
     RestoreSource source(true, 100, {.version = store.version(), .quota = store.quota()});
-    if (source.feed(snapshot) || source.finish()) return Outcome::kTooLarge;
+    if (!source.feed(snapshot).ok() || !source.finish().ok()) return Outcome::kTooLarge;
     const SnapshotContent content = source.content();
     const std::string id = std::to_string(store.applied().value);
     write(RestoreOp{BeginRestoreOp{id, store.applied(), 2, {{1, 2}}, content.rows}});

@@ -26,8 +26,8 @@ class NamespaceLimits : public test::Tenants {
   [[nodiscard]] size_t used(const std::string& ns) const { return store.kv().space(ns).used_bytes(); }
   void restore(const std::string& snapshot) {
     RestoreSource source(true, 2, {2, nullptr});
-    ASSERT_EQ(source.feed(snapshot), std::nullopt);
-    ASSERT_EQ(source.finish(), std::nullopt);
+    ASSERT_EQ(source.feed(snapshot).message(), "");
+    ASSERT_EQ(source.finish().message(), "");
     const SnapshotContent content = source.content();
     write(RestoreOp{BeginRestoreOp{"r", content.snapshot.index, 0, content.cluster, content.rows}});
     for (uint64_t number = 1; const auto piece = source.take(); ++number)

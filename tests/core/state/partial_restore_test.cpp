@@ -30,7 +30,7 @@ std::vector<RestoreOp> restore_of(const Store& store, const RestoreSelection& se
                                   size_t piece_rows = 2, const std::optional<RestoreSelection>& staged = {}) {
   RestoreSource source(true, piece_rows,
                        {.version = store.version(), .selection = staged.value_or(selection)});
-  require(!source.feed(snapshot_of(store)) && !source.finish(), "the snapshot is read");
+  require(source.feed(snapshot_of(store)).ok() && source.finish().ok(), "the snapshot is read");
   const std::string id = std::to_string(store.applied().value);
   const SnapshotContent content = source.content();
   std::vector<RestoreOp> ops{BeginRestoreOp{id, store.applied(), 2, {{1, 2}}, content.rows, selection}};

@@ -27,7 +27,7 @@ RedisOp command(const std::string& text) {
 
 std::vector<RestoreOp> restore_of(const Store& store, size_t piece_rows) {
   RestoreSource source(true, piece_rows, {.version = store.version()});
-  require(!source.feed(snapshot_of(store)) && !source.finish(), "the snapshot is read");
+  require(source.feed(snapshot_of(store)).ok() && source.finish().ok(), "the snapshot is read");
   const std::string id = std::to_string(store.applied().value);
   std::vector<RestoreOp> ops{BeginRestoreOp{id, store.applied(), 2, {{1, 2}}, source.content().rows}};
   while (auto piece = source.take())

@@ -89,10 +89,10 @@ class RestartedState {
 
     copy(CopyTo::kCheckpoint, false, checkpoint_);
     StoreLoader loader(store.base());
-    for (const auto& [key, value] : checkpoint_) require(!loader.add(key, value), "a row is loaded");
-    std::variant<Store, std::string> loaded = std::move(loader).finish(store.hash());
-    require(std::holds_alternative<Store>(loaded), "the changed rows keep the checkpoint current");
-    auto& after = std::get<Store>(loaded);
+    for (const auto& [key, value] : checkpoint_) require(loader.add(key, value).ok(), "a row is loaded");
+    Result<Store> loaded = std::move(loader).finish(store.hash());
+    require(loaded.ok(), "the changed rows keep the checkpoint current");
+    auto& after = *loaded;
     require(after.bytes() == store.bytes() && after.next_expiry() == store.next_expiry() &&
                 after.change_log().bytes() == store.change_log().bytes() &&
                 after.change_log().of("n").compacted() == store.change_log().of("n").compacted() &&

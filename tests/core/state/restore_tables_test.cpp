@@ -45,8 +45,8 @@ struct Taken {
 
   explicit Taken(const std::string& snapshot) {
     RestoreSource source(true, 3);
-    EXPECT_EQ(source.feed(snapshot), std::nullopt);
-    EXPECT_EQ(source.finish(), std::nullopt);
+    EXPECT_EQ(source.feed(snapshot).message(), "");
+    EXPECT_EQ(source.finish().message(), "");
     while (auto piece = source.take()) pieces.emplace_back(std::move(piece->rows));
     content = source.content();
   }

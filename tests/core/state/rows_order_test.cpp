@@ -42,12 +42,12 @@ RC_GTEST_PROP(RowsRead, GarbageIsRefusedWithAReason, (uint64_t seed)) {
       checkpoint_store.insert(std::move(node));
     }
   }
-  const std::variant<Store, std::string> loaded = load(store.base(), checkpoint_store, store.hash());
-  if (const auto* built = std::get_if<Store>(&loaded)) {
-    const bool same = checkpoint_of(*built) == checkpoint_of(store);
+  const Result<Store> loaded = load(store.base(), checkpoint_store, store.hash());
+  if (loaded.ok()) {
+    const bool same = checkpoint_of(*loaded) == checkpoint_of(store);
     RC_ASSERT(same);
   } else {
-    RC_ASSERT(!std::get<std::string>(loaded).empty());
+    RC_ASSERT(!loaded.message().empty());
   }
 }
 
@@ -55,7 +55,7 @@ TEST(RowsRead, AnythingAtAllIsRefused) {
   rc::check([](const std::vector<std::pair<std::string, std::string>>& rows) {
     StoreLoader loader(Base{});
     for (const auto& [key, value] : rows) {
-      if (loader.add(key, value)) return;
+      if (!loader.add(key, value).ok()) return;
     }
     (void)std::move(loader).finish(0);
   });
@@ -69,8 +69,8 @@ TEST(RowsRead, MustBeInOrder) {
   Writer out(record.head);
   for (int i = 0; i < 3; ++i) out.u64(1);
   out.bytes("");
-  EXPECT_EQ(loader.add(one, record.head), std::nullopt);
-  EXPECT_EQ(loader.add(one, record.head), "rows are not in order");
+  EXPECT_EQ(loader.add(one, record.head).message(), "");
+  EXPECT_EQ(loader.add(one, record.head).message(), "rows are not in order");
 }
 
 // A value of one megabyte is a row that is taken alone. Its bytes are shared with the state.

@@ -65,9 +65,9 @@ RC_GTEST_PROP(Rows, ALoadedStateIsTheSame, (uint64_t seed)) {
   Store store;
   store.set_response_limits(kFewResponses);
   live(life, store, life.pick(400));
-  std::variant<Store, std::string> loaded = load(store.base(), checkpoint_of(store), store.hash());
-  if (const auto* error = std::get_if<std::string>(&loaded)) RC_FAIL(*error);
-  auto& twin = std::get<Store>(loaded);
+  Result<Store> loaded = load(store.base(), checkpoint_of(store), store.hash());
+  if (!loaded.ok()) RC_FAIL(loaded.message());
+  auto& twin = *loaded;
   twin.set_response_limits(kFewResponses);
   RC_ASSERT(twin.base() == store.base());
   RC_ASSERT(twin.bytes() == store.bytes());

@@ -76,8 +76,8 @@ struct Pieces {
 
   Pieces(const std::string& snapshot, size_t rows_max) {
     RestoreSource source(true, rows_max);
-    EXPECT_EQ(source.feed(snapshot), std::nullopt);
-    EXPECT_EQ(source.finish(), std::nullopt);
+    EXPECT_EQ(source.feed(snapshot).message(), "");
+    EXPECT_EQ(source.finish().message(), "");
     while (auto piece = source.take()) pieces.emplace_back(std::move(piece->rows));
     content = source.content();
   }
@@ -422,13 +422,11 @@ TEST(RestoreSource, RefusesWhatIsDamaged) {
     std::string damaged = whole;
     damaged[at] = static_cast<char>(damaged[at] ^ 4);
     RestoreSource source(false);
-    std::optional<std::string> fault = source.feed(damaged);
-    if (!fault) fault = source.finish();
-    EXPECT_TRUE(fault.has_value()) << at;
+    EXPECT_FALSE(source.feed(damaged).ok() && source.finish().ok()) << at;
   }
   RestoreSource cut(false);
-  EXPECT_EQ(cut.feed(whole.substr(0, whole.size() - 1)), std::nullopt);
-  EXPECT_TRUE(cut.finish().has_value());
+  EXPECT_EQ(cut.feed(whole.substr(0, whole.size() - 1)).message(), "");
+  EXPECT_TRUE(cut.finish().is(ErrorKind::kCorrupt));
 }
 
 }  // namespace

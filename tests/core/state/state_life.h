@@ -32,19 +32,17 @@ inline CheckpointStore checkpoint_of(const Store& store) {
 }
 
 // A loader that only checks rows must agree with one that builds a state from them.
-inline std::variant<Store, std::string> load(const Base& base, const CheckpointStore& checkpoint_store,
-                                             uint64_t hash) {
+inline Result<Store> load(const Base& base, const CheckpointStore& checkpoint_store, uint64_t hash) {
   StoreLoader loader(base);
   StoreLoader check(base, false);
   for (const auto& [key, value] : checkpoint_store) {
-    std::optional<std::string> error = loader.add(key, value);
-    RC_ASSERT(check.add(key, value) == error);
-    if (error) return *error;
+    const Result<> added = loader.add(key, value);
+    RC_ASSERT(check.add(key, value).message() == added.message());
+    TRY(added);
   }
-  const std::optional<std::string> fault = check.fault(hash);
-  std::variant<Store, std::string> loaded = std::move(loader).finish(hash);
-  RC_ASSERT(fault.has_value() == std::holds_alternative<std::string>(loaded));
-  if (fault) RC_ASSERT(*fault == std::get<std::string>(loaded));
+  const Result<> checked = check.check(hash);
+  Result<Store> loaded = std::move(loader).finish(hash);
+  RC_ASSERT(checked.message() == loaded.message());
   return loaded;
 }
 

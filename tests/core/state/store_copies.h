@@ -5,8 +5,8 @@
 
 #include <map>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "io/storage/snapshot/format.h"
 
@@ -26,10 +26,10 @@ inline Store copy_of(const Store& store) {
   StoreLoader loader(store.base());
   std::map<std::string, std::string> rows;
   store.for_each_row([&](std::string_view key, const RowValue& value) { rows.emplace(key, value.text()); });
-  for (const auto& [key, value] : rows) EXPECT_EQ(loader.add(key, value), std::nullopt);
-  std::variant<Store, std::string> loaded = std::move(loader).finish(store.hash());
-  EXPECT_TRUE(std::holds_alternative<Store>(loaded));
-  return std::move(std::get<Store>(loaded));
+  for (const auto& [key, value] : rows) EXPECT_EQ(loader.add(key, value).message(), "");
+  Result<Store> loaded = std::move(loader).finish(store.hash());
+  EXPECT_TRUE(loaded.ok());
+  return std::move(*loaded);
 }
 
 }  // namespace patronus::test

@@ -7,6 +7,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/base/result.h"
 #include "core/raft/leader_record.h"
 #include "core/state/store.h"
 #include "tests/core/state/feeder.h"
@@ -230,11 +231,12 @@ TEST_F(StoreExpiry, IsPartOfCheckpoints) {
   feeder.write(BatchOp{"n", {}, {{StepKind::kPut, "other", Blob(std::string("v")), "t", 700}}, {}}, {},
                1'000);
   StoreLoader loader(feeder.store.base());
-  feeder.store.for_each_row(
-      [&](std::string_view key, const RowValue& value) { EXPECT_FALSE(loader.add(key, value.text())); });
-  std::variant<Store, std::string> loaded = std::move(loader).finish(feeder.store.hash());
-  ASSERT_TRUE(std::holds_alternative<Store>(loaded)) << std::get<std::string>(loaded);
-  auto& copy = std::get<Store>(loaded);
+  feeder.store.for_each_row([&](std::string_view key, const RowValue& value) {
+    EXPECT_EQ(loader.add(key, value.text()).message(), "");
+  });
+  Result<Store> loaded = std::move(loader).finish(feeder.store.hash());
+  ASSERT_TRUE(loaded.ok()) << loaded.message();
+  auto& copy = *loaded;
   EXPECT_EQ(copy.next_expiry(), feeder.store.next_expiry());
   EXPECT_EQ(copy.get("n", "other")->expires_lease_ms, 1'700);
 }

@@ -110,8 +110,8 @@ TEST_P(FullQuota, HasAReserveForLeasesAndLocks) {
   EXPECT_LE(state.store.bytes(), state.store.quota() + state.store.quota() / limits::kStateReserveShare);
   EXPECT_EQ(state.put("key", "VALUE"), Outcome::kOk);
   RestoreSource source(true, 1'000, {2, nullptr});
-  ASSERT_EQ(source.feed(test::snapshot_of(state.store)), std::nullopt);
-  ASSERT_EQ(source.finish(), std::nullopt);
+  ASSERT_EQ(source.feed(test::snapshot_of(state.store)).message(), "");
+  ASSERT_EQ(source.finish().message(), "");
   const SnapshotContent content = source.content();
   state.write(RestoreOp{BeginRestoreOp{"r", content.snapshot.index, 0, content.cluster, content.rows}});
   for (uint64_t number = 1; const auto piece = source.take(); ++number)
@@ -139,8 +139,8 @@ class RestoreOfLifetimes : public testing::Test {
   // Returns the outcome of the one piece. `meanwhile` comes before the last entry.
   Outcome restore(const RestoreTarget& target, const std::vector<WriteOp>& meanwhile = {}) {
     RestoreSource source(true, 100, target);
-    EXPECT_EQ(source.feed(snapshot), std::nullopt);
-    EXPECT_EQ(source.finish(), std::nullopt);
+    EXPECT_EQ(source.feed(snapshot).message(), "");
+    EXPECT_EQ(source.finish().message(), "");
     content = source.content();
     write(RestoreOp{
         BeginRestoreOp{"r", content.snapshot.index, content.snapshot.hash, content.cluster, content.rows}});

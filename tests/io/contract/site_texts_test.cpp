@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "io/base/natural_order.h"
@@ -21,10 +20,10 @@ using TextCases = std::vector<std::pair<std::string, std::string>>;
 void expect_read(const auto& read, const auto& describe, const TextCases& cases) {
   for (const auto& [text, wanted] : cases) {
     const auto result = read(text);
-    const Mistake* mistake = std::get_if<Mistake>(&result);
-    const std::string got = mistake != nullptr ? "!" + mistake->reason : describe(std::get<0>(result));
+    const std::optional<Error> mistake = result.failure();
+    const std::string got = mistake ? "!" + mistake->message : describe(*result);
     const bool is_wanted_mistake =
-        mistake != nullptr && wanted.starts_with('!') && got.find(wanted.substr(1)) != std::string::npos;
+        mistake && wanted.starts_with('!') && got.find(wanted.substr(1)) != std::string::npos;
     EXPECT_TRUE(is_wanted_mistake || got == wanted) << text << " gives " << got << ", not " << wanted;
   }
 }
@@ -72,8 +71,8 @@ TEST(SiteTexts, Costs) {
                {"$1-2", "!no number"},
                {"-$1", "!no number"}});
   OneCurrency currency;
-  for (const char* cost : {"1", "$1", "2", "3 USD"}) EXPECT_FALSE(currency.check(cost)) << cost;
-  EXPECT_TRUE(currency.check("1 €"));
+  for (const char* cost : {"1", "$1", "2", "3 USD"}) EXPECT_TRUE(currency.check(cost).ok()) << cost;
+  EXPECT_FALSE(currency.check("1 €").ok());
 }
 
 TEST(SiteTexts, Degrees) {

@@ -95,7 +95,7 @@ class Contract : public ::testing::Test {
   ApiAnswer judge(const Operation& operation, ApiAnswer&& answer) {
     const std::string type = answer.header("Content-Type");
     const auto result =
-        std::find_if(operation.results.begin(), operation.results.end(), [&](const Result& one) {
+        std::find_if(operation.results.begin(), operation.results.end(), [&](const DeclaredResponse& one) {
           return one.status == answer.status &&
                  (operation.schema_of(one).type == Type::kNone ? answer.body.empty()
                                                                : type.starts_with(one.media_type));
@@ -107,8 +107,9 @@ class Contract : public ::testing::Test {
         EXPECT_EQ(test::schema_fault(operation.schema_of(*result), answer.json(), "body"), "") << answer.body;
       }
     } else {
-      const bool is_described = std::any_of(operation.results.begin(), operation.results.end(),
-                                            [&](const Result& one) { return one.status == answer.status; });
+      const bool is_described =
+          std::any_of(operation.results.begin(), operation.results.end(),
+                      [&](const DeclaredResponse& one) { return one.status == answer.status; });
       EXPECT_TRUE(is_described) << answer.head << answer.body.substr(0, 200);
     }
     return std::move(answer);

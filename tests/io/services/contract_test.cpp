@@ -44,7 +44,7 @@ void Contract::check_node() {
 void Contract::check_balancers() {
   const ApiAnswer invited = check("createJoinToken", "POST /api/v1/cluster/join-tokens", 201,
                                   R"({"kind":"balancer","count":2,"expires_in_seconds":60})");
-  const auto secret = std::get<auth::JoinToken>(auth::parse_join_token(invited.text("token"))).secret;
+  const auto secret = auth::parse_join_token(invited.text("token"))->secret;
   const std::string credential(43, 'c');
   check("enrolBalancer", "POST /api/v1/balancer/enrolment", 200,
         R"({"name":"f","address":"10.0.0.1","certificate_request":"key","credential":")" + credential + "\"}",
@@ -92,7 +92,7 @@ void Contract::check_cluster() {
   check("reinitNode", "POST /api/v1/admin/reinit/none", 404);
   const std::string invitation =
       check("createJoinToken", "POST /api/v1/cluster/join-tokens", 201).text("token");
-  const auto secret = std::get<auth::JoinToken>(auth::parse_join_token(invitation)).secret;
+  const auto secret = auth::parse_join_token(invitation)->secret;
   check("join", "POST /api/v1/cluster/join", 200, R"({"id":"c","certificate_request":"key"})",
         "Authorization: Join " + json::base64url_encode(secret) + "\r\n");
 

@@ -140,7 +140,7 @@ class Stage {
     const std::string invitation =
         api.ask("POST /api/v1/cluster/join-tokens", "", "Authorization: Bearer " + admin + "\r\n")
             .text("token");
-    return json::base64url_encode(std::get<auth::JoinToken>(auth::parse_join_token(invitation)).secret);
+    return json::base64url_encode(auth::parse_join_token(invitation)->secret);
   }
 
   test::ApiNode api{options()};

@@ -11,6 +11,7 @@
 #include <string>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/checkpoint/load_state.h"
 #include "tests/no_descriptors.h"
@@ -40,25 +41,24 @@ class TemporaryDirectory {
 };
 
 inline CheckpointStore open(const std::string& path, size_t map_bytes = kMapBytes) {
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, map_bytes);
-  if (const auto* error = std::get_if<CheckpointError>(&opened)) throw std::runtime_error(error->text);
-  return std::move(std::get<CheckpointStore>(opened));
+  Result<CheckpointStore> opened = CheckpointStore::open(path, map_bytes);
+  if (!opened.ok()) throw std::runtime_error(opened.message());
+  return std::move(*opened);
 }
 
 inline std::optional<CheckpointInfo> about(CheckpointStore& checkpoint_store) {
-  std::variant<std::optional<CheckpointInfo>, CheckpointError> read = checkpoint_store.about();
-  if (const auto* error = std::get_if<CheckpointError>(&read)) throw std::runtime_error(error->text);
-  return std::get<std::optional<CheckpointInfo>>(read);
+  Result<std::optional<CheckpointInfo>> read = checkpoint_store.about();
+  if (!read.ok()) throw std::runtime_error(read.message());
+  return *read;
 }
 
 inline Rows rows_of(CheckpointStore& checkpoint_store) {
   Rows rows;
-  const std::optional<CheckpointError> error =
-      checkpoint_store.read([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
-        rows.emplace(key, value);
-        return std::nullopt;
-      });
-  if (error) throw std::runtime_error(error->text);
+  const Result<> done = checkpoint_store.read([&](std::string_view key, std::string_view value) -> Result<> {
+    rows.emplace(key, value);
+    return {};
+  });
+  if (!done.ok()) throw std::runtime_error(done.message());
   return rows;
 }
 

@@ -8,6 +8,7 @@
 #include <thread>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/node/effect.h"
 #include "core/state/store.h"
 #include "io/storage/database/database.h"
@@ -33,17 +34,15 @@ class DatabaseDirectory {
 };
 
 inline Database open_database(const std::string& path) {
-  std::variant<Database, DatabaseError> opened = Database::open(path);
-  if (const auto* error = std::get_if<DatabaseError>(&opened)) throw std::runtime_error(error->text);
-  return std::move(std::get<Database>(opened));
+  Result<Database> opened = Database::open(path);
+  if (!opened.ok()) throw std::runtime_error(opened.message());
+  return std::move(*opened);
 }
 
-inline std::optional<DatabaseError> write(Database& database, const Project& piece) {
-  if (piece.begins) {
-    if (auto failed = database.begin(piece.all)) return failed;
-  }
-  if (auto failed = database.put(piece.rows)) return failed;
-  return piece.end ? database.commit(*piece.end, "a", 1'700'000'000'000) : std::nullopt;
+inline Result<> write(Database& database, const Project& piece) {
+  if (piece.begins) TRY(database.begin(piece.all));
+  TRY(database.put(piece.rows));
+  return piece.end ? database.commit(*piece.end, "a", 1'700'000'000'000) : Result<>();
 }
 
 // Writes all rows of the state in one transaction.
@@ -53,7 +52,7 @@ inline void fill(Database& database, const Store& store) {
   store.for_each_projected_row(
       [&](std::string_view key, const RowValue& value) { piece.rows.push_back({std::string(key), value}); });
   piece.end = store.base();
-  if (const auto failed = write(database, piece)) throw std::runtime_error(failed->text);
+  if (const auto failed = write(database, piece).failure()) throw std::runtime_error(failed->message);
 }
 
 // The result of a query through a separate connection: one line for each row, with bars between values.

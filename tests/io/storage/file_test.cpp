@@ -19,8 +19,8 @@ using checkpoint_rows::TemporaryDirectory;
 constexpr size_t kBytes = 3 * limits::kFreedBetweenSyncs + 1;
 
 File large_file(const std::string& path) {
-  File file = std::get<File>(File::open(path, O_RDWR | O_CREAT));
-  EXPECT_FALSE(file.write_at(kBytes - 1, "x"));
+  File file = *File::open(path, O_RDWR | O_CREAT);
+  EXPECT_EQ(file.write_at(kBytes - 1, "x").message(), "");
   return file;
 }
 
@@ -35,8 +35,8 @@ TEST(File, ClosingInStepsKeepsAFileThatHasAName) {
 TEST(File, ClosingInStepsLeavesOneStepOfADeletedFile) {
   const TemporaryDirectory directory;
   File file = large_file(directory.checkpoint_store());
-  const File observer = std::get<File>(File::open(file.path(), O_RDONLY));
-  ASSERT_FALSE(remove_file(file.path()));
+  const File observer = *File::open(file.path(), O_RDONLY);
+  ASSERT_EQ(remove_file(file.path()).message(), "");
   file.close_in_steps();
   struct stat info{};
   ASSERT_EQ(::fstat(observer.fd(), &info), 0);
@@ -46,12 +46,12 @@ TEST(File, ClosingInStepsLeavesOneStepOfADeletedFile) {
 TEST(SmallFile, IsReplacedAsAWholeOrNotAtAll) {
   const TemporaryDirectory directory;
   const std::string path = directory.path() + "/note";
-  const auto read = [&](size_t bytes_max) { return std::get<0>(read_if_there(path, bytes_max)); };
+  const auto read = [&](size_t bytes_max) { return *read_if_there(path, bytes_max); };
   EXPECT_EQ(read(10), std::nullopt);
   for (const std::string text : {"a long text", "short", ""}) {
-    EXPECT_EQ(replace_file(directory.path(), "note", text), std::nullopt);
+    EXPECT_EQ(replace_file(directory.path(), "note", text).message(), "");
     const FullDisk full(path + ".new");
-    EXPECT_TRUE(replace_file(directory.path(), "note", "lost"));
+    EXPECT_FALSE(replace_file(directory.path(), "note", "lost").ok());
     EXPECT_EQ(read(100), text);
     EXPECT_EQ(read(3), text.substr(0, 3));
   }
@@ -61,12 +61,13 @@ TEST(SmallFile, MayBeRemovedTwiceButRenamedOnlyOnce) {
   const TemporaryDirectory directory;
   const std::string path = directory.path() + "/note";
   test::put_file(path, "text");
-  EXPECT_FALSE(rename_file(path, path + "2"));
-  EXPECT_TRUE(rename_file(path, path + "2"));
+  EXPECT_EQ(rename_file(path, path + "2").message(), "");
+  EXPECT_FALSE(rename_file(path, path + "2").ok());
   EXPECT_EQ(test::content_of(path + "2"), "text");
-  EXPECT_FALSE(remove_file(path + "2") || std::filesystem::exists(path + "2") || remove_file(path + "2"));
-  EXPECT_TRUE(sync_directory(path));
-  EXPECT_FALSE(sync_directory(directory.path()));
+  EXPECT_TRUE(remove_file(path + "2").ok() && !std::filesystem::exists(path + "2") &&
+              remove_file(path + "2").ok());
+  EXPECT_FALSE(sync_directory(path).ok());
+  EXPECT_EQ(sync_directory(directory.path()).message(), "");
   EXPECT_FALSE(has_less_room(path, 1));
   EXPECT_TRUE(has_less_room(path, uint64_t{1} << 62));
 }

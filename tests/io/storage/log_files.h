@@ -76,16 +76,15 @@ class LogDirectoryTest : public ::testing::Test {
 
   LogDirectory open() const {
     auto opened = open_log_directory(path_, kFresh);
-    if (const auto* error = std::get_if<std::string>(&opened)) {
-      ADD_FAILURE() << *error;
+    if (!opened.ok()) {
+      ADD_FAILURE() << opened.message();
       return {};
     }
-    return std::get<LogDirectory>(std::move(opened));
+    return std::move(*opened);
   }
   std::string refusal() const {
     auto opened = open_log_directory(path_, kFresh);
-    const auto* error = std::get_if<std::string>(&opened);
-    return error == nullptr ? "" : *error;
+    return opened.message();
   }
 
   // The next write: entries with payloads of this size.

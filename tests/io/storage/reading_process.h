@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include <array>
-#include <optional>
 #include <string>
 
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 
 namespace patronus::test {
@@ -24,10 +24,10 @@ class ReadingProcess {
     child_ = ::fork();
     if (child_ == 0) {
       auto opened = CheckpointStore::open_to_read(path, map_bytes);
-      auto* store = std::get_if<CheckpointStore>(&opened);
-      const auto stay = [&](std::string_view, std::string_view) -> std::optional<std::string> {
+      auto* store = opened.if_ok();
+      const auto stay = [&](std::string_view, std::string_view) -> Result<> {
         if (::write(told[1], "x", 1) == 1) ::pause();
-        return "woken";
+        return Error::failed("woken");
       };
       if (store != nullptr) (void)store->read(stay);
       ::_exit(1);

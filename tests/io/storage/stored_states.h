@@ -4,9 +4,9 @@
 #include <gtest/gtest.h>
 
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "tests/io/storage/checkpoint_rows.h"
 
@@ -35,14 +35,14 @@ inline Store state_of(uint64_t entries) {
 }
 
 inline void write_checkpoint(const std::string& path, Incarnation incarnation, const Store& store) {
-  std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open(path, kMapBytes);
-  auto& checkpoint_store = std::get<CheckpointStore>(opened);
-  ASSERT_FALSE(checkpoint_store.begin());
+  Result<CheckpointStore> opened = CheckpointStore::open(path, kMapBytes);
+  auto& checkpoint_store = *opened;
+  ASSERT_EQ(checkpoint_store.begin().message(), "");
   std::vector<Row> rows;
   store.for_each_row(
       [&](std::string_view key, const RowValue& value) { rows.push_back({std::string(key), value}); });
-  ASSERT_FALSE(checkpoint_store.write(rows));
-  ASSERT_FALSE(checkpoint_store.commit(incarnation, {store.base(), store.hash()}));
+  ASSERT_EQ(checkpoint_store.write(rows).message(), "");
+  ASSERT_EQ(checkpoint_store.commit(incarnation, {store.base(), store.hash()}).message(), "");
 }
 
 }  // namespace patronus::stored_states

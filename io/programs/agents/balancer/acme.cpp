@@ -45,20 +45,21 @@ std::string traditional_key(const std::string& pem) {
 
 }  // namespace
 
-std::variant<LegoRun, std::string> lego_run(const contract::AcmeTask& task, const std::string& program,
-                                            const std::string& directory) {
+Result<LegoRun> lego_run(const contract::AcmeTask& task, const std::string& program,
+                         const std::string& directory) {
   constexpr std::string_view kScheme = "https://";
   std::string server = task.directory.starts_with(kScheme) ? task.directory.substr(kScheme.size()) : "";
   server = server.substr(0, server.find_first_of("/?#"));
   if (server.empty() || server.starts_with('.') || server.find('@') != std::string::npos ||
       !is_visible(task.directory))
-    return "the directory's URL must begin with https:// and a host";
+    return Error::invalid("the directory's URL must begin with https:// and a host");
   if (task.email.find('@') == std::string::npos || task.email.find('/') != std::string::npos ||
       !is_visible(task.email))
-    return "lego can't use this e-mail address; choose one of ASCII characters without a slash";
+    return Error::invalid(
+        "lego can't use this e-mail address; choose one of ASCII characters without a slash");
   const auto is_host = [](const std::string& name) { return tls::is_dns_name(name) && name.front() != '*'; };
   if (task.names.empty() || !std::ranges::all_of(task.names, is_host))
-    return "ACME needs host names, without wildcards and addresses";
+    return Error::invalid("ACME needs host names, without wildcards and addresses");
   std::ranges::replace(server, ':', '_');
   LegoRun run{{},
               directory + "/accounts/" + server + "/" + task.email + "/keys/" + task.email + ".key",

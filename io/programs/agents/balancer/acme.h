@@ -5,9 +5,9 @@
 #include <chrono>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/base/scratch.h"
@@ -23,9 +23,8 @@ struct LegoRun {
   std::string result_files;  // followed by .crt and .key
 };
 // An error if a text of the task could mean something else in an argument or a path.
-[[nodiscard]] std::variant<LegoRun, std::string> lego_run(const contract::AcmeTask& task,
-                                                          const std::string& program,
-                                                          const std::string& directory);
+Result<LegoRun> lego_run(const contract::AcmeTask& task, const std::string& program,
+                         const std::string& directory);
 // The cause of a failure in lego's output, without the steps before it.
 [[nodiscard]] std::string cause_in(const std::string& output);
 

@@ -63,8 +63,8 @@ class Agent {
     const Nodes nodes{heard.addresses, kAgentAskPatience};
     const std::optional<Wanted> newest = newest_of(heard.answers, known_);
     std::vector<std::string> problems;
-    if (const std::optional<std::string> fault = newest ? fault_of(*newest) : std::nullopt) {
-      problems.push_back(*fault);
+    if (const auto fault = newest ? check_texts(*newest).failure() : std::nullopt) {
+      problems.push_back(fault->message);
     } else if (newest) {
       known_ = *newest;
       follow(nodes, haproxy.has_value());

@@ -54,7 +54,7 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
   }
   if (!has_systemd()) throw Stop{kError, "without systemd, a load balancer needs --join and --host"};
   check_programs(!front.virtual_address.empty());
-  or_stop(busy_port());
+  or_stop(check_ports());
   start_node(config_file);
   report(enrol_beside_node(front, config_file, connection.request_timeout()), connection.format);
   leave_redis_port_to_haproxy(config_file);
@@ -77,7 +77,7 @@ int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
     return set_up_unenrolled(connection, token, front.host, front.names);
   }
   check_programs(!front.virtual_address.empty());
-  or_stop(busy_port());
+  or_stop(check_ports());
   report(enrol_with_token(front, token, connection.request_timeout()), connection.format);
   return kOk;
 }

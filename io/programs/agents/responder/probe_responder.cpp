@@ -57,8 +57,8 @@ class Process final {
   }
 
   int run(const std::string& site) {
-    if (const std::optional<std::string> failed = socket_.open("")) {
-      print_error("--listen " + *failed);
+    if (const auto failed = socket_.open("").failure()) {
+      print_error("--listen " + failed->message);
       return kError;
     }
     const auto on_signal = [](uv::Handle<uv_signal_t>& handle, int number, std::function<void()> act) {

@@ -8,11 +8,11 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/base/values/address.h"
 #include "io/programs/uv/loop.h"
@@ -33,10 +33,8 @@ class ResponderSocket final : private sdwan::ResponderWorld {
 
   ResponderSocket(uv_loop_t* loop, std::string site, std::string key, Address where);
 
-  // Returns the error, or nullopt. With a `device`, datagrams come and go only through that interface.
-  [[nodiscard]] std::optional<std::string> open(const std::string& device) {
-    return socket_.open(where_, device);
-  }
+  // With a `device`, datagrams come and go only through that interface.
+  Result<> open(const std::string& device) { return socket_.open(where_, device); }
   [[nodiscard]] Address bound() const { return socket_.bound(); }
 
   // `detour` gets what the responder sends, and passes it to send_directly() when it likes.

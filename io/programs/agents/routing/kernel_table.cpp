@@ -58,16 +58,16 @@ std::optional<std::pair<Network, NextHop>> parse_route_line(std::string_view lin
 
 }  // namespace
 
-std::variant<NextHop, std::string> next_hop_of(const Network& network, const PathInUse& path,
-                                               const std::vector<balancer::Interface>& interfaces) {
+Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
+                            const std::vector<balancer::Interface>& interfaces) {
   const std::string line = "the line " + path.line;
   if (!is_plain_device_name(path.interface))
-    return "the interface of " + line + " has a name that ip can't take";
+    return Error::invalid("the interface of " + line + " has a name that ip can't take");
   if (!path.gateway.empty()) {
     const auto gateway = Network::parse_address(path.gateway);
-    if (!gateway) return "the gateway of " + line + " is no IP address";
+    if (!gateway) return Error::invalid("the gateway of " + line + " is no IP address");
     if (network.is_v6 && !gateway->is_v6)
-      return "an IPv6 network can't be routed over the IPv4 gateway of " + line;
+      return Error::invalid("an IPv6 network can't be routed over the IPv4 gateway of " + line);
     if (!gateway->is_v6) return NextHop{gateway->address_text(), path.interface};
     // Linux would look an IPv6 gateway up in the agent's table, and take an exception there for "no route".
     if (!path.interface.empty()) return NextHop{gateway->address_text(), path.interface, true};
@@ -75,12 +75,14 @@ std::variant<NextHop, std::string> next_hop_of(const Network& network, const Pat
         balancer::interface_beside(interfaces, *balancer::IpAddress::parse(gateway->address_text()));
     if (beside == nullptr || Network::parse("fe80::/10")->contains(*gateway) ||
         !is_plain_device_name(beside->name))
-      return "no single interface leads to the gateway of " + line + "; set the line's interface too";
+      return Error::invalid("no single interface leads to the gateway of " + line +
+                            "; set the line's interface too");
     return NextHop{gateway->address_text(), beside->name, true};
   }
-  if (path.interface.empty()) return line + " has no gateway and no interface; set one of them for this site";
+  if (path.interface.empty())
+    return Error::invalid(line + " has no gateway and no interface; set one of them for this site");
   const auto peer = Network::parse_address(path.peer_address);
-  if (!peer) return "the name of the peer's line " + path.peer_line + " is not resolved yet";
+  if (!peer) return Error::invalid("the name of the peer's line " + path.peer_line + " is not resolved yet");
   if (peer->is_v6 != network.is_v6) return NextHop{"", path.interface};
   return NextHop{peer->address_text(), path.interface, true};
 }
@@ -233,10 +235,10 @@ BatchResult KernelTable::apply(const RouteBatch& batch) {
   for (const PairRoute& route : batch.routes) {
     if (!route.pair->path) continue;
     auto hop = next_hop_of(route.network, *route.pair->path, interfaces);
-    if (auto* error = std::get_if<std::string>(&hop)) {
-      result.route_errors[route.network] = std::move(*error);
+    if (!hop.ok()) {
+      result.route_errors[route.network] = hop.message();
     } else {
-      routes[route.network] = std::get<NextHop>(std::move(hop));
+      routes[route.network] = std::move(*hop);
     }
   }
   replace_routes(routes, result);

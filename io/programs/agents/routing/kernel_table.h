@@ -5,9 +5,9 @@
 #include <map>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/state/tables/network.h"
 #include "io/programs/agents/routing/options.h"
 #include "io/programs/agents/routing/subprocess.h"
@@ -25,8 +25,8 @@ struct NextHop {
 
 // A line's gateway is the next hop. A line with only an interface has the peer's endpoint as the next hop, so
 // that a tunnel with many remote ends sends to the selected one. The text says why there is no next hop.
-[[nodiscard]] std::variant<NextHop, std::string> next_hop_of(
-    const Network& network, const PathInUse& path, const std::vector<balancer::Interface>& interfaces);
+Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
+                            const std::vector<balancer::Interface>& interfaces);
 
 class KernelTable final : public RouteTarget {
  public:

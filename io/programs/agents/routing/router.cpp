@@ -166,14 +166,14 @@ RouterProgress Router::take_progress() {
       [](Threads::Shared& shared) { return std::exchange(shared.progress, {}); });
 }
 
-std::optional<std::string> remove_routes(const RoutingOptions& options) {
+Result<> remove_routes(const RoutingOptions& options) {
   // The kernel's table may be left from before a dry run. Without routing, the machine may lack ip.
   const bool has_routed = options.mode() == RoutingMode::kOn;
   const RoutingOptions used = has_routed ? options : RoutingOptions{.table_number = options.table_number};
   const std::atomic<bool> never = false;
   const BatchResult result = target_for(used, runner_until(never))->apply({.is_complete = true});
-  if (result.error.empty() || !has_routed) return std::nullopt;
-  return result.error;
+  if (result.error.empty() || !has_routed) return {};
+  return Error::invalid(result.error);
 }
 
 }  // namespace patronus::ctl::routing

@@ -4,9 +4,9 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 
+#include "core/base/result.h"
 #include "io/programs/agents/routing/options.h"
 #include "io/programs/agents/routing/outcome.h"
 #include "io/programs/agents/routing/wanted.h"
@@ -37,7 +37,7 @@ class Router {
 };
 
 // Removes the routes and rules that a Router with these options has made, and waits for that. For a site that
-// leaves, and for options that are replaced by others. Returns the error, or nullopt.
-[[nodiscard]] std::optional<std::string> remove_routes(const RoutingOptions& options);
+// leaves, and for options that are replaced by others.
+Result<> remove_routes(const RoutingOptions& options);
 
 }  // namespace patronus::ctl::routing

@@ -72,22 +72,22 @@ ProgramResult run_with_input(const std::vector<std::string>& command, std::strin
   const std::string& program = command.front();
   // A file in memory, since a program that doesn't read its input would block a pipe.
   File given(::memfd_create("input", MFD_CLOEXEC), "the input of " + program);
-  if (!given.is_open()) return {error_text("create", given.path())};
-  if (auto error = given.write_at(0, input)) return {*error};
+  if (!given.is_open()) return {file_error("create", given.path()).message};
+  if (const auto error = given.write_at(0, input).failure()) return {error->message};
   std::array<int, 2> ends{};
-  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {error_text("create a pipe for", program)};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {file_error("create a pipe for", program).message};
   const File from_program(ends[0], program);
   File to_parent(ends[1], program);
   pid_t pid = 0;
   errno = spawn_in_own_group(pid, command, given, to_parent);
-  if (errno != 0) return {error_text("run", program)};
+  if (errno != 0) return {file_error("run", program).message};
   to_parent.close();
 
   ProgramResult result;
   const auto deadline = std::chrono::steady_clock::now() + time_limit;
   int status = 0;
   for (pid_t ended = 0; ended != pid; ended = ::waitpid(pid, &status, WNOHANG)) {
-    if (ended < 0 && errno != EINTR) return {error_text("wait for", program)};
+    if (ended < 0 && errno != EINTR) return {file_error("wait for", program).message};
     if (result.error.empty() && (is_stopping || std::chrono::steady_clock::now() >= deadline)) {
       ::kill(-pid, SIGKILL);
       ::kill(pid, SIGKILL);  // it may have left its group

@@ -168,8 +168,8 @@ routing::RoutingOptions take_over_routes(const routing::RoutingOptions& earlier,
   const bool is_same_place = present.mode() == RoutingMode::kOn &&
                              earlier.table_number == present.table_number &&
                              earlier.program == present.program;
-  if (const std::optional<std::string> error = is_same_place ? std::nullopt : routing::remove_routes(earlier))
-    log_line("the routes of the earlier options stay: " + *error);
+  if (const auto error = is_same_place ? std::nullopt : routing::remove_routes(earlier).failure())
+    log_line("the routes of the earlier options stay: " + error->message);
   return present;
 }
 

@@ -88,7 +88,7 @@ auth::SiteInvitationText read_invitation(const std::string& typed) {
   auto whole = auth::parse_site_invitation(without_stray_spaces(text));
   // The text may be all that site invite has printed.
   for (const std::string& word : list_items(text)) {
-    if (auto one = auth::parse_site_invitation(word); one.index() == 0) return std::get<0>(std::move(one));
+    if (auto one = auth::parse_site_invitation(word); one.ok()) return std::move(*one);
   }
   return or_stop(std::move(whole), "the invitation ", kUsage);
 }

@@ -8,7 +8,6 @@
 #include <algorithm>
 #include <cerrno>
 #include <utility>
-#include <variant>
 
 #include "io/base/random_word.h"
 #include "io/programs/agents/site/events.h"
@@ -67,8 +66,7 @@ bool set_up_link_socket(int socket, const Way& way) {
 std::unique_ptr<HttpClient> client_of_cluster(const std::string& authorities_file, Duration timeout) {
   if (!is_there(authorities_file)) return std::make_unique<HttpClient>("", timeout);
   const auto revoked = read_revoked_nodes("", authorities_file);
-  return std::make_unique<HttpClient>(authorities_file, timeout,
-                                      revoked.index() == 0 ? std::get<RevokedNodes>(revoked) : nullptr);
+  return std::make_unique<HttpClient>(authorities_file, timeout, revoked.ok() ? *revoked : nullptr);
 }
 
 std::string failure_at(const std::string& endpoint, const HttpReply& reply) {

@@ -31,10 +31,10 @@ class FileWriter {
       goes_on = worker_.wait([](const Files& waiting) { return !waiting.empty(); });
       for (const auto& [path, content] :
            worker_.locked([](Files& waiting) { return std::exchange(waiting, {}); })) {
-        const std::optional<std::string> error = write_file(path, content(), kPrivate, IfThere::kReplace);
+        const auto error = write_file(path, content(), kPrivate, IfThere::kReplace).failure();
         if (!error) failing.erase(path);
         if (error && failing.insert(path).second)
-          log_line(*error + "; a restart would begin with older content");
+          log_line(error->message + "; a restart would begin with older content");
       }
     }
   }

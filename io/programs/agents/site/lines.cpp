@@ -25,14 +25,14 @@ void Lines::follow(const contract::PlannedSite& site) {
   for (const contract::PlannedLine& planned : site.lines) {
     Line& line = lines_[planned.address];
     const auto place = place_line(planned, resolver_.ip_of(planned.address), site.lines.size() == 1, here);
-    const Placement* found = std::get_if<Placement>(&place);
+    const Placement* found = place.if_ok();
     const unsigned number = found != nullptr ? if_nametoindex(found->device.c_str()) : 0;
     if (has_new_key || found == nullptr || line.placement != *found || line.device_number != number)
       line.socket.reset();
     line.placement = found != nullptr ? std::optional(*found) : std::nullopt;
     line.device_number = number;
     if (found == nullptr)
-      set_state(line, {planned.address, false, "doesn't answer probes: " + std::get<std::string>(place)});
+      set_state(line, {planned.address, false, "doesn't answer probes: " + place.message()});
   }
   for (auto& [address, line] : lines_) {
     if (line.placement && !line.socket) open(site.id, address, line);
@@ -43,12 +43,12 @@ void Lines::open(const std::string& site, const std::string& address, Line& line
   std::optional<std::string> key = sdwan::read_probe_key(key_, site);
   if (!key) return set_state(line, {address, false, "doesn't answer probes: the plan has no probe key"});
   auto socket = std::make_unique<ResponderSocket>(loop_, site, std::move(*key), line.placement->address);
-  if (const std::optional<std::string> error = socket->open(line.placement->device)) {
-    const bool is_in_use = error->ends_with(uv_strerror(UV_EADDRINUSE));
+  if (const auto error = socket->open(line.placement->device).failure()) {
+    const bool is_in_use = error->message.ends_with(uv_strerror(UV_EADDRINUSE));
     const std::string why =
         is_in_use ? "UDP port " + std::to_string(line.placement->address.port) +
                         " is in use; stop the program that ss -lunp shows, such as a probe-responder"
-                  : *error;
+                  : error->message;
     return set_state(line, {address, false, "doesn't answer probes: " + why});
   }
   socket->on_peer_answer(on_peer_answer_);

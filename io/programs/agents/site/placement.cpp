@@ -21,11 +21,10 @@ Placement behind_nat(const Address& any, const std::string& device,
 
 }  // namespace
 
-std::variant<Placement, std::string> place_line(const contract::PlannedLine& line, const std::string& ip,
-                                                bool is_only_line,
-                                                const std::vector<balancer::Interface>& here) {
+Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
+                             const std::vector<balancer::Interface>& here) {
   const std::optional<Address> endpoint = parse_address(line.address);
-  if (!endpoint) return "this is no address with a port";
+  if (!endpoint) return Error::invalid("this is no address with a port");
   const Address own{ip, endpoint->port};
   if (own.is_loopback()) return Placement{own};
   // Routers keep addresses on the loopback device, through which nothing arrives.
@@ -38,15 +37,16 @@ std::variant<Placement, std::string> place_line(const contract::PlannedLine& lin
   if (!line.interface.empty()) {
     const bool is_ready =
         std::ranges::any_of(here, [&](const auto& one) { return one.name == line.interface; });
-    if (!is_ready) return "its interface " + line.interface + " is missing or has no address";
+    if (!is_ready) return Error::invalid("its interface " + line.interface + " is missing or has no address");
     return behind_nat(any, line.interface, here);
   }
   if (const balancer::Interface* beside = gateway ? balancer::interface_beside(here, *gateway) : nullptr)
     return behind_nat(any, beside->name, here);
-  if (gateway) return "no interface is in the network of its gateway " + line.gateway;
+  if (gateway) return Error::invalid("no interface is in the network of its gateway " + line.gateway);
   if (is_only_line) return Placement{any};
-  if (ip.empty()) return "its name isn't resolved";
-  return "this machine doesn't have that address; behind NAT, give the endpoint an interface or a gateway";
+  if (ip.empty()) return Error::invalid("its name isn't resolved");
+  return Error::invalid(
+      "this machine doesn't have that address; behind NAT, give the endpoint an interface or a gateway");
 }
 
 }  // namespace patronus::ctl::agent

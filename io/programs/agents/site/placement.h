@@ -2,9 +2,9 @@
 #pragma once
 
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/values/address.h"
 #include "io/contract/sdwan/site_agent.h"
 #include "io/programs/patronusctl/balancer/network.h"
@@ -21,8 +21,7 @@ struct Placement {
 
 // `ip` is that of the line's host, or empty if its name isn't resolved. Otherwise returns why the line has no
 // place at the moment.
-[[nodiscard]] std::variant<Placement, std::string> place_line(const contract::PlannedLine& line,
-                                                              const std::string& ip, bool is_only_line,
-                                                              const std::vector<balancer::Interface>& here);
+Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
+                             const std::vector<balancer::Interface>& here);
 
 }  // namespace patronus::ctl::agent

@@ -43,7 +43,7 @@ bool was_typed(const Connection& connection, const std::string& option) {
 }
 
 std::vector<std::string> usable_endpoints(std::vector<std::string> endpoints) {
-  for (std::string& endpoint : endpoints) or_stop(endpoint_fault(endpoint), "", kUsage);
+  for (std::string& endpoint : endpoints) or_stop(complete_endpoint(endpoint), "", kUsage);
   return endpoints;
 }
 

@@ -4,10 +4,9 @@
 #include <cctype>
 #include <cstdint>
 #include <cstdio>
-#include <optional>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/writer.h"
 #include "io/base/time_text.h"
 #include "io/contract/accounts/tokens.h"
@@ -30,17 +29,16 @@ contract::Token find_token(Cluster& cluster, const std::string& id) {
   throw Stop{kError, "there is no such token; patronusctl token list shows them"};
 }
 
-std::optional<std::string> write_client_files(const ClientFiles& files, const tls::KeyAndCertificate& made) {
-  if (auto error = write_file(files.key, made.key, kPrivate, IfThere::kRefuse)) return error;
-  std::optional<std::string> error =
-      write_file(files.certificate, made.certificate, kPublic, IfThere::kRefuse);
-  if (error) (void)std::remove(files.key.c_str());
-  return error;
+Result<> write_client_files(const ClientFiles& files, const tls::KeyAndCertificate& made) {
+  TRY(write_file(files.key, made.key, kPrivate, IfThere::kRefuse));
+  Result<> done = write_file(files.certificate, made.certificate, kPublic, IfThere::kRefuse);
+  if (!done.ok()) (void)std::remove(files.key.c_str());
+  return done;
 }
 
 HttpReply register_key(Cluster& cluster, const std::string& id, const std::string& certificate) {
   const auto parsed = tls::parse_certificates(certificate);
-  const std::string key = tls::key_name(std::get<std::vector<tls::Certificate>>(parsed).front().get());
+  const std::string key = tls::key_name(parsed->front().get());
   return cluster.ask(to(contract::kAddTokenCertificate, id).with({key}).repeatable());
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/time_text.h"
 #include "io/base/values/size.h"
 #include "io/contract/settings/config.h"
@@ -101,8 +102,8 @@ ClusterId ArchiveSource::find_cluster(const ClusterId& running) {
   std::string names;
   for (const ClusterId& id : there) {
     archive::Archive archive(*objects_, id);
-    const std::variant<archive::Coverage, std::string> found = archive::survey(archive);
-    const archive::Head head = found.index() == 0 ? std::get<0>(found).head : archive::Head{};
+    const Result<archive::Coverage> found = archive::survey(archive);
+    const archive::Head head = found.ok() ? found->head : archive::Head{};
     names +=
         (names.empty() ? "" : ", ") + id.hex() + (head.base ? " (until " + rfc3339(head.wall_ms) + ")" : "");
   }
@@ -139,17 +140,17 @@ archive::Replayed ArchiveSource::replay_to(const std::string& file, const archiv
   File out = or_stop(File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC));
   uint64_t written = 0;
   ProgressTimer timer;
-  std::variant<archive::Replayed, std::string> replayed =
+  Result<archive::Replayed> replayed =
       archive::replay(archive, point, printing_hooks(timer), [&](std::string_view bytes) {
         if (timer.is_due()) print_warning("has written " + rounded_size(written) + " of the snapshot");
         return out.write_at(std::exchange(written, written + bytes.size()), bytes);
       });
-  std::optional<std::string> fault = out.sync_data();
-  if (auto* failed = std::get_if<std::string>(&replayed)) fault = "nothing was restored: " + *failed;
-  if (!fault) fault = rename_file(unfinished, file);
-  if (fault) (void)remove_file(unfinished);
-  or_stop(fault);
-  return std::get<archive::Replayed>(replayed);
+  Result<> done = out.sync_data();
+  if (!replayed.ok()) done = replayed.error().prefixed("nothing was restored: ");
+  if (done.ok()) done = rename_file(unfinished, file);
+  if (!done.ok()) (void)remove_file(unfinished);
+  or_stop(done);
+  return *replayed;
 }
 
 archive::Verification ArchiveSource::verify() {

@@ -225,7 +225,7 @@ int verify(const Connection& connection, const BackupGiven& given) {
     return verify_here(connection.format,
                        {given.targets, *given.database_here, given.data_directory, given.litestream});
   Cluster cluster(connection);
-  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+  or_stop(cluster.usable(), "", kUsage);
   int worst = kOk;
   for (const contract::NodeView& node : nodes_of(cluster, given.node)) {
     Asking asking(cluster, node, Asking::Task::kVerify);

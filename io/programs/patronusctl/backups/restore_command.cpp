@@ -141,8 +141,8 @@ class Restoring {
       std::string part(std::min<uint64_t>(limits::kSnapshotPartBytes, all - std::min(at, all)), '\0');
       const ssize_t n = ::pread(file.fd(), part.data(), part.size(), static_cast<off_t>(at));
       if (n <= 0)
-        throw Stop{kError,
-                   n < 0 ? error_text("read", given_.file) : given_.file + " changed while it was read"};
+        throw Stop{kError, n < 0 ? file_error("read", given_.file).message
+                                 : given_.file + " changed while it was read"};
       part.resize(static_cast<size_t>(n));
       Question question = to(contract::kUploadSnapshot, id_).query("offset", std::to_string(at)).repeatable();
       question.content_type = "application/octet-stream";

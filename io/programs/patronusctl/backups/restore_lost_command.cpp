@@ -1,5 +1,6 @@
 // patronusctl backup restore: restores a lost cluster from its archive or its off-site copies. It also writes
 // a state of the archive to a file, or restores it into the running cluster.
+#include "core/base/result.h"
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
@@ -107,8 +108,8 @@ std::string unclear(const std::string& doubt) {
 }
 
 // Makes the node begin empty and join that cluster, and no other.
-std::optional<std::string> wait_for_cluster(const std::string& directory, const ClusterId& cluster) {
-  if (auto fault = drop_interrupted_restore(directory)) return fault;
+Result<> wait_for_cluster(const std::string& directory, const ClusterId& cluster) {
+  TRY(drop_interrupted_restore(directory));
   std::error_code error;
   std::filesystem::create_directories(directory, error);
   return write_rebuild_note(directory, RebuildNote{cluster});
@@ -154,26 +155,20 @@ bool join_instead(const RestoreLostGiven& given, const ClusterId& lost, backup::
   return true;
 }
 
-std::variant<backup::RestoredLost, std::string> restore_from_archive(ArchiveSource& source,
-                                                                     const archive::Point& point,
-                                                                     const backup::RestoreLost& wanted) {
+Result<backup::RestoredLost> restore_from_archive(ArchiveSource& source, const archive::Point& point,
+                                                  const backup::RestoreLost& wanted) {
   // Not only after a replay, which may take long.
   if (const std::string name = data_in(wanted.directory);
       !name.empty() && !has_restore_note(wanted.directory))
-    return wanted.directory + " is not empty (" + name + "); restore into an empty data directory";
+    return Error::invalid(wanted.directory + " is not empty (" + name +
+                          "); restore into an empty data directory");
   const std::string file = wanted.scratch + "/state.snapshot";
   const archive::Replayed replayed = source.replay_to(file, point);
-  std::variant<SnapshotSummary, std::string> restored = restore_snapshot(
-      {file, wanted.directory, false, wanted.incarnation, wanted.cluster, wanted.before_writing});
-  if (auto* failed = std::get_if<std::string>(&restored)) return std::move(*failed);
+  SnapshotSummary restored = TRY(restore_snapshot(
+      {file, wanted.directory, false, wanted.incarnation, wanted.cluster, wanted.before_writing}));
   const Index index = replayed.snapshot.index;
-  return backup::RestoredLost{source.cluster(),
-                              "",
-                              index,
-                              replayed.wall_ms,
-                              index,
-                              replayed.wall_ms,
-                              std::get<SnapshotSummary>(restored)};
+  return backup::RestoredLost{source.cluster(), "",      index, replayed.wall_ms, index,
+                              replayed.wall_ms, restored};
 }
 
 int restore_to_file(const RestoreLostGiven& given, Format format) {
@@ -229,12 +224,12 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
     if (join_instead(given, *wanted.source.cluster, *objects, others, scratch.path(), wanted.cluster))
       return kOk;
     // Not earlier: what is interrupted before that, which takes longest, is done again at the next start.
-    wanted.before_writing = [&]() -> std::optional<std::string> {
+    wanted.before_writing = [&]() -> Result<> {
       // After a power failure, nodes with intact disks may have started meanwhile.
       const backup::FoundMembers found = backup::find_members(others);
       if (!found.members.empty())
-        return not_lost(found.members.front()) + "; this node joins it at its next start";
-      if (!found.doubt.empty()) return unclear(found.doubt);
+        return Error::failed(not_lost(found.members.front()) + "; this node joins it at its next start");
+      if (!found.doubt.empty()) return Error::temporary(unclear(found.doubt));
       has_claimed = true;
       return backup::write_claim(*objects, *wanted.source.cluster, given.at, {wanted.cluster, given.founder},
                                  scratch.path());
@@ -243,15 +238,15 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   std::optional<ArchiveSource> archive;
   if (point.revision || (objects && given.nodes.empty()))
     archive.emplace(wanted.source, given.source.secret_file);
-  const std::variant<backup::RestoredLost, std::string> restored =
-      archive && archive->is_best_for(point) ? restore_from_archive(*archive, point, wanted)
-                                             : backup::restore_lost(wanted);
-  if (const auto* fault = std::get_if<std::string>(&restored)) {
+  const Result<backup::RestoredLost> restored = archive && archive->is_best_for(point)
+                                                    ? restore_from_archive(*archive, point, wanted)
+                                                    : backup::restore_lost(wanted);
+  if (!restored.ok()) {
     if (has_claimed) (void)backup::remove_claim(*objects, *wanted.source.cluster, given.at);
-    throw Stop{kError, *fault};
+    throw Stop{kError, restored.message()};
   }
   or_stop(give_with_parent(given.data_directory));
-  print_restored(format, std::get<backup::RestoredLost>(restored), wanted.cluster, given.data_directory);
+  print_restored(format, *restored, wanted.cluster, given.data_directory);
   return kOk;
 }
 
@@ -265,7 +260,7 @@ int restore_backup(const Connection& connection, const RestoreLostGiven& given) 
   }
   const archive::Point point = read_point(given.at, given.revision);
   Cluster cluster(connection);
-  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+  or_stop(cluster.usable(), "", kUsage);
   RestoreIntoCluster restore = given.restore;
   restore.yes = connection.yes;
   return restore_archive_into_cluster(cluster, given.source, given.target, point, std::move(restore));

@@ -110,7 +110,7 @@ int save(Cluster& cluster, const SnapshotGiven& given) {
   try {
     const SnapshotSummary saved = download(cluster, unfinished);
     if (std::rename(unfinished.c_str(), given.file.c_str()) != 0)
-      throw Stop{kError, error_text("create", given.file)};
+      throw Stop{kError, file_error("create", given.file).message};
     print_summary(cluster.format(), saved, given.file);
   } catch (const Stop&) {
     ::unlink(unfinished.c_str());
@@ -174,7 +174,7 @@ int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
     return with_file(given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
   }
   Cluster cluster(connection);
-  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+  or_stop(cluster.usable(), "", kUsage);
   return with_file(given, [&](const SnapshotGiven& read) {
     return restore_into_cluster(cluster, {read.file, read.keep_sessions, read.other_cluster, read.dry_run,
                                           connection.yes, read.selection});

@@ -1,7 +1,6 @@
 #include "io/programs/patronusctl/balancer/enrolment.h"
 
 #include <string_view>
-#include <variant>
 
 #include "io/contract/codec.h"
 #include "io/programs/patronusctl/balancer/places.h"
@@ -53,7 +52,7 @@ std::string failure_of(const HttpReply& reply) {
 HttpClient client_of_nodes(Duration timeout) {
   // Without usable lists it must still be able to fetch others.
   const auto revoked = read_revoked_nodes("", kAuthoritiesFile);
-  return {kAuthoritiesFile, timeout, revoked.index() == 0 ? std::get<RevokedNodes>(revoked) : nullptr};
+  return {kAuthoritiesFile, timeout, revoked.ok() ? *revoked : nullptr};
 }
 
 HttpReply Nodes::ask(const Question& question) const {

@@ -4,9 +4,9 @@
 #include <memory>
 #include <string_view>
 #include <utility>
-#include <variant>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
@@ -48,12 +48,11 @@ bool is_plain_address(const std::string& text) {
 }
 
 std::shared_ptr<const tls::RevocationLists> lists_in(const std::string& pem, const std::string& authorities) {
-  std::variant<std::vector<tls::Crl>, std::string> lists = tls::parse_lists(pem);
-  const std::variant<std::vector<tls::Certificate>, std::string> signers =
-      tls::parse_certificates(authorities);
-  if (lists.index() != 0 || signers.index() != 0) return nullptr;
-  auto made = tls::RevocationLists::make(std::get<0>(std::move(lists)), std::get<0>(signers));
-  return made.index() == 0 ? std::get<0>(made) : nullptr;
+  Result<std::vector<tls::Crl>> lists = tls::parse_lists(pem);
+  const Result<std::vector<tls::Certificate>> signers = tls::parse_certificates(authorities);
+  if (!lists.ok() || !signers.ok()) return nullptr;
+  auto made = tls::RevocationLists::make(std::move(*lists), *signers);
+  return made.ok() ? *made : nullptr;
 }
 
 std::string comparable(const std::string& name) {
@@ -101,8 +100,10 @@ std::string keepalived_text(const Interface& own, const IpAddress& shared, const
 
 }  // namespace
 
-std::optional<std::string> fault_of(const Wanted& cluster) {
-  const auto wrong = [](const std::string& what) { return "the cluster has sent an invalid " + what; };
+Result<> check_texts(const Wanted& cluster) {
+  const auto wrong = [](const std::string& what) {
+    return Error::invalid("the cluster has sent an invalid " + what);
+  };
   if (cluster.nodes.empty() || cluster.nodes.size() > limits::kMembersMax) return wrong("number of nodes");
   for (const contract::Machine& node : cluster.nodes) {
     if (!is_node_id(node.id)) return wrong("id of a node");
@@ -120,7 +121,7 @@ std::optional<std::string> fault_of(const Wanted& cluster) {
     return wrong("virtual address");
   if (!is_word(cluster.acme_thumbprint, "-_")) return wrong("thumbprint");
   if (cluster.authorities.empty()) return wrong("authority");
-  return std::nullopt;
+  return {};
 }
 
 std::optional<Wanted> newest_of(const std::vector<Wanted>& answers, const Wanted& known) {

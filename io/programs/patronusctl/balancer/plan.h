@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/values/address.h"
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
@@ -18,8 +19,8 @@ namespace patronus::ctl::balancer {
 
 using Wanted = contract::BalancerConfiguration;
 
-// Why its texts must not get into a configuration file; nullopt if they may. The functions below need that.
-[[nodiscard]] std::optional<std::string> fault_of(const Wanted& cluster);
+// Succeeds if its texts may get into a configuration file. The functions below need that.
+Result<> check_texts(const Wanted& cluster);
 
 // The newest of the nodes' answers, with the newest revocations of all; nullopt if all are behind `known`.
 [[nodiscard]] std::optional<Wanted> newest_of(const std::vector<Wanted>& answers, const Wanted& known);

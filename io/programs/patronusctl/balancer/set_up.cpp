@@ -50,7 +50,7 @@ using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&
 
 std::string root_in(const std::string& path) {
   const auto all = tls::parse_certificates(read_small_file(path).content);
-  return all.index() == 0 ? pin_for(std::get<0>(all).front().get()) : "";
+  return all.ok() ? pin_for(all->front().get()) : "";
 }
 
 // Key and credential are stored before the request, since a used invitation works only for the same ones.
@@ -194,21 +194,21 @@ void check_programs(bool with_keepalived) {
     throw Stop{kError, "a load balancer needs the files and services of the Debian package patronus"};
 }
 
-std::optional<std::string> busy_port() {
+Result<> check_ports() {
   // Then HAProxy may have them itself.
-  if (is_there(kNodesFile)) return std::nullopt;
+  if (is_there(kNodesFile)) return {};
   const std::string defaults = text_of(kHaproxyDefaults);
   Address https = https_listener(defaults);
   if (host_of_https(defaults).empty()) https.host = "0.0.0.0";
   const auto in_use = [](const Address& address, const std::string& remedy) {
-    return "HAProxy needs " + address.text() + ", which is in use; stop the program that ss -ltnp shows" +
-           remedy;
+    return Error::failed("HAProxy needs " + address.text() +
+                         ", which is in use; stop the program that ss -ltnp shows" + remedy);
   };
   if (!dev::is_free(https)) return in_use(https, ", or set FRONT_BIND in /etc/default/haproxy");
   if (const Address stats{"127.0.0.1", 8404}; !variable_in(defaults, "FRONT_STATS") && !dev::is_free(stats))
     return in_use(stats, ", or set FRONT_STATS in /etc/default/haproxy");
   if (const Address state{"127.0.0.1", kStatePort}; !dev::is_free(state)) return in_use(state, "");
-  return std::nullopt;
+  return {};
 }
 
 // An empty request, which uses up nothing.

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/protocols/auth/tokens/join_token.h"
@@ -29,8 +30,8 @@ struct Front {
 // These change nothing.
 void check_front(const Front& front);
 void check_programs(bool with_keepalived);
-// Returns what keeps HAProxy from starting, if anything.
-[[nodiscard]] std::optional<std::string> busy_port();
+// Fails if a port that HAProxy needs is in use.
+Result<> check_ports();
 // Why the cluster takes no enrolment, if it is too old for that.
 [[nodiscard]] std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeout);
 // The address of this machine in the network of the virtual address, or else the one from which it reaches

@@ -54,8 +54,7 @@ void sync_directory(const std::string& path) {
 
 }  // namespace
 
-std::optional<std::string> write_file(const std::string& path, std::string_view content, mode_t mode,
-                                      IfThere if_there) {
+Result<> write_file(const std::string& path, std::string_view content, mode_t mode, IfThere if_there) {
   const std::string draft = path + ".new-" + std::to_string(getpid());
   int error = write_new(draft, content, mode);
   if (error == 0 && if_there == IfThere::kReplace) {
@@ -65,10 +64,11 @@ std::optional<std::string> write_file(const std::string& path, std::string_view 
     if (link(draft.c_str(), path.c_str()) != 0) error = errno;
   }
   unlink(draft.c_str());
-  if (error == EEXIST) return "'" + path + "' exists and is not overwritten";
-  if (error != 0) return "'" + path + "' can't be written: " + std::generic_category().message(error);
+  if (error == EEXIST) return Error::failed("'" + path + "' exists and is not overwritten");
+  if (error != 0)
+    return Error::failed("'" + path + "' can't be written: " + std::generic_category().message(error));
   sync_directory(directory_of(path));
-  return std::nullopt;
+  return {};
 }
 
 std::string content_of(ReadFile file, const std::string& remedy, int code) {
@@ -101,13 +101,13 @@ ReadFile read_input(const std::string& path, size_t bytes_max) {
   return file;
 }
 
-std::optional<std::string> make_directory(const std::string& path, mode_t mode) {
+Result<> make_directory(const std::string& path, mode_t mode) {
   // Set the exact mode, whatever the umask is.
-  if (mkdir(path.c_str(), 0700) == 0 && chmod(path.c_str(), mode) == 0) return std::nullopt;
+  if (mkdir(path.c_str(), 0700) == 0 && chmod(path.c_str(), mode) == 0) return {};
   const int error = errno;
   struct stat about{};
-  if (error == EEXIST && stat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode)) return std::nullopt;
-  return "directory '" + path + "' can't be made: " + std::generic_category().message(error);
+  if (error == EEXIST && stat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode)) return {};
+  return Error::failed("directory '" + path + "' can't be made: " + std::generic_category().message(error));
 }
 
 bool is_there(const std::string& path) {

@@ -3,10 +3,10 @@
 
 #include <sys/types.h>
 
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 
 namespace patronus::ctl {
@@ -16,9 +16,8 @@ inline constexpr mode_t kPublic = 0644;
 
 enum class IfThere { kRefuse, kReplace };
 
-// Returns the error, or nullopt. An existing file is an error or is replaced atomically, as `if_there` says.
-[[nodiscard]] std::optional<std::string> write_file(const std::string& path, std::string_view content,
-                                                    mode_t mode, IfThere if_there);
+// An existing file is an error or is replaced atomically, as `if_there` says.
+Result<> write_file(const std::string& path, std::string_view content, mode_t mode, IfThere if_there);
 struct ReadFile {
   std::string content;
   std::string error;  // empty on success
@@ -31,9 +30,8 @@ struct ReadFile {
 // Reads a file, or for "-" standard input, unchanged. More than `bytes_max` bytes are an error.
 [[nodiscard]] ReadFile read_input(const std::string& path, size_t bytes_max);
 
-// Creates the directory if it doesn't exist, by default with access for its owner only. Returns the error, or
-// nullopt.
-[[nodiscard]] std::optional<std::string> make_directory(const std::string& path, mode_t mode = 0700);
+// Creates the directory if it doesn't exist, by default with access for its owner only.
+Result<> make_directory(const std::string& path, mode_t mode = 0700);
 [[nodiscard]] bool is_there(const std::string& path);
 
 }  // namespace patronus::ctl

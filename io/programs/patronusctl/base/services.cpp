@@ -6,7 +6,6 @@
 #include <cstdlib>
 #include <sstream>
 #include <thread>
-#include <variant>
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/files.h"
@@ -51,7 +50,7 @@ void systemctl(const std::vector<std::string>& arguments, const std::string& fai
 
 bool systemctl_agrees(const std::vector<std::string>& arguments) {
   const auto done = backup::run_child(systemctl_with(arguments), kProgramPatience);
-  return done.index() == 0 && std::get<backup::Ended>(done).code == 0;
+  return done.ok() && done->code == 0;
 }
 
 bool happens_within(Duration patience, const std::function<bool()>& has_happened) {

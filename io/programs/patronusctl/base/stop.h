@@ -1,11 +1,10 @@
 // An exception that ends a verb.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 
 namespace patronus::ctl {
@@ -15,17 +14,11 @@ struct Stop {
   std::string message = {};  // may be empty if it was printed already
 };
 
-// Throws Stop if there is an error. Its message begins with `before`.
-inline void or_stop(const std::optional<std::string>& error, const std::string& before = "",
-                    int code = kError) {
-  if (error) throw Stop{code, before + *error};
-}
-
-// The same for a result, which it returns otherwise.
+// Throws Stop if there is an error. Its message begins with `before`. Otherwise it returns the value.
 template <typename T>
-T or_stop(std::variant<T, std::string> result, const std::string& before = "", int code = kError) {
-  if (const auto* error = std::get_if<std::string>(&result)) throw Stop{code, before + *error};
-  return std::get<T>(std::move(result));
+T or_stop(Result<T> result, const std::string& before = "", int code = kError) {
+  if (!result.ok()) throw Stop{code, before + result.message()};
+  return *std::move(result);
 }
 
 }  // namespace patronus::ctl

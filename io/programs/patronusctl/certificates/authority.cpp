@@ -110,7 +110,7 @@ bool lasts(const std::string& path) {
   if (!is_there(path)) return false;
   const ReadFile file = read_small_file(path);
   const auto parsed = tls::parse_certificates(file.content);
-  const auto* certificates = std::get_if<std::vector<tls::Certificate>>(&parsed);
+  const auto* certificates = parsed.if_ok();
   return certificates != nullptr && tls::not_after(certificates->front().get()) - now() > kRenewDays * kDay;
 }
 
@@ -148,9 +148,9 @@ MadeFiles issue_files(const IssueOptions& options, IfThere if_there) {
   }
   // Write the certificate last, so that the key exists for everybody who waits for the certificate.
   or_stop(write_file(key, made.pem.key, kPrivate, if_there));
-  if (const auto error = write_file(certificate, made.pem.certificate, kPublic, if_there)) {
+  if (const auto error = write_file(certificate, made.pem.certificate, kPublic, if_there).failure()) {
     if (if_there == IfThere::kRefuse) ::unlink(key.c_str());
-    throw Stop{kError, *error};
+    throw Stop{kError, error->message};
   }
   return MadeFiles{{key, "key of " + tls::owner_of(options.node)},
                    {certificate, "certificate of " + tls::owner_of(options.node) + until}};

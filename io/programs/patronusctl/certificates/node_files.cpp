@@ -23,26 +23,26 @@ std::string line(const std::string& name, const std::string& value) {
   return "PATRONUS_" + name + "=" + value + "\n";
 }
 
-std::optional<std::string> make_directories(const std::string& path) {
+Result<> make_directories(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
-  if (error) return "'" + path + "' can't be made: " + error.message();
-  return std::nullopt;
+  if (error) return Error::failed("'" + path + "' can't be made: " + error.message());
+  return {};
 }
 
 }  // namespace
 
-std::optional<std::string> give_to_service(const std::string& path) {
-  if (geteuid() != 0) return std::nullopt;
+Result<> give_to_service(const std::string& path) {
+  if (geteuid() != 0) return {};
   const passwd* user = getpwnam(kServiceUser);
-  if (user == nullptr) return std::nullopt;
-  if (lchown(path.c_str(), user->pw_uid, user->pw_gid) == 0) return std::nullopt;
-  return "'" + path + "' can't be given to user " + kServiceUser + ": " +
-         std::generic_category().message(errno);
+  if (user == nullptr) return {};
+  if (lchown(path.c_str(), user->pw_uid, user->pw_gid) == 0) return {};
+  return Error::failed("'" + path + "' can't be given to user " + kServiceUser + ": " +
+                       std::generic_category().message(errno));
 }
 
-std::optional<std::string> give_with_parent(const std::string& directory) {
-  if (geteuid() != 0) return std::nullopt;
+Result<> give_with_parent(const std::string& directory) {
+  if (geteuid() != 0) return {};
   const std::string path = std::filesystem::absolute(directory + "/").lexically_normal().parent_path();
   struct stat above{};
   int failed = stat(std::filesystem::path(path).parent_path().c_str(), &above);
@@ -51,9 +51,9 @@ std::optional<std::string> give_with_parent(const std::string& directory) {
   for (std::filesystem::recursive_directory_iterator at(path, error), end; failed == 0 && !error && at != end;
        at.increment(error))
     failed = lchown(at->path().c_str(), above.st_uid, above.st_gid);
-  if (failed == 0 && !error) return std::nullopt;
-  return "'" + path + "' can't be given to the user who has the directory above: " +
-         (error ? error : std::error_code(errno, std::generic_category())).message();
+  if (failed == 0 && !error) return {};
+  return Error::failed("'" + path + "' can't be given to the user who has the directory above: " +
+                       (error ? error : std::error_code(errno, std::generic_category())).message());
 }
 
 std::string configuration_of(const NodePlace& place, const NodeSpot& spot, const NodeFiles& files,
@@ -89,15 +89,14 @@ std::string configuration_of(const NodePlace& place, const NodeSpot& spot, const
   return text;
 }
 
-std::optional<std::string> make_tls_directory(const NodePlace& place) {
-  if (auto failed = make_directories(place.configuration)) return failed;
-  if (auto failed = make_directory(place.configuration + "/tls")) return failed;
+Result<> make_tls_directory(const NodePlace& place) {
+  TRY(make_directories(place.configuration));
+  TRY(make_directory(place.configuration + "/tls"));
   return give_to_service(place.configuration + "/tls");
 }
 
-std::optional<std::string> write_node(const NodePlace& place, const NodeFiles& files,
-                                      const std::string& configuration) {
-  if (auto failed = make_tls_directory(place)) return failed;
+Result<> write_node(const NodePlace& place, const NodeFiles& files, const std::string& configuration) {
+  TRY(make_tls_directory(place));
   struct File {
     std::string path;
     const std::string& content;
@@ -114,35 +113,36 @@ std::optional<std::string> write_node(const NodePlace& place, const NodeFiles& f
   for (const File& file : all) {
     if (file.content.empty()) continue;
     // Replaces files from an interrupted attempt.
-    if (auto failed = write_file(file.path, file.content, file.mode, IfThere::kReplace)) return failed;
-    if (auto failed = give_to_service(file.path)) return failed;
+    TRY(write_file(file.path, file.content, file.mode, IfThere::kReplace));
+    TRY(give_to_service(file.path));
   }
-  return std::nullopt;
+  return {};
 }
 
-std::optional<std::string> make_first_data_directory(const NodePlace& place) {
+Result<> make_first_data_directory(const NodePlace& place) {
   const std::string directory = place.data_directory();
-  if (auto failed = make_directories(directory)) return failed;
+  TRY(make_directories(directory));
   if (!data_in(directory).empty()) {
-    return "'" + directory +
-           "' is not empty, so this machine has a node's data; join that node's cluster with a token, or "
-           "move the directory away first";
+    return Error::failed(
+        "'" + directory +
+        "' is not empty, so this machine has a node's data; join that node's cluster with a token, or "
+        "move the directory away first");
   }
-  if (auto failed = write_first_node_note(directory)) return failed;
-  for (const std::string& path : {place.data, directory, first_node_note(directory)}) {
-    if (auto failed = give_to_service(path)) return failed;
-  }
-  return std::nullopt;
+  TRY(write_first_node_note(directory));
+  for (const std::string& path : {place.data, directory, first_node_note(directory)})
+    TRY(give_to_service(path));
+  return {};
 }
 
-std::optional<std::string> clear_joining_data_directory(const NodePlace& place) {
+Result<> clear_joining_data_directory(const NodePlace& place) {
   const std::string directory = place.data_directory();
   if (!data_in(directory).empty()) {
-    return "'" + directory +
-           "' is not empty, so this machine has a node's data, of this cluster or another; move the "
-           "directory away first";
+    return Error::failed(
+        "'" + directory +
+        "' is not empty, so this machine has a node's data, of this cluster or another; move the "
+        "directory away first");
   }
-  if (!has_first_node_note(directory)) return std::nullopt;
+  if (!has_first_node_note(directory)) return {};
   return remove_first_node_note(directory);
 }
 

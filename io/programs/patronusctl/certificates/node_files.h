@@ -3,11 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 
 namespace patronus::ctl {
@@ -48,19 +48,17 @@ struct NodeFiles {
                                            const std::vector<std::pair<std::string, std::string>>& peers);
 
 // Creates the directory and its parents. Only the node's user can access it.
-[[nodiscard]] std::optional<std::string> make_tls_directory(const NodePlace& place);
-// Writes all files. The configuration comes last: once it exists, the machine is set up. Returns the error,
-// or nullopt.
-[[nodiscard]] std::optional<std::string> write_node(const NodePlace& place, const NodeFiles& files,
-                                                    const std::string& configuration);
+Result<> make_tls_directory(const NodePlace& place);
+// Writes all files. The configuration comes last: once it exists, the machine is set up.
+Result<> write_node(const NodePlace& place, const NodeFiles& files, const std::string& configuration);
 // Gives a file to the node's user, if root runs this and the user exists.
-[[nodiscard]] std::optional<std::string> give_to_service(const std::string& path);
+Result<> give_to_service(const std::string& path);
 // Gives a restored directory and its content to the owner of its parent directory, if root runs this.
-[[nodiscard]] std::optional<std::string> give_with_parent(const std::string& directory);
+Result<> give_with_parent(const std::string& directory);
 // Creates the data directory of the node that bootstraps a cluster. It contains only a note for that.
-[[nodiscard]] std::optional<std::string> make_first_data_directory(const NodePlace& place);
+Result<> make_first_data_directory(const NodePlace& place);
 // Prepares the data directory of a node that joins a cluster: an error if it contains data; removes a note to
 // bootstrap.
-[[nodiscard]] std::optional<std::string> clear_joining_data_directory(const NodePlace& place);
+Result<> clear_joining_data_directory(const NodePlace& place);
 
 }  // namespace patronus::ctl

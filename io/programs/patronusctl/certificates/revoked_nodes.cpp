@@ -28,10 +28,10 @@ int check_certificate(int accepted, X509_STORE_CTX* store) {
 
 }  // namespace
 
-std::variant<RevokedNodes, std::string> read_revoked_nodes(const std::string& file, const std::string& ca) {
+Result<RevokedNodes> read_revoked_nodes(const std::string& file, const std::string& ca) {
   if (ca.empty()) {
     if (file.empty()) return RevokedNodes();
-    return "--crl needs --ca, the authority that signed it";
+    return Error::invalid("--crl needs --ca, the authority that signed it");
   }
   std::string path = file;
   if (path.empty()) {

@@ -57,8 +57,8 @@ std::string look_at(const std::string& path, int64_t now, Shown& shown) {
   const bool has_list = file.content.find("-----BEGIN X509 CRL-----") != std::string::npos;
   if (has_list) {
     const auto lists = tls::parse_lists(file.content);
-    if (const auto* why = std::get_if<std::string>(&lists)) return "'" + path + "' " + *why;
-    for (const tls::Crl& one : std::get<std::vector<tls::Crl>>(lists)) {
+    if (!lists.ok()) return "'" + path + "' " + lists.message();
+    for (const tls::Crl& one : *lists) {
       tls::RevocationInfo info = tls::describe(one.get());
       const Remaining left = remaining(info.this_update, info.next_update, now);
       shown.lists.push_back({path, std::move(info), left});
@@ -66,8 +66,8 @@ std::string look_at(const std::string& path, int64_t now, Shown& shown) {
     if (file.content.find("-----BEGIN CERTIFICATE-----") == std::string::npos) return "";
   }
   const auto certificates = tls::parse_certificates(file.content);
-  if (const auto* why = std::get_if<std::string>(&certificates)) return "'" + path + "' " + *why;
-  for (const tls::Certificate& one : std::get<std::vector<tls::Certificate>>(certificates)) {
+  if (!certificates.ok()) return "'" + path + "' " + certificates.message();
+  for (const tls::Certificate& one : *certificates) {
     tls::CertificateInfo info = tls::describe(one.get());
     const Remaining left = remaining(info.not_before, info.not_after, now);
     shown.certificates.push_back({path, std::move(info), left});

@@ -96,12 +96,11 @@ Cluster::Cluster(const Connection& connection)
   if (!in_range && !fault_)
     fault_ = "--timeout '" + connection.timeout + "' is not a duration of 1ms to 10m; use for example 10s";
   auto revoked = read_revoked_nodes(connection.crl, ca_);
-  if (auto* why = std::get_if<std::string>(&revoked)) {
-    if (!fault_) fault_ = std::move(*why);
+  if (!revoked.ok()) {
+    if (!fault_) fault_ = revoked.message();
     revoked = RevokedNodes();
   }
-  http_.emplace(ca_, in_range ? *timeout : limits::kRequestTimeoutDefault,
-                std::get<RevokedNodes>(std::move(revoked)));
+  http_.emplace(ca_, in_range ? *timeout : limits::kRequestTimeoutDefault, std::move(*revoked));
 }
 
 bool Cluster::is_of(const StoredSession& session) const {
@@ -234,7 +233,7 @@ std::optional<HttpReply> Cluster::renew_session() {
   session_->refresh_token = cookie;
   session_->expires_at = std::time(nullptr) + reply->expires_in;
   token_ = session_->access_token;
-  if (const auto fault = store_session(*session_)) print_warning(*fault);
+  if (const auto fault = store_session(*session_).failure()) print_warning(fault->message);
   return std::nullopt;
 }
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/contract/schema.h"
 
 namespace patronus::ctl {
@@ -27,8 +28,7 @@ struct StoredSession {
 [[nodiscard]] std::string session_path();
 // Nullopt if there is none or the file is invalid.
 [[nodiscard]] std::optional<StoredSession> load_session();
-// Returns the error, or nullopt.
-[[nodiscard]] std::optional<std::string> store_session(const StoredSession& session);
+Result<> store_session(const StoredSession& session);
 void forget_session();
 
 }  // namespace patronus::ctl

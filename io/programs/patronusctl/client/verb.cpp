@@ -70,7 +70,7 @@ Verb Verb::add(std::string_view name, std::string_view about, const Act& act, Op
   const Run run = [act, &connection = line_->connection] {
     if (!act.needs_cluster) return act.run(nullptr, connection);
     Cluster cluster(connection);
-    if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+    or_stop(cluster.usable(), "", kUsage);
     return act.run(&cluster, connection);
   };
   CLI::App* verb = app_->add_subcommand(std::string(name), std::string(about));

@@ -3,8 +3,8 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/base/json/writer.h"
 #include "io/base/random_word.h"
 #include "io/contract/settings/config.h"
@@ -44,14 +44,14 @@ int fork_first(Format format, const ForkGiven& given) {
   options.cluster = ClusterId{{random_word(), random_word()}};
   or_stop(write_file(given.secret_file, new_cluster_secret() + "\n", kPrivate, IfThere::kRefuse));
   if (format != Format::kJson) print_line("reading " + given.directory);
-  const std::variant<SnapshotSummary, std::string> forked = fork_directory(options);
-  if (const auto* failed = std::get_if<std::string>(&forked)) {
+  const Result<SnapshotSummary> forked = fork_directory(options);
+  if (!forked.ok()) {
     ::unlink(given.secret_file.c_str());
-    throw Stop{kError, *failed};
+    throw Stop{kError, forked.message()};
   }
   or_stop(give_with_parent(given.directory));
   if (format == Format::kJson) return print_fork_json(given, options.cluster);
-  const auto& summary = std::get<SnapshotSummary>(forked);
+  const auto& summary = *forked;
   print_line(given.directory + " is the first node of the new cluster " + options.cluster.hex() + ", with " +
              std::to_string(summary.keys) + " keys, " + std::to_string(summary.users) + " users and " +
              std::to_string(summary.sites) + " sites. Sessions and tokens are gone; passwords are the same.");

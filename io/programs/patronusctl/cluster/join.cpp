@@ -42,8 +42,8 @@ std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const st
   const HttpReply reply = HttpClient("", timeout).ask("https://" + endpoint, request);
   if (reply.status == 0) return Stop{kError, endpoint + " does not answer: " + reply.error};
   const auto parsed = tls::parse_certificates(reply.body);
-  if (const auto* certificates = std::get_if<std::vector<tls::Certificate>>(&parsed)) {
-    for (const tls::Certificate& one : *certificates) {
+  if (parsed.ok()) {
+    for (const tls::Certificate& one : *parsed) {
       if (pin_for(one.get()) == pin) return tls::to_pem(one.get());
     }
   }

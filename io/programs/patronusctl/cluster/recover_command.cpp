@@ -149,7 +149,7 @@ int begin(const Connection& connection, const Survivor& best, auth::Crypto& cryp
 int recover(const Connection& connection, const RecoverGiven& given) {
   auth::OpensslCrypto crypto(read_cluster_secret(given.secret_file));
   Cluster cluster(connection);
-  if (cluster.fault()) throw Stop{kUsage, *cluster.fault()};
+  or_stop(cluster.usable(), "", kUsage);
   std::vector<Survivor> survivors;
   int code = kError;
   size_t empty = 0;

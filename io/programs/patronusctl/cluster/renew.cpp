@@ -102,7 +102,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
   const auto [key, request] = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
   std::string endpoint =
       connection.endpoints.empty() ? "https://" + config.advertised_api : connection.endpoints.front();
-  if (const auto fault = endpoint_fault(endpoint)) throw Stop{kUsage, *fault};
+  or_stop(complete_endpoint(endpoint), "", kUsage);
   const HttpReply reply = ask_node(config, endpoint, own.get(), body_of(config.node_id, before, request),
                                    connection.request_timeout());
   if (reply.certificate_expired && connection.endpoints.empty())

@@ -3,6 +3,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "io/contract/keys/keys.h"
@@ -31,7 +32,7 @@ class ClusterSide : public Side {
     std::string count;
     append_command(count, {"DBSIZE"});
     for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
-      if (select(database)) continue;
+      if (!select(database).ok()) continue;
       const HttpReply reply = post(count, false);
       if (reply.status == 403 && database > 0) {
         closed += (closed.empty() ? "" : ", ") + ns_;
@@ -44,11 +45,13 @@ class ClusterSide : public Side {
     return found;
   }
 
-  std::optional<std::string> select(int64_t database) override {
+  Result<> select(int64_t database) override {
     if (database >= limits::kRedisDatabases)
-      return "an application has the databases 0 to " + std::to_string(limits::kRedisDatabases - 1);
+      return Error::invalid("an application has the databases 0 to " +
+                            std::to_string(limits::kRedisDatabases - 1));
     ns_ = redis_database(application_, database);
-    return namespace_fault(ns_);
+    const std::optional<std::string> fault = namespace_fault(ns_);
+    return fault ? Error::invalid(*fault) : Result<>();
   }
 
   Replies read(const Commands& commands) override { return exchange(commands, false); }

@@ -118,10 +118,10 @@ class DatabaseCopy {
 
   bool select() {
     if (is_refused_) return false;
-    std::optional<std::string> fault = from_.select(database_);
-    if (!fault) fault = to_.select(database_);
-    if (fault) note(Kind::kNotCopied, std::nullopt, *fault);
-    is_refused_ = fault.has_value();
+    Result<> selected = from_.select(database_);
+    if (selected.ok()) selected = to_.select(database_);
+    is_refused_ = !selected.ok();
+    if (is_refused_) note(Kind::kNotCopied, std::nullopt, selected.message());
     return !is_refused_;
   }
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "io/base/unicode.h"
@@ -46,10 +46,9 @@ void print_report(const CopyReport& report) {
 
 int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& given) {
   const bool imports = given.imports;
-  std::variant<RedisUrl, std::string> parsed = parse_redis_url(given.url);
-  auto* url = std::get_if<RedisUrl>(&parsed);
-  std::optional<std::string> fault =
-      url == nullptr ? std::get<std::string>(parsed) : namespace_fault(given.application);
+  Result<RedisUrl> parsed = parse_redis_url(given.url);
+  auto* url = parsed.if_ok();
+  std::optional<std::string> fault = url == nullptr ? parsed.message() : namespace_fault(given.application);
   if (!fault && !url->has_tls && !(given.tls.ca + given.tls.certificate).empty())
     fault = "certificates need a URL that begins with rediss://";
   if (fault) throw Stop{kUsage, *fault};

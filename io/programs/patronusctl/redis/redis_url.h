@@ -5,7 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
+
+#include "core/base/result.h"
 
 namespace patronus::ctl::moving {
 
@@ -18,6 +19,6 @@ struct RedisUrl {
 };
 
 // The error repeats nothing of the text, since any part of it may be a misplaced password.
-[[nodiscard]] std::variant<RedisUrl, std::string> parse_redis_url(std::string_view text);
+Result<RedisUrl> parse_redis_url(std::string_view text);
 
 }  // namespace patronus::ctl::moving

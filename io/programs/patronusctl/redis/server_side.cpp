@@ -3,6 +3,7 @@
 #include <charconv>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
@@ -42,18 +43,18 @@ class ServerSide : public Side {
     return found;
   }
 
-  std::optional<std::string> select(int64_t database) override {
+  Result<> select(int64_t database) override {
     const std::string number = std::to_string(database);
     if (database != selected_) {
       const Reply reply = read_one({"SELECT", number});
-      if (reply.is_error()) return name_ + " refuses it: " + reply.text;
+      if (reply.is_error()) return Error::invalid(name_ + " refuses it: " + reply.text);
       selected_ = database;
     }
     const std::string info = read_one({"INFO", "keyspace"}).text;
     const size_t at = info.find("\ndb" + number + ":");
     has_expiring_fields_ =
         at != std::string::npos && number_after(info.substr(at, info.find('\r', at) - at), "subexpiry=") > 0;
-    return std::nullopt;
+    return {};
   }
 
   Replies read(const Commands& commands) override { return exchange(commands); }

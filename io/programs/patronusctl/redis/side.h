@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/programs/patronusctl/redis/resp.h"
 
 namespace patronus::ctl::moving {
@@ -25,8 +26,8 @@ class Side {
 
   // Those that have keys.
   [[nodiscard]] virtual std::vector<int64_t> databases() = 0;
-  // Returns why it has no such database.
-  [[nodiscard]] virtual std::optional<std::string> select(int64_t database) = 0;
+  // Fails if it has no such database.
+  virtual Result<> select(int64_t database) = 0;
   // They return a reply for each command.
   [[nodiscard]] virtual Replies read(const Commands& commands) = 0;
   [[nodiscard]] virtual Replies write(const Commands& commands) = 0;

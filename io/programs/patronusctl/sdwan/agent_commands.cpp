@@ -68,7 +68,7 @@ std::vector<std::string> own_addresses_for_agents(Cluster& cluster) {
   const auto status = status_of(cluster);
   for (const auto& node : status->nodes) {
     std::string endpoint = scheme + node.address;
-    if (!node.address.empty() && !endpoint_fault(endpoint)) nodes.push_back(std::move(endpoint));
+    if (!node.address.empty() && complete_endpoint(endpoint).ok()) nodes.push_back(std::move(endpoint));
   }
   const bool is_direct = std::ranges::any_of(all, [&](const std::string& endpoint) {
     return std::ranges::count(nodes, endpoint) > 0 ||
@@ -89,8 +89,8 @@ std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInvite
   std::vector<std::string> all;
   for (const std::string& address : given.addresses) {
     constexpr std::string_view kOption = "--endpoint";
-    if (const std::optional<std::string> fault = endpoint_fault(all.emplace_back(trimmed(address))))
-      throw Stop{kUsage, "--address" + fault->substr(kOption.size())};
+    if (const auto fault = complete_endpoint(all.emplace_back(trimmed(address))).failure())
+      throw Stop{kUsage, "--address" + fault->message.substr(kOption.size())};
   }
   return all;
 }
@@ -102,7 +102,7 @@ std::string authorities_for_agents(const Cluster& cluster, const SiteInviteGiven
   const ReadFile read = read_small_file(file);
   if (!read.error.empty()) throw Stop{kUsage, read.error + remedy};
   const auto parsed = tls::parse_certificates(read.content);
-  const auto* certificates = std::get_if<std::vector<tls::Certificate>>(&parsed);
+  const auto* certificates = parsed.if_ok();
   if (certificates == nullptr || certificates->empty())
     throw Stop{kUsage, file + " has no certificate" + remedy};
   if (certificates->size() > auth::kSiteInvitationAuthoritiesMax)

@@ -1,4 +1,5 @@
 // patronusctl policy and path.
+#include "core/base/result.h"
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <algorithm>
@@ -8,7 +9,6 @@
 #include <string>
 #include <tuple>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "io/base/text.h"
@@ -78,12 +78,11 @@ int list_pairs(Cluster& cluster, const PolicyGiven& given) {
 }
 
 std::vector<std::string> networks_argument(const std::string& text) {
-  const typed::Read<std::vector<Network>> read =
+  const Result<std::vector<Network>> read =
       typed::networks_in(ascii_lower(sheets::cleaned(text)) == "all" ? "" : text);
-  if (const auto* mistake = std::get_if<typed::Mistake>(&read))
-    throw Stop{kUsage, "--networks: " + mistake->reason};
+  if (!read.ok()) throw Stop{kUsage, "--networks: " + read.message()};
   std::vector<std::string> texts;
-  for (const Network& network : std::get<std::vector<Network>>(read)) texts.push_back(network.text());
+  for (const Network& network : *read) texts.push_back(network.text());
   return texts;
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
@@ -20,9 +21,9 @@ namespace patronus::ctl {
 namespace {
 
 template <typename T>
-T typed_option(const std::string& option, typed::Read<T> read) {
-  if (T* value = std::get_if<T>(&read)) return std::move(*value);
-  throw Stop{kUsage, option + ": " + std::get<typed::Mistake>(read).reason};
+T typed_option(const std::string& option, Result<T> read) {
+  if (T* value = read.if_ok()) return std::move(*value);
+  throw Stop{kUsage, option + ": " + read.message()};
 }
 
 // The parts of an --endpoint.
@@ -92,8 +93,8 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
     if (endpoint.interface_type != type)
       print_warning("the type " + sheets::shown(type) + " is stored as " + endpoint.interface_type);
     if (line.unnamed.size() < 3) continue;
-    if (const std::optional<typed::Mistake> mixed = currency.check(line.unnamed[2]))
-      throw Stop{kUsage, "the cost of --endpoint: " + mixed->reason};
+    if (const auto mixed = currency.check(line.unnamed[2]).failure())
+      throw Stop{kUsage, "the cost of --endpoint: " + mixed->message};
     endpoint.cost_per_gb.emplace(typed_option("the cost of --endpoint", typed::cost_in(line.unnamed[2])));
   }
 }
@@ -118,7 +119,7 @@ std::optional<contract::WantedMaintenance> single_window(const SiteOptions& give
   const std::optional<Duration> length = has_unit ? parse_duration(*given.maintenance) : std::nullopt;
   const std::optional<int64_t> until =
       length ? std::optional(from.value_or(0) + in_ms(*length)) : parse_time(*given.maintenance);
-  if (!until && std::holds_alternative<Recurrence>(typed::recurrence_in(*given.maintenance)))
+  if (!until && typed::recurrence_in(*given.maintenance).ok())
     throw Stop{kUsage,
                "--maintenance is a single window; give this to --recurring-maintenance, with --time-zone"};
   if (!from || !until)

@@ -4,8 +4,8 @@
 #include <array>
 #include <cstdio>
 #include <utility>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
@@ -192,9 +192,9 @@ std::string decimal_of(std::optional<double> value) {
 std::optional<double> number_argument(const std::string& option, const std::string& text,
                                       std::string_view unit, bool has_thousands, std::string_view none) {
   if (text == none) return std::nullopt;
-  const std::variant<double, std::string> read = sheets::NumberColumn(unit, has_thousands).read(text);
-  if (const double* number = std::get_if<double>(&read)) return *number;
-  throw Stop{kUsage, option + ": " + std::get<std::string>(read)};
+  const Result<double> read = sheets::NumberColumn(unit, has_thousands).read(text);
+  if (const double* number = read.if_ok()) return *number;
+  throw Stop{kUsage, option + ": " + read.message()};
 }
 
 int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::optional<Index> replaced) {

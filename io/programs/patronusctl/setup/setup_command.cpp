@@ -182,7 +182,7 @@ void check_services(const SetupGiven& given, Duration timeout) {
   if (given.starts) check_node_can_start(given.place, given.spot);
   if (!given.has_balancer) return;
   balancer::check_programs(true);
-  or_stop(balancer::busy_port());
+  or_stop(balancer::check_ports());
   if (given.spot.api_port == 443 || given.spot.api_port == 80)
     throw Stop{kUsage, "--port can't be " + std::to_string(given.spot.api_port) + ", which HAProxy needs"};
   if (given.token.empty()) return;

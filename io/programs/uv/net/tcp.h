@@ -6,11 +6,11 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/node/event.h"
 #include "io/base/values/address.h"
 #include "io/node/ports.h"
@@ -50,9 +50,8 @@ class TcpStreams {
   // These may name the clients of Redis and etcd, by the PROXY protocol.
   void trust(const auth::TrustedProxies& proxies) { proxies_ = proxies; }
 
-  // Returns the error, or nullopt. Accepted streams get `secure` in their Remote; the listener must add TLS.
-  [[nodiscard]] std::optional<std::string> listen(ListenPort listen_port, const Address& address,
-                                                  bool secure = false);
+  // Accepted streams get `secure` in their Remote; the listener must add TLS.
+  Result<> listen(ListenPort listen_port, const Address& address, bool secure = false);
   // Dials the addresses of a name one after the other until one accepts. `attempt` selects the first one, so
   // that a silent address doesn't block all attempts. If all fail, the result is kTimeout if any was silent,
   // else kRefused if any refused.

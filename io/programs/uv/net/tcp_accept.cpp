@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/net/tcp_stream.h"
@@ -49,7 +50,7 @@ void TcpStreams::disconnect_all(ListenPort listen_port) {
   }
 }
 
-std::optional<std::string> TcpStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
+Result<> TcpStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
   auto* listening = new Listening;
   uv_tcp_init(loop_, &listening->tcp);
   uv_timer_init(loop_, &listening->resume);
@@ -63,7 +64,7 @@ std::optional<std::string> TcpStreams::listen(ListenPort listen_port, const Addr
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
   const bool numeric = uv_ip4_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&where)) == 0 ||
                        uv_ip6_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&where)) == 0;
-  if (!numeric) return "'" + address.text() + "' can't be listened on; give an IP address";
+  if (!numeric) return Error::failed("'" + address.text() + "' can't be listened on; give an IP address");
   int code = uv_tcp_bind(&listening->tcp, reinterpret_cast<const sockaddr*>(&where), 0);
   if (code == 0) {
     code = uv_listen(reinterpret_cast<uv_stream_t*>(&listening->tcp), kBacklog,
@@ -73,8 +74,8 @@ std::optional<std::string> TcpStreams::listen(ListenPort listen_port, const Addr
                        if (status == UV_EMFILE || status == UV_ENFILE) at->owner->free_descriptor();
                      });
   }
-  if (code != 0) return "'" + address.text() + "' can't be listened on: " + error_name(code);
-  return std::nullopt;
+  if (code != 0) return Error::failed("'" + address.text() + "' can't be listened on: " + error_name(code));
+  return {};
 }
 
 // libuv accepts connections as long as there are any. A connection that isn't accepted stops it, so this one

@@ -40,7 +40,7 @@ TlsStreams::TlsStreams(uv_loop_t* loop, Listener& listener, AddressBook& names)
 
 TlsStreams::~TlsStreams() { tcp_.shut_down(); }
 
-std::optional<std::string> TlsStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
+Result<> TlsStreams::listen(ListenPort listen_port, const Address& address, bool secure) {
   PATRONUS_ASSERT(!secure || (listen_port == ListenPort::kPeer ? peers_ : https_) != nullptr,
                   "a secure door has a certificate before it opens");
   if (listen_port == ListenPort::kEtcd) etcd_needs_tls_ = !address.is_loopback();

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 
+#include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/node/clients/client_room.h"
 #include "io/programs/uv/loop.h"
@@ -52,8 +53,7 @@ class TlsStreams final : private TcpStreams::Listener {
   const Context& peers() const { return peers_; }
 
   // Like TcpStreams::listen(). Set the context for HTTPS or peers before you open a secure listener.
-  [[nodiscard]] std::optional<std::string> listen(ListenPort listen_port, const Address& address,
-                                                  bool secure);
+  Result<> listen(ListenPort listen_port, const Address& address, bool secure);
   void dial(ConnId conn, const std::string& address, size_t attempt = 0);
   // Returns how many bytes of plaintext were sent at once: all or none. on_written reports the others later.
   size_t write(ConnId conn, std::string&& bytes);

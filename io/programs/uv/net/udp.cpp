@@ -100,16 +100,16 @@ UdpSocket::~UdpSocket() {
            [](uv_handle_t* handle) { delete static_cast<Socket*>(handle->data); });
 }
 
-std::optional<std::string> UdpSocket::open(const Address& address, const std::string& device) {
+Result<> UdpSocket::open(const Address& address, const std::string& device) {
   sockaddr_storage where{};
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
   const bool is_v4 = uv_ip4_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&where)) == 0;
   if (!is_v4 && uv_ip6_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&where)) != 0)
-    return address.text() + ": must be a numeric address";
+    return Error::failed(address.text() + ": must be a numeric address");
   socket_->is_v6 = !is_v4;
   int code = device.empty() ? 0 : open_on_device(&socket_->udp, where.ss_family, device);
   if (code == 0) code = uv_udp_bind(&socket_->udp, reinterpret_cast<const sockaddr*>(&where), 0);
-  if (code != 0) return address.text() + ": " + uv_strerror(code);
+  if (code != 0) return Error::failed(address.text() + ": " + uv_strerror(code));
   // Responses come in bursts while the loop may be busy. The kernel caps SO_RCVBUF.
   int bytes = limits::kProbeSocketBytes;
   uv_recv_buffer_size(reinterpret_cast<uv_handle_t*>(&socket_->udp), &bytes);
@@ -124,9 +124,9 @@ std::optional<std::string> UdpSocket::open(const Address& address, const std::st
     socket->on_datagram(own_address(from), {buffer->base, static_cast<size_t>(size)});
   };
   code = uv_udp_recv_start(&socket_->udp, lend, received);
-  if (code != 0) return address.text() + ": " + uv_strerror(code);
+  if (code != 0) return Error::failed(address.text() + ": " + uv_strerror(code));
   socket_->is_open = true;
-  return std::nullopt;
+  return {};
 }
 
 Address UdpSocket::bound() const {

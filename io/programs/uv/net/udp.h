@@ -4,10 +4,10 @@
 #include <uv.h>
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
 #include "io/base/values/address.h"
 #include "io/services/sdwan/probes/udp_address.h"
 
@@ -23,9 +23,9 @@ class UdpSocket {
   UdpSocket& operator=(const UdpSocket&) = delete;
 
   // Opens the socket at a numeric address and starts receiving; port 0 selects a free port. An IPv6 socket
-  // bound to "::" can also use IPv4. Returns the error, or nullopt. Call it only once. With a `device`, it
+  // bound to "::" can also use IPv4. Call it only once. With a `device`, it
   // sends and receives only through that network interface.
-  [[nodiscard]] std::optional<std::string> open(const Address& address, const std::string& device = "");
+  Result<> open(const Address& address, const std::string& device = "");
   // The local address; port 0 if the socket isn't open.
   [[nodiscard]] Address bound() const;
 

@@ -345,8 +345,8 @@ void Server::quarantine(const std::string& reason, const ClusterId& cluster) {
 
 // Nothing is lost when the process ends, since the new one reads the log.
 void Server::force_new_cluster(const ClusterId& cluster) {
-  if (const std::optional<std::string> failed = write_founding_note(directory_.path, cluster)) {
-    log_line(LogLevel::kError, "fatal", *failed + "; no cluster is founded, the node stops");
+  if (const auto failed = write_founding_note(directory_.path, cluster).failure()) {
+    log_line(LogLevel::kError, "fatal", failed->message + "; no cluster is founded, the node stops");
     exit_code_ = 1;
   } else {
     log_line(LogLevel::kWarn, "recovery",

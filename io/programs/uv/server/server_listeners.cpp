@@ -22,8 +22,8 @@ bool Server::listen() {
   const auto open = [&](ListenPort listen_port, const Address& address, bool secure, const char* name,
                         const char* what) {
     listen_ports += std::string(listen_ports.empty() ? "" : ", ") + what + " on " + address.text();
-    if (const std::optional<std::string> error = streams_->listen(listen_port, address, secure)) {
-      log_line(LogLevel::kError, "listen", std::string(name) + "=" + *error);
+    if (const auto error = streams_->listen(listen_port, address, secure).failure()) {
+      log_line(LogLevel::kError, "listen", std::string(name) + "=" + error->message);
       all = false;
     }
   };
@@ -88,10 +88,11 @@ void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener,
                         listener.wanted_port};
   const bool secure =
       listen_port == ListenPort::kRedis ? !address.is_loopback() : config_.https_tls.has_value();
-  if (const std::optional<std::string> error = streams_->listen(listen_port, address, secure)) {
+  if (const auto error = streams_->listen(listen_port, address, secure).failure()) {
     streams_->stop_listening(listen_port);
-    if (std::exchange(listener.error, *error) != *error)
-      log_line(LogLevel::kError, "listen", setting + ": " + *error + "; the node tries again every second");
+    if (std::exchange(listener.error, error->message) != error->message)
+      log_line(LogLevel::kError, "listen",
+               setting + ": " + error->message + "; the node tries again every second");
     return;
   }
   listener.error.clear();

@@ -31,19 +31,21 @@ std::optional<std::string_view> credentials_of(std::string_view header, std::str
   return header;
 }
 
-std::variant<BearerToken, std::string> read_bearer(std::string_view header) {
+Result<BearerToken> read_bearer(std::string_view header) {
   const std::optional<std::string_view> credentials = credentials_of(header, "bearer");
   if (!credentials) {
-    return "the Authorization header must be of the scheme Bearer: \"Bearer <access token>\"";
+    return Error::invalid("the Authorization header must be of the scheme Bearer: \"Bearer <access token>\"");
   }
   header = *credentials;
-  if (header.empty()) return "the Authorization header has no token: write \"Bearer <access token>\"";
+  if (header.empty())
+    return Error::invalid("the Authorization header has no token: write \"Bearer <access token>\"");
   if (header.size() > limits::kTokenBytesMax) {
-    return "the token in the Authorization header is longer than " + std::to_string(limits::kTokenBytesMax) +
-           " bytes";
+    return Error::invalid("the token in the Authorization header is longer than " +
+                          std::to_string(limits::kTokenBytesMax) + " bytes");
   }
   if (!is_token68(header)) {
-    return "the Authorization header must have exactly one token, without spaces, commas or quotes";
+    return Error::invalid(
+        "the Authorization header must have exactly one token, without spaces, commas or quotes");
   }
   return BearerToken{header};
 }

@@ -4,7 +4,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
+
+#include "core/base/result.h"
 
 namespace patronus::auth {
 
@@ -20,6 +21,6 @@ struct BearerToken {
 // Reads the value of an Authorization header as in RFC 6750 section 2.1: "Bearer" in any case (RFC 9110
 // section 11.1), at least one space, and one token of at most limits::kTokenBytesMax bytes. Otherwise returns
 // the reason, for the client; it never repeats the header's text. The token points into `header`.
-[[nodiscard]] std::variant<BearerToken, std::string> read_bearer(std::string_view header);
+Result<BearerToken> read_bearer(std::string_view header);
 
 }  // namespace patronus::auth

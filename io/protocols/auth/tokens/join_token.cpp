@@ -20,21 +20,23 @@ std::string format_join_token(const JoinToken& token) {
   return text;
 }
 
-std::variant<JoinToken, std::string> parse_join_token(std::string_view text) {
+Result<JoinToken> parse_join_token(std::string_view text) {
   const size_t dot = text.find('.');
   const size_t at = text.find('@');
-  if (dot == std::string_view::npos || at == std::string_view::npos || dot > at) return kNoToken;
+  if (dot == std::string_view::npos || at == std::string_view::npos || dot > at)
+    return Error::invalid(kNoToken);
   const std::optional<std::string> secret = json::base64url_decode(text.substr(0, dot));
   const std::optional<std::string> pin = json::base64url_decode(text.substr(dot + 1, at - dot - 1));
-  if (!secret || secret->size() != kJoinSecretBytes || !pin || pin->size() != kPinBytes) return kNoToken;
+  if (!secret || secret->size() != kJoinSecretBytes || !pin || pin->size() != kPinBytes)
+    return Error::invalid(kNoToken);
   JoinToken token{*secret, *pin, {}};
   for (std::string_view rest = text.substr(at + 1); !rest.empty();) {
     const size_t comma = std::min(rest.find(','), rest.size());
-    if (comma == 0 || token.endpoints.size() == limits::kMembersMax) return kNoToken;
+    if (comma == 0 || token.endpoints.size() == limits::kMembersMax) return Error::invalid(kNoToken);
     token.endpoints.emplace_back(rest.substr(0, comma));
     rest.remove_prefix(std::min(comma + 1, rest.size()));
   }
-  if (token.endpoints.empty()) return kNoToken;
+  if (token.endpoints.empty()) return Error::invalid(kNoToken);
   return token;
 }
 

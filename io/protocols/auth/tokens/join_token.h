@@ -10,9 +10,9 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/auth/crypto.h"
 
 namespace patronus::auth {
@@ -30,7 +30,7 @@ struct JoinToken {
 
 [[nodiscard]] std::string format_join_token(const JoinToken& token);
 // Otherwise returns what is wrong with the text; the message never contains the secret.
-[[nodiscard]] std::variant<JoinToken, std::string> parse_join_token(std::string_view text);
+Result<JoinToken> parse_join_token(std::string_view text);
 
 // The name under which a token is stored. It doesn't reveal the secret.
 [[nodiscard]] std::string join_token_id(std::string_view secret, Crypto& crypto);

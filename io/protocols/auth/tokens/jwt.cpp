@@ -32,13 +32,13 @@ std::optional<Parts> split(std::string_view text) {
 }
 
 // The JSON in an encoded part, or an error.
-std::variant<picojson::value, std::string> read_part(std::string_view part, const std::string& what,
-                                                     const json::ParseLimits& limits) {
+Result<picojson::value> read_part(std::string_view part, const std::string& what,
+                                  const json::ParseLimits& limits) {
   const std::optional<std::string> bytes = json::base64url_decode(part);
-  if (!bytes) return "the token's " + what + " is not base64url without padding";
+  if (!bytes) return Error::invalid("the token's " + what + " is not base64url without padding");
   auto parsed = json::parse(*bytes, limits);
   if (const auto* error = std::get_if<json::Error>(&parsed)) {
-    return "the token's " + what + " is not JSON as it should be: " + error->reason;
+    return Error::invalid("the token's " + what + " is not JSON as it should be: " + error->reason);
   }
   return std::get<picojson::value>(std::move(parsed));
 }
@@ -52,8 +52,8 @@ std::optional<std::string> complaint(const json::Fields& fields, const std::stri
 // Returns the reason if the header is invalid; otherwise sets `kid`.
 std::optional<std::string> read_header(std::string_view part, std::string& kid) {
   const auto parsed = read_part(part, "header", {limits::kTokenBytesMax, 1, 8});
-  if (const auto* reason = std::get_if<std::string>(&parsed)) return *reason;
-  json::Fields header(std::get<picojson::value>(parsed));
+  if (!parsed.ok()) return parsed.message();
+  json::Fields header(*parsed);
   const std::string alg = header.required_string("alg");
   kid = header.required_string("kid", {1, limits::kTokenKeyIdBytesMax});
   const std::optional<std::string> typ = header.optional_string("typ");
@@ -66,8 +66,8 @@ std::optional<std::string> read_header(std::string_view part, std::string& kid) 
 
 std::optional<std::string> read_claims(std::string_view part, Claims& claims) {
   const auto parsed = read_part(part, "payload", {limits::kTokenBytesMax, 4, 64});
-  if (const auto* reason = std::get_if<std::string>(&parsed)) return *reason;
-  json::Fields payload(std::get<picojson::value>(parsed));
+  if (!parsed.ok()) return parsed.message();
+  json::Fields payload(*parsed);
   const json::StringLimits text{1, limits::kTokenClaimBytesMax};
   constexpr int64_t kSecondsMax = std::numeric_limits<int64_t>::max() / kMsPerSecond;
   claims.iss = payload.required_string("iss", text);
@@ -101,20 +101,20 @@ std::string sign_token(const Claims& claims, std::string_view kid, std::string_v
   return token;
 }
 
-std::variant<ParsedToken, std::string> parse_token(std::string_view text) {
+Result<ParsedToken> parse_token(std::string_view text) {
   if (text.size() > limits::kTokenBytesMax) {
-    return "the token is longer than " + std::to_string(limits::kTokenBytesMax) + " bytes";
+    return Error::invalid("the token is longer than " + std::to_string(limits::kTokenBytesMax) + " bytes");
   }
   const std::optional<Parts> parts = split(text);
-  if (!parts) return "the token must have three parts with dots between them";
+  if (!parts) return Error::invalid("the token must have three parts with dots between them");
   const auto& [header, payload, signature] = *parts;
   ParsedToken token;
-  if (auto reason = read_header(header, token.kid)) return *std::move(reason);
-  if (auto reason = read_claims(payload, token.claims)) return *std::move(reason);
+  if (auto reason = read_header(header, token.kid)) return Error::invalid(*std::move(reason));
+  if (auto reason = read_claims(payload, token.claims)) return Error::invalid(*std::move(reason));
   auto bytes = json::base64url_decode(signature);
-  if (!bytes) return "the token's signature is not base64url without padding";
+  if (!bytes) return Error::invalid("the token's signature is not base64url without padding");
   if (bytes->size() != kSignatureBytes) {
-    return "the token's signature must have " + std::to_string(kSignatureBytes) + " bytes";
+    return Error::invalid("the token's signature must have " + std::to_string(kSignatureBytes) + " bytes");
   }
   token.signature = *std::move(bytes);
   token.signing_input = text.substr(0, text.size() - signature.size() - 1);

@@ -3,12 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "io/protocols/auth/crypto.h"
 
@@ -46,7 +45,7 @@ struct ParsedToken {
 // base64url; JSON that isn't strict; header members other than alg (EdDSA), kid and typ (JWT), so also crit;
 // claims that are missing or have the wrong type. Unknown claims are ignored (RFC 7519 section 4), so that
 // older nodes accept the tokens of newer ones.
-[[nodiscard]] std::variant<ParsedToken, std::string> parse_token(std::string_view text);
+Result<ParsedToken> parse_token(std::string_view text);
 
 [[nodiscard]] bool verify_token(const ParsedToken& token, std::string_view public_key, Crypto& crypto);
 

@@ -54,13 +54,14 @@ std::string format_site_invitation(const SiteInvitationText& invitation) {
   return std::string(kSiteInvitationPrefix) + json::base64url_encode(bytes);
 }
 
-std::variant<SiteInvitationText, std::string> parse_site_invitation(std::string_view text) {
+Result<SiteInvitationText> parse_site_invitation(std::string_view text) {
   std::string word(text);
   std::erase_if(word,
                 [](char c) { return std::string_view(" \t\r\n'\"").find(c) != std::string_view::npos; });
   if (!word.starts_with(kSiteInvitationPrefix))
-    return "is not one for a site; copy the word that patronusctl site invite prints, which begins with "
-           "site1_";
+    return Error::invalid(
+        "is not one for a site; copy the word that patronusctl site invite prints, which begins with "
+        "site1_");
   const std::string bytes = json::base64url_decode(word.substr(kSiteInvitationPrefix.size())).value_or("");
   Reader in(bytes);
   SiteInvitationText invitation{in.text(kSiteInvitationSecretBytes), {}};
@@ -71,7 +72,8 @@ std::variant<SiteInvitationText, std::string> parse_site_invitation(std::string_
   const uint32_t checksum = in.u32();
   if (!in.done() || checksum != invitation_checksum(bytes.substr(0, bytes.size() - sizeof(checksum))) ||
       invitation.secret.size() != kSiteInvitationSecretBytes || invitation.endpoints.empty())
-    return "is incomplete or mistyped; copy the whole word that patronusctl site invite prints";
+    return Error::invalid(
+        "is incomplete or mistyped; copy the whole word that patronusctl site invite prints");
   return invitation;
 }
 

@@ -6,8 +6,9 @@
 #include <cstddef>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
+
+#include "core/base/result.h"
 
 namespace patronus::auth {
 
@@ -27,6 +28,6 @@ struct SiteInvitationText {
 [[nodiscard]] std::string format_site_invitation(const SiteInvitationText& invitation);
 // Ignores white space and quotes. Otherwise returns what is wrong, to follow "the invitation"; the message
 // never contains the secret.
-[[nodiscard]] std::variant<SiteInvitationText, std::string> parse_site_invitation(std::string_view text);
+Result<SiteInvitationText> parse_site_invitation(std::string_view text);
 
 }  // namespace patronus::auth

@@ -6,6 +6,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/generation_files.h"
 #include "io/services/backups/offsite/staged_files.h"
 #include "io/storage/archive/objects.h"
@@ -14,11 +15,10 @@
 namespace patronus::backup {
 namespace {
 
-std::variant<DatabaseMeta, std::string> checked_meta(const std::string& path) {
-  std::variant<DatabaseView, std::string> opened = DatabaseView::open(path, true);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-  if (Fault fault = std::get<DatabaseView>(opened).integrity_fault()) return std::move(*fault);
-  return std::get<DatabaseView>(opened).meta();
+Result<DatabaseMeta> checked_meta(const std::string& path) {
+  DatabaseView opened = TRY(DatabaseView::open(path, true));
+  TRY(opened.check_integrity());
+  return opened.meta();
 }
 
 class CopySearch {
@@ -26,8 +26,8 @@ class CopySearch {
   CopySearch(const Shipped& what, const CopyWish& wish) : what_(what), wish_(wish) {}
 
   BestCopy run() {
-    if (Fault failed = unsupported(what_.program, what_.meanwhile)) {
-      best_.unread.push_back(std::move(*failed));
+    if (const auto failed = check_litestream(what_.program, what_.meanwhile).failure()) {
+      best_.unread.push_back(failed->message);
     } else if (const std::unique_ptr<Objects> objects = open_objects(what_.target)) {
       const std::optional<Listing> generations = list(*objects, "");
       for (const std::string& name : generations.value_or(Listing{}).folders) {
@@ -47,9 +47,9 @@ class CopySearch {
   }
 
   std::optional<Listing> list(Objects& objects, const std::string& below) {
-    std::variant<Listing, std::string> listed = objects.list(what_.path + "/generations" + below);
-    if (auto* listing = std::get_if<Listing>(&listed)) return std::move(*listing);
-    best_.unread.push_back(std::get<std::string>(std::move(listed)));
+    Result<Listing> listed = objects.list(what_.path + "/generations" + below);
+    if (listed.ok()) return std::move(*listed);
+    best_.unread.push_back(listed.message());
     return std::nullopt;
   }
 
@@ -68,15 +68,14 @@ class CopySearch {
       return note(fault->is_damage ? Tried::kDamaged : Tried::kUnread, ask.generation, fault->text);
     const auto& path = std::get<std::string>(restored);
     if (path.empty()) return Tried::kTooLate;
-    const std::variant<DatabaseMeta, std::string> read = checked_meta(path);
-    if (const auto* fault = std::get_if<std::string>(&read))
-      return note(Tried::kDamaged, ask.generation, *fault);
-    const auto& meta = std::get<DatabaseMeta>(read);
+    const Result<DatabaseMeta> read = checked_meta(path);
+    if (!read.ok()) return note(Tried::kDamaged, ask.generation, read.message());
+    const auto& meta = *read;
     if (wish_.at_ms && meta.stamp.wall_ms > *wish_.at_ms) return Tried::kTooLate;
     if (!best_.path.empty() && best_.meta.applied >= meta.applied) return Tried::kGood;
     const std::string kept = what_.scratch + "/chosen.db";
     if (std::rename(path.c_str(), kept.c_str()) != 0)
-      return note(Tried::kUnread, ask.generation, error_text("create", kept));
+      return note(Tried::kUnread, ask.generation, file_error("create", kept).message);
     best_.path = kept;
     best_.meta = meta;
     return Tried::kGood;
@@ -87,7 +86,8 @@ class CopySearch {
         chain.segments.begin(),
         chain.segments.begin() + static_cast<std::ptrdiff_t>(chain.stops[stop].segments));
     names.push_back(chain.snapshot);
-    if (Fault failed = files.lay_out(names)) return note(Tried::kUnread, generation, *failed);
+    if (const auto failed = files.lay_out(names).failure())
+      return note(Tried::kUnread, generation, failed->message);
     return attempt(files.place(), {generation, std::nullopt});
   }
 
@@ -125,9 +125,9 @@ class CopySearch {
 
   // Only Litestream can read this target. It chooses within a generation by the times of the files.
   void search_by_time() {
-    std::variant<std::vector<Generation>, std::string> listed = list_generations(what_);
-    if (auto* failed = std::get_if<std::string>(&listed)) return best_.unread.push_back(std::move(*failed));
-    for (const Generation& one : std::get<std::vector<Generation>>(listed)) {
+    Result<std::vector<Generation>> listed = list_generations(what_);
+    if (!listed.ok()) return best_.unread.push_back(listed.message());
+    for (const Generation& one : *listed) {
       if (!is_wanted(one.name)) continue;
       const Tried whole = attempt(what_, {one.name, std::nullopt});
       if (whole != Tried::kTooLate || !wish_.at_ms) continue;

@@ -37,10 +37,10 @@ void become(const std::vector<char*>& arguments, int output) {
 
 }  // namespace
 
-std::variant<Child, std::string> Child::start(const Command& command, Output output) {
+Result<Child> Child::start(const Command& command, Output output) {
   std::array<int, 2> ends{-1, -1};
   if (output == Output::kKept && ::pipe2(ends.data(), O_CLOEXEC) != 0)
-    return "can't make a pipe: " + std::string(std::strerror(errno));
+    return Error::failed("can't make a pipe: " + std::string(std::strerror(errno)));
   // Allocate memory before the fork.
   std::vector<std::string> words = command;
   std::vector<char*> arguments;
@@ -56,7 +56,7 @@ std::variant<Child, std::string> Child::start(const Command& command, Output out
   if (pid < 0) {
     const std::string why = std::strerror(errno);
     if (ends[0] >= 0) ::close(ends[0]);
-    return "can't start " + command.front() + ": " + why;
+    return Error::failed("can't start " + command.front() + ": " + why);
   }
   if (ends[0] >= 0) ::fcntl(ends[0], F_SETFL, O_NONBLOCK);
   Child child;
@@ -111,18 +111,18 @@ void Child::end(std::chrono::milliseconds patience) {
   pid_ = -1;
 }
 
-std::variant<Ended, std::string> run_child(const Command& command, std::chrono::nanoseconds patience,
-                                           const std::function<void()>& meanwhile) {
-  std::variant<Child, std::string> started = Child::start(command, Child::Output::kKept);
-  if (auto* failed = std::get_if<std::string>(&started)) return std::move(*failed);
-  auto& child = std::get<Child>(started);
+Result<Ended> run_child(const Command& command, std::chrono::nanoseconds patience,
+                        const std::function<void()>& meanwhile) {
+  Child child = TRY(Child::start(command, Child::Output::kKept));
   const auto until = std::chrono::steady_clock::now() + patience;
   while (true) {
     if (const std::optional<int> code = child.poll()) {
-      if (*code == kCannotRun) return "can't run " + command.front() + ": there is no such program";
+      if (*code == kCannotRun)
+        return Error::not_found("can't run " + command.front() + ": there is no such program");
       return Ended{*code, child.output()};
     }
-    if (std::chrono::steady_clock::now() >= until) return command.front() + " did not end in time";
+    if (std::chrono::steady_clock::now() >= until)
+      return Error::failed(command.front() + " did not end in time");
     if (meanwhile) meanwhile();
     std::this_thread::sleep_for(10ms);
   }

@@ -9,8 +9,9 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
+
+#include "core/base/result.h"
 
 namespace patronus::backup {
 
@@ -23,7 +24,7 @@ class Child {
     kKept,    // kept in memory: the last kBackupOutputBytesMax bytes
   };
   // The child is terminated when this process ends. The error is one line.
-  [[nodiscard]] static std::variant<Child, std::string> start(const Command& command, Output output);
+  static Result<Child> start(const Command& command, Output output);
 
   Child(Child&& other) noexcept
       : pid_(std::exchange(other.pid_, -1)),
@@ -59,8 +60,7 @@ struct Ended {
 };
 // Runs a program until it ends and calls `meanwhile` every few milliseconds. Ends it after `patience` and
 // returns an error.
-[[nodiscard]] std::variant<Ended, std::string> run_child(const Command& command,
-                                                         std::chrono::nanoseconds patience,
-                                                         const std::function<void()>& meanwhile = {});
+Result<Ended> run_child(const Command& command, std::chrono::nanoseconds patience,
+                        const std::function<void()>& meanwhile = {});
 
 }  // namespace patronus::backup

@@ -28,20 +28,17 @@ std::string claim_path(const ClusterId& lost, std::string_view what) {
   return lost.hex() + "/" + object_of(what);
 }
 
-std::variant<std::optional<Claim>, std::string> read_claim(Objects& objects, const ClusterId& lost,
-                                                           std::string_view what,
-                                                           const std::string& scratch) {
-  std::variant<Listing, std::string> listed = objects.list(lost.hex());
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  const auto& there = std::get<Listing>(listed).objects;
+Result<std::optional<Claim>> read_claim(Objects& objects, const ClusterId& lost, std::string_view what,
+                                        const std::string& scratch) {
+  Listing listed = TRY(objects.list(lost.hex()));
+  const auto& there = listed.objects;
   const std::string name = object_of(what);
   if (std::none_of(there.begin(), there.end(), [&](const Object& one) { return one.name == name; }))
     return std::optional<Claim>();
   const std::string file = scratch + "/claim";
-  if (auto failed = objects.get(lost.hex() + "/" + name, file)) return std::move(*failed);
-  std::variant<std::optional<std::string>, std::string> read = read_if_there(file, kClaimBytesMax);
-  if (auto* failed = std::get_if<std::string>(&read)) return std::move(*failed);
-  const std::string text = std::get<std::optional<std::string>>(read).value_or("");
+  TRY(objects.get(lost.hex() + "/" + name, file));
+  std::optional<std::string> read = TRY(read_if_there(file, kClaimBytesMax));
+  const std::string text = read.value_or("");
   const std::variant<picojson::value, json::Error> parsed = json::parse(text, {.bytes_max = kClaimBytesMax});
   std::optional<ClusterId> cluster;
   Claim claim;
@@ -51,21 +48,23 @@ std::variant<std::optional<Claim>, std::string> read_claim(Objects& objects, con
     claim.node = in.required_string("node");
     if (!in.finish()) cluster.reset();
   }
-  if (!cluster) return lost.hex() + "/" + name + " at the target is damaged; remove it to restore once more";
+  if (!cluster)
+    return Error::corrupt(lost.hex() + "/" + name +
+                          " at the target is damaged; remove it to restore once more");
   claim.cluster = *cluster;
   return std::optional(claim);
 }
 
-std::optional<std::string> write_claim(Objects& objects, const ClusterId& lost, std::string_view what,
-                                       const Claim& claim, const std::string& scratch) {
+Result<> write_claim(Objects& objects, const ClusterId& lost, std::string_view what, const Claim& claim,
+                     const std::string& scratch) {
   std::string text;
   json::Writer out(text);
   out.begin_object().field("cluster", claim.cluster.hex()).field("node", claim.node).finish();
-  if (auto failed = replace_file(scratch, "claim", text)) return failed;
+  TRY(replace_file(scratch, "claim", text));
   return objects.put(lost.hex() + "/" + object_of(what), scratch + "/claim");
 }
 
-std::optional<std::string> remove_claim(Objects& objects, const ClusterId& lost, std::string_view what) {
+Result<> remove_claim(Objects& objects, const ClusterId& lost, std::string_view what) {
   return objects.remove(lost.hex() + "/" + object_of(what));
 }
 

@@ -6,8 +6,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/storage/archive/objects.h"
 
@@ -25,14 +25,10 @@ struct Claim {
 
 // The claim for a restore of cluster `lost` as of `what`, which is "latest" or a time. Empty if there is
 // none. `scratch` is a directory for temporary files.
-[[nodiscard]] std::variant<std::optional<Claim>, std::string> read_claim(Objects& objects,
-                                                                         const ClusterId& lost,
-                                                                         std::string_view what,
-                                                                         const std::string& scratch);
-[[nodiscard]] std::optional<std::string> write_claim(Objects& objects, const ClusterId& lost,
-                                                     std::string_view what, const Claim& claim,
-                                                     const std::string& scratch);
-[[nodiscard]] std::optional<std::string> remove_claim(Objects& objects, const ClusterId& lost,
-                                                      std::string_view what);
+Result<std::optional<Claim>> read_claim(Objects& objects, const ClusterId& lost, std::string_view what,
+                                        const std::string& scratch);
+Result<> write_claim(Objects& objects, const ClusterId& lost, std::string_view what, const Claim& claim,
+                     const std::string& scratch);
+Result<> remove_claim(Objects& objects, const ClusterId& lost, std::string_view what);
 
 }  // namespace patronus::backup

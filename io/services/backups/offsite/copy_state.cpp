@@ -5,6 +5,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/base/time_text.h"
 #include "io/services/backups/offsite/node_state.h"
 #include "io/storage/archive/coverage.h"
@@ -25,11 +26,11 @@ class StateCopying {
   }
 
   std::vector<StatePut> run() && {
-    const std::variant<std::optional<NodeState>, std::string> found =
+    const Result<std::optional<NodeState>> found =
         last_checkpoint(wish_.data_directory, wish_.database.cluster, wish_.from);
-    if (const auto* failed = std::get_if<std::string>(&found)) {
-      fail(*failed);
-    } else if (const auto& checkpoint = std::get<std::optional<NodeState>>(found)) {
+    if (!found.ok()) {
+      fail(found.message());
+    } else if (const auto& checkpoint = *found) {
       skip_archived(*checkpoint);
       if (!lacking_.empty() && !wish_.known.empty()) skip_unchanged(*checkpoint);
       if (!lacking_.empty()) copy();
@@ -66,9 +67,9 @@ class StateCopying {
       Objects& objects = *targets_[i].objects;
       LatestState latest = read_latest(objects, wish_.database.cluster, wish_.database.node);
       if (latest.keys != wish_.known) return false;
-      const std::variant<std::vector<StateObject>, std::string> listed =
+      const Result<std::vector<StateObject>> listed =
           list_states(objects, wish_.database.cluster, wish_.database.node);
-      const auto* states = std::get_if<std::vector<StateObject>>(&listed);
+      const auto* states = listed.if_ok();
       if (states == nullptr || std::none_of(states->begin(), states->end(),
                                             [&](const StateObject& one) { return one.name == latest.name; }))
         return false;
@@ -79,27 +80,25 @@ class StateCopying {
   }
 
   void copy() {
-    const std::variant<NodeState, std::string> written =
-        write_state(wish_.data_directory, wish_.database.cluster, wish_.file);
-    if (const auto* failed = std::get_if<std::string>(&written)) return fail(*failed);
-    const auto& state = std::get<NodeState>(written);
+    const Result<NodeState> written = write_state(wish_.data_directory, wish_.database.cluster, wish_.file);
+    if (!written.ok()) return fail(written.message());
+    const auto& state = *written;
     for (const size_t i : lacking_) {
-      const std::variant<StateObject, std::string> stored =
-          put_state(*targets_[i].objects, wish_.database.cluster, wish_.database.node, state.id, wish_.file,
-                    wish_.place);
-      if (const auto* failed = std::get_if<std::string>(&stored)) {
-        puts_[i].fault = *failed;
+      const Result<StateObject> stored = put_state(*targets_[i].objects, wish_.database.cluster,
+                                                   wish_.database.node, state.id, wish_.file, wish_.place);
+      if (!stored.ok()) {
+        puts_[i].fault = stored.message();
         continue;
       }
       puts_[i].is_copied = true;
-      record(i, state.index, {std::get<StateObject>(stored).name, state.keys, keys_ms(state)});
+      record(i, state.index, {stored->name, state.keys, keys_ms(state)});
     }
   }
 
   void record(size_t i, Index index, const LatestState& latest) {
     StatePut& put = puts_[i];
     put.fault =
-        write_latest(*targets_[i].objects, wish_.database.cluster, wish_.database.node, latest).value_or("");
+        write_latest(*targets_[i].objects, wish_.database.cluster, wish_.database.node, latest).message();
     if (!put.fault.empty()) return;
     put.revision = index.value;
     put.keys = latest.keys;
@@ -120,8 +119,8 @@ StateTarget open_state_target(const Target& target, const ClusterId& cluster) {
   // If the target can't be listed, the attempt to copy reports the error.
   opened.archived = [objects = opened.objects.get(), cluster] {
     if (objects == nullptr) return Index{};
-    const std::variant<Index, std::string> found = archived_through(*objects, cluster);
-    return std::holds_alternative<Index>(found) ? std::get<Index>(found) : Index{};
+    const Result<Index> found = archived_through(*objects, cluster);
+    return found.ok() ? *found : Index{};
   };
   return opened;
 }

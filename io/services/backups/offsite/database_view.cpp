@@ -39,7 +39,7 @@ std::optional<Number> number_of(const std::map<std::string, std::string>& values
 
 }  // namespace
 
-std::variant<DatabaseView, std::string> DatabaseView::open(const std::string& path, bool is_scratch) {
+Result<DatabaseView> DatabaseView::open(const std::string& path, bool is_scratch) {
   sqlite3* opened = nullptr;
   const int how = is_scratch ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY;
   const int code =
@@ -50,12 +50,12 @@ std::variant<DatabaseView, std::string> DatabaseView::open(const std::string& pa
   return view;
 }
 
-std::string DatabaseView::fault(std::string_view what) const {
+Error DatabaseView::fault(std::string_view what) const {
   const std::string why = database_ == nullptr ? "no memory" : sqlite3_errmsg(database_.get());
-  return "can't " + std::string(what) + " the database " + path_ + ": " + why;
+  return Error::failed("can't " + std::string(what) + " the database " + path_ + ": " + why);
 }
 
-std::variant<DatabaseView::Statement, std::string> DatabaseView::prepare(const std::string& sql) {
+Result<DatabaseView::Statement> DatabaseView::prepare(const std::string& sql) {
   sqlite3_stmt* statement = nullptr;
   if (sqlite3_prepare_v2(database_.get(), sql.c_str(), static_cast<int>(sql.size()), &statement, nullptr) !=
       SQLITE_OK)
@@ -63,17 +63,16 @@ std::variant<DatabaseView::Statement, std::string> DatabaseView::prepare(const s
   return Statement(statement);
 }
 
-std::optional<std::string> DatabaseView::begin() {
+Result<> DatabaseView::begin() {
   if (sqlite3_exec(database_.get(), "BEGIN", nullptr, nullptr, nullptr) != SQLITE_OK) return fault("read");
-  return std::nullopt;
+  return {};
 }
 
 void DatabaseView::end() { sqlite3_exec(database_.get(), "COMMIT", nullptr, nullptr, nullptr); }
 
-std::variant<DatabaseMeta, std::string> DatabaseView::meta() {
-  std::variant<Statement, std::string> prepared = prepare("SELECT key, value FROM meta LIMIT 100");
-  if (auto* failed = std::get_if<std::string>(&prepared)) return std::move(*failed);
-  sqlite3_stmt* statement = std::get<Statement>(prepared).get();
+Result<DatabaseMeta> DatabaseView::meta() {
+  Statement prepared = TRY(prepare("SELECT key, value FROM meta LIMIT 100"));
+  sqlite3_stmt* statement = prepared.get();
   std::map<std::string, std::string> values;
   int code = 0;
   while ((code = sqlite3_step(statement)) == SQLITE_ROW)
@@ -85,18 +84,17 @@ std::variant<DatabaseMeta, std::string> DatabaseView::meta() {
   const auto lease = number_of<int64_t>(values, "applied_lease_ms");
   const auto wall = number_of<int64_t>(values, "applied_wall_ms");
   if (!cluster || !is_node_id(values["node_id"]) || !applied || !term || !lease || !wall)
-    return "the database " + path_ + " does not say of which cluster and entry it is";
+    return Error::failed("the database " + path_ + " does not say of which cluster and entry it is");
   return DatabaseMeta{*cluster, values["node_id"], Index{*applied}, Term{*term}, Stamp{*lease, *wall}};
 }
 
-std::variant<std::map<std::string, uint64_t>, std::string> DatabaseView::counts() {
+Result<std::map<std::string, uint64_t>> DatabaseView::counts() {
   std::vector<std::string> tables;
   {
-    std::variant<Statement, std::string> prepared = prepare(
+    Statement prepared = TRY(prepare(
         "SELECT name FROM sqlite_schema WHERE type = 'table' AND name NOT LIKE 'sqlite\\_%' ESCAPE '\\' "
-        "AND name NOT LIKE '\\_litestream\\_%' ESCAPE '\\' ORDER BY name");
-    if (auto* failed = std::get_if<std::string>(&prepared)) return std::move(*failed);
-    sqlite3_stmt* statement = std::get<Statement>(prepared).get();
+        "AND name NOT LIKE '\\_litestream\\_%' ESCAPE '\\' ORDER BY name"));
+    sqlite3_stmt* statement = prepared.get();
     int code = 0;
     while ((code = sqlite3_step(statement)) == SQLITE_ROW && tables.size() < limits::kBackupTablesMax)
       tables.emplace_back(text_of(statement, 0));
@@ -104,33 +102,31 @@ std::variant<std::map<std::string, uint64_t>, std::string> DatabaseView::counts(
   }
   std::map<std::string, uint64_t> counted;
   for (const std::string& table : tables) {
-    if (table.find('"') != std::string::npos) return "the database " + path_ + " has a table of an odd name";
-    std::variant<Statement, std::string> prepared = prepare("SELECT count(*) FROM \"" + table + "\"");
-    if (auto* failed = std::get_if<std::string>(&prepared)) return std::move(*failed);
-    sqlite3_stmt* statement = std::get<Statement>(prepared).get();
+    if (table.find('"') != std::string::npos)
+      return Error::failed("the database " + path_ + " has a table of an odd name");
+    Statement prepared = TRY(prepare("SELECT count(*) FROM \"" + table + "\""));
+    sqlite3_stmt* statement = prepared.get();
     if (sqlite3_step(statement) != SQLITE_ROW) return fault("read");
     counted.emplace(table, static_cast<uint64_t>(sqlite3_column_int64(statement, 0)));
   }
   return counted;
 }
 
-std::optional<std::string> DatabaseView::integrity_fault() {
-  std::variant<Statement, std::string> prepared = prepare("PRAGMA integrity_check(1)");
-  if (auto* failed = std::get_if<std::string>(&prepared)) return std::move(*failed);
-  sqlite3_stmt* statement = std::get<Statement>(prepared).get();
+Result<> DatabaseView::check_integrity() {
+  const Statement prepared = TRY(prepare("PRAGMA integrity_check(1)"));
+  sqlite3_stmt* statement = prepared.get();
   if (sqlite3_step(statement) != SQLITE_ROW) return fault("check");
   const std::string_view said = text_of(statement, 0);
-  if (said != "ok") return "the database " + path_ + " is damaged: " + std::string(said.substr(0, 300));
-  return std::nullopt;
+  if (said == "ok") return {};
+  return Error::corrupt("the database " + path_ + " is damaged: " + std::string(said.substr(0, 300)));
 }
 
-std::optional<std::string> DatabaseView::state_rows(const VisitRow& visit) {
-  std::variant<Statement, std::string> prepared = prepare("SELECT key, value FROM state_rows ORDER BY key");
-  if (auto* failed = std::get_if<std::string>(&prepared)) return std::move(*failed);
-  sqlite3_stmt* statement = std::get<Statement>(prepared).get();
+Result<> DatabaseView::state_rows(const VisitRow& visit) {
+  Statement prepared = TRY(prepare("SELECT key, value FROM state_rows ORDER BY key"));
+  sqlite3_stmt* statement = prepared.get();
   int code = 0;
   while ((code = sqlite3_step(statement)) == SQLITE_ROW) visit(blob_of(statement, 0), blob_of(statement, 1));
-  return code == SQLITE_DONE ? std::nullopt : std::optional(fault("read"));
+  return code == SQLITE_DONE ? Result<>() : fault("read");
 }
 
 }  // namespace patronus::backup

@@ -8,11 +8,10 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "core/raft/entry.h"
 
@@ -33,20 +32,20 @@ class DatabaseView {
  public:
   // The file must exist. A running node's database is opened read-only. A database that Litestream has just
   // restored needs `is_scratch`, since SQLite must create files beside it.
-  [[nodiscard]] static std::variant<DatabaseView, std::string> open(const std::string& path, bool is_scratch);
+  static Result<DatabaseView> open(const std::string& path, bool is_scratch);
 
   // All reads between begin() and end() see the same transaction.
-  [[nodiscard]] std::optional<std::string> begin();
+  Result<> begin();
   void end();
 
-  [[nodiscard]] std::variant<DatabaseMeta, std::string> meta();
+  Result<DatabaseMeta> meta();
   // The number of rows of each table, by name.
-  [[nodiscard]] std::variant<std::map<std::string, uint64_t>, std::string> counts();
-  // Runs PRAGMA integrity_check. Returns its first error, or nullopt.
-  [[nodiscard]] std::optional<std::string> integrity_fault();
+  Result<std::map<std::string, uint64_t>> counts();
+  // Runs PRAGMA integrity_check. Returns its first error.
+  Result<> check_integrity();
   // Visits the rows of the state in ascending order of keys.
   using VisitRow = std::function<void(std::string_view key, std::string_view value)>;
-  [[nodiscard]] std::optional<std::string> state_rows(const VisitRow& visit);
+  Result<> state_rows(const VisitRow& visit);
 
  private:
   struct Close {
@@ -58,8 +57,8 @@ class DatabaseView {
   using Statement = std::unique_ptr<sqlite3_stmt, Finalize>;
 
   DatabaseView(std::string path, sqlite3* database) : path_(std::move(path)), database_(database) {}
-  std::variant<Statement, std::string> prepare(const std::string& sql);
-  std::string fault(std::string_view what) const;
+  Result<Statement> prepare(const std::string& sql);
+  Error fault(std::string_view what) const;
 
   std::string path_;
   std::unique_ptr<sqlite3, Close> database_;

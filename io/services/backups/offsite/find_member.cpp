@@ -9,8 +9,8 @@
 #include <cerrno>
 #include <chrono>
 #include <string_view>
-#include <variant>
 
+#include "core/base/result.h"
 #include "io/base/limits.h"
 #include "io/base/random_word.h"
 #include "io/base/values/address.h"
@@ -87,8 +87,7 @@ class Connection {
 // Says hello like a node with an empty disk, but names no address. So nobody dials this node, and it is not
 // admitted to the cluster by this. Nullopt if the other end closes the connection at once, as a proxy does
 // for a node that doesn't run. The error says why the node can't be identified.
-std::variant<std::optional<PeerIdentity>, std::string> meet(const Connection& connection,
-                                                            const MemberSearch& search) {
+Result<std::optional<PeerIdentity>> meet(const Connection& connection, const MemberSearch& search) {
   PeerIdentity self;
   self.id = search.self;
   self.incarnation = Incarnation{random_word()};
@@ -101,12 +100,13 @@ std::variant<std::optional<PeerIdentity>, std::string> meet(const Connection& co
   while (true) {
     if (secure && secure->established() && session.output_bytes() > 0) secure->send(session.take_output());
     const bool is_sent = connection.send(secure ? secure->take_output() : session.take_output(), until);
-    if (secure && !secure->failure().empty()) return secure->failure();
-    if (!session.failure().empty()) return session.failure();
+    if (secure && !secure->failure().empty()) return Error::denied(secure->failure());
+    if (!session.failure().empty()) return Error::denied(session.failure());
     if (session.established()) return session.peer();
     std::optional<std::string> bytes = is_sent ? connection.receive(until) : "";
-    if (!bytes) return "does not answer";
-    if (bytes->empty() && has_answered) return "closes the connection before it says who it is";
+    if (!bytes) return Error::temporary("does not answer");
+    if (bytes->empty() && has_answered)
+      return Error::failed("closes the connection before it says who it is");
     if (bytes->empty()) return std::nullopt;
     has_answered = true;
     if (secure) {
@@ -120,12 +120,12 @@ std::variant<std::optional<PeerIdentity>, std::string> meet(const Connection& co
 void ask(const addrinfo& place, const std::string& address, const MemberSearch& search, FoundMembers& all) {
   const Connection connection(place);
   if (!connection.is_open()) return;
-  const std::variant<std::optional<PeerIdentity>, std::string> met = meet(connection, search);
-  if (const auto* fault = std::get_if<std::string>(&met)) {
-    all.doubt = "the node at " + address + " " + *fault;
+  const Result<std::optional<PeerIdentity>> met = meet(connection, search);
+  if (!met.ok()) {
+    all.doubt = "the node at " + address + " " + met.message();
     return;
   }
-  const auto& peer = std::get<std::optional<PeerIdentity>>(met);
+  const auto& peer = *met;
   // A node that rebuilds names the cluster that it waits for.
   if (peer && peer->cluster_id && !peer->rebuilds)
     all.members.push_back({peer->id, address, peer->cluster_id});

@@ -59,7 +59,7 @@ std::string last_words(const std::string& output) {
   return words.substr(0, 400);
 }
 
-std::optional<std::string> write_config(const Shipped& what) {
+Result<> write_config(const Shipped& what) {
   LitestreamConfig config;
   // Only a name for the configuration; the file need not exist.
   config.database = what.scratch + "/shipped.db";
@@ -96,22 +96,23 @@ bool is_damage(const Target& target, const Ended& done) {
 
 }  // namespace
 
-std::optional<std::string> unsupported(const std::string& program, const std::function<void()>& meanwhile) {
+Result<> check_litestream(const std::string& program, const std::function<void()>& meanwhile) {
   const std::string remedy =
       "; install Litestream " + std::string(kLitestreamVersion) + " or name it by --litestream";
-  std::variant<Ended, std::string> ended = run_child({program, "version"}, kVersionPatience, meanwhile);
-  if (auto* failed = std::get_if<std::string>(&ended)) return *failed + remedy;
-  const auto& done = std::get<Ended>(ended);
-  if (done.code != 0) return program + " can't be run" + remedy;
+  Result<Ended> ended = run_child({program, "version"}, kVersionPatience, meanwhile);
+  if (!ended.ok()) return ended.error().suffixed(remedy);
+  const auto& done = *ended;
+  if (done.code != 0) return Error::failed(program + " can't be run" + remedy);
   const std::string_view series = series_of(done.output);
-  if (series.empty() || series == series_of(kLitestreamVersion)) return std::nullopt;
-  return program + " is version " + last_words(done.output) + ", which can't be used here" + remedy;
+  if (series.empty() || series == series_of(kLitestreamVersion)) return {};
+  return Error::unsupported(program + " is version " + last_words(done.output) +
+                            ", which can't be used here" + remedy);
 }
 
 std::string generation_of(const std::string& database) {
-  std::variant<std::optional<std::string>, std::string> read =
+  Result<std::optional<std::string>> read =
       read_if_there(litestream_directory(database) + "/generation", kGenerationBytesMax);
-  const auto* text = std::get_if<std::optional<std::string>>(&read);
+  const auto* text = read.if_ok();
   if (text == nullptr || !*text) return "";
   std::string generation = **text;
   while (!generation.empty() && generation.back() == '\n') generation.pop_back();
@@ -156,7 +157,7 @@ std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& 
   std::error_code error;
   for (const char* ending : {"", "-wal", "-shm", ".tmp", ".tmp-wal", ".tmp-shm"})
     fs::remove(copy + ending, error);
-  if (auto failed = write_config(what)) return RestoreFault{std::move(*failed)};
+  if (const auto failed = write_config(what).failure()) return RestoreFault{failed->message};
   Command command{what.program,
                   "restore",
                   "-config",
@@ -169,9 +170,9 @@ std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& 
                   ask.generation};
   if (ask.at_ms) command.insert(command.end(), {"-timestamp", rfc3339(*ask.at_ms)});
   command.push_back(what.scratch + "/shipped.db");
-  std::variant<Ended, std::string> ended = run_child(command, limits::kBackupRestorePatience, what.meanwhile);
-  if (auto* failed = std::get_if<std::string>(&ended)) return RestoreFault{std::move(*failed)};
-  const auto& done = std::get<Ended>(ended);
+  Result<Ended> ended = run_child(command, limits::kBackupRestorePatience, what.meanwhile);
+  if (!ended.ok()) return RestoreFault{ended.message()};
+  const auto& done = *ended;
   if (done.code != 0)
     return RestoreFault{"Litestream can't restore it: " + last_words(done.output),
                         is_damage(what.target, done)};
@@ -215,19 +216,16 @@ std::vector<Ask> asks_for(std::vector<Generation> generations, int64_t at_ms) {
   return asks;
 }
 
-std::variant<std::vector<Generation>, std::string> list_generations(const Shipped& what) {
-  if (auto failed = write_config(what)) return std::move(*failed);
+Result<std::vector<Generation>> list_generations(const Shipped& what) {
+  TRY(write_config(what));
   // Litestream compares the copies' age with the database, so the file must exist.
-  if (auto failed = replace_file(what.scratch, "shipped.db", "")) return std::move(*failed);
-  std::variant<Ended, std::string> listed =
-      run_child({what.program, "generations", "-config", what.scratch + "/litestream.yml", "-no-expand-env",
-                 what.scratch + "/shipped.db"},
-                limits::kBackupRestorePatience, what.meanwhile);
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  const auto& done = std::get<Ended>(listed);
+  TRY(replace_file(what.scratch, "shipped.db", ""));
+  const Ended done = TRY(run_child({what.program, "generations", "-config", what.scratch + "/litestream.yml",
+                                    "-no-expand-env", what.scratch + "/shipped.db"},
+                                   limits::kBackupRestorePatience, what.meanwhile));
   // It leaves out a generation that it can't read, and goes on. An older one must not take its place.
   if (done.code != 0 || done.output.find("level=ERROR") != std::string::npos)
-    return what.target.url() + ": Litestream can't list it: " + last_words(done.output);
+    return Error::failed(what.target.url() + ": Litestream can't list it: " + last_words(done.output));
   return parse_generations(done.output);
 }
 

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/shipping.h"
 #include "io/storage/archive/target.h"
 
@@ -16,8 +17,7 @@ namespace patronus::backup {
 
 // Runs `litestream version`. Returns an error for the operator if the program can't be run or is of another
 // series than kLitestreamVersion: these have other commands and keep other files.
-[[nodiscard]] std::optional<std::string> unsupported(const std::string& program,
-                                                     const std::function<void()>& meanwhile = {});
+Result<> check_litestream(const std::string& program, const std::function<void()>& meanwhile = {});
 
 // The current generation, from Litestream's directory beside the database; empty if there is none.
 [[nodiscard]] std::string generation_of(const std::string& database);
@@ -51,7 +51,7 @@ struct Generation {
   friend bool operator==(const Generation&, const Generation&) = default;
 };
 [[nodiscard]] std::vector<Generation> parse_generations(const std::string& output);
-[[nodiscard]] std::variant<std::vector<Generation>, std::string> list_generations(const Shipped& what);
+Result<std::vector<Generation>> list_generations(const Shipped& what);
 
 // A restore to try: a generation, completely or up to a time.
 struct Ask {

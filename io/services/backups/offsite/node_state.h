@@ -4,8 +4,8 @@
 
 #include <optional>
 #include <string>
-#include <variant>
 
+#include "core/base/result.h"
 #include "core/raft/entry.h"
 
 namespace patronus::backup {
@@ -19,15 +19,14 @@ struct NodeState {
 
 // Reads no rows. If `from` isn't 0, waits for a checkpoint that contains this index. Empty if the checkpoint
 // store is empty or belongs to another cluster.
-[[nodiscard]] std::variant<std::optional<NodeState>, std::string> last_checkpoint(
-    const std::string& data_directory, const ClusterId& cluster, Index from = {});
+Result<std::optional<NodeState>> last_checkpoint(const std::string& data_directory, const ClusterId& cluster,
+                                                 Index from = {});
 
 // The hash of the keys in the checkpoint; empty if they can't be read.
 [[nodiscard]] std::string keys_of_checkpoint(const std::string& data_directory);
 
 // Writes the checkpoint to a snapshot file, and checks the file.
-[[nodiscard]] std::variant<NodeState, std::string> write_state(const std::string& data_directory,
-                                                               const ClusterId& cluster,
-                                                               const std::string& file);
+Result<NodeState> write_state(const std::string& data_directory, const ClusterId& cluster,
+                              const std::string& file);
 
 }  // namespace patronus::backup

@@ -41,37 +41,34 @@ Command restore_command(const Config& config) {
 
 }  // namespace
 
-std::optional<std::string> restore_at_start(const Config& config,
-                                            const std::function<void(const std::string&)>& say) {
+Result<> restore_at_start(const Config& config, const std::function<void(const std::string&)>& say) {
   const bool was_interrupted = has_restore_note(config.data_dir);
   if (was_interrupted && (!config.restore || config.restore->node != config.node_id))
-    return "a restore into " + config.data_dir +
-           " was interrupted; repeat it, or delete what is in the directory to begin empty";
-  if (!config.restore) return std::nullopt;
+    return Error::failed("a restore into " + config.data_dir +
+                         " was interrupted; repeat it, or delete what is in the directory to begin empty");
+  if (!config.restore) return {};
   const RestoreSetting& wanted = *config.restore;
-  const std::variant<Source, std::string> source = parse_source(wanted.from);
-  if (const auto* fault = std::get_if<std::string>(&source)) return "PATRONUS_RESTORE_FROM: " + *fault;
-  if (!std::get<Source>(source).cluster)
-    return "PATRONUS_RESTORE_FROM='" + wanted.from +
-           "' names no cluster; use <target>/<cluster id>, and list the target "
-           "to see which there are";
+  const Source source = TRY(parse_source(wanted.from).prefixed("PATRONUS_RESTORE_FROM: "));
+  if (!source.cluster)
+    return Error::failed("PATRONUS_RESTORE_FROM='" + wanted.from +
+                         "' names no cluster; use <target>/<cluster id>, and list the target "
+                         "to see which there are");
   if (const std::string found = data_in(config.data_dir); !found.empty() && !was_interrupted) {
     say("PATRONUS_RESTORE does nothing: " + config.data_dir + " is not empty (" + found + ")");
-    return std::nullopt;
+    return {};
   }
   if (wanted.node != config.node_id) {
     say("node " + wanted.node + " restores what PATRONUS_RESTORE says; this one begins empty and joins it");
-    return std::nullopt;
+    return {};
   }
   say("restores " + wanted.from + " as of " + wanted.at + " into " + config.data_dir);
   std::string secrets;
   for (const std::string& secret : config.cluster_secrets) secrets += format_cluster_secret(secret) + "\n";
   ::setenv(kRestoreSecretsVariable, secrets.c_str(), 1);
-  std::variant<Ended, std::string> ended = run_child(restore_command(config), kPatience);
+  Result<Ended> ended = run_child(restore_command(config), kPatience);
   ::unsetenv(kRestoreSecretsVariable);
-  if (auto* failed = std::get_if<std::string>(&ended))
-    return "PATRONUS_RESTORE='" + wanted.at + "': " + *failed;
-  const auto& done = std::get<Ended>(ended);
+  if (!ended.ok()) return ended.error().prefixed("PATRONUS_RESTORE='" + wanted.at + "': ");
+  const auto& done = *ended;
   std::istringstream lines(done.output);
   std::string last;
   for (std::string line; std::getline(lines, line);) {
@@ -80,9 +77,10 @@ std::optional<std::string> restore_at_start(const Config& config,
     last = line;
   }
   if (done.code != 0)
-    return "PATRONUS_RESTORE='" + wanted.at + "': " + (last.empty() ? "patronusctl failed" : last);
+    return Error::failed("PATRONUS_RESTORE='" + wanted.at +
+                         "': " + (last.empty() ? "patronusctl failed" : last));
   if (!last.empty()) say(last);
-  return std::nullopt;
+  return {};
 }
 
 }  // namespace patronus::backup

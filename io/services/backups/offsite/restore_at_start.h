@@ -2,9 +2,9 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 
+#include "core/base/result.h"
 #include "io/contract/settings/config.h"
 
 namespace patronus::backup {
@@ -14,10 +14,8 @@ inline constexpr const char* kRestoreSecretsVariable = "PATRONUS_BACKUP_RESTORE_
 
 // Runs patronusctl to restore into the data directory, if that is empty and the setting names this node. If a
 // configured peer belongs to a cluster, nothing is restored, and this node will join that cluster. Uses
-// the patronusctl beside this program, else the one in PATH. `say` gets progress lines. Returns nullopt if
-// the node may start, else the reason why it must not, in one line. Call it before the process starts
-// threads.
-[[nodiscard]] std::optional<std::string> restore_at_start(const Config& config,
-                                                          const std::function<void(const std::string&)>& say);
+// the patronusctl beside this program, else the one in PATH. `say` gets progress lines. After an error the
+// node must not start. Call it before the process starts threads.
+Result<> restore_at_start(const Config& config, const std::function<void(const std::string&)>& say);
 
 }  // namespace patronus::backup

@@ -31,66 +31,67 @@ class Restoring {
   explicit Restoring(const RestoreLost& wanted)
       : wanted_(wanted), target_(wanted.source.target), objects_(open_objects(wanted.source.target)) {}
 
-  std::variant<RestoredLost, std::string> run() {
-    if (Fault fault = find_cluster()) return std::move(*fault);
-    if (Fault fault = find_nodes()) return std::move(*fault);
+  Result<RestoredLost> run() {
+    TRY(find_cluster());
+    TRY(find_nodes());
     for (const NodeId& node : nodes_) {
-      const Fault fault = look_at(node);
-      if (fault && is_unread_) return unread("node " + node, *fault);
-      if (fault) wanted_.say(node + " is passed over: " + *fault);
+      const Result<> done = look_at(node);
+      if (!done.ok() && is_unread_) return unread("node " + node, done.message());
+      if (!done.ok()) wanted_.say(node + " is passed over: " + done.message());
     }
     if (!best_)
-      return "nothing of cluster " + cluster_.hex() + " can be restored from " + target_.url() +
-             (wanted_.at_ms ? " as of " + rfc3339(*wanted_.at_ms) : "");
+      return Error::failed("nothing of cluster " + cluster_.hex() + " can be restored from " + target_.url() +
+                           (wanted_.at_ms ? " as of " + rfc3339(*wanted_.at_ms) : ""));
     return found();
   }
 
  private:
   // Uses the cluster that the caller named, or the only one at the target.
-  Fault find_cluster() {
+  Result<> find_cluster() {
     if (wanted_.source.cluster) {
       cluster_ = *wanted_.source.cluster;
-      return std::nullopt;
+      return {};
     }
-    if (!objects_) return target_.url() + " can't be listed; say which cluster: --cluster ID";
-    std::variant<Listing, std::string> listed = objects_->list("");
-    if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+    if (!objects_) return Error::failed(target_.url() + " can't be listed; say which cluster: --cluster ID");
+    Listing listed = TRY(objects_->list(""));
     std::vector<std::string> there;
-    for (const std::string& folder : std::get<Listing>(listed).folders) {
+    for (const std::string& folder : listed.folders) {
       if (parse_cluster_id(folder)) there.push_back(folder);
     }
-    if (there.empty()) return "no cluster has a backup at " + target_.url();
+    if (there.empty()) return Error::failed("no cluster has a backup at " + target_.url());
     if (there.size() > 1) {
       std::string names;
       for (const std::string& one : there) names += (names.empty() ? "" : ", ") + one;
-      return "several clusters have backups at " + target_.url() + "; say which: --cluster ID, of " + names;
+      return Error::failed("several clusters have backups at " + target_.url() +
+                           "; say which: --cluster ID, of " + names);
     }
     cluster_ = *parse_cluster_id(there.front());
-    return std::nullopt;
+    return {};
   }
 
-  Fault find_nodes() {
+  Result<> find_nodes() {
     nodes_ = wanted_.nodes;
-    if (!nodes_.empty()) return std::nullopt;
+    if (!nodes_.empty()) return {};
     if (!objects_)
-      return target_.url() + " can't be listed; name the nodes whose backups are there: --node ID";
-    std::variant<Listing, std::string> listed = objects_->list(cluster_.hex());
-    if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-    for (const std::string& folder : std::get<Listing>(listed).folders) {
+      return Error::failed(target_.url() +
+                           " can't be listed; name the nodes whose backups are there: --node ID");
+    Listing listed = TRY(objects_->list(cluster_.hex()));
+    for (const std::string& folder : listed.folders) {
       if (is_node_id(folder)) nodes_.push_back(folder);
     }
-    if (nodes_.empty()) return "cluster " + cluster_.hex() + " has no backup at " + target_.url();
-    return std::nullopt;
+    if (nodes_.empty())
+      return Error::not_found("cluster " + cluster_.hex() + " has no backup at " + target_.url());
+    return {};
   }
 
-  static std::string unread(const std::string& what, const std::string& fault) {
-    return "the copy of " + what + " can't be read, and may be the latest: " + fault +
-           "; to use the other copies, run patronusctl backup restore";
+  static Error unread(const std::string& what, const std::string& fault) {
+    return Error::failed("the copy of " + what + " can't be read, and may be the latest: " + fault +
+                         "; to use the other copies, run patronusctl backup restore");
   }
 
   // Restores the node's database, and keeps it if its index is the highest so far. Returns why the node's
   // copy can't be used. Sets is_unread_ if this must end the restore.
-  Fault look_at(const NodeId& node) {
+  Result<> look_at(const NodeId& node) {
     Shipped shipped;
     shipped.program = wanted_.litestream;
     shipped.target = target_;
@@ -100,33 +101,32 @@ class Restoring {
     const BestCopy copy = restore_best(shipped, {wanted_.at_ms, ""});
     if (!copy.unread.empty() && (wanted_.needs_all || copy.path.empty())) {
       is_unread_ = wanted_.needs_all;
-      return copy.unread.front();
+      return Error::failed(copy.unread.front());
     }
-    if (copy.path.empty() && !copy.damaged.empty()) return copy.damaged.front();
-    if (copy.path.empty()) return wanted_.at_ms ? "it has no backup from so early" : "it has no backup";
+    if (copy.path.empty() && !copy.damaged.empty()) return Error::corrupt(copy.damaged.front());
+    if (copy.path.empty())
+      return Error::not_found(wanted_.at_ms ? "it has no backup from so early" : "it has no backup");
     for (const std::vector<std::string>* lines : {&copy.unread, &copy.damaged}) {
       for (const std::string& line : *lines)
         wanted_.say("a part of the copy of " + node + " is passed over: " + line);
     }
     const DatabaseMeta& found = copy.meta;
-    if (found.cluster != cluster_) return "its database is of cluster " + found.cluster.hex();
+    if (found.cluster != cluster_) return Error::failed("its database is of cluster " + found.cluster.hex());
     wanted_.say(node + " has entry " + std::to_string(found.applied.value) + ", of " +
                 rfc3339(found.stamp.wall_ms));
-    if (best_ && best_->meta.applied >= found.applied) return std::nullopt;
+    if (best_ && best_->meta.applied >= found.applied) return {};
     const std::string kept = wanted_.scratch + "/best.db";
-    if (std::rename(copy.path.c_str(), kept.c_str()) != 0) return error_text("create", kept);
+    if (std::rename(copy.path.c_str(), kept.c_str()) != 0) return file_error("create", kept);
     best_ = Best{node, found, kept};
-    return std::nullopt;
+    return {};
   }
 
-  std::variant<DatabaseContent, std::string> read_best() const {
-    std::variant<DatabaseView, std::string> opened = DatabaseView::open(best_->path, true);
-    if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+  Result<DatabaseContent> read_best() const {
+    DatabaseView opened = TRY(DatabaseView::open(best_->path, true));
     DatabaseContent content{
         best_->meta.cluster, best_->meta.applied, best_->meta.term, best_->meta.stamp, {}};
-    Fault fault = std::get<DatabaseView>(opened).state_rows(
-        [&](std::string_view key, std::string_view value) { content.rows.emplace_back(key, value); });
-    if (fault) return std::move(*fault);
+    TRY(opened.state_rows(
+        [&](std::string_view key, std::string_view value) { content.rows.emplace_back(key, value); }));
     return content;
   }
 
@@ -143,71 +143,66 @@ class Restoring {
   // Fetches the latest intact snapshot of any node. For a restore to a point in time, it must not be newer
   // than the database. Empty if there is none. A target that can't be read is an error: without a snapshot,
   // all keys would be lost.
-  std::variant<std::optional<FetchedState>, std::string> fetch_state(const std::string& to_file) {
+  Result<std::optional<FetchedState>> fetch_state(const std::string& to_file) {
     if (!objects_) return std::optional<FetchedState>();
-    Fault last_fault;
+    Result<> last_fault;
     std::vector<StateObject> all;
     for (const NodeId& node : nodes_) {
-      std::variant<std::vector<StateObject>, std::string> listed = list_states(*objects_, cluster_, node);
-      if (auto* failed = std::get_if<std::string>(&listed)) {
-        if (wanted_.needs_all) return unread("node " + node + "'s state", *failed);
-        wanted_.say(*failed);
-        last_fault = std::move(*failed);
+      Result<std::vector<StateObject>> listed = list_states(*objects_, cluster_, node);
+      if (!listed.ok()) {
+        if (wanted_.needs_all) return unread("node " + node + "'s state", listed.message());
+        wanted_.say(listed.message());
+        last_fault = listed.error();
         continue;
       }
-      for (StateObject& one : std::get<std::vector<StateObject>>(listed)) {
+      for (StateObject& one : *listed) {
         if (!wanted_.at_ms || one.index <= best_->meta.applied) all.push_back(std::move(one));
       }
     }
     std::stable_sort(all.begin(), all.end(),
                      [](const StateObject& a, const StateObject& b) { return a.index > b.index; });
     for (const StateObject& one : all) {
-      Fault fault;
-      if (const std::optional<StateFetchError> missed = get_state(*objects_, one, to_file)) {
-        fault = missed->text;
-        if (!missed->is_damage && wanted_.needs_all) return unread("the state " + one.name, *fault);
-        if (!missed->is_damage) last_fault = fault;
+      Result<> done = get_state(*objects_, one, to_file);
+      if (!done.ok()) {
+        const bool is_damage = done.is(ErrorKind::kCorrupt);
+        if (!is_damage && wanted_.needs_all) return unread("the state " + one.name, done.message());
+        if (!is_damage) last_fault = done;
       } else {
-        std::variant<SnapshotSummary, std::string> checked = check_snapshot(to_file);
-        if (auto* failed = std::get_if<std::string>(&checked)) {
-          fault = std::move(*failed);
-        } else if (std::get<SnapshotSummary>(checked).cluster != cluster_) {
-          fault = "it is of another cluster";
+        Result<SnapshotSummary> checked = check_snapshot(to_file);
+        if (!checked.ok()) {
+          done = checked.error();
+        } else if (checked->cluster != cluster_) {
+          done = Error::invalid("it is of another cluster");
         } else {
-          return FetchedState{one.index, keys_ms_of(one, std::get<SnapshotSummary>(checked).wall_ms)};
+          return FetchedState{one.index, keys_ms_of(one, checked->wall_ms)};
         }
       }
-      wanted_.say("the copy of the state " + one.name + " is passed over: " + *fault);
+      wanted_.say("the copy of the state " + one.name + " is passed over: " + done.message());
     }
-    if (last_fault) return "no copy of the state can be fetched: " + *last_fault;
+    TRY(last_fault.prefixed("no copy of the state can be fetched: "));
     return std::optional<FetchedState>();
   }
 
-  std::variant<RestoredLost, std::string> found() {
-    std::variant<DatabaseContent, std::string> database = read_best();
-    if (auto* failed = std::get_if<std::string>(&database)) return std::move(*failed);
+  Result<RestoredLost> found() {
+    DatabaseContent database = TRY(read_best());
     RestoreOptions options;
     options.directory = wanted_.directory;
     options.incarnation = wanted_.incarnation;
     options.cluster = wanted_.cluster;
     options.before_writing = wanted_.before_writing;
     const std::string state_file = wanted_.scratch + "/state.snapshot";
-    std::variant<std::optional<FetchedState>, std::string> fetched = fetch_state(state_file);
-    if (auto* failed = std::get_if<std::string>(&fetched)) return std::move(*failed);
-    const auto& state = std::get<std::optional<FetchedState>>(fetched);
+    const std::optional<FetchedState> state = TRY(fetch_state(state_file));
     if (state) options.file = state_file;
     if (!state) wanted_.say("there is no copy of the state, so all keys of namespaces are lost");
     // A snapshot also contains everything that the database has, so a newer one is used alone.
-    std::variant<SnapshotSummary, std::string> restored =
-        state && state->index > best_->meta.applied
-            ? restore_snapshot(options)
-            : restore_database(std::move(std::get<DatabaseContent>(database)),
-                               wanted_.founder.empty() ? best_->node : wanted_.founder, options);
-    if (auto* failed = std::get_if<std::string>(&restored)) return std::move(*failed);
-    const auto& summary = std::get<SnapshotSummary>(restored);
+    const SnapshotSummary summary =
+        TRY(state && state->index > best_->meta.applied
+                ? restore_snapshot(options)
+                : restore_database(std::move(database),
+                                   wanted_.founder.empty() ? best_->node : wanted_.founder, options));
     const std::optional<int64_t> keys_ms =
         state ? std::optional(std::min(state->keys_ms, summary.wall_ms)) : std::nullopt;
-    if (const Fault warning = keys_ms ? old_keys_warning(*keys_ms, summary.wall_ms) : std::nullopt)
+    if (const auto warning = keys_ms ? old_keys_warning(*keys_ms, summary.wall_ms) : std::nullopt)
       wanted_.say(*warning);
     return RestoredLost{cluster_,
                         best_->node,
@@ -238,8 +233,6 @@ std::optional<std::string> old_keys_warning(int64_t keys_ms, int64_t rest_ms) {
          "target, or for a snapshot file";
 }
 
-std::variant<RestoredLost, std::string> restore_lost(const RestoreLost& wanted) {
-  return Restoring(wanted).run();
-}
+Result<RestoredLost> restore_lost(const RestoreLost& wanted) { return Restoring(wanted).run(); }
 
 }  // namespace patronus::backup

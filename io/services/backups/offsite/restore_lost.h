@@ -7,9 +7,9 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/types.h"
 #include "io/storage/archive/target.h"
 #include "io/storage/directory/restore.h"
@@ -32,7 +32,7 @@ struct RestoreLost {
   ClusterId cluster;                                 // id of the new cluster
   std::function<void(const std::string& line)> say;  // gets progress lines
   // As in RestoreOptions.
-  std::function<std::optional<std::string>()> before_writing;
+  std::function<Result<>()> before_writing;
 };
 
 struct RestoredLost {
@@ -46,7 +46,7 @@ struct RestoredLost {
   SnapshotSummary summary;
 };
 // Writes to the data directory only once everything is fetched, checked and combined. The error is one line.
-[[nodiscard]] std::variant<RestoredLost, std::string> restore_lost(const RestoreLost& wanted);
+Result<RestoredLost> restore_lost(const RestoreLost& wanted);
 
 // A line for the operator if the keys are much older than the rest of what was restored.
 [[nodiscard]] std::optional<std::string> old_keys_warning(int64_t keys_ms, int64_t rest_ms);

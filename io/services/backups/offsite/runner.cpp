@@ -43,10 +43,8 @@ std::string json_line(const std::string& output) {
 // crash it is written again within a second.
 void write_loosely(const std::string& path, const std::string& content) {
   const std::string unfinished = path + ".new";
-  std::variant<File, std::string> opened = File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
-  const auto* failed = std::get_if<std::string>(&opened);
-  if (failed == nullptr && !std::get<File>(opened).write_at(0, content))
-    (void)std::rename(unfinished.c_str(), path.c_str());
+  Result<File> opened = File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
+  if (opened.ok() && opened->write_at(0, content).ok()) (void)std::rename(unfinished.c_str(), path.c_str());
 }
 
 }  // namespace
@@ -63,12 +61,12 @@ Runner::Runner(RunOptions options)
   }
 }
 
-std::optional<std::string> Runner::run(const volatile std::sig_atomic_t& stop) {
-  if (auto failed = make_mailbox()) return failed;
+Result<> Runner::run(const volatile std::sig_atomic_t& stop) {
+  TRY(make_mailbox());
   // Don't repeat requests that a former supervisor completed, and keep its verification results.
-  std::variant<std::optional<std::string>, std::string> before =
+  Result<std::optional<std::string>> before =
       read_if_there(report_path(mailbox_), limits::kBackupReportBytesMax);
-  if (const auto* text = std::get_if<std::optional<std::string>>(&before); text != nullptr && *text) {
+  if (const auto* text = before.if_ok(); text != nullptr && *text) {
     if (std::optional<Report> known = decode_report(**text)) {
       seen_ = {known->now_done, known->verify_done};
       report_.now_done = known->now_done;
@@ -100,17 +98,17 @@ std::optional<std::string> Runner::run(const volatile std::sig_atomic_t& stop) {
     next += urgent_ ? kHurriedTurn : limits::kBackupReportInterval;
   }
   if (litestream_) litestream_->end(kFlushPatience);
-  return std::nullopt;
+  return {};
 }
 
 // In this directory, commands leave requests, and the runner its report. Only the owner can access it. It is
 // created again if somebody deletes it with the rest of the node's disk.
-std::optional<std::string> Runner::make_mailbox() const {
+Result<> Runner::make_mailbox() const {
   std::error_code error;
   const bool is_new = std::filesystem::create_directories(mailbox_, error);
-  if (error) return "can't create " + mailbox_ + ": " + error.message();
+  if (error) return Error::failed("can't create " + mailbox_ + ": " + error.message());
   if (is_new) std::filesystem::permissions(mailbox_, std::filesystem::perms::owner_all, error);
-  return std::nullopt;
+  return {};
 }
 
 // If the wall clock is set back, times in the future would delay everything. They are set to now.
@@ -153,18 +151,18 @@ void Runner::look_at_database() {
     return;
   }
   file_ = FileId{about.st_dev, about.st_ino};
-  std::variant<DatabaseView, std::string> opened = DatabaseView::open(options_.database, false);
-  if (auto* failed = std::get_if<std::string>(&opened)) {
-    fault_ = std::move(*failed);
+  Result<DatabaseView> opened = DatabaseView::open(options_.database, false);
+  if (!opened.ok()) {
+    fault_ = opened.message();
     return;
   }
-  std::variant<DatabaseMeta, std::string> read = std::get<DatabaseView>(opened).meta();
-  if (auto* failed = std::get_if<std::string>(&read)) {
+  Result<DatabaseMeta> read = opened->meta();
+  if (!read.ok()) {
     // A node writes the table `meta` only once it belongs to a cluster.
-    fault_ = cluster_ ? std::move(*failed) : "waits until the node belongs to a cluster";
+    fault_ = cluster_ ? read.message() : "waits until the node belongs to a cluster";
     return;
   }
-  const auto& meta = std::get<DatabaseMeta>(read);
+  const auto& meta = *read;
   fault_.clear();
   cluster_ = meta.cluster;
   node_ = meta.node;
@@ -197,9 +195,9 @@ void Runner::keep_litestream() {
 }
 
 void Runner::start_litestream() {
-  if (auto failed = unsupported(options_.litestream)) {
-    if (litestream_fault_ != *failed) std::fprintf(stderr, "%s\n", failed->c_str());
-    litestream_fault_ = std::move(*failed);
+  if (const auto failed = check_litestream(options_.litestream).failure()) {
+    if (litestream_fault_ != failed->message) std::fprintf(stderr, "%s\n", failed->message.c_str());
+    litestream_fault_ = failed->message;
     start_at_ms_ = now_ms_ + in_ms(limits::kBackupRestartDelayMax);
     return;
   }
@@ -209,18 +207,18 @@ void Runner::start_litestream() {
   config.metrics_addr = options_.metrics_addr;
   config.targets = options_.targets;
   config.ends_early = stuck_patience_ms_ >= in_ms(limits::kBackupStuckMax);
-  if (auto failed = replace_file(mailbox_, "litestream.yml", render(config))) {
-    litestream_fault_ = std::move(*failed);
+  if (const auto failed = replace_file(mailbox_, "litestream.yml", render(config)).failure()) {
+    litestream_fault_ = failed->message;
     return;
   }
-  std::variant<Child, std::string> started = Child::start(
+  Result<Child> started = Child::start(
       {options_.litestream, "replicate", "-config", mailbox_ + "/litestream.yml", "-no-expand-env"},
       Child::Output::kShared);
-  if (auto* failed = std::get_if<std::string>(&started)) {
-    litestream_fault_ = std::move(*failed);
+  if (!started.ok()) {
+    litestream_fault_ = started.message();
     return;
   }
-  litestream_.emplace(std::move(std::get<Child>(started)));
+  litestream_.emplace(std::move(*started));
   shipped_file_ = file_;
   shipped_cluster_ = cluster_;
   started_ms_ = now_ms_;
@@ -232,7 +230,7 @@ void Runner::start_litestream() {
 void Runner::look_at_litestream() {
   report_.runs = litestream_.has_value();
   if (!litestream_) return;
-  if (const std::optional<std::string> text = options_.get("http://" + options_.metrics_addr + "/metrics")) {
+  if (const auto text = options_.get("http://" + options_.metrics_addr + "/metrics")) {
     const std::string generation = generation_of(options_.database);
     shipping_.saw(now_ms_, generation, shadow_end(options_.database, generation),
                   parse_litestream_metrics(*text));
@@ -286,9 +284,9 @@ int64_t Runner::covered_by_all() const {
 }
 
 void Runner::read_requests() {
-  std::variant<std::optional<std::string>, std::string> read =
+  Result<std::optional<std::string>> read =
       read_if_there(requests_path(mailbox_), limits::kBackupReportBytesMax);
-  const auto* text = std::get_if<std::optional<std::string>>(&read);
+  const auto* text = read.if_ok();
   if (text == nullptr || !*text) return;
   const std::optional<Requests> requests = decode_requests(**text);
   if (!requests) return;
@@ -374,9 +372,9 @@ void Runner::keep_states() {
                                  "--from-revision", std::to_string(copy->from)});
   if (!copy->is_kept) command.emplace_back("--recent");
   if (!copy->known.empty()) command.insert(command.end(), {"--known-keys", copy->known});
-  std::variant<Child, std::string> started = Child::start(command, Child::Output::kKept);
-  if (const auto* failed = std::get_if<std::string>(&started)) return take_states(*failed);
-  copying_.emplace(std::get<Child>(std::move(started)));
+  Result<Child> started = Child::start(command, Child::Output::kKept);
+  if (!started.ok()) return take_states(started.message());
+  copying_.emplace(std::move(*started));
 }
 
 void Runner::take_states(const std::string& output) {
@@ -409,8 +407,8 @@ void Runner::keep_verifying() {
   Command command = own_command("verify-copies");
   command.insert(command.end(), {"--litestream", options_.litestream, "--data-dir", options_.data_directory,
                                  "--state-interval", format_duration(options_.state_interval)});
-  std::variant<Child, std::string> started = Child::start(command, Child::Output::kKept);
-  if (auto* child = std::get_if<Child>(&started)) verify_.child.emplace(std::move(*child));
+  Result<Child> started = Child::start(command, Child::Output::kKept);
+  if (started.ok()) verify_.child.emplace(std::move(*started));
   verify_answers_ = seen_.verify;
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "io/services/backups/offsite/child.h"
@@ -38,9 +39,8 @@ class Runner {
  public:
   explicit Runner(RunOptions options);
 
-  // Runs until `stop` is set. Then it ends Litestream, which first ships what is left. Returns nullopt, or a
-  // fatal error.
-  [[nodiscard]] std::optional<std::string> run(const volatile std::sig_atomic_t& stop);
+  // Runs until `stop` is set. Then it ends Litestream, which first ships what is left. An error is fatal.
+  Result<> run(const volatile std::sig_atomic_t& stop);
 
  private:
   // A periodic job that runs in a child process.
@@ -63,7 +63,7 @@ class Runner {
     friend bool operator==(const FileId&, const FileId&) = default;
   };
 
-  [[nodiscard]] std::optional<std::string> make_mailbox() const;
+  Result<> make_mailbox() const;
   void follow_clock();
   void turn();
   void look_at_database();

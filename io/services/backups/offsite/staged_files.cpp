@@ -39,7 +39,7 @@ Shipped StagedFiles::place() const {
 }
 
 // Several at a time: there is a segment for every second with a write.
-Fault StagedFiles::fetch(const std::vector<std::string>& names) {
+Result<> StagedFiles::fetch(const std::vector<std::string>& names) {
   std::vector<std::string> missing;
   std::ranges::copy_if(names, std::back_inserter(missing),
                        [this](const std::string& name) { return !fetched_.contains(name); });
@@ -47,22 +47,23 @@ Fault StagedFiles::fetch(const std::vector<std::string>& names) {
     connections_.push_back(open_objects(what_.target));
   const std::string folder = what_.path + "/generations/" + generation_ + "/";
   std::atomic<size_t> next = 0;
-  const auto work = [&](Objects* objects) -> Fault {
+  const auto work = [&](Objects* objects) -> Result<> {
     for (size_t i = next++; i < missing.size(); i = next++) {
-      if (Fault failed = objects->get(folder + missing[i], directory_ + "/fetched/" + missing[i])) {
+      if (const auto failed =
+              objects->get(folder + missing[i], directory_ + "/fetched/" + missing[i]).failure()) {
         next = missing.size();
-        return failed;
+        return *failed;
       }
     }
-    return std::nullopt;
+    return {};
   };
-  std::vector<std::future<Fault>> workers;
+  std::vector<std::future<Result<>>> workers;
   workers.reserve(connections_.size());
   for (const std::unique_ptr<Objects>& objects : connections_)
     workers.push_back(std::async(std::launch::async, work, objects.get()));
-  Fault fault;
+  Result<> done;
   auto told = std::chrono::steady_clock::now();
-  for (std::future<Fault>& worker : workers) {
+  for (std::future<Result<>>& worker : workers) {
     while (worker.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready) {
       if (what_.meanwhile) what_.meanwhile();
       if (!what_.progress || std::chrono::steady_clock::now() - told < std::chrono::seconds(5)) continue;
@@ -70,21 +71,21 @@ Fault StagedFiles::fetch(const std::vector<std::string>& names) {
       what_.progress("fetching file " + std::to_string(std::min(next.load(), missing.size())) + " of " +
                      std::to_string(missing.size()) + " in " + folder);
     }
-    if (Fault failed = worker.get()) fault = std::move(failed);
+    if (const auto failed = worker.get().failure()) done = *failed;
   }
-  if (!fault) fetched_.insert(missing.begin(), missing.end());
-  return fault;
+  if (done.ok()) fetched_.insert(missing.begin(), missing.end());
+  return done;
 }
 
-Fault StagedFiles::lay_out(const std::vector<std::string>& names) {
-  if (Fault failed = fetch(names)) return failed;
+Result<> StagedFiles::lay_out(const std::vector<std::string>& names) {
+  TRY(fetch(names));
   const std::string chosen = directory_ + "/chosen/generations/" + generation_ + "/";
   std::error_code error;
   std::filesystem::remove_all(chosen, error);
   for (const char* folder : {"snapshots", "wal"}) std::filesystem::create_directories(chosen + folder, error);
   for (auto name = names.begin(); name != names.end() && !error; ++name)
     std::filesystem::create_symlink(directory_ + "/fetched/" + *name, chosen + *name, error);
-  return error ? Fault("can't write to " + chosen + ": " + error.message()) : std::nullopt;
+  return error ? Error::failed("can't write to " + chosen + ": " + error.message()) : Result<>();
 }
 
 }  // namespace patronus::backup

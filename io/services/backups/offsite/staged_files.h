@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/litestream.h"
 #include "io/storage/archive/objects.h"
 
@@ -21,12 +22,12 @@ class StagedFiles {
   StagedFiles& operator=(const StagedFiles&) = delete;
 
   // Replaces what is laid out by these files. Each is fetched only once.
-  [[nodiscard]] Fault lay_out(const std::vector<std::string>& names);
+  Result<> lay_out(const std::vector<std::string>& names);
   // Where Litestream finds them.
   [[nodiscard]] Shipped place() const;
 
  private:
-  [[nodiscard]] Fault fetch(const std::vector<std::string>& names);
+  Result<> fetch(const std::vector<std::string>& names);
 
   const Shipped& what_;
   std::string generation_;

@@ -16,23 +16,24 @@ std::string KeysHash::text() const { return to_hex(hash_); }
 StateCheck::StateCheck()
     : decoder_([this](std::string_view key, std::string_view value) {
         take_row(key, value);
-        return Fault();
+        return Result<>();
       }) {}
 
 // The row that tells the first release may come after a row that this release refuses.
 void StateCheck::take_row(std::string_view key, std::string_view value) {
   if (!loader_) loader_.emplace(base(), false);
   is_of_first_release_ = is_of_first_release_ || first_release::wrote(key, value);
-  if (!row_error_) row_error_ = loader_->add(key, value);
-  if (!row_error_) keys_.add(key, value);
+  if (rows_.ok()) rows_ = loader_->add(key, value);
+  if (rows_.ok()) keys_.add(key, value);
 }
 
-Fault StateCheck::finish() const {
-  if (Fault failed = decoder_.finish()) return failed;
+Result<> StateCheck::finish() const {
+  TRY(decoder_.finish());
   // The first release hashed its state in another way, so only the file's checksums protect its rows.
-  if (is_of_first_release_) return std::nullopt;
-  if (!loader_) return "it has no rows";
-  return row_error_ ? row_error_ : loader_->fault(decoder_.end()->state_hash);
+  if (is_of_first_release_) return {};
+  if (!loader_) return Error::corrupt("it has no rows");
+  TRY(rows_);
+  return loader_->check(decoder_.end()->state_hash);
 }
 
 }  // namespace patronus::backup

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "io/storage/archive/target.h"
 #include "io/storage/snapshot/format.h"
@@ -31,8 +32,8 @@ class StateCheck {
   StateCheck& operator=(const StateCheck&) = delete;
 
   // As in snapshot::Decoder. finish() also compares the rows with the hash of the state.
-  [[nodiscard]] Fault feed(std::string_view bytes) { return decoder_.feed(bytes); }
-  [[nodiscard]] Fault finish() const;
+  Result<> feed(std::string_view bytes) { return decoder_.feed(bytes); }
+  Result<> finish() const;
 
   // These are valid after finish() has succeeded.
   const Base& base() const { return decoder_.end()->base; }
@@ -44,7 +45,7 @@ class StateCheck {
   snapshot::Decoder decoder_;
   std::optional<StoreLoader> loader_;
   KeysHash keys_;
-  Fault row_error_;
+  Result<> rows_;  // keeps the first error
   bool is_of_first_release_ = false;
 };
 

@@ -52,154 +52,127 @@ std::vector<StateObject> states_in(const std::string& folder, const Listing& lis
   return found;
 }
 
-Fault remove_parts(Objects& objects, const std::string& folder) {
-  std::variant<Listing, std::string> listed = objects.list(folder);
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-  for (const Object& part : std::get<Listing>(listed).objects) {
-    if (Fault failed = objects.remove(folder + "/" + part.name)) return failed;
-  }
-  return std::nullopt;
+Result<> remove_parts(Objects& objects, const std::string& folder) {
+  Listing listed = TRY(objects.list(folder));
+  for (const Object& part : listed.objects) TRY(objects.remove(folder + "/" + part.name));
+  return {};
 }
 
 // The number of parts goes first: a snapshot that is listed must have all of them.
-Fault remove_state(Objects& objects, const StateObject& state) {
-  if (Fault failed = objects.remove(state.name)) return failed;
-  return state.name.ends_with(kPartsSuffix) ? remove_parts(objects, without_suffix(state.name))
-                                            : std::nullopt;
+Result<> remove_state(Objects& objects, const StateObject& state) {
+  TRY(objects.remove(state.name));
+  return state.name.ends_with(kPartsSuffix) ? remove_parts(objects, without_suffix(state.name)) : Result<>();
 }
 
 // Only one process writes to a node's folder, so parts without their number belong to no running upload.
-Fault remove_interrupted(Objects& objects, const std::string& folder, const Listing& listing) {
+Result<> remove_interrupted(Objects& objects, const std::string& folder, const Listing& listing) {
   for (const std::string& id : listing.folders) {
     const bool is_complete =
         std::any_of(listing.objects.begin(), listing.objects.end(),
                     [&](const Object& object) { return object.name == id + std::string(kPartsSuffix); });
     if (is_complete || !is_snapshot_id(id)) continue;
-    if (Fault failed = remove_parts(objects, folder + "/" + id)) return failed;
+    TRY(remove_parts(objects, folder + "/" + id));
   }
-  return std::nullopt;
+  return {};
 }
 
-Fault put_parts(Objects& objects, const std::string& name, const std::string& file, size_t part_bytes) {
+Result<> put_parts(Objects& objects, const std::string& name, const std::string& file, size_t part_bytes) {
   size_t parts = 0;
-  Fault failed = read_in_pieces(file, part_bytes, [&](std::string_view part) {
+  TRY(read_in_pieces(file, part_bytes, [&](std::string_view part) {
     return objects.write(part_name(without_suffix(name), parts++), part);
-  });
-  return failed ? failed : objects.write(name, std::to_string(parts));
+  }));
+  return objects.write(name, std::to_string(parts));
 }
 
-std::optional<StateFetchError> read_parts(Objects& objects, const std::string& name, const TakePiece& take) {
-  std::variant<std::optional<std::string>, std::string> record = objects.read(name, kRecordBytesMax);
-  if (auto* failed = std::get_if<std::string>(&record)) return StateFetchError{std::move(*failed)};
-  const std::string text = std::get<std::optional<std::string>>(record).value_or("");
+Result<> read_parts(Objects& objects, const std::string& name, const TakePiece& take) {
+  const std::string text = TRY(objects.read(name, kRecordBytesMax)).value_or("");
   size_t parts = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), parts).ec != std::errc())
-    return StateFetchError{"the number of its parts is missing", true};
+    return Error::corrupt("the number of its parts is missing");
   for (size_t number = 0; number < parts; ++number) {
     const std::string wanted = part_name(without_suffix(name), number);
-    std::variant<std::optional<std::string>, std::string> read =
-        objects.read(wanted, limits::kBackupStatePartBytes);
-    if (auto* failed = std::get_if<std::string>(&read)) return StateFetchError{std::move(*failed)};
-    const auto& part = std::get<std::optional<std::string>>(read);
-    if (!part) return StateFetchError{"its part " + wanted + " is missing", true};
-    if (Fault failed = take(*part)) return StateFetchError{std::move(*failed)};
+    const std::optional<std::string> part = TRY(objects.read(wanted, limits::kBackupStatePartBytes));
+    if (!part) return Error::corrupt("its part " + wanted + " is missing");
+    TRY(take(*part));
   }
-  return std::nullopt;
-}
-
-std::optional<StateFetchError> as_fetch_error(Fault failed) {
-  return failed ? std::optional(StateFetchError{std::move(*failed)}) : std::nullopt;
+  return {};
 }
 
 }  // namespace
 
-std::variant<StateObject, std::string> put_state(Objects& objects, const ClusterId& cluster,
-                                                 const NodeId& node, const std::string& id,
-                                                 const std::string& file, const StatePlace& place) {
+Result<StateObject> put_state(Objects& objects, const ClusterId& cluster, const NodeId& node,
+                              const std::string& id, const std::string& file, const StatePlace& place) {
   std::error_code error;
   const bool is_whole = std::filesystem::file_size(file, error) <= place.part_bytes;
-  if (error) return "can't read " + file + ": " + error.message();
+  if (error) return Error::failed("can't read " + file + ": " + error.message());
   const std::string folder = folder_of(cluster, node, place.is_recent);
   StateObject state{folder + "/" + id + std::string(is_whole ? kWholeSuffix : kPartsSuffix),
                     index_in_snapshot_id(id).value_or(Index{})};
-  std::variant<Listing, std::string> listed = objects.list(folder);
-  if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
+  Listing listed = TRY(objects.list(folder));
   // Before the upload, which may need the space.
-  if (Fault failed = remove_interrupted(objects, folder, std::get<Listing>(listed)))
-    return std::move(*failed);
-  std::vector<StateObject> others = states_in(folder, std::get<Listing>(listed));
-  if (std::erase_if(others, [&](const StateObject& one) { return one.name == state.name; }) == 0) {
-    Fault failed =
-        is_whole ? objects.put(state.name, file) : put_parts(objects, state.name, file, place.part_bytes);
-    if (failed) return std::move(*failed);
-  }
-  for (size_t i = place.kept - 1; i < others.size(); ++i) {
-    if (Fault failed = remove_state(objects, others[i])) return std::move(*failed);
-  }
+  TRY(remove_interrupted(objects, folder, listed));
+  std::vector<StateObject> others = states_in(folder, listed);
+  if (std::erase_if(others, [&](const StateObject& one) { return one.name == state.name; }) == 0)
+    TRY(is_whole ? objects.put(state.name, file) : put_parts(objects, state.name, file, place.part_bytes));
+  for (size_t i = place.kept - 1; i < others.size(); ++i) TRY(remove_state(objects, others[i]));
   return state;
 }
 
-std::variant<std::vector<StateObject>, std::string> list_states(Objects& objects, const ClusterId& cluster,
-                                                                const NodeId& node) {
+Result<std::vector<StateObject>> list_states(Objects& objects, const ClusterId& cluster, const NodeId& node) {
   std::vector<StateObject> all;
   for (const bool is_recent : {false, true}) {
     const std::string folder = folder_of(cluster, node, is_recent);
-    std::variant<Listing, std::string> listed = objects.list(folder);
-    if (auto* failed = std::get_if<std::string>(&listed)) return std::move(*failed);
-    const std::vector<StateObject> found = states_in(folder, std::get<Listing>(listed));
+    Listing listed = TRY(objects.list(folder));
+    const std::vector<StateObject> found = states_in(folder, listed);
     all.insert(all.end(), found.begin(), found.end());
   }
   sort_latest_first(all);
   return all;
 }
 
-std::optional<StateFetchError> get_state(Objects& objects, const StateObject& state,
-                                         const std::string& to_file) {
-  if (!state.name.ends_with(kPartsSuffix)) return as_fetch_error(objects.get(state.name, to_file));
+Result<> get_state(Objects& objects, const StateObject& state, const std::string& to_file) {
+  if (!state.name.ends_with(kPartsSuffix)) return objects.get(state.name, to_file);
   (void)remove_file(to_file);  // it may have the permissions of a read-only object
-  std::variant<File, std::string> opened = File::open(to_file, O_WRONLY | O_CREAT | O_TRUNC);
-  if (auto* failed = std::get_if<std::string>(&opened)) return StateFetchError{std::move(*failed)};
+  File opened = TRY(File::open(to_file, O_WRONLY | O_CREAT | O_TRUNC));
   uint64_t at = 0;
   return read_parts(objects, state.name, [&](std::string_view part) {
-    return std::get<File>(opened).write_at(std::exchange(at, at + part.size()), part);
+    return opened.write_at(std::exchange(at, at + part.size()), part);
   });
 }
 
-std::optional<StateFetchError> read_state(Objects& objects, const StateObject& state,
-                                          const std::string& scratch_file, const TakePiece& take) {
+Result<> read_state(Objects& objects, const StateObject& state, const std::string& scratch_file,
+                    const TakePiece& take) {
   if (state.name.ends_with(kPartsSuffix)) return read_parts(objects, state.name, take);
-  Fault failed = objects.get(state.name, scratch_file);
-  if (!failed) failed = read_in_pieces(scratch_file, limits::kMiB, take);
+  Result<> done = objects.get(state.name, scratch_file);
+  if (done.ok()) done = read_in_pieces(scratch_file, limits::kMiB, take);
   (void)remove_file(scratch_file);
-  return as_fetch_error(std::move(failed));
+  return done;
 }
 
-Fault read_in_pieces(const std::string& file, size_t piece_bytes, const TakePiece& take) {
-  std::variant<File, std::string> opened = File::open(file, O_RDONLY);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
+Result<> read_in_pieces(const std::string& file, size_t piece_bytes, const TakePiece& take) {
+  File opened = TRY(File::open(file, O_RDONLY));
   std::string piece(piece_bytes, '\0');
   for (size_t filled = 0;;) {
-    const ssize_t n = ::read(std::get<File>(opened).fd(), piece.data() + filled, piece.size() - filled);
+    const ssize_t n = ::read(opened.fd(), piece.data() + filled, piece.size() - filled);
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return error_text("read", file);
-    if (n == 0) return filled == 0 ? std::nullopt : take({piece.data(), filled});
+    if (n < 0) return file_error("read", file);
+    if (n == 0) return filled == 0 ? Result<>() : take({piece.data(), filled});
     filled += static_cast<size_t>(n);
     if (filled < piece.size()) continue;
-    if (Fault failed = take(piece)) return failed;
+    TRY(take(piece));
     filled = 0;
   }
 }
 
-Fault write_latest(Objects& objects, const ClusterId& cluster, const NodeId& node,
-                   const LatestState& latest) {
+Result<> write_latest(Objects& objects, const ClusterId& cluster, const NodeId& node,
+                      const LatestState& latest) {
   return objects.write(latest_name(cluster, node),
                        latest.name + " " + latest.keys + " " + std::to_string(latest.keys_ms) + "\n");
 }
 
 LatestState read_latest(Objects& objects, const ClusterId& cluster, const NodeId& node) {
-  const std::variant<std::optional<std::string>, std::string> read =
-      objects.read(latest_name(cluster, node), kRecordBytesMax);
-  const auto* text = std::get_if<std::optional<std::string>>(&read);
+  const Result<std::optional<std::string>> read = objects.read(latest_name(cluster, node), kRecordBytesMax);
+  const auto* text = read.if_ok();
   std::istringstream fields(text == nullptr ? "" : text->value_or(""));
   LatestState latest;
   fields >> latest.name >> latest.keys >> latest.keys_ms;

@@ -9,12 +9,11 @@
 #pragma once
 
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/storage/archive/objects.h"
 
@@ -33,31 +32,21 @@ struct StatePlace {
 };
 // Stores the snapshot with this id unless the target has it already. Deletes the oldest ones above the limit,
 // and the parts of interrupted uploads. Holds one part in memory.
-[[nodiscard]] std::variant<StateObject, std::string> put_state(Objects& objects, const ClusterId& cluster,
-                                                               const NodeId& node, const std::string& id,
-                                                               const std::string& file,
-                                                               const StatePlace& place);
+Result<StateObject> put_state(Objects& objects, const ClusterId& cluster, const NodeId& node,
+                              const std::string& id, const std::string& file, const StatePlace& place);
 
 // The node's complete snapshots, latest first.
-[[nodiscard]] std::variant<std::vector<StateObject>, std::string> list_states(Objects& objects,
-                                                                              const ClusterId& cluster,
-                                                                              const NodeId& node);
+Result<std::vector<StateObject>> list_states(Objects& objects, const ClusterId& cluster, const NodeId& node);
 
-struct StateFetchError {
-  std::string text;
-  bool is_damage = false;  // the target responds, but a part is missing; another attempt won't help
-};
-// Writes the snapshot to a local file.
-[[nodiscard]] std::optional<StateFetchError> get_state(Objects& objects, const StateObject& state,
-                                                       const std::string& to_file);
+// Writes the snapshot to a local file. The error is kCorrupt if the target responds, but a part is missing.
+Result<> get_state(Objects& objects, const StateObject& state, const std::string& to_file);
 // Passes the snapshot to `take` in pieces, and ends at its first error. A snapshot in one object goes through
 // `scratch_file`, since that of an earlier release may be too large for memory.
-using TakePiece = std::function<Fault(std::string_view piece)>;
-[[nodiscard]] std::optional<StateFetchError> read_state(Objects& objects, const StateObject& state,
-                                                        const std::string& scratch_file,
-                                                        const TakePiece& take);
+using TakePiece = std::function<Result<>(std::string_view piece)>;
+Result<> read_state(Objects& objects, const StateObject& state, const std::string& scratch_file,
+                    const TakePiece& take);
 // Passes a local file to `take` in pieces of `piece_bytes`; the last piece may be shorter.
-[[nodiscard]] Fault read_in_pieces(const std::string& file, size_t piece_bytes, const TakePiece& take);
+Result<> read_in_pieces(const std::string& file, size_t piece_bytes, const TakePiece& take);
 
 // Unchanged keys aren't copied again, so the time in a snapshot doesn't tell how old its keys are. This
 // record says until when the node had the same keys as its last copy.
@@ -66,8 +55,8 @@ struct LatestState {
   std::string keys;  // hash of all namespaces' keys
   int64_t keys_ms = 0;
 };
-[[nodiscard]] Fault write_latest(Objects& objects, const ClusterId& cluster, const NodeId& node,
-                                 const LatestState& latest);
+Result<> write_latest(Objects& objects, const ClusterId& cluster, const NodeId& node,
+                      const LatestState& latest);
 // Without a name if the record is missing, damaged or can't be read.
 [[nodiscard]] LatestState read_latest(Objects& objects, const ClusterId& cluster, const NodeId& node);
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <thread>
 
+#include "core/base/result.h"
 #include "io/base/time_text.h"
 #include "io/services/backups/offsite/best_copy.h"
 #include "io/services/backups/offsite/database_view.h"
@@ -26,20 +27,17 @@ struct Look {
   Counts counts;
 };
 
-std::variant<Look, std::string> look_at(DatabaseView& database) {
-  if (auto failed = database.begin()) return std::move(*failed);
-  std::variant<DatabaseMeta, std::string> meta = database.meta();
-  std::variant<Counts, std::string> counts = database.counts();
+Result<Look> look_at(DatabaseView& database) {
+  TRY(database.begin());
+  Result<DatabaseMeta> meta = database.meta();
+  Result<Counts> counts = database.counts();
   database.end();
-  if (auto* failed = std::get_if<std::string>(&meta)) return std::move(*failed);
-  if (auto* failed = std::get_if<std::string>(&counts)) return std::move(*failed);
-  return Look{std::get<DatabaseMeta>(meta), std::move(std::get<Counts>(counts))};
+  return Look{TRY(meta), TRY(counts)};
 }
 
-std::variant<Look, std::string> look_at(const std::string& path, bool is_scratch) {
-  std::variant<DatabaseView, std::string> opened = DatabaseView::open(path, is_scratch);
-  if (auto* failed = std::get_if<std::string>(&opened)) return std::move(*failed);
-  return look_at(std::get<DatabaseView>(opened));
+Result<Look> look_at(const std::string& path, bool is_scratch) {
+  DatabaseView opened = TRY(DatabaseView::open(path, is_scratch));
+  return look_at(opened);
 }
 
 uint64_t sum_of(const Counts& counts) {
@@ -56,14 +54,14 @@ class LiveCounts {
   void note() {
     const auto now = Clock::now();
     if (now < next_) return;
-    std::variant<Look, std::string> seen = look_at(path_, false);
+    Result<Look> seen = look_at(path_, false);
     // Counting large tables takes time; spend at most a tenth of the time on it.
     next_ = now + std::max<Clock::duration>(kSampleInterval, 10 * (Clock::now() - now));
-    if (auto* failed = std::get_if<std::string>(&seen)) {
-      fault_ = std::move(*failed);
+    if (!seen.ok()) {
+      fault_ = seen.message();
       return;
     }
-    auto& look = std::get<Look>(seen);
+    auto& look = *seen;
     meta_ = look.meta;
     if (seen_.size() == limits::kBackupSamplesMax) seen_.erase(seen_.begin());
     seen_.insert_or_assign(look.meta.applied.value, std::move(look.counts));
@@ -125,12 +123,12 @@ VerifyReport verify_database(const Verify& what, const Target& target, LiveCount
                                               : "there is no copy at " + target.url();
       break;
     }
-    const std::variant<Look, std::string> read = look_at(copy.path, true);
-    if (const auto* failed = std::get_if<std::string>(&read)) {
-      report.detail = "the copy is damaged: " + *failed;
+    const Result<Look> read = look_at(copy.path, true);
+    if (!read.ok()) {
+      report.detail = "the copy is damaged: " + read.message();
       break;
     }
-    const auto& found = std::get<Look>(read);
+    const auto& found = *read;
     report.revision = found.meta.applied.value;
     report.rows = sum_of(found.counts);
     live.note_now();

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/result.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
 #include "io/services/backups/offsite/node_state.h"
@@ -16,34 +17,30 @@ std::string span_text(int64_t ms) {
   return spell_duration(std::chrono::seconds(std::max<int64_t>(ms, 0) / 1'000));
 }
 
-Fault fetch_and_check(const Verify& what, Objects& objects, const StateObject& state,
-                      const ClusterId& cluster, StateCheck& check) {
-  Fault damage;
-  const std::optional<StateFetchError> failed =
-      read_state(objects, state, what.scratch + "/state.snapshot",
-                 [&](std::string_view piece) { return damage = check.feed(piece); });
-  if (failed && !damage && !failed->is_damage) return "can't be read: " + failed->text;
-  damage = failed ? failed->text : check.finish();
-  if (damage) return "is damaged: " + *damage;
-  if (check.base().configuration->cluster_id != cluster) return "is of another cluster";
-  return std::nullopt;
+Result<> fetch_and_check(const Verify& what, Objects& objects, const StateObject& state,
+                         const ClusterId& cluster, StateCheck& check) {
+  const Result<> read = read_state(objects, state, what.scratch + "/state.snapshot",
+                                   [&](std::string_view piece) { return check.feed(piece); });
+  const bool is_content = read.is(ErrorKind::kCorrupt) || read.is(ErrorKind::kUnsupported);
+  TRY(read.prefixed(is_content ? "is damaged: " : "can't be read: "));
+  TRY(check.finish().prefixed("is damaged: "));
+  if (check.base().configuration->cluster_id != cluster) return Error::failed("is of another cluster");
+  return {};
 }
 
 // `node` is what the copy should contain.
 KeysReport verify_copy(const Verify& what, const DatabaseMeta& database, const NodeState& node,
                        Objects& objects) {
   const LatestState latest = read_latest(objects, database.cluster, database.node);
-  const std::variant<std::vector<StateObject>, std::string> listed =
-      list_states(objects, database.cluster, database.node);
-  if (const auto* failed = std::get_if<std::string>(&listed))
-    return {false, "the copies of the keys can't be listed: " + *failed};
-  const auto& states = std::get<std::vector<StateObject>>(listed);
+  const Result<std::vector<StateObject>> listed = list_states(objects, database.cluster, database.node);
+  if (!listed.ok()) return {false, "the copies of the keys can't be listed: " + listed.message()};
+  const auto& states = *listed;
   if (states.empty())
     return {false,
             "there is no copy of the keys, so a restore would lose them all; run patronusctl backup now"};
   StateCheck check;
-  if (Fault failed = fetch_and_check(what, objects, states.front(), database.cluster, check))
-    return {false, "the copy of the keys " + states.front().name + " " + *failed};
+  if (const auto failed = fetch_and_check(what, objects, states.front(), database.cluster, check).failure())
+    return {false, "the copy of the keys " + states.front().name + " " + failed->message};
   const int64_t copied_ms = check.base().stamp.wall_ms;
   const std::string copy = "the copy of the keys is of revision " + std::to_string(check.base().index.value) +
                            " and " + span_text(wall_now_ms() - copied_ms) + " old";
@@ -68,9 +65,8 @@ KeysReport verify_keys(const Verify& what, const DatabaseMeta& database, const S
     return {true,
             "the keys of namespaces were not checked: without PATRONUS_GCS_ACCESS_KEY_ID and "
             "PATRONUS_GCS_SECRET_ACCESS_KEY, backup run copies none to Google Cloud"};
-  const std::variant<std::optional<NodeState>, std::string> found =
-      last_checkpoint(what.data_directory, database.cluster);
-  const auto* checkpoint = std::get_if<std::optional<NodeState>>(&found);
+  const Result<std::optional<NodeState>> found = last_checkpoint(what.data_directory, database.cluster);
+  const auto* checkpoint = found.if_ok();
   // Without the data directory, the database tells how far the node is.
   const NodeState node = checkpoint != nullptr && *checkpoint
                              ? **checkpoint

@@ -63,8 +63,8 @@ class Collections : public Tenants {
   }
   Outcome restore(const std::string& snapshot) {
     RestoreSource source(true, 3, {.version = store.version()});
-    EXPECT_EQ(source.feed(snapshot), std::nullopt);
-    EXPECT_EQ(source.finish(), std::nullopt);
+    EXPECT_EQ(source.feed(snapshot).message(), "");
+    EXPECT_EQ(source.finish().message(), "");
     std::vector<std::string> pieces;
     StagedSum sum;
     while (const std::optional<RestoreSource::Piece> piece = source.take()) {

@@ -164,8 +164,8 @@ class ElementsInParts : private SmallRows, public Tenants {
   // `lost`: so many of the last rows are left out.
   Outcome restore(const std::string& snapshot, const RestoreSelection& selection = {}, size_t lost = 0) {
     RestoreSource source(true, 1, {.version = store.version(), .selection = selection});
-    EXPECT_EQ(source.feed(snapshot), std::nullopt);
-    EXPECT_EQ(source.finish(), std::nullopt);
+    EXPECT_EQ(source.feed(snapshot).message(), "");
+    EXPECT_EQ(source.finish().message(), "");
     std::vector<std::string> pieces;
     while (const std::optional<RestoreSource::Piece> piece = source.take()) pieces.push_back(piece->rows);
     pieces.resize(pieces.size() - lost);
@@ -206,7 +206,7 @@ TEST_P(ElementsInParts, ARestoreNeedsAllPartsAndACurrentCluster) {
   EXPECT_EQ(restore(snapshot, {}, 1), Outcome::kMismatch);
   EXPECT_EQ(run("EXISTS l"), ":0");
   RestoreSource source(true, 1, {.version = protocol::kCollections});
-  EXPECT_NE(source.feed(snapshot).value_or("").find("large elements"), std::string::npos);
+  EXPECT_NE(source.feed(snapshot).message().find("large elements"), std::string::npos);
 }
 
 TEST_P(ElementsInParts, WhatWasNotDeliveredReturnsFromItsPieces) {

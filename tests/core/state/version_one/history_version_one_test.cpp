@@ -95,11 +95,12 @@ TEST(ChangeLog, ComesBackFromItsRows) {
   changed.put("demo", "b");
   changed.apply(DeleteOp{"demo", "b", {}});
   StoreLoader loader(changed.store.base());
-  changed.store.for_each_row(
-      [&](std::string_view key, const RowValue& value) { EXPECT_FALSE(loader.add(key, value.text())); });
-  std::variant<Store, std::string> loaded = std::move(loader).finish(changed.store.hash());
-  ASSERT_TRUE(std::holds_alternative<Store>(loaded)) << std::get<std::string>(loaded);
-  const ChangeList log = std::get<Store>(loaded).change_log().of("demo");
+  changed.store.for_each_row([&](std::string_view key, const RowValue& value) {
+    EXPECT_EQ(loader.add(key, value.text()).message(), "");
+  });
+  Result<Store> loaded = std::move(loader).finish(changed.store.hash());
+  ASSERT_TRUE(loaded.ok()) << loaded.message();
+  const ChangeList log = loaded->change_log().of("demo");
   ASSERT_EQ(log.end() - log.begin(), 3);
   EXPECT_EQ(log.begin()->after.view().value, "one");
   EXPECT_FALSE(std::prev(log.end())->after);

@@ -36,8 +36,8 @@ class KernelTables : public ::testing::Test {
   std::string hop(const std::string& network, const PathInUse& path) const {
     const auto found = next_hop_of(networks_in(network).front(), path,
                                    {{"eth2", *balancer::IpAddress::parse("2001:db8::2/64")}});
-    const auto* next = std::get_if<NextHop>(&found);
-    return next != nullptr ? next->gateway + "|" + next->device : std::get<std::string>(found);
+    const auto* next = found.if_ok();
+    return next != nullptr ? next->gateway + "|" + next->device : found.message();
   }
 
   WantedPair pair = pair_to("p", "hub", "0.0.0.0/0");

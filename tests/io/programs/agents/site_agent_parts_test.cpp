@@ -5,7 +5,6 @@
 #include <chrono>
 #include <set>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "io/programs/agents/site/placement.h"
@@ -23,7 +22,7 @@ std::string place(const std::string& ip, const std::string& gateway = "", const 
                                               {"eth1", *balancer::IpAddress::parse("192.168.8.2/24")},
                                               {"lo", *balancer::IpAddress::parse("192.0.2.1/32")}};
   const auto result = place_line({"line.example:7000", "fiber", gateway, device}, ip, is_only, here);
-  return result.index() == 0 ? std::get<0>(result).text() : std::get<1>(result);
+  return result.ok() ? result->text() : result.message();
 }
 
 TEST(LinePlacement, BindsALocalAddressToItsOwnDevice) {

@@ -60,7 +60,7 @@ uint64_t chosen(const std::vector<Wanted>& answers) {
 }
 
 TEST(BalancerPlan, TextThatCouldBeASettingIsRefused) {
-  EXPECT_EQ(fault_of(three()), std::nullopt);
+  EXPECT_EQ(check_texts(three()).message(), "");
   const std::vector<std::function<std::string&(Wanted&)>> places{
       [](Wanted& one) -> std::string& { return one.nodes[0].id; },
       [](Wanted& one) -> std::string& { return one.nodes[2].address; },
@@ -75,12 +75,12 @@ TEST(BalancerPlan, TextThatCouldBeASettingIsRefused) {
       Wanted after = three();
       place(before).insert(0, more);
       place(after) += more;
-      EXPECT_TRUE(fault_of(before) && fault_of(after)) << place(after);
+      EXPECT_FALSE(check_texts(before).ok() || check_texts(after).ok()) << place(after);
     }
   }
   Wanted empty = three();
   empty.nodes.clear();
-  EXPECT_TRUE(fault_of(empty));
+  EXPECT_FALSE(check_texts(empty).ok());
 }
 
 TEST(BalancerPlan, ANodeThatLagsTurnsNothingBack) {
@@ -97,11 +97,11 @@ TEST(BalancerPlan, ARestoredClusterCountsOnceTheFormerOneIsSilent) {
 
 TEST(BalancerPlan, WhatWasRevokedStaysSo) {
   const tls::Validity validity{1'700'000'000, 1'900'000'000};
-  const auto root = std::get<tls::KeyAndCertificate>(tls::make_authority("root", validity));
-  const auto authority = std::get<tls::Authority>(tls::parse_authority(root.key, root.certificate));
+  const auto root = *tls::make_authority("root", validity);
+  const auto authority = *tls::parse_authority(root.key, root.certificate);
   const auto list = [&](int64_t number) {
     const tls::ListRequest request{number, validity.not_before, validity.not_after, {}};
-    return tls::to_pem(std::get<tls::Crl>(tls::sign_list(authority, request)).get());
+    return tls::to_pem(tls::sign_list(authority, request)->get());
   };
   const std::string first = list(1);
   const std::string second = list(2);
@@ -238,7 +238,7 @@ contract::AcmeTask task() {
 }
 
 TEST(BalancerAcme, LegoGetsTheAccountsKeyWhereItLooksForIt) {
-  const auto run = std::get<LegoRun>(lego_run(task(), "lego", "/d"));
+  const auto run = *lego_run(task(), "lego", "/d");
   EXPECT_EQ(run.account_key_file, "/d/accounts/ca.example.org_14000/me@example.org/keys/me@example.org.key");
   EXPECT_EQ(run.result_files, "/d/certificates/a.example.org");
   EXPECT_EQ(run.command.front(), "lego");
@@ -252,7 +252,7 @@ TEST(BalancerAcme, NoTextLeavesTheDirectoryOrBecomesAnOption) {
   tasks[3].names = {"a.example.org,b.example.org"};
   tasks[4].names = {"*.example.org"};
   tasks[5].names = {};
-  for (const contract::AcmeTask& one : tasks) EXPECT_EQ(lego_run(one, "lego", "/d").index(), 1);
+  for (const contract::AcmeTask& one : tasks) EXPECT_FALSE(lego_run(one, "lego", "/d").ok());
 }
 
 TEST(BalancerAcme, TheCauseIsLegosLastEntry) {

@@ -11,7 +11,7 @@ namespace patronus::ctl::moving::redis_client_test {
 namespace {
 
 std::string understood(const std::string& text) {
-  const RedisUrl url = std::get<RedisUrl>(parse_redis_url(text));
+  const RedisUrl url = *parse_redis_url(text);
   return (url.has_tls ? "tls " : "") + url.user + "|" + url.password + "|" + url.address + "|" +
          (url.database ? std::to_string(*url.database) : "all");
 }
@@ -37,8 +37,8 @@ TEST(RedisClient, AWrongUrlIsRefusedWithoutShowingIt) {
   for (const char* url : {"http://:secret@a", "redis://me:secret", "redis://:secret%@a", "redis://a/secret",
                           "redis://a?password=secret", "redis://:secret@", "redis://:secret@a/-1"}) {
     const auto parsed = parse_redis_url(url);
-    ASSERT_TRUE(std::holds_alternative<std::string>(parsed)) << url;
-    EXPECT_EQ(std::get<std::string>(parsed).find("secret"), std::string::npos) << url;
+    ASSERT_TRUE(!parsed.ok()) << url;
+    EXPECT_EQ(parsed.message().find("secret"), std::string::npos) << url;
   }
 }
 

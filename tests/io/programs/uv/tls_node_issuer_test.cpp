@@ -15,11 +15,11 @@ namespace {
 
 template <typename T, typename V>
 T value(V&& outcome) {
-  if (auto* why = std::get_if<std::string>(&outcome)) {
-    ADD_FAILURE() << *why;
+  if (!outcome.ok()) {
+    ADD_FAILURE() << outcome.message();
     std::abort();
   }
-  return std::move(std::get<T>(outcome));
+  return std::move(*outcome);
 }
 
 class NodeIssuerTest : public ::testing::Test {
@@ -91,7 +91,7 @@ TEST_F(NodeIssuerTest, NoCertificateOutlivesItsAuthority) {
   asked_.now = now_ + 3990 * kDay;
   EXPECT_EQ(value<auth::NodeIssuer::Issued>(issuer_.issue(asked_)).not_after, now_ + 4000 * kDay);
   asked_.now = now_ + 4001 * kDay;
-  EXPECT_TRUE(std::holds_alternative<std::string>(issuer_.issue(asked_)));
+  EXPECT_FALSE(issuer_.issue(asked_).ok());
 }
 
 // It has no cluster secret, so the key of its certificate is its only proof.
@@ -108,7 +108,7 @@ TEST_F(NodeIssuerTest, ALoadBalancerRenewsItsOwnCertificateOnly) {
 
   const auto refusal = [&](const auth::NodeIssuer::Renewal& given) {
     const auto outcome = issuer_.check(given);
-    return std::holds_alternative<std::string>(outcome) ? std::get<std::string>(outcome) : "renewed";
+    return !outcome.ok() ? outcome.message() : "renewed";
   };
   auth::NodeIssuer::Renewal changed = renewal;
   changed.certificate = of_node;
@@ -135,7 +135,7 @@ TEST_F(NodeIssuerTest, RefusesWhatIsNoProofOfAKey) {
   const auto refusal = [&](std::string request) {
     asked_.request = std::move(request);
     const auto outcome = issuer_.issue(asked_);
-    return std::holds_alternative<std::string>(outcome) ? std::get<std::string>(outcome) : "issued";
+    return !outcome.ok() ? outcome.message() : "issued";
   };
   EXPECT_EQ(refusal(""), "certificate_request is no certificate request (PKCS #10) in PEM form");
   EXPECT_EQ(refusal(root_.certificate),

@@ -93,8 +93,8 @@ RC_GTEST_PROP(CookiesProperty, WhatIsSetIsRead, (uint64_t number)) {
 
 std::string bearer(std::string_view header) {
   const auto read = read_bearer(header);
-  if (const auto* token = std::get_if<BearerToken>(&read)) return "token " + std::string(token->text);
-  return std::get<std::string>(read);
+  if (read.ok()) return "token " + std::string(read->text);
+  return read.message();
 }
 
 TEST(Authorization, HasASchemeInAnyCase) {

@@ -16,17 +16,16 @@ using Values = std::vector<std::string_view>;
 
 TrustedProxies proxies(std::string_view text) {
   auto parsed = TrustedProxies::parse(text);
-  if (const auto* error = std::get_if<std::string>(&parsed)) {
-    ADD_FAILURE() << *error;
+  if (!parsed.ok()) {
+    ADD_FAILURE() << parsed.message();
     return {};
   }
-  return std::get<TrustedProxies>(std::move(parsed));
+  return std::move(*parsed);
 }
 
 std::string refusal(std::string_view text) {
   const auto parsed = TrustedProxies::parse(text);
-  const auto* error = std::get_if<std::string>(&parsed);
-  return error == nullptr ? "accepted" : *error;
+  return parsed.ok() ? "accepted" : parsed.message();
 }
 
 std::string address(std::string_view connection, const Values& forwarded,

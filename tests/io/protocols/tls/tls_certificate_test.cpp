@@ -15,9 +15,7 @@
 namespace patronus::tls::tls_certificate_test {
 namespace {
 
-Certificate parse(const std::string& pem) {
-  return std::move(std::get<std::vector<Certificate>>(parse_certificates(pem)).front());
-}
+Certificate parse(const std::string& pem) { return std::move(parse_certificates(pem)->front()); }
 
 TEST(Issue, HoldsWhatWasAskedFor) {
   const TestAuthority authority;
@@ -122,24 +120,24 @@ class CredentialFilesTest : public ::testing::Test {
   // The error line for these files. It must name the variable, the path and what to do.
   std::string complaint(const std::string& variable, const std::string& file) const {
     const auto read = read_credentials(files());
-    const auto* line = std::get_if<std::string>(&read);
-    if (line == nullptr) return "";
-    EXPECT_TRUE(line->starts_with(variable + "='" + directory_.file(file) + "' ")) << *line;
-    EXPECT_NE(line->find("; use "), std::string::npos) << *line;
-    return *line;
+    if (read.ok()) return "";
+    std::string line = read.message();
+    EXPECT_TRUE(line.starts_with(variable + "='" + directory_.file(file) + "' ")) << line;
+    EXPECT_NE(line.find("; use "), std::string::npos) << line;
+    return line;
   }
 
   TestAuthority authority_;
   Directory directory_;
 };
 
-TEST_F(CredentialFilesTest, GoodFilesAreTaken) { EXPECT_EQ(read_credentials(files()).index(), 0U); }
+TEST_F(CredentialFilesTest, GoodFilesAreTaken) { EXPECT_TRUE(read_credentials(files()).ok()); }
 
 TEST_F(CredentialFilesTest, ARsaKeyIsAsGood) {
   const PrivateKey key(EVP_RSA_gen(2048));
   const BioHandle out(BIO_new(BIO_s_mem()));
   ASSERT_EQ(PEM_write_bio_PrivateKey(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr), 1);
-  EXPECT_EQ(parse_private_key(bio_contents(out.get())).index(), 0U);
+  EXPECT_TRUE(parse_private_key(bio_contents(out.get())).ok());
 }
 
 TEST_F(CredentialFilesTest, WhatIsMissingIsSaid) {
@@ -186,7 +184,7 @@ TEST_F(CredentialFilesTest, OfTwoKeysTheCertificatesIsTaken) {
   const std::string next = authority_.node("a").key;
   for (const std::string& keys : {next + own.key, own.key + next}) {
     put({keys, own.certificate});
-    EXPECT_EQ(read_credentials(files()).index(), 0U);
+    EXPECT_TRUE(read_credentials(files()).ok());
   }
 }
 
@@ -205,7 +203,7 @@ TEST_F(CredentialFilesTest, ALeafIsNoAuthority) {
 
 class WatchTest : public CredentialFilesTest {
  protected:
-  WatchTest() : watch_(Role::kPeer, files()) { EXPECT_EQ(watch_.load().index(), 0U); }
+  WatchTest() : watch_(Role::kPeer, files()) { EXPECT_TRUE(watch_.load().ok()); }
 
   std::optional<CertificateWatch::Found> look() { return watch_.look(std::time(nullptr)); }
 

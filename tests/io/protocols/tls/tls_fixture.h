@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/protocols/tls/context.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/session.h"
@@ -24,9 +25,9 @@ inline Validity days(int64_t from, int64_t to) {
   return {now + from * kDay, now + to * kDay};
 }
 
-inline KeyAndCertificate good(std::variant<KeyAndCertificate, std::string> made) {
-  EXPECT_TRUE(std::holds_alternative<KeyAndCertificate>(made)) << std::get<std::string>(made);
-  return std::get<KeyAndCertificate>(std::move(made));
+inline KeyAndCertificate good(Result<KeyAndCertificate> made) {
+  EXPECT_TRUE(made.ok()) << made.message();
+  return std::move(*made);
 }
 
 class TestAuthority {
@@ -36,7 +37,7 @@ class TestAuthority {
 
   KeyAndCertificate issue(Request request) const {
     auto authority = parse_authority(pem_.key, pem_.certificate);
-    return good(tls::issue(std::get<Authority>(authority), request));
+    return good(tls::issue(*authority, request));
   }
   KeyAndCertificate node(const NodeId& id, Validity validity = days(-1, 10)) const {
     return issue({id, id, {"localhost"}, validity});
@@ -44,9 +45,9 @@ class TestAuthority {
   // A certificate revocation list in PEM form.
   std::string list(const ListRequest& request) const {
     auto authority = parse_authority(pem_.key, pem_.certificate);
-    auto made = sign_list(std::get<Authority>(authority), request);
-    EXPECT_TRUE(std::holds_alternative<Crl>(made)) << std::get<std::string>(made);
-    return to_pem(std::get<Crl>(made).get());
+    auto made = sign_list(*authority, request);
+    EXPECT_TRUE(made.ok()) << made.message();
+    return to_pem(made->get());
   }
   const KeyAndCertificate& pem() const { return pem_; }
   const std::string& certificate() const { return pem_.certificate; }
@@ -56,25 +57,22 @@ class TestAuthority {
 };
 
 inline std::string serial_of(const KeyAndCertificate& pem) {
-  return describe(std::get<std::vector<Certificate>>(parse_certificates(pem.certificate)).front().get())
-      .serial;
+  return describe(parse_certificates(pem.certificate)->front().get()).serial;
 }
 
 // The revocation lists as a node uses them.
 inline std::shared_ptr<const RevocationLists> lists(const std::string& pem, const std::string& authorities) {
-  auto made = RevocationLists::make(std::get<std::vector<Crl>>(parse_lists(pem)),
-                                    std::get<std::vector<Certificate>>(parse_certificates(authorities)));
-  EXPECT_TRUE(std::holds_alternative<std::shared_ptr<const RevocationLists>>(made))
-      << std::get<std::string>(made);
-  return std::get<std::shared_ptr<const RevocationLists>>(made);
+  auto made = RevocationLists::make(*parse_lists(pem), *parse_certificates(authorities));
+  EXPECT_TRUE(made.ok()) << made.message();
+  return *made;
 }
 
 inline Credentials credentials(const KeyAndCertificate& own, const std::string& authority = "") {
   Credentials result;
-  result.chain = std::get<std::vector<Certificate>>(parse_certificates(own.certificate));
-  result.key = std::get<PrivateKey>(parse_private_key(own.key));
+  result.chain = *parse_certificates(own.certificate);
+  result.key = *parse_private_key(own.key);
   if (!authority.empty()) {
-    result.authorities = std::get<std::vector<Certificate>>(parse_certificates(authority));
+    result.authorities = *parse_certificates(authority);
   }
   return result;
 }
@@ -82,8 +80,8 @@ inline Credentials credentials(const KeyAndCertificate& own, const std::string& 
 inline std::shared_ptr<const Context> context(Role role, const KeyAndCertificate& own,
                                               const std::string& authority = "") {
   auto made = Context::make(role, credentials(own, authority));
-  EXPECT_TRUE(std::holds_alternative<std::shared_ptr<const Context>>(made)) << std::get<std::string>(made);
-  return std::get<std::shared_ptr<const Context>>(made);
+  EXPECT_TRUE(made.ok()) << made.message();
+  return *made;
 }
 
 // A temporary directory that is removed with this object.

@@ -15,9 +15,7 @@
 namespace patronus::tls::tls_revocation_test {
 namespace {
 
-Certificate parse(const std::string& pem) {
-  return std::move(std::get<std::vector<Certificate>>(parse_certificates(pem)).front());
-}
+Certificate parse(const std::string& pem) { return std::move(parse_certificates(pem)->front()); }
 
 ListRequest request(int64_t number, std::vector<RevokedCertificate> revoked,
                     int64_t until = days(0, 30).not_after) {
@@ -32,7 +30,7 @@ TEST(List, HoldsWhatWasAskedFor) {
   const KeyAndCertificate b = authority.node("b");
   const std::string pem = authority.list(request(7, {{serial_of(a), 1'700'000'000}, {"0A", 2'600'000'000}}));
   const auto parsed = parse_lists(pem);
-  const X509_CRL* list = std::get<std::vector<Crl>>(parsed).front().get();
+  const X509_CRL* list = parsed->front().get();
   EXPECT_EQ(X509_CRL_get_version(list), 1) << "version 2";
   const RevocationInfo info = describe(list);
   EXPECT_EQ(info.issuer, "CN=Test CA,O=Patronus");
@@ -76,11 +74,10 @@ TEST(List, OfAnotherAuthorityIsRefused) {
   const TestAuthority authority;
   for (const char* name : {"Other CA", "Test CA"}) {  // the same name alone proves nothing
     const TestAuthority other(name);
-    auto made = RevocationLists::make(
-        std::get<std::vector<Crl>>(parse_lists(other.list(request(1, {})))),
-        std::get<std::vector<Certificate>>(parse_certificates(authority.certificate())));
-    ASSERT_EQ(made.index(), 1U) << name;
-    EXPECT_TRUE(std::get<std::string>(made).starts_with("holds a list that none of the authorities signed"));
+    auto made = RevocationLists::make(*parse_lists(other.list(request(1, {}))),
+                                      *parse_certificates(authority.certificate()));
+    ASSERT_FALSE(made.ok()) << name;
+    EXPECT_TRUE(made.message().starts_with("holds a list that none of the authorities signed"));
   }
 }
 
@@ -107,33 +104,33 @@ TEST(List, ATooLongOneIsRefused) {
   }
   const std::string full = authority.list(request(1, many));
   EXPECT_LE(full.size(), limits::kTlsFileBytesMax);
-  EXPECT_EQ(parse_lists(full).index(), 0U);
+  EXPECT_TRUE(parse_lists(full).ok());
   many.push_back({"01", 1});
   const auto refused = parse_lists(authority.list(request(1, many)));
-  EXPECT_EQ(std::get<std::string>(refused), "holds a list of more than 10000 certificates");
+  EXPECT_EQ(refused.message(), "holds a list of more than 10000 certificates");
 }
 
 TEST(List, WithACriticalExtensionIsRefused) {
   const TestAuthority authority;
   const std::string pem = authority.list(request(1, {}));
   auto parsed = parse_lists(pem);
-  X509_CRL* list = std::get<std::vector<Crl>>(parsed).front().get();
+  X509_CRL* list = parsed->front().get();
   // This extension marks a delta list, which contains only the changes since another list.
   ASN1_INTEGER* base = ASN1_INTEGER_new();
   ASN1_INTEGER_set(base, 1);
   ASSERT_EQ(X509_CRL_add1_ext_i2d(list, NID_delta_crl, base, 1, X509V3_ADD_DEFAULT), 1);
   ASN1_INTEGER_free(base);
   const auto key = parse_private_key(authority.pem().key);
-  ASSERT_GT(X509_CRL_sign(list, std::get<PrivateKey>(key).get(), EVP_sha256()), 0);
+  ASSERT_GT(X509_CRL_sign(list, key->get(), EVP_sha256()), 0);
   const auto refused = parse_lists(to_pem(list));
-  ASSERT_EQ(refused.index(), 1U);
-  EXPECT_NE(std::get<std::string>(refused).find("critical extension"), std::string::npos);
+  ASSERT_FALSE(refused.ok());
+  EXPECT_NE(refused.message().find("critical extension"), std::string::npos);
 }
 
 TEST(List, ASerialThatIsNoNumberIsRefused) {
   const TestAuthority test;
   const auto authority = parse_authority(test.pem().key, test.pem().certificate);
-  EXPECT_EQ(sign_list(std::get<Authority>(authority), request(1, {{"xyz", 1}})).index(), 1U);
+  EXPECT_FALSE(sign_list(*authority, request(1, {{"xyz", 1}})).ok());
 }
 
 RC_GTEST_PROP(List, AnyTextIsReadOrRefused, (const std::string& text)) {
@@ -160,7 +157,7 @@ class RevocationFileTest : public ::testing::Test {
       : watch_({{"PATRONUS_TLS_CRL", directory_.file("crl")}, {"PATRONUS_PEER_CA", directory_.file("ca")}}) {
     directory_.put("ca", authority_.certificate());
     directory_.put("crl", authority_.list(request(5, {})));
-    EXPECT_EQ(watch_.load().index(), 0U);
+    EXPECT_TRUE(watch_.load().ok());
   }
 
   std::optional<RevocationWatch::Found> look(int64_t later = 0) {
@@ -221,13 +218,13 @@ TEST_F(RevocationFileTest, AnOldCopyTakesNoRevocationBack) {
   // At the start there is no earlier list to compare with.
   RevocationWatch anew(
       {{"PATRONUS_TLS_CRL", directory_.file("crl")}, {"PATRONUS_PEER_CA", directory_.file("ca")}});
-  EXPECT_EQ(anew.load().index(), 0U);
+  EXPECT_TRUE(anew.load().ok());
 }
 
 TEST_F(RevocationFileTest, TheFirstReadingSaysWhatIsWrong) {
   std::filesystem::remove(directory_.file("crl"));
   const auto missing = watch_.load();
-  const auto& line = std::get<std::string>(missing);
+  const auto& line = missing.message();
   EXPECT_TRUE(line.starts_with("PATRONUS_TLS_CRL='" + directory_.file("crl") + "' can't be read")) << line;
   EXPECT_NE(line.find("; use the ca.crl"), std::string::npos) << line;
 }
@@ -245,7 +242,7 @@ TEST_F(RevocationFileTest, AListThatRanOutStaysInUseAndIsSaidOnceADay) {
   EXPECT_NE(reminder->line.find("ran out on"), std::string::npos) << reminder->line;
   EXPECT_FALSE(look(23 * 60 * 60));
   EXPECT_TRUE(look(25 * 60 * 60));
-  EXPECT_EQ(watch_.load().index(), 0U) << "a node starts with it too";
+  EXPECT_TRUE(watch_.load().ok()) << "a node starts with it too";
 }
 
 // ---- Connections with a revoked certificate.

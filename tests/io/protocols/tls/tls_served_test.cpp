@@ -19,25 +19,22 @@ constexpr Validity kValidity{kNow - 1'000, kNow + 1'000};
 
 class ServedChain : public ::testing::Test {
  protected:
-  static Authority opened(const KeyAndCertificate& pem) {
-    return std::get<Authority>(parse_authority(pem.key, pem.certificate));
-  }
+  static Authority opened(const KeyAndCertificate& pem) { return *parse_authority(pem.key, pem.certificate); }
   std::string certificate_for(const PrivateKey& key) const {
     const Request request{"www.example.org", "", {"www.example.org"}, kValidity};
-    return to_pem(std::get<Certificate>(issue_for(opened(issuer_), request, key.get())).get());
+    return to_pem(issue_for(opened(issuer_), request, key.get())->get());
   }
   // The chain as it is stored, or the error.
   static std::string checked(const std::string& chain, const std::string& key, int64_t now_s = kNow) {
     const auto result = check_served(chain, key, now_s);
-    return result.index() == 0 ? std::get<Served>(result).chain : std::get<std::string>(result);
+    return result.ok() ? result->chain : result.message();
   }
   static void expect_error(const std::string& result, const std::string& part) {
     EXPECT_NE(result.find(part), std::string::npos) << result;
   }
 
-  const KeyAndCertificate root_ = std::get<KeyAndCertificate>(make_authority("root", kValidity));
-  const KeyAndCertificate issuer_ =
-      std::get<KeyAndCertificate>(make_authority_below(opened(root_), "issuer", kValidity));
+  const KeyAndCertificate root_ = *make_authority("root", kValidity);
+  const KeyAndCertificate issuer_ = *make_authority_below(opened(root_), "issuer", kValidity);
   const PrivateKey own_ = make_key();
   const std::string key_ = key_pem(own_.get());
   const std::string leaf_ = certificate_for(own_);
@@ -55,14 +52,14 @@ TEST_F(ServedChain, FilesAsPeopleSaveThemGiveTheSameChain) {
   EXPECT_EQ(checked(issuer_.certificate + "subject=www\n" + leaf_ + leaf_, key_), chain_);
   EXPECT_EQ(checked(key_ + chain_, chain_ + key_), chain_) << "one file with both";
   EXPECT_EQ(checked(root_.certificate + chain_, key_), chain_ + root_.certificate);
-  const ServedInfo info = std::get<Served>(check_served(chain_, key_, kNow)).info;
+  const ServedInfo info = check_served(chain_, key_, kNow)->info;
   EXPECT_EQ(info.names, std::vector<std::string>{"www.example.org"});
   EXPECT_EQ(info.fingerprint, served_info(leaf_).value().fingerprint);
   EXPECT_NE(info.fingerprint, served_info(issuer_.certificate).value().fingerprint);
 }
 
 TEST_F(ServedChain, ANameThatIsTooLongCountsAsNone) {
-  const Certificate leaf = std::move(std::get<0>(parse_certificates(leaf_)).front());
+  const Certificate leaf = std::move(parse_certificates(leaf_)->front());
   X509_EXTENSION_free(X509_delete_ext(leaf.get(), X509_get_ext_by_NID(leaf.get(), NID_subject_alt_name, -1)));
   const std::string name = "DNS:" + std::string(254, 'a');
   X509_EXTENSION* names = X509V3_EXT_conf_nid(nullptr, nullptr, NID_subject_alt_name, name.c_str());
@@ -98,7 +95,7 @@ TEST_F(ServedChain, AnRsaKeyNeeds2048Bits) {
 // A removed load balancer is known by this name.
 TEST_F(ServedChain, AKeyHasOneNameInAllItsEncodings) {
   const auto name_of = [](const PrivateKey& key) {
-    return requested_key_name(std::get<KeyAndRequest>(make_signing_request_for(key.get())).request);
+    return requested_key_name(make_signing_request_for(key.get())->request);
   };
   const std::string name = name_of(own_);
   EXPECT_EQ(name.size(), 64U);

@@ -69,7 +69,7 @@ class KeyRotation : public ::testing::Test {
   auth::ParsedToken log_in() {
     const std::string body = R"({"email":"u@example.org","password":"correct horse battery"})";
     api_.token = api_.ask("POST /api/v1/auth/login", body).text("access_token");
-    return std::get<auth::ParsedToken>(auth::parse_token(api_.token));
+    return *auth::parse_token(api_.token);
   }
 
   test::ApiNode api_;

@@ -207,9 +207,8 @@ TEST_F(Sso, AtGoogleOnlyHdProvesADomain) {
   oidc::Settings settings;
   settings.domains = {"example.org"};
   const oidc::Provider google{std::string(oidc::kGoogle), "", "", "", "", {}};
-  EXPECT_TRUE(std::holds_alternative<std::string>(oidc::admit(settings, google, idp_.person)));
-  EXPECT_TRUE(std::holds_alternative<oidc::Person>(
-      oidc::admit(settings, google, with(idp_.person, {{"hd", "example.org"}}))));
+  EXPECT_TRUE(!oidc::admit(settings, google, idp_.person).ok());
+  EXPECT_TRUE(oidc::admit(settings, google, with(idp_.person, {{"hd", "example.org"}})).ok());
 }
 
 TEST_F(Sso, ALogoutEndsTheSessionsThatItNames) {

@@ -1,6 +1,7 @@
 // The routes that set the archive's targets, list its changes and replay it.
 #include <gtest/gtest.h>
 
+#include "core/base/result.h"
 #include "core/state/rights/cluster_settings.h"
 #include "tests/io/services/api_node.h"
 
@@ -12,7 +13,7 @@ class ArchiveRoutes : public ::testing::Test {
   ArchiveRoutes() {
     api.archive_target = [this, usual = api.archive_target](const archive::Job& job) {
       jobs.push_back(job);
-      return failure.empty() ? usual(job) : archive::JobResult{job.ticket, archive::Failure{failure}};
+      return failure.empty() ? usual(job) : archive::JobResult{job.ticket, Error::temporary(failure)};
     };
   }
 

@@ -1,5 +1,6 @@
 // The rules by which nodes upload to their archive, with the real tasks and a target in memory.
 #include "io/services/backups/target_archiver.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
@@ -71,18 +72,18 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
   void remove_all(const std::string& folder) {
     std::erase_if(objects_.all, [&](const auto& one) { return one.first.find(folder) != std::string::npos; });
   }
-  std::vector<archive::BaseName> bases() { return std::get<0>(archive::Archive(objects_, kCluster).bases()); }
+  std::vector<archive::BaseName> bases() { return *archive::Archive(objects_, kCluster).bases(); }
   void expect_complete() {
     archive::Archive archive(objects_, kCluster, {keys_.front()});
     const auto result = replay_to(archive);
-    ASSERT_EQ(result.index(), 0U) << std::get<1>(result);
-    EXPECT_EQ(std::get<0>(result).state_hash, history_.hash(history_.last().value));
+    ASSERT_TRUE(result.ok()) << result.message();
+    EXPECT_EQ(result->state_hash, history_.hash(history_.last().value));
   }
   void expect_no_gap() {
     archive::Archive archive(objects_, kCluster, {keys_.front()});
     for (Index revision = bases().at(0).index; revision <= history_.last(); revision = revision.next()) {
       const auto result = replay_to(archive, {.revision = revision});
-      ASSERT_EQ(result.index(), 0U) << "revision " << revision.value << ": " << std::get<1>(result);
+      ASSERT_TRUE(result.ok()) << "revision " << revision.value << ": " << result.message();
     }
   }
 
@@ -118,32 +119,30 @@ class TargetArchivers : public ::testing::Test, archive::Machine, backup::Object
       const archive::Job job{1, 0, target_, {}, kCluster, node.id, keys_, std::move(*task)};
       node.archiver->finish(lane,
                             node.reaches_target ? archive::run(job, *this, *this)
-                                                : archive::JobResult{1, archive::Failure{"away"}},
+                                                : archive::JobResult{1, Error::temporary("away")},
                             view);
     }
     if (node.archiver->take_checkpoint_wish()) node.checkpoint = history_.last();
   }
 
   // Machine
-  std::variant<archive::BaseSource, std::string> copy_state() override {
-    return history_.state(copied_.value);
-  }
-  backup::Fault write_snapshot(std::string_view) override { return std::nullopt; }
-  backup::Fault keep_snapshot(const Snapshot&) override { return std::nullopt; }
+  Result<archive::BaseSource> copy_state() override { return history_.state(copied_.value); }
+  Result<> write_snapshot(std::string_view) override { return {}; }
+  Result<> keep_snapshot(const Snapshot&) override { return {}; }
   archive::ReplayHooks replay_hooks() override { return {}; }
   // Objects
-  std::variant<backup::Listing, std::string> list(const std::string& folder) override {
+  Result<backup::Listing> list(const std::string& folder) override {
     return objects_.list_some(folder, [&](const std::string& name) { return listed_from_[name] <= now_; });
   }
-  backup::Fault write(const std::string& name, std::string_view bytes) override {
+  Result<> write(const std::string& name, std::string_view bytes) override {
     ++writes_;
     listed_from_[name] = now_ + list_delay_;
     return objects_.write(name, bytes);
   }
-  std::variant<std::optional<std::string>, std::string> read(const std::string& name, size_t most) override {
+  Result<std::optional<std::string>> read(const std::string& name, size_t most) override {
     return objects_.read(name, most);
   }
-  backup::Fault remove(const std::string& name) override { return objects_.remove(name); }
+  Result<> remove(const std::string& name) override { return objects_.remove(name); }
 
   Instant now_ = Instant{} + 1h;
   uint64_t persists_ = 0;

@@ -58,7 +58,7 @@ class BalancerCase : public ::testing::Test {
   std::string invite(const std::string& body = {}) {
     const ApiAnswer made = ask("POST /api/v1/cluster/join-tokens", body);
     EXPECT_EQ(made.status, 201) << made.body;
-    const auto token = std::get<auth::JoinToken>(auth::parse_join_token(made.text("token")));
+    const auto token = *auth::parse_join_token(made.text("token"));
     return "Authorization: Join " + json::base64url_encode(token.secret) + "\r\n";
   }
   ApiAnswer as_agent(const std::string& machine, const std::string& route, const std::string& body = {}) {

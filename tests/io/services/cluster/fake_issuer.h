@@ -4,9 +4,9 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/protocols/auth/tokens/join_token.h"
 #include "io/services/cluster/joins.h"
@@ -17,21 +17,22 @@ inline constexpr int64_t kServedSeconds = int64_t{90} * 24 * 3600;
 
 class FakeIssuer final : public auth::NodeIssuer {
  public:
-  std::variant<Issued, std::string> issue(const Asked& asked) override {
-    if (asked.request == "bad") return std::string("certificate_request is bad");
+  Result<Issued> issue(const Asked& asked) override {
+    if (asked.request == "bad") return Error::failed("certificate_request is bad");
     const std::string& name = asked.node.empty() ? asked.names.front() : asked.node;
     last_names = asked.names;
     return Issued{"certificate of " + name + " by " + asked.key + "\n", asked.now + 1000};
   }
-  std::variant<std::vector<std::string>, std::string> check(const Renewal& renewal) override {
-    if (renewal.certificate != "present" || renewal.revocations != "lists") return std::string("is revoked");
+  Result<std::vector<std::string>> check(const Renewal& renewal) override {
+    if (renewal.certificate != "present" || renewal.revocations != "lists")
+      return Error::failed("is revoked");
     return std::vector<std::string>{"www.example.org"};
   }
   std::string key_name(const std::string& request) override { return request == "bad" ? "" : request; }
-  std::variant<tls::Served, std::string> check_served(
+  Result<tls::Served> check_served(
       const std::string& chain, const std::string& key,
       int64_t now_s) override {  // A chain is a list of its fingerprint and its names.
-    if (key != "key of " + chain) return std::string("the key belongs to no certificate in the chain");
+    if (key != "key of " + chain) return Error::corrupt("the key belongs to no certificate in the chain");
     const std::vector<std::string> items = list_items(chain);
     return tls::Served{
         chain,

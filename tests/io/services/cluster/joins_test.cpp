@@ -44,7 +44,7 @@ class JoinsTest : public ::testing::Test {
   auth::JoinToken new_token(const std::string& body = {}) {
     const ApiAnswer made = make_token(body);
     EXPECT_EQ(made.status, 201) << made.body;
-    return std::get<auth::JoinToken>(auth::parse_join_token(made.text("token")));
+    return *auth::parse_join_token(made.text("token"));
   }
 
   struct Request {

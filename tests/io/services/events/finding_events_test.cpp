@@ -192,7 +192,7 @@ TEST_F(FindingEvents, OldEventsAreDroppedWithTheirAcknowledgements) {
   EXPECT_EQ(history().size(), limits::kEndedEventsKept + 1);
   EXPECT_EQ(events::all_events(state()).front().event.subject.kind, contract::SubjectKind::kCluster);
   add(contract::SubjectKind::kSite, 10, wall_ms() + in_ms(limits::kEndedEventAgeMax) + 1);
-  EXPECT_EQ(state().kv().count(events::kEventNamespace), 11U);
+  EXPECT_EQ(state().kv().count(kEventNamespace), 11U);
 }
 
 TEST_F(FindingEvents, TheListIsPagedAndFiltered) {

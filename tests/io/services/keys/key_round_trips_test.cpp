@@ -183,7 +183,7 @@ TEST_F(KeyRoundTrips, ARestoreBringsBackTheLifetimesOfTheSnapshot) {
   const std::string snapshot = test::snapshot_of((*api_.node).store());
   const auto restore = [&](const std::string& id) {
     RestoreSource source(true, limits::kStagedPieceRowsMax, {.version = protocol::kNewest});
-    EXPECT_FALSE(source.feed(snapshot) || source.finish());
+    EXPECT_TRUE(source.feed(snapshot).ok() && source.finish().ok());
     const SnapshotContent content = source.content();
     EXPECT_EQ(content.keys, 2U);
     for (const RestoreOp& op : std::initializer_list<RestoreOp>{

@@ -24,7 +24,7 @@ constexpr const char* kMarkedUpText =
 
 std::string target_error(const contract::WantedNotifyTarget& wanted) {
   const auto made = notify::new_target(wanted);
-  return std::holds_alternative<std::string>(made) ? std::get<std::string>(made) : "";
+  return !made.ok() ? made.message() : "";
 }
 
 TEST(LinkLocal, EverySpellingIsRecognised) {
@@ -46,11 +46,10 @@ TEST(NewNotificationTarget, TheUrlShowsItsKind) {
            {"https://ntfy.sh/topic", kNtfy},
            {"http://[::1]:9093/api/v2/alerts", kAlertmanager},
            {"https://hooks.slack.com.example.org/services/x", kWebhook}})
-    EXPECT_EQ(std::get<notify::NewTarget>(notify::new_target({"ops", url})).target.kind, kind) << url;
-  const auto mail = std::get<notify::NewTarget>(
-      notify::new_target({.name = "ops",
-                          .url = "smtp://me@example.org:p%2Fw@mail.example.org:587",
-                          .to = {"Ops <ops@example.org>"}}));
+    EXPECT_EQ(notify::new_target({"ops", url})->target.kind, kind) << url;
+  const auto mail = *notify::new_target({.name = "ops",
+                                         .url = "smtp://me@example.org:p%2Fw@mail.example.org:587",
+                                         .to = {"Ops <ops@example.org>"}});
   EXPECT_EQ(mail.target.kind, kMail);
   EXPECT_EQ(std::tie(mail.access.url, mail.access.password, mail.target.sender, mail.target.recipients[0]),
             std::tuple("smtp://mail.example.org:587", "p/w", "me@example.org", "ops@example.org"));

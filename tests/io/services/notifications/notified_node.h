@@ -76,7 +76,7 @@ class NotifiedNode : public ::testing::Test {
   void store(const events::StoredEvent& stored, StepKind kind = StepKind::kPut) {
     events::Head head = events::head_of(state());
     ++head.sequence;
-    BatchOp op{std::string(events::kEventNamespace), {}, {}, std::nullopt};
+    BatchOp op{std::string(kEventNamespace), {}, {}, std::nullopt};
     op.then.push_back({StepKind::kPut, std::string(events::kHeadKey), Blob(events::encode(head)), ""});
     op.then.push_back({kind, events::key_of_event(stored.number),
                        kind == StepKind::kPut ? Blob(events::encode(stored)) : Blob(), ""});

@@ -24,7 +24,7 @@ class MaintenanceWindows : public testing::Test {
   // In UTC. It also checks that the site is in maintenance exactly within that window.
   static std::string window_at(const std::string& now, const std::string& rule,
                                const std::string& zone = "Europe/Zurich") {
-    SiteDetails site{{}, {}, {}, std::get<Recurrence>(typed::recurrence_in(rule))};
+    SiteDetails site{{}, {}, {}, *typed::recurrence_in(rule)};
     site.recurrence->zone = zone;
     const Maintenance window = next_recurring_window(site, parse_time(now).value()).value();
     EXPECT_FALSE(is_in_maintenance(site, window.from_wall_ms - 1));

@@ -106,7 +106,7 @@ TEST_F(SitesApi, ARestoreThatOnlyDeletesOrOnlyAddsChangesTheVersionOfTheTables) 
   const std::string with_three = test::snapshot_of(store);
   for (const auto& [snapshot, sites] : {std::pair{with_two, 2U}, {with_three, 3U}}) {
     RestoreSource source(true, 1'000, {.version = store.version()});
-    ASSERT_FALSE(source.feed(snapshot) || source.finish());
+    ASSERT_TRUE(source.feed(snapshot).ok() && source.finish().ok());
     const SnapshotContent file = source.content();
     const std::string id = "r" + std::to_string(sites);
     const uint64_t version = store.tables().version();

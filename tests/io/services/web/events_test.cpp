@@ -1,6 +1,7 @@
 // The cluster's events: who watches them must learn that a backup was restored, and no more than a role
 // allows.
 #include "io/services/web/events.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
@@ -32,9 +33,9 @@ TEST(Events, AreResetForWhoSawTheLostCluster) {
   Base base;
   base.index = base.configuration_index = Index{1'000};
   base.configuration = cluster(1);
-  std::variant<Store, std::string> loaded = StoreLoader(base).finish(std::nullopt);
-  ASSERT_TRUE(std::holds_alternative<Store>(loaded)) << std::get<std::string>(loaded);
-  auto& store = std::get<Store>(loaded);
+  Result<Store> loaded = StoreLoader(base).finish(std::nullopt);
+  ASSERT_TRUE(loaded.ok()) << loaded.message();
+  auto& store = *loaded;
   (void)store.apply(
       {Index{1'001}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(cluster(2)))});
   const Command put{{Incarnation{1}, 1, 1}, {}, PutOp{"n", "k", Blob("v"), "", {}}};
@@ -48,7 +49,7 @@ TEST(Events, TellOnlyAdministratorsWhoAdmittedANode) {
   Base base;
   base.index = base.configuration_index = Index{1};
   base.configuration = cluster(1);
-  auto store = std::get<Store>(StoreLoader(base).finish(std::nullopt));
+  auto store = *StoreLoader(base).finish(std::nullopt);
   (void)store.apply(
       {Index{2}, Term{1}, EntryKind::kConfiguration, {}, Blob(encode_configuration(cluster(1)))});
   const Command admit{{Incarnation{1}, 1, 1}, {}, AdmitNodeOp{"b", {}, "b:1", "b:2", "the-gatekeeper", {}}};

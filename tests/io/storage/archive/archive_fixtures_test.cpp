@@ -30,8 +30,8 @@ TEST(ArchiveFixtures, EachRevisionOfEachReleaseIsRestored) {
     while (states >> revision >> wall_ms >> hash) {
       for (const archive::Point& point : {archive::Point{.at_ms = wall_ms}, {.revision = Index{revision}}}) {
         const auto result = replay_to(archive, point);
-        ASSERT_EQ(result.index(), 0U) << std::get<1>(result);
-        EXPECT_EQ(std::get<0>(result).state_hash, hash) << revision;
+        ASSERT_TRUE(result.ok()) << result.message();
+        EXPECT_EQ(result->state_hash, hash) << revision;
       }
     }
     const archive::Verification found = archive::verify(archive, SIZE_MAX, {});

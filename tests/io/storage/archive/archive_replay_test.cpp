@@ -28,13 +28,13 @@ class ArchiveReplay : public ::testing::Test {
 
   void expect_state(const Point& point, uint64_t revision) {
     const auto result = replay_to(archive_, point);
-    ASSERT_EQ(result.index(), 0U) << std::get<1>(result);
-    EXPECT_EQ(std::get<0>(result).snapshot.index, Index{revision});
-    EXPECT_EQ(std::get<0>(result).state_hash, history_.hash(revision));
+    ASSERT_TRUE(result.ok()) << result.message();
+    EXPECT_EQ(result->snapshot.index, Index{revision});
+    EXPECT_EQ(result->state_hash, history_.hash(revision));
   }
   std::string refusal(const Point& point = {}) {
     const auto result = replay_to(archive_, point);
-    return result.index() == 1 ? std::get<1>(result) : "it was restored";
+    return !result.ok() ? result.message() : "it was restored";
   }
   // The error has this text and names the time of `revision`, and exactly that time can be restored.
   void expect_named(const std::string& text, uint64_t revision, const Point& point = {}) {
@@ -73,13 +73,13 @@ TEST_F(ArchiveReplay, YieldsTheSnapshotThatANodeWouldMake) {
   std::string written;
   const auto result = archive::replay(archive_, {}, {}, [&](std::string_view bytes) {
     written += bytes;
-    return std::nullopt;
+    return Result<>();
   });
   const archive::BaseSource state = history_.state(20);
   std::string expected;
-  ASSERT_FALSE(state.read(0, state.snapshot.bytes, expected));
+  ASSERT_EQ(state.read(0, state.snapshot.bytes, expected).message(), "");
   EXPECT_EQ(written, expected);
-  EXPECT_EQ(std::get<0>(result).snapshot, state.snapshot);
+  EXPECT_EQ(result->snapshot, state.snapshot);
 }
 
 TEST_F(ArchiveReplay, NoNamespaceKeyOrValueIsReadable) {
@@ -138,20 +138,19 @@ TEST_F(ArchiveReplay, NamesAnObjectOfAnotherCluster) {
 
 TEST_F(ArchiveReplay, NamesTheSecretThatIsMissing) {
   Archive other(objects_, kCluster, {key_named('b')});
-  EXPECT_TRUE(
-      has(std::get<1>(replay_to(other)), "another cluster secret, whose fingerprint is aaaaaaaaaaaa"));
+  EXPECT_TRUE(has(replay_to(other).message(), "another cluster secret, whose fingerprint is aaaaaaaaaaaa"));
   (void)add_segment(other, history_.segment(21, 25));
   expect_named("another cluster secret, whose fingerprint is bbbbbbbbbbbb", 20);
   Archive with_both(objects_, kCluster, {key_named('b'), key_named('a')});
-  EXPECT_EQ(std::get<0>(replay_to(with_both)).state_hash, history_.hash(25));
+  EXPECT_EQ(replay_to(with_both)->state_hash, history_.hash(25));
 }
 
 // A node may copy its checkpoint just after the switch, for a job that still has the earlier secret.
 TEST_F(ArchiveReplay, OfTwoBasesOfOneStateThatWithTheActiveSecretIsTheNewer) {
   Archive earlier(objects_, kCluster, {key_named('b')});
   (void)add_base(earlier, history_.state(5));
-  EXPECT_EQ(std::get<0>(archive_.bases()).back().secret, key_named('a').secret);
-  EXPECT_EQ(std::get<0>(earlier.bases()).back().secret, key_named('b').secret);
+  EXPECT_EQ(archive_.bases()->back().secret, key_named('a').secret);
+  EXPECT_EQ(earlier.bases()->back().secret, key_named('b').secret);
   EXPECT_TRUE(verify().ok);
 }
 
@@ -197,12 +196,12 @@ TEST_F(ArchiveReplay, PassesOverDuplicatesAndUsesThemAfterDamage) {
 
 TEST_F(ArchiveReplay, UsesAnEarlierBaseIfTheNewestIsDamaged) {
   (void)add_base(archive_, history_.state(13));
-  const std::string part = archive_.full_name(std::get<0>(archive_.bases()).back().part_path(1));
+  const std::string part = archive_.full_name(archive_.bases()->back().part_path(1));
   damage(part);
   std::string warning;
   const auto result = replay_to(archive_, {}, {.warn = [&](const std::string& line) { warning = line; }});
-  EXPECT_EQ(std::get<0>(result).base, Index{5});
-  EXPECT_EQ(std::get<0>(result).state_hash, history_.hash(20));
+  EXPECT_EQ(result->base, Index{5});
+  EXPECT_EQ(result->state_hash, history_.hash(20));
   EXPECT_TRUE(has(warning, part + " is damaged")) << warning;
   EXPECT_TRUE(verify().needs_base);
   damage(base_);

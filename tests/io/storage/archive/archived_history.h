@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/archive.h"
+#include "core/base/result.h"
 #include "core/state/store.h"
 #include "io/storage/archive/tasks.h"
 #include "io/storage/snapshot/format.h"
@@ -73,7 +74,7 @@ class ArchivedHistory {
     encoder.finish(all);
     return {encoder.snapshot(), [all](uint64_t offset, size_t count, std::string& bytes) {
               bytes.assign(all, offset, count);
-              return backup::Fault();
+              return Result<>();
             }};
   }
 
@@ -95,13 +96,12 @@ inline std::string add_segment(archive::Archive& to, const archive::Segment& seg
 }
 inline std::string add_base(archive::Archive& to, const archive::BaseSource& state,
                             bool follows_gap = false) {
-  return to.full_name(std::get<0>(archive::store_base(to, state, follows_gap, kPartBytes)).path());
+  return to.full_name(archive::store_base(to, state, follows_gap, kPartBytes)->path());
 }
 
-inline std::variant<archive::Replayed, std::string> replay_to(archive::Archive& from,
-                                                              const archive::Point& point = {},
-                                                              const archive::ReplayHooks& hooks = {}) {
-  return archive::replay(from, point, hooks, [](std::string_view) { return std::nullopt; });
+inline Result<archive::Replayed> replay_to(archive::Archive& from, const archive::Point& point = {},
+                                           const archive::ReplayHooks& hooks = {}) {
+  return archive::replay(from, point, hooks, [](std::string_view) { return Result<>(); });
 }
 
 }  // namespace patronus::archived_history

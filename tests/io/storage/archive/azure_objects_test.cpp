@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/base64.h"
 #include "io/storage/archive/azure_objects.h"
 #include "io/storage/archive/limits.h"
@@ -74,9 +75,7 @@ class AzureObjects : public ::testing::Test {
     std::filesystem::remove_all(home_, error);
   }
 
-  static std::unique_ptr<Objects> open(const std::string& url) {
-    return open_objects(std::get<Target>(parse_target(url)));
-  }
+  static std::unique_ptr<Objects> open(const std::string& url) { return open_objects(*parse_target(url)); }
   static std::unique_ptr<Objects> open_at(const Service& service) {
     return open("abs://acc@box/p%20q?endpoint=" + service.endpoint() + "/acc");
   }
@@ -99,9 +98,9 @@ TEST_F(AzureObjects, AreListedPageByPage) {
        answer_of("200 OK", page_of("<BlobPrefix><Name>p q/y/</Name></BlobPrefix>" + blob("p q/a", "1") +
                                        blob("other", "9") + blob("p q/", "9"),
                                    "<NextMarker/>"))});
-  const std::variant<Listing, std::string> listed = open_at(service)->list("");
-  ASSERT_TRUE(std::holds_alternative<Listing>(listed)) << std::get<std::string>(listed);
-  EXPECT_EQ(std::get<Listing>(listed), (Listing{{"y", "z"}, {{"a", 1}, {"b", 2}}}));
+  const Result<Listing> listed = open_at(service)->list("");
+  ASSERT_TRUE(listed.ok()) << listed.message();
+  EXPECT_EQ(*listed, (Listing{{"y", "z"}, {{"a", 1}, {"b", 2}}}));
   const std::vector<std::string>& asked = service.asked();
   ASSERT_EQ(asked.size(), 3U);
   EXPECT_TRUE(asked[0].starts_with(
@@ -125,8 +124,8 @@ TEST_F(AzureObjects, ArePutWithTheirHash) {
   std::ofstream(file("full")) << "hello world";
   std::ofstream(file("empty")).flush();
   const std::unique_ptr<Objects> objects = open_at(service);
-  EXPECT_EQ(objects->put("c/n/full", file("full")), std::nullopt);
-  EXPECT_EQ(objects->put("c/n/empty", file("empty")), std::nullopt);
+  EXPECT_EQ(objects->put("c/n/full", file("full")).message(), "");
+  EXPECT_EQ(objects->put("c/n/empty", file("empty")).message(), "");
   const std::vector<std::string>& asked = service.asked();
   ASSERT_EQ(asked.size(), 2U);
   EXPECT_TRUE(asked[0].starts_with("PUT /acc/box/p%20q/c/n/full HTTP/1.1\r\n")) << asked[0];
@@ -148,9 +147,9 @@ TEST_F(AzureObjects, ArePutWithTheirHash) {
 TEST_F(AzureObjects, AreNotPutByARedirection) {
   Service service({answer_of("307 Temporary Redirect", "", "Location: http://127.0.0.1:1/\r\n")});
   std::ofstream(file("x")) << "x";
-  const std::optional<std::string> fault = open_at(service)->put("x", file("x"));
-  ASSERT_TRUE(fault);
-  EXPECT_NE(fault->find("status is 307"), std::string::npos) << *fault;
+  const Result<> done = open_at(service)->put("x", file("x"));
+  ASSERT_TRUE(!done.ok());
+  EXPECT_NE(done.message().find("status is 307"), std::string::npos) << done.message();
 }
 
 TEST_F(AzureObjects, AreFetchedWholeOrNotAtAll) {
@@ -160,54 +159,53 @@ TEST_F(AzureObjects, AreFetchedWholeOrNotAtAll) {
                    answer_of("404 Not Found", "<Error/>", "X-Ms-Error-Code: BlobNotFound\r\n")});
   const std::unique_ptr<Objects> objects = open_at(service);
   std::ofstream(file("x")) << "something longer that was there before";
-  EXPECT_EQ(objects->get("x", file("x")), std::nullopt);
+  EXPECT_EQ(objects->get("x", file("x")).message(), "");
   EXPECT_EQ(content(file("x")), "hello");
-  EXPECT_EQ(objects->get("x", file("x")), std::nullopt) << "half an object is fetched again";
+  EXPECT_EQ(objects->get("x", file("x")).message(), "") << "half an object is fetched again";
   EXPECT_EQ(content(file("x")), "hello again");
-  const std::optional<std::string> missing = objects->get("x", file("x"));
-  ASSERT_TRUE(missing);
-  EXPECT_NE(missing->find("404, BlobNotFound"), std::string::npos) << *missing;
-  EXPECT_EQ(missing->find("SharedKey"), std::string::npos) << *missing;
+  const Result<> missing = objects->get("x", file("x"));
+  ASSERT_TRUE(missing.is(ErrorKind::kNotFound));
+  EXPECT_NE(missing.message().find("404, BlobNotFound"), std::string::npos) << missing.message();
+  EXPECT_EQ(missing.message().find("SharedKey"), std::string::npos) << missing.message();
   EXPECT_FALSE(std::filesystem::exists(file("x")));
 }
 
 TEST_F(AzureObjects, AreRemovedOnceAndForAll) {
   Service service({answer_of("202 Accepted", ""), answer_of("404 Not Found", ""), answer_of("403 No", "")});
   const std::unique_ptr<Objects> objects = open_at(service);
-  EXPECT_EQ(objects->remove("x"), std::nullopt);
-  EXPECT_EQ(objects->remove("x"), std::nullopt);
-  EXPECT_NE(objects->remove("x"), std::nullopt);
+  EXPECT_EQ(objects->remove("x").message(), "");
+  EXPECT_EQ(objects->remove("x").message(), "");
+  EXPECT_FALSE(objects->remove("x").ok());
   EXPECT_TRUE(service.asked().front().starts_with("DELETE /acc/box/p%20q/x HTTP/1.1\r\n"));
 }
 
 TEST_F(AzureObjects, AreNotListedForEver) {
   size_t pages = 0;
-  const std::variant<Listing, std::string> listed =
-      list_pages(Target{}, "", [&](const std::string&, const std::string&) {
-        ++pages;
-        return ListPage{{}, "next"};
-      });
+  const Result<Listing> listed = list_pages(Target{}, "", [&](const std::string&, const std::string&) {
+    ++pages;
+    return ListPage{{}, "next"};
+  });
   EXPECT_EQ(pages, limits::kBackupListPagesMax);
-  ASSERT_TRUE(std::holds_alternative<std::string>(listed));
-  EXPECT_NE(std::get<std::string>(listed).find("too much"), std::string::npos);
+  ASSERT_TRUE(!listed.ok());
+  EXPECT_NE(listed.message().find("too much"), std::string::npos);
 }
 
 TEST_F(AzureObjects, SayWhatIsWrong) {
   const auto fault = [this](const std::string& url) {
     const std::unique_ptr<Objects> objects = open(url);
-    const std::variant<Listing, std::string> listed = objects->list("");
-    EXPECT_TRUE(objects->put("x", file("x")));
-    EXPECT_TRUE(objects->get("x", file("x")));
-    EXPECT_TRUE(objects->remove("x"));
-    return std::holds_alternative<std::string>(listed) ? std::get<std::string>(listed) : "";
+    const Result<Listing> listed = objects->list("");
+    EXPECT_FALSE(objects->put("x", file("x")).ok());
+    EXPECT_FALSE(objects->get("x", file("x")).ok());
+    EXPECT_FALSE(objects->remove("x").ok());
+    return listed.message();
   };
   const auto says = [&](const std::string& url, const std::string& words) {
     EXPECT_NE(fault(url).find(words), std::string::npos) << url << ": " << fault(url);
   };
   Service service({answer_of("200 OK", "<html/>")});
-  const std::variant<Listing, std::string> odd = open_at(service)->list("");
-  ASSERT_TRUE(std::holds_alternative<std::string>(odd));
-  EXPECT_NE(std::get<std::string>(odd).find("no list of blobs"), std::string::npos);
+  const Result<Listing> odd = open_at(service)->list("");
+  ASSERT_TRUE(!odd.ok());
+  EXPECT_NE(odd.message().find("no list of blobs"), std::string::npos);
   says("abs://a%3Fb@box", "account");
   says("abs://acc@box?endpoint=http://127.0.0.1:1/acc%3Fsig=x", "endpoint");
   ::setenv("LITESTREAM_AZURE_ACCOUNT_KEY", "s3cr3t!", 1);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/archive/azure_objects.h"
 #include "io/storage/archive/xml.h"
 #include "tests/io/storage/archive/azure_key.h"
@@ -24,28 +25,25 @@ TEST(AzurePage, IsReadWhole) {
                   "</Content-Length></Properties></Blob><Blob><Name>p/&#xe4;&#8364;</Name>"
                   "<Properties><Content-Length>0</Content-Length></Properties></Blob>",
               "<NextMarker>t&lt;1</NextMarker>");
-  const std::variant<ListPage, std::string> read = parse_azure_page(xml);
-  ASSERT_TRUE(std::holds_alternative<ListPage>(read)) << std::get<std::string>(read);
-  const auto& page = std::get<ListPage>(read);
+  const Result<ListPage> read = parse_azure_page(xml);
+  ASSERT_TRUE(read.ok()) << read.message();
+  const auto& page = *read;
   EXPECT_EQ(page.listing.objects,
             (std::vector<Object>{{"p/a&b", 12}, {"p/\xef\xbf\xbe%", 3}, {"p/\xc3\xa4\xe2\x82\xac", 0}}));
   EXPECT_EQ(page.listing.folders, std::vector<std::string>{"p/d/"});
   EXPECT_EQ(page.continuation, "t<1");
   for (const char* marker : {"<NextMarker/>", "<NextMarker />", "<NextMarker></NextMarker>"}) {
-    const std::variant<ListPage, std::string> last = parse_azure_page(page_of("", marker));
-    ASSERT_TRUE(std::holds_alternative<ListPage>(last)) << marker;
-    EXPECT_EQ(std::get<ListPage>(last).continuation, "");
+    const Result<ListPage> last = parse_azure_page(page_of("", marker));
+    ASSERT_TRUE(last.ok()) << marker;
+    EXPECT_EQ(last->continuation, "");
   }
   // A truncated list must not look like a complete one.
   for (size_t n = 0; n < xml.size(); ++n)
-    EXPECT_TRUE(std::holds_alternative<std::string>(parse_azure_page(std::string_view(xml).substr(0, n))))
-        << n;
+    EXPECT_FALSE(parse_azure_page(std::string_view(xml).substr(0, n)).ok()) << n;
 }
 
 TEST(AzurePage, OfNonsenseIsRefused) {
-  const auto is_refused = [](const std::string& xml) {
-    return std::holds_alternative<std::string>(parse_azure_page(xml));
-  };
+  const auto is_refused = [](const std::string& xml) { return !parse_azure_page(xml).ok(); };
   const std::string last = "<NextMarker/>";
   EXPECT_FALSE(is_refused(page_of(blob("a", "1"), last)));
   EXPECT_TRUE(is_refused("<Error><Code>ContainerNotFound</Code></Error>"));
@@ -171,9 +169,9 @@ RC_GTEST_PROP(AzurePage, IsReadAsItIsWritten, ()) {
     expected.push_back({name, *rc::gen::arbitrary<uint64_t>()});
     blobs += blob(escaped(name), std::to_string(expected.back().bytes));
   }
-  const std::variant<ListPage, std::string> read = parse_azure_page(page_of(blobs, "<NextMarker/>"));
-  RC_ASSERT(std::holds_alternative<ListPage>(read));
-  RC_ASSERT(std::get<ListPage>(read).listing.objects == expected);
+  const Result<ListPage> read = parse_azure_page(page_of(blobs, "<NextMarker/>"));
+  RC_ASSERT(read.ok());
+  RC_ASSERT(read->listing.objects == expected);
 }
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/storage/archive/file_objects.h"
 #include "tests/io/storage/archive/object_service.h"
 
@@ -22,9 +23,9 @@ using namespace std::chrono_literals;
 
 // The content, "(missing)", or "error: " and the error.
 std::string read_text(Objects& objects, const std::string& name, size_t bytes_max = 1'000'000) {
-  const std::variant<std::optional<std::string>, std::string> read = objects.read(name, bytes_max);
-  if (const auto* failed = std::get_if<std::string>(&read)) return "error: " + *failed;
-  return std::get<std::optional<std::string>>(read).value_or("(missing)");
+  const Result<std::optional<std::string>> read = objects.read(name, bytes_max);
+  if (!read.ok()) return "error: " + read.message();
+  return read->value_or("(missing)");
 }
 
 bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
@@ -53,21 +54,21 @@ class FileObjects : public ::testing::Test {
 
 TEST_F(FileObjects, AreWrittenPrivatelyAndReadUpToALimit) {
   EXPECT_EQ(read_text(*objects_, "a/b/c"), "(missing)");
-  ASSERT_EQ(objects_->write("a/b/c", "hello"), std::nullopt);
+  ASSERT_EQ(objects_->write("a/b/c", "hello").message(), "");
   EXPECT_EQ(read_text(*objects_, "a/b/c", 5), "hello");
   EXPECT_TRUE(has(read_text(*objects_, "a/b/c", 4), "too long"));
   EXPECT_EQ(fs::status(root_ + "/a/b/c").permissions(), fs::perms::owner_read | fs::perms::owner_write);
-  ASSERT_EQ(objects_->write("a/b/c", ""), std::nullopt);
+  ASSERT_EQ(objects_->write("a/b/c", "").message(), "");
   EXPECT_EQ(read_text(*objects_, "a/b/c"), "");
-  EXPECT_NE(objects_->write("a/b/c/d", "below a file"), std::nullopt);
+  EXPECT_FALSE(objects_->write("a/b/c/d", "below a file").ok());
 }
 
 TEST_F(FileObjects, TakeTheirEmptyFoldersWithThem) {
-  ASSERT_EQ(objects_->write("a/b/c", "1"), std::nullopt);
-  ASSERT_EQ(objects_->write("a/d", "2"), std::nullopt);
-  EXPECT_EQ(objects_->remove("a/b/c"), std::nullopt);
-  EXPECT_EQ(std::get<Listing>(objects_->list("a")), (Listing{{}, {{"d", 1}}}));
-  EXPECT_EQ(objects_->remove("a/d"), std::nullopt);
+  ASSERT_EQ(objects_->write("a/b/c", "1").message(), "");
+  ASSERT_EQ(objects_->write("a/d", "2").message(), "");
+  EXPECT_EQ(objects_->remove("a/b/c").message(), "");
+  EXPECT_EQ(*objects_->list("a"), (Listing{{}, {{"d", 1}}}));
+  EXPECT_EQ(objects_->remove("a/d").message(), "");
   EXPECT_TRUE(fs::is_empty(root_));
 }
 
@@ -75,21 +76,21 @@ TEST_F(FileObjects, LoseLeftoversOfKilledWritersButNotFilesInProgress) {
   leave_file("old/x.1.part", 61min);
   leave_file("listed/deep/x.1.part", 61min);
   leave_file("busy/x.1.part", 1min);
-  EXPECT_EQ(objects_->remove("old/y"), std::nullopt);
-  EXPECT_EQ(objects_->remove("busy/y"), std::nullopt);
-  EXPECT_EQ(std::get<Listing>(objects_->list("listed/deep")), Listing{});
-  EXPECT_EQ(std::get<Listing>(objects_->list("busy")), Listing{});
-  EXPECT_EQ(std::get<Listing>(objects_->list("")), (Listing{{"busy"}, {}}));
+  EXPECT_EQ(objects_->remove("old/y").message(), "");
+  EXPECT_EQ(objects_->remove("busy/y").message(), "");
+  EXPECT_EQ(*objects_->list("listed/deep"), Listing{});
+  EXPECT_EQ(*objects_->list("busy"), Listing{});
+  EXPECT_EQ(*objects_->list(""), (Listing{{"busy"}, {}}));
 }
 
 TEST_F(FileObjects, StayWholeWhileOthersWriteAndRemoveThem) {
   const auto work = [this](char letter) {
     const std::unique_ptr<Objects> own = open_file_objects(root_);
     for (int i = 0; i < 60; ++i) {
-      EXPECT_EQ(own->write("a/b/c/same", std::string(9'000, letter)), std::nullopt);
+      EXPECT_EQ(own->write("a/b/c/same", std::string(9'000, letter)).message(), "");
       const std::string found = read_text(*own, "a/b/c/same");
       EXPECT_TRUE(found == "(missing)" || found == std::string(9'000, found[0])) << found.substr(0, 200);
-      EXPECT_EQ(own->remove("a/b/c/same"), std::nullopt);
+      EXPECT_EQ(own->remove("a/b/c/same").message(), "");
     }
   };
   std::vector<std::future<void>> writers;
@@ -104,8 +105,7 @@ class ServiceObjects : public ::testing::TestWithParam<const char*> {
   static bool is_azure() { return std::string_view(GetParam()).starts_with("abs"); }
   static std::unique_ptr<Objects> open(const Service& service, Access access = {}) {
     access.credentials = {is_azure() ? "" : "GIVEN", "c2VjcmV0"};
-    return open_objects(std::get<Target>(parse_target(GetParam() + ("?endpoint=" + service.endpoint()))),
-                        access);
+    return open_objects(*parse_target(GetParam() + ("?endpoint=" + service.endpoint())), access);
   }
   static std::string not_found(const std::string& code) {
     return answer_of("404 Not Found", "<Error><Code>" + code + "</Code></Error>");
@@ -119,8 +119,8 @@ TEST_P(ServiceObjects, AreWrittenAndReadOverOneConnection) {
   Service service({stored, stored, "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello"});
   const std::unique_ptr<Objects> objects = open(service);
   const std::string bytes("he\0lo", 5);
-  EXPECT_EQ(objects->write("a/x", bytes), std::nullopt);
-  EXPECT_EQ(objects->write("a/empty", {}), std::nullopt);
+  EXPECT_EQ(objects->write("a/x", bytes).message(), "");
+  EXPECT_EQ(objects->write("a/empty", {}).message(), "");
   EXPECT_EQ(read_text(*objects, "a/x", 5), "hello");
   const std::vector<std::string>& asked = service.asked();
   ASSERT_EQ(asked.size(), 3U);
@@ -145,17 +145,17 @@ TEST_P(ServiceObjects, AreMissingOnlyIfTheBucketExists) {
 TEST_P(ServiceObjects, AreAskedForOnceWithoutRepeats) {
   Service service({answer_of("503 Slow Down", ""), answer_of("200 OK", "")});
   const std::unique_ptr<Objects> objects = open(service, {.repeats = false});
-  EXPECT_TRUE(has(objects->write("x", "1").value_or(""), "503"));
-  EXPECT_EQ(objects->write("x", "1"), std::nullopt);
+  EXPECT_TRUE(has(objects->write("x", "1").message(), "503"));
+  EXPECT_EQ(objects->write("x", "1").message(), "");
 }
 
 // Returns the error of a write that is stopped while it runs.
 std::string stopped_write(Objects& objects, std::atomic<bool>& stop) {
-  std::future<Fault> write = std::async(std::launch::async, [&] { return objects.write("x", "1"); });
+  std::future<Result<>> write = std::async(std::launch::async, [&] { return objects.write("x", "1"); });
   EXPECT_EQ(write.wait_for(100ms), std::future_status::timeout);
   stop = true;
   EXPECT_EQ(write.wait_for(5s), std::future_status::ready);
-  return write.get().value_or("");
+  return write.get().message();
 }
 
 TEST_P(ServiceObjects, StopDuringAPause) {
@@ -186,7 +186,7 @@ TEST_F(ObjectCredentials, OfTheEnvironmentCountOnlyIfTheyAreCompleteAndPermanent
   EXPECT_EQ(credentials_in_environment(TargetKind::kS3).secret, "");
   set("LITESTREAM_AZURE_ACCOUNT_KEY", "a2V5");
   EXPECT_EQ(credentials_in_environment(TargetKind::kAzure).secret, "a2V5");
-  const Target google = std::get<Target>(parse_target("gcs://box"));
+  const Target google = *parse_target("gcs://box");
   set("PATRONUS_GCS_ACCESS_KEY_ID", "GOOG1");
   EXPECT_EQ(open_objects(google), nullptr);
   set("PATRONUS_GCS_SECRET_ACCESS_KEY", "hmac");
@@ -204,7 +204,7 @@ TEST_F(ObjectCredentials, OfARoleAreNotAwaitedAfterAStop) {
   set("AWS_CONTAINER_CREDENTIALS_FULL_URI", silent.endpoint());
   set("AWS_EC2_METADATA_DISABLED", "true");
   std::atomic<bool> stop = false;
-  const Target target = std::get<Target>(parse_target("s3://box?endpoint=" + silent.endpoint()));
+  const Target target = *parse_target("s3://box?endpoint=" + silent.endpoint());
   EXPECT_TRUE(has(stopped_write(*open_objects(target, {.stop = &stop}), stop), "cancelled"));
 }
 

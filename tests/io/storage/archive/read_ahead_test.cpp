@@ -21,7 +21,7 @@ class ArchiveReadAhead : public ::testing::Test {
   }
   std::string read(const std::string& name) {
     const auto result = objects_.read(name, limits::kArchiveObjectBytesMax);
-    return result.index() == 0 ? std::get<0>(result).value_or("missing") : std::get<1>(result);
+    return result.ok() ? result->value_or("missing") : result.message();
   }
 
   std::vector<std::string> names_;

@@ -30,8 +30,7 @@ class CheckpointCheck : public ::testing::Test {
   void SetUp() override {
     std::string pattern = ::testing::TempDir() + "patronus-check-XXXXXX";
     path_ = ::mkdtemp(pattern.data());
-    ASSERT_TRUE(
-        std::holds_alternative<CheckpointStore>(CheckpointStore::open(checkpoint_path(path_), kMapBytes)));
+    ASSERT_TRUE(CheckpointStore::open(checkpoint_path(path_), kMapBytes).ok());
   }
   void TearDown() override {
     if (held_ >= 0) ::close(held_);
@@ -66,18 +65,18 @@ TEST_F(CheckpointCheck, KeepsNoLockOfANodeThatWasKilled) {
   if (node == 0) {
     ::close(held_);
     const auto locked = lock_directory(path_);
-    if (!std::holds_alternative<LogDirectory>(locked)) ::_exit(1);
+    if (!locked.ok()) ::_exit(1);
     (void)check_readable(checkpoint_path(path_), kMapBytes);
     ::_exit(2);
   }
   ASSERT_TRUE(somebody_opens_it());
-  ASSERT_TRUE(std::holds_alternative<std::string>(lock_directory(path_))) << "it is the node's";
+  ASSERT_FALSE(lock_directory(path_).ok()) << "it is the node's";
   ASSERT_EQ(::kill(node, SIGKILL), 0);
   int status = 0;
   ASSERT_EQ(::waitpid(node, &status, 0), node);
   ASSERT_TRUE(WIFSIGNALED(status)) << WEXITSTATUS(status);
   const auto again = lock_directory(path_);
-  EXPECT_TRUE(std::holds_alternative<LogDirectory>(again)) << std::get<std::string>(again);
+  EXPECT_TRUE(again.ok()) << again.message();
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/base/result.h"
 #include "core/state/rows.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "sim/hooks/hooks.h"
@@ -28,20 +29,21 @@ using limits::kMiB;
 
 class CheckpointMishaps : public testing::Test {
  protected:
-  std::optional<CheckpointError> commit(CheckpointStore& store) {
+  Result<> commit(CheckpointStore& store) {
     CheckpointEnd end = end_at(++index);
     end.version = protocol::kSortedRuns;
     return store.commit(kDirectory, end);
   }
   void publish(CheckpointStore& store, const std::string& key, const std::string& value = "v") {
-    ASSERT_FALSE(store.begin() || store.write({{key, RowValue{value, {}}}}) || commit(store));
+    ASSERT_TRUE(store.begin().ok() && store.write({{key, RowValue{value, {}}}}).ok() && commit(store).ok());
   }
   // Run 1 is published, and run 2 is not.
   void crash_in_a_checkpoint() {
     CheckpointStore store = open(path);
     publish(store, "kept");
-    ASSERT_FALSE(store.begin() || store.write({{"lost", RowValue{std::string(2 * kMiB, 'x'), {}}}}) ||
-                 store.append_down_to(0));
+    ASSERT_TRUE(store.begin().ok() &&
+                store.write({{"lost", RowValue{std::string(2 * kMiB, 'x'), {}}}}).ok() &&
+                store.append_down_to(0).ok());
   }
   // Runs a transaction with LMDB itself.
   void edit(const char* name, const std::function<int(MDB_txn*, MDB_dbi)>& change) const {
@@ -65,14 +67,12 @@ class CheckpointMishaps : public testing::Test {
   // Only the file is renamed, as if the node crashed before it deleted the lock.
   void replace_file_alone() {
     {
-      auto fresh = std::get<CheckpointStore>(CheckpointStore::open_fresh(path, kMapBytes));
+      auto fresh = *CheckpointStore::open_fresh(path, kMapBytes);
       publish(fresh, "new");
     }
     std::filesystem::rename(directory.path() + "/image.new", path);
   }
-  CheckpointStore open_reader() const {
-    return std::get<CheckpointStore>(CheckpointStore::open_to_read(path, kMapBytes));
-  }
+  CheckpointStore open_reader() const { return *CheckpointStore::open_to_read(path, kMapBytes); }
 
   const TemporaryDirectory directory;
   const std::string path = directory.checkpoint_store();
@@ -89,7 +89,7 @@ TEST_F(CheckpointMishaps, TheLockOfAReplacedFileIsNotUsed) {
     }
     const test::ReadingProcess backup(path, kMapBytes);
     replace_file_alone();
-    EXPECT_TRUE(std::holds_alternative<CheckpointError>(CheckpointStore::open_to_read(path, kMapBytes)));
+    EXPECT_TRUE(!CheckpointStore::open_to_read(path, kMapBytes).ok());
     CheckpointStore store = open(path);
     publish(store, "newer");
     EXPECT_EQ(rows_of(store), (Rows{{"new", "v"}, {"newer", "v"}})) << checkpoints;
@@ -103,9 +103,9 @@ TEST_F(CheckpointMishaps, AReaderThatTheWriterDoesNotKnowFails) {
   CheckpointStore store = open(path);
   const auto write_meanwhile = [&](std::string_view, std::string_view) {
     publish(store, "later");
-    return std::optional<std::string>("enough");
+    return Error::cancelled("enough");
   };
-  EXPECT_NE(reader.read(write_meanwhile).value().text.find("lock file"), std::string::npos);
+  EXPECT_NE(reader.read(write_meanwhile).message().find("lock file"), std::string::npos);
 }
 
 TEST_F(CheckpointMishaps, AReplacedFileIsNotCutShort) {
@@ -121,7 +121,7 @@ TEST_F(CheckpointMishaps, ACheckpointMendsTheDescription) {
   publish(store, "a");
   edit("about", [](MDB_txn* transaction, MDB_dbi table) { return mdb_drop(transaction, table, 0); });
   store.release_memory();
-  EXPECT_TRUE(std::holds_alternative<CheckpointError>(store.about())) << "it is no new store";
+  EXPECT_FALSE(store.about().ok()) << "it is no new store";
   publish(store, "b");
   put_garbage("about", "about");
   store.release_memory();
@@ -135,10 +135,10 @@ TEST_F(CheckpointMishaps, LeftoversAreErasedAfterAFullDisk) {
     CheckpointStore store = open(path);
     {
       const FullDisk full(path);
-      ASSERT_EQ(store.begin().value().fault, CheckpointFault::kFull);
+      ASSERT_EQ(store.begin().error().kind, ErrorKind::kNoRoom);
     }
     store.add({{"next", RowValue{"v", {}}}});
-    ASSERT_FALSE(commit(store));
+    ASSERT_EQ(commit(store).message(), "");
     EXPECT_EQ(rows_of(store), (Rows{{"kept", "v"}, {"next", "v"}}));
   }
   MDB_stat blocks{};
@@ -150,9 +150,9 @@ TEST_F(CheckpointMishaps, TheCheckFindsLeftoversThatCannotBeErased) {
   crash_in_a_checkpoint();
   const std::string late_block = row_name(uint64_t{2}) + row_name(uint64_t{20});
   put_garbage("runs", late_block);
-  EXPECT_FALSE(check_readable(path, kMapBytes)) << "nobody needs its bytes";
+  EXPECT_EQ(check_readable(path, kMapBytes).message(), "") << "nobody needs its bytes";
   put_garbage("runs", late_block + "x");
-  EXPECT_EQ(check_readable(path, kMapBytes).value().fault, CheckpointFault::kDamaged);
+  EXPECT_EQ(check_readable(path, kMapBytes).error().kind, ErrorKind::kCorrupt);
 }
 
 TEST_F(CheckpointMishaps, FewRunsAreFoldedOnANearlyFullDisk) {
@@ -167,8 +167,11 @@ TEST_F(CheckpointMishaps, ReadingRunsTellsItsProgress) {
   CheckpointStore store = open(path);
   for (const char* key : {"a", "b", "c", "d"}) publish(store, key);
   std::vector<uint64_t> percents;
-  ASSERT_FALSE(store.read([](std::string_view, std::string_view) { return std::optional<std::string>(); },
-                          [&](uint64_t passed, uint64_t all) { percents.push_back(100 * passed / all); }));
+  ASSERT_EQ(store
+                .read([](std::string_view, std::string_view) -> Result<> { return {}; },
+                      [&](uint64_t passed, uint64_t all) { percents.push_back(100 * passed / all); })
+                .message(),
+            "");
   EXPECT_EQ(percents, (std::vector<uint64_t>{0, 25, 50, 75}));
 }
 

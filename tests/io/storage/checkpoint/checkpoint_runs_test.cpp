@@ -18,6 +18,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/random.h"
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/checkpoint/checkpoint_writer.h"
 #include "io/storage/limits.h"
@@ -31,7 +32,6 @@ namespace {
 using namespace checkpoint_rows;
 using limits::kKiB;
 using limits::kMiB;
-using Failure = std::optional<CheckpointError>;
 
 constexpr protocol::Version kWithRuns = protocol::kSortedRuns;
 constexpr protocol::Version kWithoutRuns = kWithRuns - 1;
@@ -76,13 +76,13 @@ uint64_t bytes_of(const Rows& model) {
 }
 
 bool publish(CheckpointStore& store, const std::vector<Row>& rows, const CheckpointEnd& end) {
-  return !store.begin() && !store.write(rows) && !store.commit(kDirectory, end);
+  return store.begin().ok() && store.write(rows).ok() && store.commit(kDirectory, end).ok();
 }
 
 // Returns the number of steps.
 size_t fold_all(CheckpointStore& store) {
   size_t steps = 0;
-  while (std::get<Folded>(store.fold()) != Folded::kNothing) ++steps;
+  while (*store.fold() != Folded::kNothing) ++steps;
   return steps;
 }
 
@@ -145,10 +145,10 @@ class Steps {
       }
       step([&] { return store_.append_down_to(kMiB); });
       step([&] {
-        const Failure failed = store_.commit(kDirectory, end_of(index, version));
-        if (!failed) end_ = end_of(index, version);
-        if (!failed) published_ = next;
-        return failed;
+        Result<> done = store_.commit(kDirectory, end_of(index, version));
+        if (done.ok()) end_ = end_of(index, version);
+        if (done.ok()) published_ = next;
+        return done;
       });
     }
     while (fold()) ASSERT_LT(folds_, 100U);
@@ -160,7 +160,7 @@ class Steps {
   void crash() {
     const TemporaryDirectory other;
     std::filesystem::copy_file(directory_.checkpoint_store(), other.checkpoint_store());
-    ASSERT_FALSE(check_readable(other.checkpoint_store(), kMapBytes));
+    ASSERT_EQ(check_readable(other.checkpoint_store(), kMapBytes).message(), "");
     CheckpointStore store = open(other.checkpoint_store());
     expect_published(store);
     Rows model = published_;
@@ -177,28 +177,28 @@ class Steps {
     EXPECT_TRUE((found ? std::optional(found->end) : std::nullopt) == end_) << "step " << steps_;
     EXPECT_TRUE(rows_of(store) == published_) << "step " << steps_;
   }
-  void step(const std::function<Failure()>& work) {
+  void step(const std::function<Result<>()>& work) {
     std::optional<FullDisk> full;
     if (is_full_) full.emplace(directory_.checkpoint_store());
     ++steps_;
-    if (const Failure failed = work()) {
-      ASSERT_TRUE(full && failed->fault == CheckpointFault::kFull) << failed->text;
+    if (const auto failed = work().failure()) {
+      ASSERT_TRUE(full && failed->kind == ErrorKind::kNoRoom) << failed->message;
       ++refusals_;
       expect_published(store_);
       full.reset();
-      ASSERT_FALSE(work());
+      ASSERT_EQ(work().message(), "");
     }
     expect_published(store_);
     after_each_();
   }
   bool fold() {
     bool has_folded = false;
-    step([&]() -> Failure {
-      const std::variant<Folded, CheckpointError> folded = store_.fold();
-      if (const auto* failed = std::get_if<CheckpointError>(&folded)) return *failed;
-      has_folded = std::get<Folded>(folded) != Folded::kNothing;
-      return std::nullopt;
-    });
+    step([&]() -> Result<> {
+      const Result<Folded> folded = store_.fold();
+      if (!folded.ok()) return folded.error();
+      has_folded = *folded != Folded::kNothing;
+      return {};
+      });
     folds_ += has_folded ? 1 : 0;
     return has_folded;
   }
@@ -234,9 +234,9 @@ TEST(CheckpointRuns, SurviveTheEndOfTheMap) {
     Rows model;
     for (uint64_t index = 1;; ++index) {
       const std::vector<Row> rows = random_rows(random, 30, 20 * index, 30 * kKiB);
-      ASSERT_FALSE(store.begin() || store.write(rows));
-      if (const Failure failed = store.commit(kDirectory, end_of(index))) {
-        EXPECT_EQ(failed->fault, CheckpointFault::kFull);
+      ASSERT_TRUE(store.begin().ok() && store.write(rows).ok());
+      if (const auto failed = store.commit(kDirectory, end_of(index)).failure()) {
+        EXPECT_EQ(failed->kind, ErrorKind::kNoRoom);
         break;
       }
       change(model, rows);
@@ -251,8 +251,8 @@ TEST(CheckpointRuns, OfAbandonedCheckpointsKeepNoSpace) {
   Random random(1);
   for (int i = 0; i < 6; ++i) {
     CheckpointStore store = open(directory.checkpoint_store());
-    ASSERT_FALSE(store.begin() || store.write(random_rows(random, 100, 1'000, 40 * kKiB, 0)) ||
-                 store.append_down_to(0));
+    ASSERT_TRUE(store.begin().ok() && store.write(random_rows(random, 100, 1'000, 40 * kKiB, 0)).ok() &&
+                store.append_down_to(0).ok());
   }
   EXPECT_LT(std::filesystem::file_size(directory.checkpoint_store()), 6 * kMiB);
 }
@@ -272,7 +272,7 @@ TEST(CheckpointRuns, ArePublishedOnlyFromTheirVersionOn) {
   ASSERT_TRUE(store.should_be_rewritten());
   const TemporaryDirectory other;
   CheckpointStore copy = open(other.checkpoint_store());
-  ASSERT_FALSE(store.copy_to(copy, [] { return false; }));
+  ASSERT_EQ(store.copy_to(copy, [] { return false; }).message(), "");
   EXPECT_EQ(format_of(other.checkpoint_store()), 4U);
   EXPECT_EQ(about(copy), (CheckpointInfo{kDirectory, end_of(2), 0, false}));
   EXPECT_TRUE(rows_of(copy) == model);
@@ -331,19 +331,18 @@ TEST(CheckpointRuns, DetectGarbage) {
     const size_t from = at + (random.below(2) == 0 ? 0 : random.below(4 * kKiB - 64));
     for (size_t i = 0; i < 64; ++i) bytes[from + i] = static_cast<char>(random.below(256));
     test::put_file(path, bytes);
-    if (check_readable(path, kMapBytes)) continue;
-    std::variant<CheckpointStore, CheckpointError> opened = CheckpointStore::open_to_read(path, kMapBytes);
-    auto* store = std::get_if<CheckpointStore>(&opened);
+    if (!check_readable(path, kMapBytes).ok()) continue;
+    Result<CheckpointStore> opened = CheckpointStore::open_to_read(path, kMapBytes);
+    auto* store = opened.if_ok();
     if (store == nullptr) continue;
     Rows rows;
-    const Failure failed = store->read([&](std::string_view key, std::string_view value) {
+    const Result<> read = store->read([&](std::string_view key, std::string_view value) {
       rows.emplace(key, value);
-      return std::optional<std::string>();
+      return Result<>();
     });
     // Without a description it is a new store, which the log doesn't fit.
-    EXPECT_TRUE(failed ? failed->fault == CheckpointFault::kDamaged : rows == model || !about(*store))
-        << from;
-    detected += failed ? 1 : 0;
+    EXPECT_TRUE(read.ok() ? rows == model || !about(*store) : read.is(ErrorKind::kCorrupt)) << from;
+    detected += read.ok() ? 0 : 1;
   }
   EXPECT_GT(detected, 30);
 }

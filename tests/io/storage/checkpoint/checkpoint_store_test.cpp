@@ -19,6 +19,7 @@
 #include "core/base/crc32c.h"
 #include "core/base/limits.h"
 #include "core/base/random.h"
+#include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
 #include "io/storage/checkpoint/checkpoint_writer.h"
 #include "io/storage/checkpoint/load_state.h"
@@ -66,8 +67,8 @@ Rows after(uint64_t checkpoints) {
 }
 
 bool write(CheckpointStore& checkpoint_store, uint64_t index) {
-  return !checkpoint_store.begin() && !checkpoint_store.write(changes_of(index)) &&
-         !checkpoint_store.commit(kDirectory, end_at(index));
+  return checkpoint_store.begin().ok() && checkpoint_store.write(changes_of(index)).ok() &&
+         checkpoint_store.commit(kDirectory, end_at(index)).ok();
 }
 
 // LMDB doesn't write pages that were added and freed again, so the file can be shorter than its pages.
@@ -75,11 +76,11 @@ TEST(CheckpointStore, DeletingALargeRowIsNoDamage) {
   const TemporaryDirectory directory;
   for (uint64_t i = 1; i <= 8; ++i) {
     CheckpointStore store = open(directory.checkpoint_store());
-    ASSERT_FALSE(store.begin());
-    ASSERT_FALSE(store.write({{"small", RowValue{std::to_string(i), Blob()}}}));
-    ASSERT_FALSE(store.write({{"large", RowValue{"", Blob(std::string(900'000, 'x'))}}}));
-    ASSERT_FALSE(store.write({{"large", std::nullopt}}));
-    ASSERT_FALSE(store.commit(kDirectory, end_at(i), false));
+    ASSERT_EQ(store.begin().message(), "");
+    ASSERT_EQ(store.write({{"small", RowValue{std::to_string(i), Blob()}}}).message(), "");
+    ASSERT_EQ(store.write({{"large", RowValue{"", Blob(std::string(900'000, 'x'))}}}).message(), "");
+    ASSERT_EQ(store.write({{"large", std::nullopt}}).message(), "");
+    ASSERT_EQ(store.commit(kDirectory, end_at(i), false).message(), "");
     EXPECT_EQ(rows_of(store), (Rows{{"small", std::to_string(i)}}));
   }
 }
@@ -95,13 +96,13 @@ TEST(CheckpointStore, AFilledStoreIsValidOnlyAfterItsCommit) {
       rows.push_back({std::to_string(piece) + std::to_string(i), RowValue{value, Blob()}});
       all.emplace(rows.back().key, value);
     }
-    ASSERT_FALSE(store.fill(rows));
+    ASSERT_EQ(store.fill(rows).message(), "");
   }
-  EXPECT_TRUE(std::holds_alternative<CheckpointError>(store.about()));
-  EXPECT_TRUE(store.fill({{"0", RowValue{value, Blob()}}})) << "keys must ascend";
-  ASSERT_FALSE(store.begin());
-  ASSERT_FALSE(store.commit(kDirectory, end_at(1)));
-  EXPECT_FALSE(std::holds_alternative<CheckpointError>(store.about()));
+  EXPECT_FALSE(store.about().ok());
+  EXPECT_FALSE(store.fill({{"0", RowValue{value, Blob()}}}).ok()) << "keys must ascend";
+  ASSERT_EQ(store.begin().message(), "");
+  ASSERT_EQ(store.commit(kDirectory, end_at(1)).message(), "");
+  EXPECT_TRUE(store.about().ok());
   EXPECT_EQ(rows_of(store), all);
   EXPECT_LT(std::filesystem::file_size(directory.checkpoint_store()), all.size() * value.size() * 5 / 4);
 }
@@ -112,9 +113,9 @@ TEST(CheckpointStore, AKilledReaderKeepsNoSpace) {
   CheckpointStore store = open(directory.checkpoint_store());
   const auto rewrite = [&](uint64_t first, uint64_t last) {
     for (uint64_t i = first; i <= last; ++i) {
-      ASSERT_FALSE(store.begin());
-      ASSERT_FALSE(store.write({{"large", RowValue{"", Blob(std::string(500'000, 'x'))}}}));
-      ASSERT_FALSE(store.commit(kDirectory, end_at(i), false));
+      ASSERT_EQ(store.begin().message(), "");
+      ASSERT_EQ(store.write({{"large", RowValue{"", Blob(std::string(500'000, 'x'))}}}).message(), "");
+      ASSERT_EQ(store.commit(kDirectory, end_at(i), false).message(), "");
     }
   };
   rewrite(1, 4);
@@ -129,8 +130,8 @@ TEST(CheckpointStore, AKilledReaderKeepsNoSpace) {
 TEST(CheckpointStore, KeepsADeletedFileOpen) {
   const TemporaryDirectory directory;
   CheckpointStore store = open(directory.checkpoint_store());
-  ASSERT_FALSE(store.begin() || store.write({{"k", RowValue{"v", {}}}}) ||
-               store.commit(kDirectory, end_at(1)));
+  ASSERT_TRUE(store.begin().ok() && store.write({{"k", RowValue{"v", {}}}}).ok() &&
+              store.commit(kDirectory, end_at(1)).ok());
   std::filesystem::remove(directory.checkpoint_store());
   store.release_memory();
   EXPECT_EQ(rows_of(store), (Rows{{"k", "v"}}));
@@ -139,12 +140,12 @@ TEST(CheckpointStore, KeepsADeletedFileOpen) {
 TEST(CheckpointStore, OpensItsFileLaterIfNoneCanBeOpened) {
   const TemporaryDirectory directory;
   CheckpointStore store = open(directory.checkpoint_store());
-  ASSERT_FALSE(store.begin() || store.write({{"k", RowValue{"v", {}}}}) ||
-               store.commit(kDirectory, end_at(1)));
+  ASSERT_TRUE(store.begin().ok() && store.write({{"k", RowValue{"v", {}}}}).ok() &&
+              store.commit(kDirectory, end_at(1)).ok());
   {
     const NoDescriptors none(0);
     store.release_memory();
-    EXPECT_EQ(store.begin().value().fault, CheckpointFault::kFull);
+    EXPECT_EQ(store.begin().error().kind, ErrorKind::kNoRoom);
   }
   EXPECT_EQ(rows_of(store), (Rows{{"k", "v"}}));
 }
@@ -165,8 +166,8 @@ RC_GTEST_PROP(CheckpointProperty, HoldsTheLastCheckpoint, (uint64_t seed)) {
   for (uint64_t i = 1; i <= 15; ++i) {
     if (random.below(4) == 0) {
       // An abandoned checkpoint leaves nothing behind.
-      RC_ASSERT(!checkpoint_store->begin());
-      RC_ASSERT(!checkpoint_store->write(changes_of(1000 + i)));
+      RC_ASSERT(checkpoint_store->begin().ok());
+      RC_ASSERT(checkpoint_store->write(changes_of(1000 + i)).ok());
       checkpoint_store->abandon();
     }
     if (random.below(3) == 0) {
@@ -229,14 +230,14 @@ TEST(CheckpointStore, ReportsAFullDiskAndContinuesUnchanged) {
   constexpr size_t kSmall = limits::kMiB;
   {
     CheckpointStore checkpoint_store = open(directory.checkpoint_store(), kSmall);
-    ASSERT_TRUE(!checkpoint_store.begin());
-    ASSERT_TRUE(!checkpoint_store.write({{"a", RowValue{"1", {}}}}));
-    ASSERT_TRUE(!checkpoint_store.commit(kDirectory, end_at(1)));
-    ASSERT_TRUE(!checkpoint_store.begin());
-    ASSERT_TRUE(!checkpoint_store.write({{"b", RowValue{"", Blob(std::string(2 * kSmall, 'x'))}}}));
-    const std::optional<CheckpointError> error = checkpoint_store.commit(kDirectory, end_at(2));
-    ASSERT_TRUE(error);
-    EXPECT_EQ(error->fault, CheckpointFault::kFull);
+    ASSERT_TRUE(checkpoint_store.begin().ok());
+    ASSERT_TRUE(checkpoint_store.write({{"a", RowValue{"1", {}}}}).ok());
+    ASSERT_TRUE(checkpoint_store.commit(kDirectory, end_at(1)).ok());
+    ASSERT_TRUE(checkpoint_store.begin().ok());
+    ASSERT_TRUE(checkpoint_store.write({{"b", RowValue{"", Blob(std::string(2 * kSmall, 'x'))}}}).ok());
+    const Result<> done = checkpoint_store.commit(kDirectory, end_at(2));
+    ASSERT_TRUE(!done.ok());
+    EXPECT_EQ(done.error().kind, ErrorKind::kNoRoom);
     EXPECT_EQ(rows_of(checkpoint_store), (Rows{{"a", "1"}}));
   }
   CheckpointStore larger = open(directory.checkpoint_store());
@@ -267,8 +268,8 @@ class LoadState : public ::testing::Test {
     std::vector<Row> rows;
     while (store_.take_rows(CopyTo::kCheckpoint, {10, 10'000}, rows)) {
     }
-    EXPECT_TRUE(!checkpoint_store.begin() && !checkpoint_store.write(rows) &&
-                !checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}));
+    EXPECT_TRUE(checkpoint_store.begin().ok() && checkpoint_store.write(rows).ok() &&
+                checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}).ok());
   }
   void apply(EntryKind kind, std::string payload) {
     (void)store_.apply({store_.applied().next(), Term{1}, kind, {}, Blob(std::move(payload))});
@@ -328,8 +329,8 @@ TEST_F(LoadState, DetectsAChangedRow) {
     });
     ASSERT_TRUE(value);
     value->tail = Blob(std::string(500, 'w'));
-    ASSERT_TRUE(!checkpoint_store.begin() && !checkpoint_store.write({{key, value}}) &&
-                !checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}));
+    ASSERT_TRUE(checkpoint_store.begin().ok() && checkpoint_store.write({{key, value}}).ok() &&
+                checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}).ok());
   }
   EXPECT_EQ(fault()->kind, StateFault::Kind::kDamaged);
 }
@@ -355,14 +356,14 @@ TEST_F(LoadState, DetectsAnEmptiedTableAndAChangedDescription) {
   const std::string intact = test::content_of(path);
   for (const char* name : {"rows", "about"}) {
     edit(name, [](MDB_txn* transaction, MDB_dbi table) { return mdb_drop(transaction, table, 0); });
-    EXPECT_EQ(std::get<CheckpointError>(open(path).about()).fault, CheckpointFault::kDamaged) << name;
+    EXPECT_EQ(open(path).about().error().kind, ErrorKind::kCorrupt) << name;
     test::put_file(path, intact);
   }
   std::string start;  // of the description: the format and the incarnation
   Writer(start).u32(1);
   Writer(start).u64(kDirectory.value);
   overwrite(path, intact.find("about" + start) + 10, 1, 'x');
-  EXPECT_EQ(std::get<CheckpointError>(open(path).about()).fault, CheckpointFault::kDamaged);
+  EXPECT_EQ(open(path).about().error().kind, ErrorKind::kCorrupt);
 }
 
 // Zeros over the whole file or its middle, and a truncated file, are reported as damage in one line. They
@@ -397,8 +398,8 @@ TEST_F(LoadState, NeedsNoFreePagesAtTheEnd) {
   {
     CheckpointStore checkpoint_store = open(path);
     const auto write = [&](const Row& row) {
-      ASSERT_TRUE(!checkpoint_store.begin() && !checkpoint_store.write(std::vector{row}) &&
-                  !checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}));
+      ASSERT_TRUE(checkpoint_store.begin().ok() && checkpoint_store.write(std::vector{row}).ok() &&
+                  checkpoint_store.commit(kDirectory, {store_.base(), store_.hash()}).ok());
     };
     write({"zz", RowValue{std::string(100'000, 'z'), {}}});
     for (int i = 0; i < 4; ++i) write({"zz", std::nullopt});

@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/state/command.h"
 #include "io/storage/checkpoint/load_state.h"
 #include "io/storage/checkpoint/transfer_files.h"
@@ -58,12 +59,10 @@ class TransferFiles : public ::testing::Test {
   Snapshot give(uint64_t entries) {
     fs::remove(checkpoint_path(giver()));
     write_checkpoint(checkpoint_path(giver()), kGiver, state_of(entries));
-    std::variant<CheckpointStore, CheckpointError> opened =
-        CheckpointStore::open(checkpoint_path(giver()), kMapBytes);
-    const auto made =
-        write_transfer_copy(std::get<CheckpointStore>(opened), taken().arrived, [] { return false; });
-    EXPECT_TRUE(std::holds_alternative<Snapshot>(made));
-    return std::get<Snapshot>(made);
+    Result<CheckpointStore> opened = CheckpointStore::open(checkpoint_path(giver()), kMapBytes);
+    const auto made = write_transfer_copy(*opened, taken().arrived, [] { return false; });
+    EXPECT_TRUE(made.ok());
+    return *made;
   }
   std::optional<std::string> install(ClusterId cluster = kCluster, bool must = false) {
     complaints_.clear();
@@ -76,7 +75,7 @@ class TransferFiles : public ::testing::Test {
   // The taker's log, with some entries of its own.
   LogDirectory log_with(uint64_t entries, const std::string& record = "") {
     auto opened = open_log_directory(taker(), kTaker);
-    auto directory = std::move(std::get<LogDirectory>(opened));
+    auto directory = std::move(*opened);
     wal::Encoder encoder(kTaker, directory.recovered.position, limits::kWalSegmentBytes,
                          directory.recovered.hard);
     Persist persist{PersistId{1}, HardState{Term{1}, "a", kCluster, 3, Blob(record)}, {}};
@@ -86,9 +85,9 @@ class TransferFiles : public ::testing::Test {
       persist.entries.push_back({Index{i}, Term{1}, EntryKind::kCommand, {}, Blob("x")});
     const wal::Write write = encoder.encode({&persist, 1});
     auto file = File::open(segment_path(taker(), write.segment), O_RDWR);
-    EXPECT_FALSE(std::get<File>(file).write_at(write.offset, write.bytes));
+    EXPECT_EQ(file->write_at(write.offset, write.bytes).message(), "");
     directory.lock.close();
-    return std::get<LogDirectory>(open_log_directory(taker(), kTaker));
+    return *open_log_directory(taker(), kTaker);
   }
 
   std::string root_;
@@ -113,7 +112,7 @@ TEST_F(TransferFiles, AnInstalledSnapshotIsTheNewState) {
   EXPECT_EQ(log.recovered.hard, (HardState{Term{1}, "a", kCluster, 3})) << "its promises stay";
   // After that, a checkpoint store that doesn't match the log counts as damage again.
   auto about = std::get<LoadedState>(loaded).checkpoint_store.about();
-  EXPECT_FALSE(std::get<std::optional<CheckpointInfo>>(about)->installed);
+  EXPECT_FALSE((*about)->installed);
 }
 
 TEST_F(TransferFiles, ASnapshotOfManyStepsIsInstalledWhole) {
@@ -155,9 +154,8 @@ TEST_F(TransferFiles, ALogThatContinuesIsKept) {
 TEST_F(TransferFiles, AnUnusableSnapshotChangesNothing) {
   write_checkpoint(checkpoint_path(taker()), kTaker, state_of(100));
   const auto checkpoint_index = [&] {
-    std::variant<CheckpointStore, CheckpointError> opened =
-        CheckpointStore::open(checkpoint_path(taker()), kMapBytes);
-    return std::get<std::optional<CheckpointInfo>>(std::get<CheckpointStore>(opened).about())->end.base.index;
+    Result<CheckpointStore> opened = CheckpointStore::open(checkpoint_path(taker()), kMapBytes);
+    return (*opened->about())->end.base.index;
   };
   const auto refused = [&](const std::string& why) {
     ASSERT_EQ(complaints_.size(), 1U);
@@ -201,10 +199,9 @@ TEST_F(TransferFiles, ADiskWithAnUnknownRecordOfEpochsIsNotUsed) {
     const LogDirectory log = log_with(3, "of a later version");
   }
   const OpenData how = opening();
-  const std::variant<OpenedData, std::string> opened = open_data(how);
-  ASSERT_TRUE(std::holds_alternative<std::string>(opened));
-  EXPECT_NE(std::get<std::string>(opened).find("start the version that wrote it"), std::string::npos)
-      << std::get<std::string>(opened);
+  const Result<OpenedData> opened = open_data(how);
+  ASSERT_TRUE(!opened.ok());
+  EXPECT_NE(opened.message().find("start the version that wrote it"), std::string::npos) << opened.message();
   EXPECT_FALSE(fs::exists(taker() + "/aside-1"));
 }
 
@@ -217,11 +214,9 @@ TEST_F(TransferFiles, FilesOfAnEarlierProcessAreDeleted) {
 }
 
 TEST_F(TransferFiles, AnEmptyCheckpointStoreGivesNoSnapshot) {
-  std::variant<CheckpointStore, CheckpointError> opened =
-      CheckpointStore::open(checkpoint_path(giver()), kMapBytes);
-  const auto made =
-      write_transfer_copy(std::get<CheckpointStore>(opened), taken().made, [] { return false; });
-  EXPECT_TRUE(std::holds_alternative<CheckpointError>(made));
+  Result<CheckpointStore> opened = CheckpointStore::open(checkpoint_path(giver()), kMapBytes);
+  const auto made = write_transfer_copy(*opened, taken().made, [] { return false; });
+  EXPECT_TRUE(!made.ok());
   EXPECT_FALSE(fs::exists(taken().made));
 }
 
@@ -229,9 +224,8 @@ TEST_F(TransferFiles, AnEmptyCheckpointStoreGivesNoSnapshot) {
 TEST_F(TransferFiles, ADamagedCheckpointStoreGivesNoSnapshot) {
   const Store state = state_of(50);
   write_checkpoint(checkpoint_path(giver()), kGiver, state);
-  std::variant<CheckpointStore, CheckpointError> opened =
-      CheckpointStore::open(checkpoint_path(giver()), kMapBytes);
-  auto& checkpoint_store = std::get<CheckpointStore>(opened);
+  Result<CheckpointStore> opened = CheckpointStore::open(checkpoint_path(giver()), kMapBytes);
+  auto& checkpoint_store = *opened;
   std::vector<Row> rows;
   state.for_each_row(
       [&](std::string_view key, const RowValue& value) { rows.push_back({std::string(key), value}); });
@@ -242,22 +236,18 @@ TEST_F(TransferFiles, ADamagedCheckpointStoreGivesNoSnapshot) {
     } else {
       row.value->tail = Blob(std::string(999, 'v') + 'w');
     }
-    ASSERT_TRUE(!checkpoint_store.begin() && !checkpoint_store.write(std::vector<Row>{row}) &&
-                !checkpoint_store.commit(kGiver, {state.base(), state.hash()}));
+    ASSERT_TRUE(checkpoint_store.begin().ok() && checkpoint_store.write(std::vector<Row>{row}).ok() &&
+                checkpoint_store.commit(kGiver, {state.base(), state.hash()}).ok());
     const auto made = write_transfer_copy(checkpoint_store, taken().made, [] { return false; });
-    const auto* error = std::get_if<CheckpointError>(&made);
-    ASSERT_NE(error, nullptr);
-    EXPECT_EQ(error->fault, CheckpointFault::kDamaged) << error->text;
+    EXPECT_TRUE(made.is(ErrorKind::kCorrupt)) << made.message();
     EXPECT_FALSE(fs::exists(taken().made));
     EXPECT_FALSE(fs::exists(taken().made + ".new"));
     const test::MutantGuard guard(Mutant::kGiveUnchecked);
-    EXPECT_TRUE(std::holds_alternative<Snapshot>(
-        write_transfer_copy(checkpoint_store, taken().arrived, [] { return false; })));
+    EXPECT_TRUE(write_transfer_copy(checkpoint_store, taken().arrived, [] { return false; }).ok());
   }
-  ASSERT_TRUE(!checkpoint_store.begin() && !checkpoint_store.write(rows) &&
-              !checkpoint_store.commit(kGiver, {state.base(), state.hash()}));
-  EXPECT_TRUE(std::holds_alternative<Snapshot>(
-      write_transfer_copy(checkpoint_store, taken().made, [] { return false; })));
+  ASSERT_TRUE(checkpoint_store.begin().ok() && checkpoint_store.write(rows).ok() &&
+              checkpoint_store.commit(kGiver, {state.base(), state.hash()}).ok());
+  EXPECT_TRUE(write_transfer_copy(checkpoint_store, taken().made, [] { return false; }).ok());
 }
 
 // The worker reads parts at the sender, and keeps them at the receiver until all have arrived.

@@ -12,6 +12,7 @@
 #include <stdexcept>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/node/database_copy.h"
 #include "io/storage/limits.h"
 #include "tests/core/state/table_life.h"
@@ -88,8 +89,8 @@ TEST(DatabaseTest, HoldsReadableTables) {
           "\napplied_lease_ms|5\napplied_term|3\napplied_wall_ms|1700000000123\nnode_id|a\nschema|1\n");
   EXPECT_EQ(sql(path, "PRAGMA user_version"), "1\n");
   EXPECT_EQ(sql(path, "PRAGMA journal_mode"), "wal\n");
-  EXPECT_FALSE(database.check());
-  EXPECT_FALSE(database.check_all(kGoOn));
+  EXPECT_EQ(database.check().message(), "");
+  EXPECT_EQ(database.check_all(kGoOn).message(), "");
 }
 
 // A second passes between two changes.
@@ -108,7 +109,7 @@ TEST(DatabaseTest, ColumnsFollowEachChange) {
     for_each_row(tables, [&](std::string_view key, const RowValue& value) {
       piece.rows.push_back({std::string(key), value});
     });
-    EXPECT_FALSE(test::write(database, piece));
+    EXPECT_EQ(test::write(database, piece).message(), "");
     return sql(directory.path(), question);
   };
   const std::string revisions = "unixepoch(created_at), create_revision, mod_revision, version";
@@ -169,18 +170,18 @@ RC_GTEST_PROP(DatabaseProperty, TablesFollowTheState, (uint64_t seed)) {
       projector.opened(++opening, store);
       continue;
     }
-    RC_ASSERT(!test::write(*database, piece));
+    RC_ASSERT(test::write(*database, piece).ok());
     projector.taken(opening, now);
   }
   while (!projector.is_current(store)) {
     now = now + limits::kProjectionInterval;
     Effects effects;
     projector.step(now, store, Index{}, effects);
-    RC_ASSERT(!test::write(*database, std::get<Project>(effects.front())));
+    RC_ASSERT(test::write(*database, std::get<Project>(effects.front())).ok());
     projector.taken(opening, now);
   }
-  const auto failed = database->check_all(kGoOn);
-  if (failed) RC_FAIL(failed->text);
+  const Result<> done = database->check_all(kGoOn);
+  if (!done.ok()) RC_FAIL(done.message());
   Database fresh = open_database(other.path());
   fill(fresh, store);
   const std::string theirs = dump(other.path());
@@ -205,7 +206,7 @@ TEST(DatabaseTest, EqualRowsAreNotWrittenAgain) {
   const auto size = std::filesystem::file_size(wal);
   fill(database, store);
   EXPECT_EQ(std::filesystem::file_size(wal), size) << "nothing at all goes to the disk";
-  EXPECT_FALSE(database.check_all(kGoOn));
+  EXPECT_EQ(database.check_all(kGoOn).message(), "");
 }
 
 TEST(DatabaseTest, RowsThatTheStateLacksAreDeleted) {
@@ -237,12 +238,12 @@ TEST(DatabaseTest, AnUnfinishedTransactionHasNoEffect) {
   std::vector<Row> rows;
   store.for_each_projected_row(
       [&](std::string_view key, const RowValue& value) { rows.push_back({std::string(key), value}); });
-  ASSERT_FALSE(database.begin(true));
-  ASSERT_FALSE(database.put(rows));
+  ASSERT_EQ(database.begin(true).message(), "");
+  ASSERT_EQ(database.put(rows).message(), "");
   EXPECT_EQ(dump(directory.path()), before);
   database.abandon();
-  EXPECT_FALSE(database.check_all(kGoOn)) << "it is still what was committed";
-  ASSERT_FALSE(database.begin(false)) << "and another may begin";
+  EXPECT_EQ(database.check_all(kGoOn).message(), "") << "it is still what was committed";
+  ASSERT_EQ(database.begin(false).message(), "") << "and another may begin";
 }
 
 // Kinds of damage, and whether the cheap check detects them.
@@ -327,16 +328,16 @@ TEST_P(DatabaseDamage, IsFound) {
   fill(database, store);
   // Data that is only in the WAL can't be damaged in the file, so it is moved there first.
   test::checkpoint(directory.path());
-  ASSERT_FALSE(database.check());
-  ASSERT_FALSE(database.check_all(kGoOn));
+  ASSERT_EQ(database.check().message(), "");
+  ASSERT_EQ(database.check_all(kGoOn).message(), "");
   GetParam().strike(directory.path());
-  std::optional<DatabaseError> found;
-  for (int i = 0; i < limits::kDatabaseSuspicions && !found; ++i) found = database.check();
-  EXPECT_EQ(found.has_value(), GetParam().is_cheap);
-  if (!found) found = database.check_all(kGoOn);
-  ASSERT_TRUE(found);
-  EXPECT_EQ(found->fault, DatabaseFault::kDamaged) << found->text;
-  EXPECT_NE(found->text.find(directory.path()), std::string::npos) << found->text;
+  Result<> found;
+  for (int i = 0; i < limits::kDatabaseSuspicions && found.ok(); ++i) found = database.check();
+  EXPECT_EQ(!found.ok(), GetParam().is_cheap);
+  if (found.ok()) found = database.check_all(kGoOn);
+  ASSERT_TRUE(!found.ok());
+  EXPECT_EQ(found.error().kind, ErrorKind::kCorrupt) << found.message();
+  EXPECT_NE(found.message().find(directory.path()), std::string::npos) << found.message();
 }
 
 INSTANTIATE_TEST_SUITE_P(All, DatabaseDamage, ::testing::ValuesIn(kDamages), [](const auto& damage) {
@@ -355,7 +356,7 @@ TEST(DatabaseTest, SelectOneFindsNoZeros) {
   fill(database, store);
   overwrite(directory.path(), 0, std::string(limits::kMiB, '\0'));
   EXPECT_EQ(sql(directory.path(), "SELECT 1"), "1\n");
-  EXPECT_TRUE(database.check());
+  EXPECT_FALSE(database.check().ok());
 }
 
 TEST(DatabaseTest, ACheckCanBeCancelled) {
@@ -366,9 +367,7 @@ TEST(DatabaseTest, ACheckCanBeCancelled) {
   Database database = open_database(directory.path());
   fill(database, store);
   const std::atomic<bool> stop = true;
-  const auto stopped = database.check_all(stop);
-  ASSERT_TRUE(stopped);
-  EXPECT_EQ(stopped->fault, DatabaseFault::kStopped);
+  EXPECT_TRUE(database.check_all(stop).is(ErrorKind::kCancelled));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "io/base/time_text.h"
 #include "io/storage/database/database_files.h"
 #include "io/storage/limits.h"
@@ -24,7 +25,8 @@ using test::open_database;
 class DatabaseUpkeep : public testing::Test {
  protected:
   static void commit(Database& database, const std::vector<Row>& rows, int64_t wall_ms = 1) {
-    ASSERT_FALSE(database.begin(false) || database.put(rows) || database.commit({}, "a", wall_ms));
+    ASSERT_TRUE(database.begin(false).ok() && database.put(rows).ok() &&
+                database.commit({}, "a", wall_ms).ok());
   }
 
   const test::DatabaseDirectory directory;
@@ -37,12 +39,12 @@ TEST_F(DatabaseUpkeep, AWrongSizeIsDamageOnlyIfItStays) {
   const uintmax_t size = fs::file_size(path);
   for (int round = 0; round < 3; ++round) {
     fs::resize_file(path, size);
-    EXPECT_TRUE(!database.check() && !database.is_suspected());
+    EXPECT_TRUE(database.check().ok() && !database.is_suspected());
     fs::resize_file(path, size - 1);
     for (int look = 1; look < limits::kDatabaseSuspicions; ++look)
-      EXPECT_TRUE(!database.check() && database.is_suspected());
+      EXPECT_TRUE(database.check().ok() && database.is_suspected());
   }
-  EXPECT_TRUE(database.check());
+  EXPECT_FALSE(database.check().ok());
 }
 
 TEST_F(DatabaseUpkeep, RowsThatVanishFromAllTablesAreMissedByTheProcessThatFilledThem) {
@@ -53,14 +55,14 @@ TEST_F(DatabaseUpkeep, RowsThatVanishFromAllTablesAreMissedByTheProcessThatFille
     Database database = open_database(path);
     test::fill(database, store);
     commit(database, {{row_key(RowKind::kSite, std::string_view("never there")), std::nullopt}});
-    EXPECT_FALSE(database.check_all(go_on));
+    EXPECT_EQ(database.check_all(go_on).message(), "");
     for (const std::string table : {"state_rows", "sites", "endpoints", "policies", "paths", "audit"})
       test::edit(path, "DELETE FROM " + table);
-    EXPECT_EQ(database.check_all(go_on).value().fault, DatabaseFault::kDamaged);
+    EXPECT_EQ(database.check_all(go_on).error().kind, ErrorKind::kCorrupt);
   }
   Database next = open_database(path);
   commit(next, {});
-  EXPECT_FALSE(next.check_all(go_on));
+  EXPECT_EQ(next.check_all(go_on).message(), "");
 }
 
 // The heartbeat shows the age of a restored copy.

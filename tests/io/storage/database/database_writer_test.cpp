@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "core/base/limits.h"
+#include "core/base/result.h"
 #include "core/node/database_copy.h"
 #include "io/storage/database/database_writer.h"
 #include "io/storage/limits.h"
@@ -30,14 +31,13 @@ using test::sql;
 constexpr auto kPatience = 60s;
 
 DatabaseLock lock(const std::string& path) {
-  std::variant<DatabaseLock, std::string> taken = DatabaseLock::take(path);
-  if (const auto* error = std::get_if<std::string>(&taken)) throw std::runtime_error(*error);
-  return std::move(std::get<DatabaseLock>(taken));
+  Result<DatabaseLock> taken = DatabaseLock::take(path);
+  if (!taken.ok()) throw std::runtime_error(taken.message());
+  return std::move(*taken);
 }
 std::string refusal(const std::string& path) {
-  const std::variant<DatabaseLock, std::string> taken = DatabaseLock::take(path);
-  const auto* error = std::get_if<std::string>(&taken);
-  return error == nullptr ? "" : *error;
+  const Result<DatabaseLock> taken = DatabaseLock::take(path);
+  return taken.message();
 }
 void zeros(const std::string& path) {
   const int fd = ::open(path.c_str(), O_WRONLY);
@@ -161,10 +161,9 @@ TEST(DatabaseWriterTest, MissingFileDescriptorsAreNotTakenForDamage) {
   for (const bool is_there : {false, true}) {
     if (is_there) (void)test::open_database(directory.path());
     const NoDescriptors none;
-    const std::variant<Database, DatabaseError> opened = Database::open(directory.path());
-    ASSERT_TRUE(std::holds_alternative<DatabaseError>(opened));
-    EXPECT_EQ(std::get<DatabaseError>(opened).fault, DatabaseFault::kLags)
-        << std::get<DatabaseError>(opened).text;
+    const Result<Database> opened = Database::open(directory.path());
+    ASSERT_TRUE(!opened.ok());
+    EXPECT_EQ(opened.error().kind, ErrorKind::kTemporary) << opened.message();
   }
 }
 

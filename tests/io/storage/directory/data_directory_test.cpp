@@ -1,5 +1,6 @@
 // A node that starts keeps intact data, quarantines the rest, and deletes nothing that may be the only copy.
 #include "io/storage/directory/data_directory.h"
+#include "core/base/result.h"
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -58,7 +59,7 @@ class DataDirectory : public testing::Test {
 
   void make() {
     fs::remove_all(path);
-    wal::Recovered log = std::get<LogDirectory>(open_log_directory(path, kTaker)).recovered;
+    wal::Recovered log = open_log_directory(path, kTaker)->recovered;
     for (uint64_t first = 1; first <= kLogged; first += 3) {
       Persist persist{PersistId{first}, HardState{Term{1}, "a", kCluster, 3}, {}};
       for (uint64_t i = first; i < first + 3; ++i)
@@ -72,8 +73,9 @@ class DataDirectory : public testing::Test {
     wal::Encoder encoder(log.incarnation, log.position, segment_bytes(), log.hard);
     wal::Write write = encoder.encode({&persist, 1});
     if (write.new_segment) (void)create_segment(path, log.incarnation, *write.new_segment);
-    EXPECT_FALSE(std::get<File>(File::open(segment_path(path, write.segment), O_RDWR))
-                     .write_at(write.offset, write.bytes));
+    EXPECT_EQ(
+        File::open(segment_path(path, write.segment), O_RDWR)->write_at(write.offset, write.bytes).message(),
+        "");
     log.position = encoder.position();
     log.hard = persist.hard.value();
     return write;
@@ -85,19 +87,19 @@ class DataDirectory : public testing::Test {
   void damage_log() const { flip(segment_path(path, 1), limits::kWalSegmentHeaderBytes + 100); }
   void damage_checkpoint() const { put_file(image, std::string(fs::file_size(image), '\0')); }
 
-  std::variant<OpenedData, std::string> open(bool has_peers) {
+  Result<OpenedData> open(bool has_peers) {
     said.clear();
     return open_data({path, kMapBytes, has_peers, [] { return kNew; }, [](uint64_t, uint64_t) {},
                       [this](const std::string& line) { said += line; }});
   }
   OpenedData start(bool has_peers = true) {
-    std::variant<OpenedData, std::string> opened = open(has_peers);
-    if (const auto* failure = std::get_if<std::string>(&opened)) throw std::runtime_error(*failure);
-    return std::get<OpenedData>(std::move(opened));
+    Result<OpenedData> opened = open(has_peers);
+    if (!opened.ok()) throw std::runtime_error(opened.message());
+    return std::move(*opened);
   }
   void expect_refusal(bool has_peers, const std::string& reason) {
     const Files before = files_in(path);
-    const std::string refusal = std::get<std::string>(open(has_peers));
+    const std::string refusal = open(has_peers).message();
     EXPECT_NE(refusal.find(reason), std::string::npos) << refusal;
     EXPECT_TRUE(files_in(path) == before) << refusal;
   }
@@ -115,7 +117,7 @@ class DataDirectory : public testing::Test {
       EXPECT_TRUE(is_first && !report.empty() ? said.find(report) != std::string::npos : said.empty())
           << said;
       EXPECT_FALSE(fs::exists(arrived) || fs::exists(path + "/image.new"));
-      EXPECT_TRUE(std::holds_alternative<std::string>(lock_directory(path)));
+      EXPECT_FALSE(lock_directory(path).ok());
     }
   }
   // These files are quarantined once, and the node waits for its data until it has joined.
@@ -154,7 +156,7 @@ TEST_F(DataDirectory, ADamagedLogIsQuarantinedWithAllFilesOfTheNodeAndNoOthers) 
   const TransferPaths paths = transfer_paths(path);
   for (const std::string& file : {paths.made, paths.incoming, arrived, path + "/next.tmp"})
     put_file(file, file);
-  ASSERT_FALSE(write_founding_note(path, kOtherCluster));
+  ASSERT_EQ(write_founding_note(path, kOtherCluster).message(), "");
   const Files own = files_in(path);
   fs::create_directory(path + "/snapshots");
   for (const char* other : {"/notes.txt", "/snapshots/one"}) put_file(path + other, "mine");
@@ -217,7 +219,7 @@ TEST_F(DataDirectory, AFetchedStateIsUsedOrDeleted) {
 TEST_F(DataDirectory, ARestoredStateIsNeverDeletedAndFoundsOneCluster) {
   const std::string restored = test::snapshot_of(state_of(7));
   put_file(arrived, restored.substr(0, restored.size() / 2));
-  ASSERT_FALSE(write_founding_note(path, kOtherCluster));
+  ASSERT_EQ(write_founding_note(path, kOtherCluster).message(), "");
   expect_refusal(true, "can't be restored");
   put_file(arrived, restored);
   EXPECT_EQ(start().forces_new_cluster, kOtherCluster);
@@ -226,20 +228,20 @@ TEST_F(DataDirectory, ARestoredStateIsNeverDeletedAndFoundsOneCluster) {
 }
 
 TEST_F(DataDirectory, AFoundingNoteThatIsDamagedOrHasNoDataStopsTheNode) {
-  ASSERT_FALSE(write_founding_note(path, kOtherCluster));
+  ASSERT_EQ(write_founding_note(path, kOtherCluster).message(), "");
   for (size_t at = 0; at < fs::file_size(path + "/founds"); ++at) {
     flip(path + "/founds", at);
     expect_refusal(true, path + "/founds");
     flip(path + "/founds", at);
   }
   for (const std::string& file : {image, segment_path(path, 1), segment_path(path, 2)}) fs::remove(file);
-  EXPECT_NE(std::get<std::string>(open(true)).find("has nothing of one"), std::string::npos);
+  EXPECT_NE(open(true).message().find("has nothing of one"), std::string::npos);
 }
 
 TEST_F(DataDirectory, AFirstNodeFoundsAClusterUntilItHasOne) {
   fs::remove_all(path);
   fs::create_directory(path);
-  ASSERT_FALSE(write_first_node_note(path));
+  ASSERT_EQ(write_first_node_note(path).message(), "");
   for (int i = 0; i < 2; ++i) EXPECT_TRUE(start().founds_first);
   join(kCluster);
   EXPECT_FALSE(start().founds_first || has_first_node_note(path));

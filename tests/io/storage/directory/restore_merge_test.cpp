@@ -1,6 +1,7 @@
 // Merges the dashboard's database with an older state snapshot: the result has the database's rows from the
 // time of the database, and everything else from the time of the snapshot.
 #include "io/storage/directory/restore_merge.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
@@ -37,10 +38,10 @@ DatabaseContent database_of(const Store& store) {
 
 Store build(const StateContent& content) {
   StoreLoader loader(content.end.base);
-  for (const auto& [key, value] : content.rows) RC_ASSERT(!loader.add(key, value));
-  std::variant<Store, std::string> store = std::move(loader).finish(content.end.state_hash);
-  RC_ASSERT(std::holds_alternative<Store>(store));
-  return std::move(std::get<Store>(store));
+  for (const auto& [key, value] : content.rows) RC_ASSERT(loader.add(key, value).ok());
+  Result<Store> store = std::move(loader).finish(content.end.state_hash);
+  RC_ASSERT(store.ok());
+  return std::move(*store);
 }
 
 RC_GTEST_PROP(RestoreMerge, TakesTheDatabasesRowsAndTheOthersFromTheSnapshot, (uint64_t seed)) {
@@ -51,10 +52,9 @@ RC_GTEST_PROP(RestoreMerge, TakesTheDatabasesRowsAndTheOthersFromTheSnapshot, (u
   const Index key_then = store.get("ns", "key1").value_or(KeyView{}).mod_revision;
   const size_t keys_then = store.keys();
   life.live(store, life.pick(200));
-  std::variant<StateContent, std::string> merged =
-      merge_states(database_of(store), std::move(snapshot), "a", Incarnation{9});
-  if (const auto* fault = std::get_if<std::string>(&merged)) RC_FAIL(*fault);
-  const Store twin = build(std::get<StateContent>(merged));
+  Result<StateContent> merged = merge_states(database_of(store), std::move(snapshot), "a", Incarnation{9});
+  if (!merged.ok()) RC_FAIL(merged.message());
+  const Store twin = build(*merged);
   RC_ASSERT(twin.applied() == store.applied());
   RC_ASSERT(twin.base().stamp == store.base().stamp);
   RC_ASSERT(twin.tables().hash() == store.tables().hash());
@@ -77,8 +77,7 @@ TEST(RestoreMerge, TakesTokensFromTheDatabaseIfItsVersionHasThem) {
     if (is_upgraded) state.write(RaiseVersionOp{});
     write_token(StepKind::kDelete, "revoked");
     write_token(StepKind::kPut, "new");
-    const auto merged = std::get<StateContent>(
-        merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9}));
+    const auto merged = *merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
     const auto has = [&](const std::string& id) {
       return std::ranges::any_of(merged.rows, [&](const auto& row) { return row.first.ends_with(id); });
     };
@@ -92,10 +91,9 @@ RC_GTEST_PROP(RestoreMerge, WithoutASnapshotTakesOnlyTheDatabase, (uint64_t seed
   test::TableLife life(seed);
   Store store;
   life.live(store, 2 + life.pick(200));
-  std::variant<StateContent, std::string> merged =
-      merge_states(database_of(store), std::nullopt, "a", Incarnation{9});
-  if (const auto* fault = std::get_if<std::string>(&merged)) RC_FAIL(*fault);
-  const Store twin = build(std::get<StateContent>(merged));
+  Result<StateContent> merged = merge_states(database_of(store), std::nullopt, "a", Incarnation{9});
+  if (!merged.ok()) RC_FAIL(merged.message());
+  const Store twin = build(*merged);
   RC_ASSERT(twin.tables().hash() == store.tables().hash());
   RC_ASSERT(twin.accounts().user_count() == store.accounts().user_count());
   RC_ASSERT(twin.keys() == 0U);
@@ -112,9 +110,9 @@ class MergingStates : public ::testing::Test {
     life.live(store, 100);
   }
   std::string fault() {
-    std::variant<StateContent, std::string> merged = merge_states(
+    Result<StateContent> merged = merge_states(
         std::move(database), std::optional<StateContent>(std::move(snapshot)), "a", Incarnation{9});
-    return std::holds_alternative<std::string>(merged) ? std::get<std::string>(merged) : "";
+    return merged.message();
   }
   test::TableLife life{7};
   Store store;
@@ -130,7 +128,7 @@ TEST_F(MergingStates, TakesTheLaterTermAndTimes) {
   database.term = expected.term = expected.term.next();
   database.stamp = {expected.stamp.lease_ms - 1, expected.stamp.wall_ms - 1};
   const auto merged = merge_states(std::move(database), std::move(snapshot), "a", Incarnation{9});
-  EXPECT_EQ(std::get<StateContent>(merged).end.base, expected);
+  EXPECT_EQ(merged->end.base, expected);
 }
 
 TEST_F(MergingStates, RefusesALaterSnapshot) {
@@ -152,11 +150,10 @@ TEST_F(MergingStates, RefusesRowsThatAreNotTheDatabases) {
 }
 
 TEST_F(MergingStates, NeedsAFirstNodeWithoutASnapshot) {
-  std::variant<StateContent, std::string> merged =
-      merge_states(database_of(store), std::nullopt, "", Incarnation{9});
-  EXPECT_TRUE(std::holds_alternative<std::string>(merged));
+  Result<StateContent> merged = merge_states(database_of(store), std::nullopt, "", Incarnation{9});
+  EXPECT_TRUE(!merged.ok());
   merged = merge_states(database_of(store), std::nullopt, "a", Incarnation{});
-  EXPECT_TRUE(std::holds_alternative<std::string>(merged));
+  EXPECT_TRUE(!merged.ok());
 }
 
 TEST_F(MergingStates, RefusesDamagedRows) {
@@ -175,21 +172,21 @@ TEST_F(MergingStates, CreatesADataDirectory) {
   options.directory = place.string();
   options.incarnation = Incarnation{9};
   options.cluster = ClusterId{{3, 4}};
-  const std::variant<SnapshotSummary, std::string> done = restore_database(database_of(store), "a", options);
-  ASSERT_TRUE(std::holds_alternative<SnapshotSummary>(done)) << std::get<std::string>(done);
-  EXPECT_EQ(std::get<SnapshotSummary>(done).sites, store.tables().sites().size());
-  const std::variant<SnapshotSummary, std::string> again = restore_database(database_of(store), "a", options);
-  ASSERT_TRUE(std::holds_alternative<std::string>(again));
-  EXPECT_NE(std::get<std::string>(again).find("is not empty"), std::string::npos);
+  const Result<SnapshotSummary> done = restore_database(database_of(store), "a", options);
+  ASSERT_TRUE(done.ok()) << done.message();
+  EXPECT_EQ(done->sites, store.tables().sites().size());
+  const Result<SnapshotSummary> again = restore_database(database_of(store), "a", options);
+  ASSERT_TRUE(!again.ok());
+  EXPECT_NE(again.message().find("is not empty"), std::string::npos);
   OpenData how;
   how.path = options.directory;
   how.map_bytes = limits::kCheckpointMapBytes;
   how.incarnation = [] { return Incarnation{1}; };
   how.progress = [](uint64_t, uint64_t) {};
   how.say = [](const std::string&) {};
-  std::variant<OpenedData, std::string> opened = open_data(how);
-  ASSERT_TRUE(std::holds_alternative<OpenedData>(opened)) << std::get<std::string>(opened);
-  const auto& data = std::get<OpenedData>(opened);
+  Result<OpenedData> opened = open_data(how);
+  ASSERT_TRUE(opened.ok()) << opened.message();
+  const auto& data = *opened;
   EXPECT_EQ(data.forces_new_cluster, options.cluster);
   EXPECT_EQ(data.state.store.applied().value, store.applied().value + kRevisionsSkipped);
   EXPECT_EQ(data.state.store.change_log().of("n").compacted(), data.state.store.applied())
@@ -212,7 +209,7 @@ TEST(RestoreMerge, LeavesOutTheSelectedPathOfADeletedPolicy) {
   StateContent snapshot = transfer_copy_of(state.store);
   state.write(TableOp{DeletePolicyOp{"gone", {}}});
   const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
-  const Store store = build(std::get<StateContent>(merged));
+  const Store store = build(*merged);
   EXPECT_NE(store.tables().selection(store.tables().pair_by_key("kept").value()), nullptr);
 }
 
@@ -226,7 +223,7 @@ TEST(RestoreMerge, KeepsNetworksAndLeavesOutTheSelectedPathOfASiteThatHasLostIts
   StateContent snapshot = transfer_copy_of(state.store);
   state.write(TableOp{ChangeSitesOp{{"s3"}, {}, {"tag"}}});
   const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
-  const Store store = build(std::get<StateContent>(merged));
+  const Store store = build(*merged);
   EXPECT_EQ(store.tables().sites(), state.store.tables().sites());
   EXPECT_EQ(store.tables().policies(), state.store.tables().policies());
   ASSERT_EQ(store.tables().pair_count(), 1U);
@@ -246,7 +243,7 @@ TEST(RestoreMerge, AnAgentThatWasRevokedAfterTheSnapshotDoesNotReturn) {
   state.write(TableOp{DeleteSiteOp{"deleted", {}}});
   state.write(SiteAgentOp{RevokeAgentOp{"revoked"}});
   const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
-  const Store store = build(std::get<StateContent>(merged));
+  const Store store = build(*merged);
   EXPECT_NE(store.tables().agents().active("kept"), nullptr);
   EXPECT_EQ(store.tables().agents().active("revoked"), nullptr);
   EXPECT_EQ(store.tables().agents().invitations.size(), 0U);
@@ -262,7 +259,7 @@ TEST(RestoreMerge, KeysOfARemovedNamespaceReturnWithItsSettings) {
   StateContent snapshot = transfer_copy_of(state.store);
   state.write(ClearOp{"n", true});
   const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
-  EXPECT_TRUE(build(std::get<StateContent>(merged)).registry().settings("n").is_private);
+  EXPECT_TRUE(build(*merged).registry().settings("n").is_private);
 }
 
 TEST(RestoreMerge, KeysOfARemovedApplicationReturnPrivateAndWithoutIt) {
@@ -278,7 +275,7 @@ TEST(RestoreMerge, KeysOfARemovedApplicationReturnPrivateAndWithoutIt) {
   state.write(ClearOp{"kept", true});
   state.write(ApplicationOp{RemoveApplicationOp{"removed"}});
   const auto merged = merge_states(database_of(state.store), std::move(snapshot), "a", Incarnation{9});
-  const Store store = build(std::get<StateContent>(merged));
+  const Store store = build(*merged);
   EXPECT_EQ(store.registry().applications().size(), 1U);
   EXPECT_EQ(store.registry().configured().size(), 1U);
   EXPECT_TRUE(store.registry().settings("removed-1").is_private);

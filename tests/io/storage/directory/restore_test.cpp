@@ -1,5 +1,6 @@
 // A snapshot is restored into an empty data directory, and an interrupted restore can be repeated.
 #include "io/storage/directory/restore.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 #include <unistd.h>
@@ -32,9 +33,8 @@ class RestoreTest : public ::testing::Test {
 
   void put_remains() const { std::ofstream(options_.directory + "/remains") << "half of a state"; }
   std::string fault() const {
-    const std::variant<SnapshotSummary, std::string> restored = restore_snapshot(options_);
-    const auto* failed = std::get_if<std::string>(&restored);
-    return failed == nullptr ? "" : *failed;
+    const Result<SnapshotSummary> restored = restore_snapshot(options_);
+    return restored.message();
   }
 
   std::string directory_;
@@ -45,7 +45,7 @@ TEST_F(RestoreTest, TheNodeFoundsTheNewCluster) {
   EXPECT_EQ(fault(), "");
   EXPECT_FALSE(has_restore_note(options_.directory));
   const auto cluster = read_founding_note(options_.directory);
-  EXPECT_EQ(std::get<std::optional<ClusterId>>(cluster), options_.cluster);
+  EXPECT_EQ(*cluster, options_.cluster);
 }
 
 TEST_F(RestoreTest, DataIsNeverReplaced) {
@@ -57,7 +57,7 @@ TEST_F(RestoreTest, DataIsNeverReplaced) {
 
 TEST_F(RestoreTest, AnInterruptedRestoreIsRepeated) {
   fs::create_directory(options_.directory);
-  ASSERT_EQ(write_restore_note(options_.directory, ClusterId{{7, 8}}), std::nullopt);
+  ASSERT_EQ(write_restore_note(options_.directory, ClusterId{{7, 8}}).message(), "");
   put_remains();
   EXPECT_TRUE(was_restoring(options_.directory, ClusterId{{7, 8}}));
   EXPECT_FALSE(was_restoring(options_.directory, options_.cluster));
@@ -71,9 +71,9 @@ TEST_F(RestoreTest, TheNoteStaysIfTheNodeTriesAgain) {
   fs::create_directory(options_.directory);
   put_remains();
   int claims = 0;
-  options_.before_writing = [&]() -> std::optional<std::string> {
+  options_.before_writing = [&]() -> Result<> {
     ++claims;
-    return "the target is not reached";
+    return Error::failed("the target is not reached");
   };
   EXPECT_NE(fault().find("is not empty"), std::string::npos);
   EXPECT_EQ(claims, 0);
@@ -82,7 +82,7 @@ TEST_F(RestoreTest, TheNoteStaysIfTheNodeTriesAgain) {
   EXPECT_TRUE(was_restoring(options_.directory, options_.cluster));
   EXPECT_EQ(data_in(options_.directory), "");
   put_remains();
-  EXPECT_EQ(drop_interrupted_restore(options_.directory), std::nullopt);
+  EXPECT_EQ(drop_interrupted_restore(options_.directory).message(), "");
   EXPECT_EQ(data_in(options_.directory), "");
   EXPECT_FALSE(has_restore_note(options_.directory));
 }

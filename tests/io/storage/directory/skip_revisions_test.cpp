@@ -1,11 +1,11 @@
 // A node that continues a lost cluster alone prepares its data once, and a power failure meanwhile does no
 // harm.
 #include "io/storage/directory/skip_revisions.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/raft/configuration.h"
@@ -49,9 +49,9 @@ class SkipRevisionsTest : public log_files::LogDirectoryTest {
     how.incarnation = [] { return log_files::kFresh; };
     how.progress = [](uint64_t, uint64_t) {};
     how.say = [](const std::string& line) { ADD_FAILURE() << line; };
-    std::variant<OpenedData, std::string> opened = open_data(how);
-    if (const auto* failed = std::get_if<std::string>(&opened)) ADD_FAILURE() << *failed;
-    return std::get<OpenedData>(std::move(opened));
+    Result<OpenedData> opened = open_data(how);
+    if (!opened.ok()) ADD_FAILURE() << opened.message();
+    return std::move(*opened);
   }
   static void expect_prepared(const OpenedData& data) {
     const Store& store = data.state.store;
@@ -66,42 +66,42 @@ class SkipRevisionsTest : public log_files::LogDirectoryTest {
 };
 
 TEST_F(SkipRevisionsTest, RevisionsOfTheNewClusterAreFarAboveThoseOfTheLostOne) {
-  ASSERT_EQ(write_founding_note(path_, kNext), std::nullopt);
+  ASSERT_EQ(write_founding_note(path_, kNext).message(), "");
   {
     OpenedData data = open_all();
-    ASSERT_EQ(skip_revisions(data), std::nullopt);
+    ASSERT_EQ(skip_revisions(data).message(), "");
     expect_prepared(data);
   }
   // The node was killed before it wrote the new cluster's first entry.
   OpenedData data = open_all();
   expect_prepared(data);
-  ASSERT_EQ(skip_revisions(data), std::nullopt);
+  ASSERT_EQ(skip_revisions(data).message(), "");
   expect_prepared(data);
 }
 
 // The power fails after the checkpoint was written, and before the log was restarted.
 TEST_F(SkipRevisionsTest, AnOldLogBesideThePreparedStateIsRestarted) {
-  ASSERT_EQ(write_founding_note(path_, kNext), std::nullopt);
+  ASSERT_EQ(write_founding_note(path_, kNext).message(), "");
   const std::string log = content(1);
   {
     OpenedData data = open_all();
-    ASSERT_EQ(skip_revisions(data), std::nullopt);
+    ASSERT_EQ(skip_revisions(data).message(), "");
     const auto about = data.state.checkpoint_store.about();
-    const CheckpointInfo& info = *std::get<std::optional<CheckpointInfo>>(about);
+    const CheckpointInfo& info = **about;
     EXPECT_FALSE(info.installed);
-    ASSERT_FALSE(data.state.checkpoint_store.begin());
-    ASSERT_FALSE(data.state.checkpoint_store.commit(info.incarnation, info.end, true));
+    ASSERT_EQ(data.state.checkpoint_store.begin().message(), "");
+    ASSERT_EQ(data.state.checkpoint_store.commit(info.incarnation, info.end, true).message(), "");
   }
   for (uint64_t segment = 2; std::filesystem::remove(segment_path(path_, segment)); ++segment) {
   }
   std::ofstream(segment_path(path_, 1), std::ios::binary) << log;
   OpenedData data = open_all();
-  ASSERT_EQ(skip_revisions(data), std::nullopt);
+  ASSERT_EQ(skip_revisions(data).message(), "");
   expect_prepared(data);
 }
 
 TEST_F(SkipRevisionsTest, KeysThatARestoreInTheLogRemovedLeaveTheCheckpoint) {
-  ASSERT_EQ(write_founding_note(path_, kNext), std::nullopt);
+  ASSERT_EQ(write_founding_note(path_, kNext).message(), "");
   {
     OpenedData data = open_all();
     Store& store = data.state.store;
@@ -116,12 +116,12 @@ TEST_F(SkipRevisionsTest, KeysThatARestoreInTheLogRemovedLeaveTheCheckpoint) {
                      Blob(encode_command({{log_files::kFresh, i, i}, {}, op}))});
     };
     add(RaiseVersionOp{protocol::kPreparedRestores});
-    ASSERT_EQ(apply_all(log, store), std::nullopt);
+    ASSERT_EQ(apply_all(log, store).message(), "");
     store.begin_copy(CopyTo::kCheckpoint);
     std::vector<Row> rows;
     while (store.take_rows(CopyTo::kCheckpoint, {10, 10'000}, rows)) continue;
-    ASSERT_FALSE(file.begin() || file.write(rows) ||
-                 file.commit(data.directory.recovered.incarnation, store.checkpoint_end()));
+    ASSERT_TRUE(file.begin().ok() && file.write(rows).ok() &&
+                file.commit(data.directory.recovered.incarnation, store.checkpoint_end()).ok());
     std::string piece;
     put_staged(piece, {"n", "restored", "", "v"});
     StagedSum sum;
@@ -129,7 +129,7 @@ TEST_F(SkipRevisionsTest, KeysThatARestoreInTheLogRemovedLeaveTheCheckpoint) {
     add(RestoreOp{BeginRestoreOp{"r", Index{1}, 2, kLost, sum.rows}});
     add(RestoreOp{StageRowsOp{"r", 1, Blob(piece)}});
     add(RestoreOp{FinishRestoreOp{"r", sum.rows, sum.hash, false}});
-    ASSERT_EQ(skip_revisions(data), std::nullopt);
+    ASSERT_EQ(skip_revisions(data).message(), "");
   }
   const OpenedData data = open_all();
   EXPECT_TRUE(data.state.store.get("n", "restored"));
@@ -138,13 +138,13 @@ TEST_F(SkipRevisionsTest, KeysThatARestoreInTheLogRemovedLeaveTheCheckpoint) {
 
 // Otherwise it would create its cluster later, when the operator may have continued from another node.
 TEST_F(SkipRevisionsTest, WithoutSpaceTheNodeStaysInItsCluster) {
-  ASSERT_EQ(write_founding_note(path_, kNext), std::nullopt);
+  ASSERT_EQ(write_founding_note(path_, kNext).message(), "");
   {
     OpenedData data = open_all();
     const FullDisk full(checkpoint_path(path_));
-    const std::optional<std::string> failed = skip_revisions(data);
-    ASSERT_TRUE(failed);
-    EXPECT_NE(failed->find("stays in the lost cluster"), std::string::npos) << *failed;
+    const Result<> done = skip_revisions(data);
+    ASSERT_TRUE(!done.ok());
+    EXPECT_NE(done.message().find("stays in the lost cluster"), std::string::npos) << done.message();
   }
   const OpenedData data = open_all();
   EXPECT_FALSE(data.forces_new_cluster);
@@ -154,7 +154,7 @@ TEST_F(SkipRevisionsTest, WithoutSpaceTheNodeStaysInItsCluster) {
 
 TEST_F(SkipRevisionsTest, OrdinaryStartsChangeNothing) {
   OpenedData data = open_all();
-  ASSERT_EQ(skip_revisions(data), std::nullopt);
+  ASSERT_EQ(skip_revisions(data).message(), "");
   EXPECT_FALSE(data.state.store.applied());
   EXPECT_EQ(data.directory.recovered.entries.size(), 1 + kPuts);
 }

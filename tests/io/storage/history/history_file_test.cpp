@@ -33,8 +33,8 @@ class HistoryTest : public ::testing::Test {
 
   HistoryFile open() {
     auto opened = HistoryFile::open(path_);
-    if (const auto* failed = std::get_if<HistoryFile::Error>(&opened)) throw std::runtime_error(failed->text);
-    return std::move(std::get<HistoryFile>(opened));
+    if (!opened.ok()) throw std::runtime_error(opened.message());
+    return std::move(*opened);
   }
   static Record seconds(int64_t from, int64_t count, const std::string& track = "node") {
     Record record{track, {}};
@@ -45,11 +45,11 @@ class HistoryTest : public ::testing::Test {
   static std::vector<Point> points(HistoryFile& file, int64_t from, int64_t to,
                                    const std::string& track = "node") {
     auto read = file.read(track, from, to);
-    return history::summarise(std::get<std::vector<Point>>(read), 1);
+    return history::summarise(*read, 1);
   }
   static void live(HistoryFile& file, const history::Retention& retention, int64_t from, int64_t to) {
     for (int64_t now = from; now < to; now += 600)
-      ASSERT_FALSE(file.write({seconds(now, 600)}, &retention, now + 600));
+      ASSERT_EQ(file.write({seconds(now, 600)}, &retention, now + 600).message(), "");
   }
   void damage() {
     std::fstream file(path_, std::ios::in | std::ios::out | std::ios::binary);
@@ -63,7 +63,8 @@ class HistoryTest : public ::testing::Test {
 TEST_F(HistoryTest, PointsOutliveTheProcess) {
   {
     HistoryFile file = open();
-    ASSERT_FALSE(file.write({seconds(kStart, 60), seconds(kStart, 10, "peer/b")}, nullptr, kStart));
+    ASSERT_EQ(file.write({seconds(kStart, 60), seconds(kStart, 10, "peer/b")}, nullptr, kStart).message(),
+              "");
   }
   HistoryFile file = open();
   EXPECT_EQ(points(file, kStart, kStart + 60).size(), 60U);
@@ -88,17 +89,19 @@ TEST_F(HistoryTest, OldPointsHaveLessDetail) {
   EXPECT_LT(file.bytes(), 512U * 1'024);
   // After a month without it the track is gone.
   for (int i = 0; i < 20; ++i)
-    ASSERT_FALSE(file.write({seconds(end + 40 * 86'400 + i, 1, "peer/b")}, &retention, end + 40 * 86'400));
+    ASSERT_EQ(
+        file.write({seconds(end + 40 * 86'400 + i, 1, "peer/b")}, &retention, end + 40 * 86'400).message(),
+        "");
   EXPECT_TRUE(file.tracks("node").empty());
 }
 
 TEST_F(HistoryTest, AClockThatIsSetBackLosesNothing) {
   HistoryFile file = open();
-  ASSERT_FALSE(file.write({seconds(kStart, 60)}, nullptr, kStart));
+  ASSERT_EQ(file.write({seconds(kStart, 60)}, nullptr, kStart).message(), "");
   Record again = seconds(kStart + 30, 30);
   const Record first = seconds(kStart, 10);
   again.points.insert(again.points.end(), first.points.begin(), first.points.end());
-  ASSERT_FALSE(file.write({again}, nullptr, kStart));
+  ASSERT_EQ(file.write({again}, nullptr, kStart).message(), "");
   const std::vector<Point> found = points(file, kStart, kStart + 60);
   ASSERT_EQ(found.size(), 60U);
   EXPECT_EQ(found[0].values[0].seconds, 2U);
@@ -110,7 +113,7 @@ TEST_F(HistoryTest, OnlyADamagedRowIsLost) {
   {
     HistoryFile file = open();
     for (int64_t hour = 0; hour < 3; ++hour)
-      ASSERT_FALSE(file.write({seconds(kStart + hour * kHour, 60)}, nullptr, kStart));
+      ASSERT_EQ(file.write({seconds(kStart + hour * kHour, 60)}, nullptr, kStart).message(), "");
   }
   {
     sqlite3* opened = nullptr;
@@ -122,19 +125,17 @@ TEST_F(HistoryTest, OnlyADamagedRowIsLost) {
   HistoryFile file = open();
   EXPECT_EQ(points(file, kStart, kStart + 3 * kHour).size(), 120U);
   EXPECT_EQ(points(file, kStart, kStart + kHour).size(), 0U);
-  ASSERT_FALSE(file.write({seconds(kStart, 60)}, nullptr, kStart));
+  ASSERT_EQ(file.write({seconds(kStart, 60)}, nullptr, kStart).message(), "");
   EXPECT_EQ(points(file, kStart, kStart + 3 * kHour).size(), 180U);
 }
 
 TEST_F(HistoryTest, DamageIsFound) {
   {
-    ASSERT_FALSE(open().write({seconds(kStart, 60)}, nullptr, kStart));
+    ASSERT_EQ(open().write({seconds(kStart, 60)}, nullptr, kStart).message(), "");
   }
   damage();
   const auto opened = HistoryFile::open(path_);
-  const auto* failed = std::get_if<HistoryFile::Error>(&opened);
-  ASSERT_NE(failed, nullptr);
-  EXPECT_TRUE(failed->is_damaged) << failed->text;
+  EXPECT_TRUE(opened.is(ErrorKind::kCorrupt)) << opened.message();
 }
 
 // Uses the worker as a node does.

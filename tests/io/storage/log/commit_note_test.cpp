@@ -19,7 +19,7 @@ TEST(CommitNote, CountsOnlyIfItIsWholeAndOfThisDataDirectory) {
     return read_commit_note(directory, Incarnation{incarnation}).index.value;
   };
   EXPECT_EQ(noted(7), 0U);
-  ASSERT_EQ(write_commit_note(directory, Incarnation{7}, {Index{50}, Term{3}}), std::nullopt);
+  ASSERT_EQ(write_commit_note(directory, Incarnation{7}, {Index{50}, Term{3}}).message(), "");
   EXPECT_EQ(noted(7), 50U);
   EXPECT_EQ(read_commit_note(directory, Incarnation{7}).term, Term{3});
   EXPECT_EQ(noted(8), 0U);

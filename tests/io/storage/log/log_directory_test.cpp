@@ -33,8 +33,8 @@ TEST_F(LogDirectoryTest, ANewDirectoryIsCreatedWithAnIncarnation) {
   }
   // A data directory keeps its first incarnation.
   auto again = open_log_directory(path_, Incarnation{88});
-  ASSERT_TRUE(std::holds_alternative<LogDirectory>(again));
-  EXPECT_EQ(std::get<LogDirectory>(again).recovered.incarnation, kFresh);
+  ASSERT_TRUE(again.ok());
+  EXPECT_EQ(again->recovered.incarnation, kFresh);
 }
 
 TEST_F(LogDirectoryTest, WritesAreReadBackFromSeveralSegments) {
@@ -168,19 +168,19 @@ TEST_F(LogDirectoryTest, ASegmentIsPreparedInStepsAndTakesNoSpaceOnAFullDisk) {
   const test::SegmentSize three_steps(300 * limits::kKiB);
   const std::string unnamed = path_ + "/next.tmp";
   PreparedSegment prepared(path_);
-  EXPECT_TRUE(prepared.work(uint64_t{1} << 60).value().no_room) << "others need the space";
+  EXPECT_TRUE(prepared.work(uint64_t{1} << 60).is(ErrorKind::kNoRoom)) << "others need the space";
   EXPECT_FALSE(std::filesystem::exists(unnamed));
   for (uint64_t number = 1; number <= 2; ++number) {
-    for (uint64_t step = 0; step < number; ++step) ASSERT_FALSE(prepared.work());
+    for (uint64_t step = 0; step < number; ++step) ASSERT_EQ(prepared.work().message(), "");
     for (int attempt = 0; attempt < 2; ++attempt) {
       const FullDisk full(unnamed);
-      EXPECT_TRUE(prepared.work().value().no_room);
+      EXPECT_TRUE(prepared.work().is(ErrorKind::kNoRoom));
       EXPECT_FALSE(std::filesystem::exists(unnamed));
     }
-    for (int step = 0; step < 3; ++step) ASSERT_FALSE(prepared.ready() || prepared.work());
-    ASSERT_TRUE(prepared.ready() && !prepared.work());
+    for (int step = 0; step < 3; ++step) ASSERT_TRUE(!prepared.ready() && prepared.work().ok());
+    ASSERT_TRUE(prepared.ready() && prepared.work().ok());
     const wal::Position start{number, limits::kWalSegmentHeaderBytes, 5, 6};
-    EXPECT_EQ(std::get<File>(prepared.take(kFresh, start)).path(), segment_path(path_, number));
+    EXPECT_EQ(prepared.take(kFresh, start)->path(), segment_path(path_, number));
     std::string expected = wal::segment_header(kFresh, start);
     expected.resize(segment_bytes(), '\0');
     EXPECT_TRUE(content(number) == expected);

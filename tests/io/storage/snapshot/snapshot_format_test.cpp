@@ -9,6 +9,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/random.h"
+#include "core/base/result.h"
 #include "io/storage/snapshot/format.h"
 #include "io/storage/snapshot/limits.h"
 
@@ -47,23 +48,23 @@ Encoded encoded(const Rows& rows, uint64_t index = 9) {
 
 struct Decoded {
   Rows rows;
-  std::optional<std::string> fault;
+  std::optional<Error> fault;
   std::optional<CheckpointEnd> end;
   Snapshot snapshot;
 };
 Decoded decoded(std::string_view bytes, Random& random) {
   Decoded result;
-  Decoder decoder([&](std::string_view key, std::string_view value) -> std::optional<std::string> {
+  Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
     result.rows.emplace(key, value);
-    return std::nullopt;
+    return {};
   });
   while (!bytes.empty() && !result.fault) {
     const size_t piece =
         std::min<size_t>(bytes.size(), 1 + random.below(random.below(4) == 0 ? 200'000 : 40));
-    result.fault = decoder.feed(bytes.substr(0, piece));
+    result.fault = decoder.feed(bytes.substr(0, piece)).failure();
     bytes.remove_prefix(piece);
   }
-  if (!result.fault) result.fault = decoder.finish();
+  if (!result.fault) result.fault = decoder.finish().failure();
   result.end = decoder.end();
   if (result.fault) return result;
   result.snapshot = decoder.snapshot();
@@ -131,11 +132,11 @@ TEST(SnapshotFormat, ARowMayEndNearTheEndOfABlock) {
 TEST(SnapshotFormat, ARowAgainstWhichThereIsAReasonEndsTheReading) {
   const Encoded snapshot = encoded({{"a", "1"}, {"b", "2"}});
   size_t seen = 0;
-  Decoder decoder([&](std::string_view, std::string_view) -> std::optional<std::string> {
+  Decoder decoder([&](std::string_view, std::string_view) -> Result<> {
     ++seen;
-    return "not this one";
+    return Error::corrupt("not this one");
   });
-  EXPECT_EQ(decoder.feed(snapshot.bytes), "not this one");
+  EXPECT_EQ(decoder.feed(snapshot.bytes).message(), "not this one");
   EXPECT_EQ(seen, 1U);
 }
 

@@ -136,7 +136,7 @@ TEST_F(SnapshotIntakeTest, TheLatestByTimeAreKeptAndOtherFilesStay) {
   for (const uint64_t index : {100U, 9U, 1'000U, 20U, 99U, 3U, 10U}) {
     const SnapshotInfo info{snapshot_id({Index{index}, 5, 1}), Index{index}, index, WallTime{made_ms += 300}};
     test::put_file(place + "/new", std::string(info.bytes, 's'));
-    ASSERT_EQ(keep_snapshot(directory_, place + "/new", info.id), std::nullopt);
+    ASSERT_EQ(keep_snapshot(directory_, place + "/new", info.id).message(), "");
     const std::chrono::system_clock::time_point made(std::chrono::milliseconds{made_ms});
     fs::last_write_time(snapshot_path(directory_, info.id), std::chrono::file_clock::from_sys(made));
     kept.insert(kept.begin(), info);

@@ -108,7 +108,7 @@ class Clients {
 TEST_F(Accepts, AFloodOfConnectionsIsAcceptedBitByBit) {
   constexpr size_t kFlood = 5 * limits::kAcceptsPerTurn;
   const uint16_t port = free_port();
-  ASSERT_FALSE(streams->listen(ListenPort::kHttp, {"127.0.0.1", port}));
+  ASSERT_EQ(streams->listen(ListenPort::kHttp, {"127.0.0.1", port}).message(), "");
   Clients flood(port);
   for (size_t i = 0; i < kFlood; ++i) flood.connect();
   run_once();
@@ -120,7 +120,7 @@ TEST_F(Accepts, AFloodOfConnectionsIsAcceptedBitByBit) {
 TEST_F(Accepts, ThereAreNeverMoreClientsThanMayBe) {
   constexpr size_t kMost = 10;
   const uint16_t port = free_port();
-  ASSERT_FALSE(streams->listen(ListenPort::kHttp, {"127.0.0.1", port}));
+  ASSERT_EQ(streams->listen(ListenPort::kHttp, {"127.0.0.1", port}).message(), "");
   streams->limit_clients(kMost);
   Clients clients(port);
   for (size_t i = 0; i < kMost; ++i) clients.connect();
@@ -160,7 +160,7 @@ class NoFreeDescriptor {
 // accept() needs a free descriptor even to find out that nobody waits, so the new client is disconnected too.
 TEST_F(Accepts, WithoutAFreeDescriptorTheNewestClientsMakeRoom) {
   const uint16_t port = free_port();
-  ASSERT_FALSE(streams->listen(ListenPort::kHttp, {"127.0.0.1", port}));
+  ASSERT_EQ(streams->listen(ListenPort::kHttp, {"127.0.0.1", port}).message(), "");
   Clients clients(port);
   clients.connect();
   run_until([&] { return ends.accepted.size() == 1; });

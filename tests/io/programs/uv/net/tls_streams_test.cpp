@@ -133,7 +133,7 @@ class TlsStreamsTest : public ::testing::Test {
   }
   std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
   void listen(ListenPort listen_port = ListenPort::kPeer, bool secure = true) {
-    ASSERT_EQ(server_.streams->listen(listen_port, {"127.0.0.1", port_}, secure), std::nullopt);
+    ASSERT_EQ(server_.streams->listen(listen_port, {"127.0.0.1", port_}, secure).message(), "");
   }
   void run_until(const std::function<bool()>& condition) {
     while (!condition() && !out_of_patience_) uv_run(loop_.get(), UV_RUN_ONCE);

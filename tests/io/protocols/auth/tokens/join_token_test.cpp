@@ -18,11 +18,11 @@ RC_GTEST_PROP(JoinTokens, AreReadAsTheyWereWritten, ()) {
       bytes(kJoinSecretBytes), bytes(kPinBytes), {"10.0.0.5:8443", "[::1]:8443", "b.example.org:443"}};
   const std::string text = format_join_token(token);
   const auto read = parse_join_token(text);
-  RC_ASSERT(std::holds_alternative<JoinToken>(read));
-  const bool same = std::get<JoinToken>(read) == token;
+  RC_ASSERT(read.ok());
+  const bool same = *read == token;
   RC_ASSERT(same);
   for (size_t cut = 0; cut <= text.find('@'); ++cut)
-    RC_ASSERT(std::holds_alternative<std::string>(parse_join_token(std::string_view(text).substr(0, cut))));
+    RC_ASSERT(!parse_join_token(std::string_view(text).substr(0, cut)).ok());
 }
 
 TEST(JoinTokens, WhatIsNoneIsNotRepeated) {
@@ -31,8 +31,8 @@ TEST(JoinTokens, WhatIsNoneIsNotRepeated) {
   for (const std::string& text : {std::string(), std::string("@"), std::string("a.b@c:1"), good + ",,",
                                   good.substr(1), "x" + good, good + ",b:1,c:1,d:1,e:1,f:1,g:1,h:1"}) {
     const auto read = parse_join_token(text);
-    ASSERT_TRUE(std::holds_alternative<std::string>(read)) << text;
-    EXPECT_NE(std::get<std::string>(read).find("patronusctl node invite"), std::string::npos);
+    ASSERT_TRUE(!read.ok()) << text;
+    EXPECT_NE(read.message().find("patronusctl node invite"), std::string::npos);
   }
 }
 

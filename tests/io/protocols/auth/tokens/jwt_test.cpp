@@ -32,8 +32,7 @@ std::string token_of(std::string_view header, std::string_view payload) {
 
 std::string reason(std::string_view text) {
   const auto parsed = parse_token(text);
-  const auto* why = std::get_if<std::string>(&parsed);
-  return why == nullptr ? "accepted" : *why;
+  return parsed.ok() ? "accepted" : parsed.message();
 }
 
 class JwtTest : public ::testing::Test {
@@ -44,7 +43,7 @@ class JwtTest : public ::testing::Test {
 
 TEST_F(JwtTest, IsReadAsItWasSigned) {
   const std::string text = sign_token(claims(), "k1", key.private_key, crypto);
-  const auto token = std::get<ParsedToken>(parse_token(text));
+  const auto token = *parse_token(text);
   EXPECT_EQ(token.kid, "k1");
   EXPECT_EQ(token.claims, claims());
   EXPECT_TRUE(verify_token(token, key.public_key, crypto));
@@ -59,7 +58,7 @@ TEST_F(JwtTest, FitsWithTheLongestClaims) {
   const Claims all = {longest, longest, longest, 0, 9'000'000'000'000'000, longest};
   const std::string kid(limits::kTokenKeyIdBytesMax, 'k');
   const std::string text = sign_token(all, kid, key.private_key, crypto);
-  EXPECT_EQ(std::get<ParsedToken>(parse_token(text)).claims, all);
+  EXPECT_EQ(parse_token(text)->claims, all);
 }
 
 // Any one character of a valid token is changed.
@@ -71,7 +70,7 @@ TEST_F(JwtTest, NoChangedTokenIsVerified) {
       if (changed[i] == c) continue;
       changed[i] = c;
       const auto parsed = parse_token(changed);
-      const auto* token = std::get_if<ParsedToken>(&parsed);
+      const auto* token = parsed.if_ok();
       EXPECT_TRUE(token == nullptr || !verify_token(*token, key.public_key, crypto)) << changed;
     }
   }
@@ -245,7 +244,7 @@ RC_GTEST_PROP(JwtProperty, RoundTrip, (const std::string& sub, int64_t iat, int6
                        iat & 0xFFFFFFFFFF,
                        exp & 0xFFFFFFFFFF,
                        "admin"};
-  const auto token = std::get<ParsedToken>(parse_token(sign_token(said, "k", key.private_key, crypto)));
+  const auto token = *parse_token(sign_token(said, "k", key.private_key, crypto));
   RC_ASSERT(token.claims == said);
   RC_ASSERT(verify_token(token, key.public_key, crypto));
 }

@@ -1,4 +1,5 @@
 #include "io/protocols/auth/tokens/site_invitation.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
@@ -7,8 +8,6 @@
 
 namespace patronus::auth::site_invitation_test {
 namespace {
-
-using Parsed = std::variant<SiteInvitationText, std::string>;
 
 SiteInvitationText sample() {
   return {std::string(kSiteInvitationSecretBytes, 's'),
@@ -19,9 +18,9 @@ SiteInvitationText sample() {
 TEST(SiteInvitationWord, SurvivesLineBreaksAndQuotes) {
   std::string word = format_site_invitation(sample());
   EXPECT_EQ(word.find_first_of("[]:/=+ "), std::string::npos);
-  EXPECT_EQ(parse_site_invitation(word), Parsed(sample()));
+  EXPECT_EQ(*parse_site_invitation(word), sample());
   word.insert(70, "\r\n  ");
-  EXPECT_EQ(parse_site_invitation(" '" + word + "'\n"), Parsed(sample()));
+  EXPECT_EQ(*parse_site_invitation(" '" + word + "'\n"), sample());
 }
 
 TEST(SiteInvitationWord, NeverCarriesAKey) {
@@ -35,8 +34,8 @@ TEST(SiteInvitationWord, IsRefusedIfItIsCutOrMistyped) {
   for (size_t at = 0; at < word.size(); ++at) {
     std::string mistyped = word;
     mistyped[at] = word[at] == 'x' ? 'y' : 'x';
-    EXPECT_TRUE(std::holds_alternative<std::string>(parse_site_invitation(mistyped))) << at;
-    EXPECT_TRUE(std::holds_alternative<std::string>(parse_site_invitation(word.substr(0, at)))) << at;
+    EXPECT_FALSE(parse_site_invitation(mistyped).ok()) << at;
+    EXPECT_FALSE(parse_site_invitation(word.substr(0, at)).ok()) << at;
   }
 }
 

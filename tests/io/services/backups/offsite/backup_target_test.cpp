@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "core/base/result.h"
 #include "io/services/backups/offsite/litestream_config.h"
 #include "io/storage/archive/objects.h"
 #include "io/storage/archive/target.h"
@@ -11,14 +12,13 @@ namespace patronus::backup::backup_target_test {
 namespace {
 
 std::vector<Target> targets_of(const std::string& text) {
-  std::variant<std::vector<Target>, std::string> parsed = parse_targets(text);
-  EXPECT_FALSE(std::holds_alternative<std::string>(parsed)) << std::get<std::string>(parsed);
-  return std::holds_alternative<std::string>(parsed) ? std::vector<Target>{}
-                                                     : std::get<std::vector<Target>>(parsed);
+  Result<std::vector<Target>> parsed = parse_targets(text);
+  EXPECT_FALSE(!parsed.ok()) << parsed.message();
+  return !parsed.ok() ? std::vector<Target>{} : *parsed;
 }
 std::string fault_of(const std::string& text) {
-  std::variant<std::vector<Target>, std::string> parsed = parse_targets(text);
-  return std::holds_alternative<std::string>(parsed) ? std::get<std::string>(parsed) : "";
+  Result<std::vector<Target>> parsed = parse_targets(text);
+  return parsed.message();
 }
 
 TEST(BackupTarget, HasADollarSignOnlyIfItIsEncoded) {
@@ -91,7 +91,7 @@ TEST(BackupTarget, ShowsNoSecret) {
 
 TEST(BackupTarget, OfALostCluster) {
   const std::string id = "0123456789abcdef0123456789abcdef";
-  const auto source = [](const std::string& url) { return std::get<Source>(parse_source(url)); };
+  const auto source = [](const std::string& url) { return *parse_source(url); };
   EXPECT_EQ(source("file:///backups/" + id).target.path, "/backups");
   EXPECT_EQ(source("file:///backups/" + id).cluster->hex(), id);
   EXPECT_EQ(source("s3://bucket/" + id).target.path, "");
@@ -146,20 +146,20 @@ TEST(S3Page, IsReadWhole) {
       "Contents>"
       "<CommonPrefixes><Prefix>p/d/</Prefix></CommonPrefixes>"
       "<NextContinuationToken>t&lt;1</NextContinuationToken></ListBucketResult>";
-  const std::variant<ListPage, std::string> read = parse_s3_page(xml);
-  ASSERT_TRUE(std::holds_alternative<ListPage>(read));
-  const auto& page = std::get<ListPage>(read);
+  const Result<ListPage> read = parse_s3_page(xml);
+  ASSERT_TRUE(read.ok());
+  const auto& page = *read;
   EXPECT_EQ(page.listing.objects, (std::vector<Object>{{"p/a&b", 12}, {"p/c", 3}}));
   EXPECT_EQ(page.listing.folders, std::vector<std::string>{"p/d/"});
   EXPECT_EQ(page.continuation, "t<1");
   // A truncated list must not look like a complete one.
   for (size_t n = 0; n < xml.size(); ++n)
-    EXPECT_TRUE(std::holds_alternative<std::string>(parse_s3_page(std::string_view(xml).substr(0, n)))) << n;
-  EXPECT_TRUE(std::holds_alternative<std::string>(parse_s3_page("<Error><Code>NoSuchBucket</Code></Error>")));
-  EXPECT_TRUE(std::holds_alternative<std::string>(
-      parse_s3_page("<ListBucketResult><Contents><Key>a</Key><Size>x</Size></Contents></ListBucketResult>")));
-  EXPECT_TRUE(std::holds_alternative<std::string>(
-      parse_s3_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>")));
+    EXPECT_FALSE(parse_s3_page(std::string_view(xml).substr(0, n)).ok()) << n;
+  EXPECT_FALSE(parse_s3_page("<Error><Code>NoSuchBucket</Code></Error>").ok());
+  EXPECT_FALSE(
+      parse_s3_page("<ListBucketResult><Contents><Key>a</Key><Size>x</Size></Contents></ListBucketResult>")
+          .ok());
+  EXPECT_FALSE(parse_s3_page("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>").ok());
 }
 
 }  // namespace

@@ -18,7 +18,7 @@ std::string judged(const std::string& version, int code = 0) {
   const std::filesystem::path program = std::filesystem::path(testing::TempDir()) / "some-litestream";
   std::ofstream(program) << "#!/bin/sh\necho '" << version << "'\nexit " << code << "\n";
   std::filesystem::permissions(program, std::filesystem::perms::owner_all);
-  return unsupported(program.string()).value_or("");
+  return check_litestream(program.string()).message();
 }
 
 TEST(LitestreamProgram, IsOfTheVersionThatIsKnown) {
@@ -32,7 +32,7 @@ TEST(LitestreamProgram, IsOfTheVersionThatIsKnown) {
     EXPECT_NE(fault.find("install Litestream 0.3.14"), std::string::npos) << fault;
   }
   EXPECT_NE(judged("", 1), "");
-  EXPECT_NE(unsupported("/no/such/litestream").value_or("").find("no such program"), std::string::npos);
+  EXPECT_NE(check_litestream("/no/such/litestream").message().find("no such program"), std::string::npos);
 }
 
 Listing named(const std::vector<std::string>& names, const std::string& ending) {

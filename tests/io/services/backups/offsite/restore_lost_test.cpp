@@ -1,5 +1,6 @@
 // A node's own restore doesn't use an older copy because the latest can't be read at the moment.
 #include "io/services/backups/offsite/restore_lost.h"
+#include "core/base/result.h"
 
 #include <gtest/gtest.h>
 
@@ -33,7 +34,7 @@ class RestoreLostTest : public ::testing::Test {
                            << "echo '" << failure << "'\nexit 1\n";
     fs::permissions(program, fs::perms::owner_all);
     RestoreLost wanted;
-    wanted.source.target = std::get<Target>(parse_target("file://" + (home_ / "target").string()));
+    wanted.source.target = *parse_target("file://" + (home_ / "target").string());
     wanted.source.cluster = ClusterId{{7, 8}};
     wanted.nodes = {"n1", "n2"};
     wanted.directory = (home_ / "data").string();
@@ -41,9 +42,8 @@ class RestoreLostTest : public ::testing::Test {
     wanted.litestream = program.string();
     wanted.needs_all = needs_all;
     wanted.say = [this](const std::string& line) { said_ += line + "\n"; };
-    const std::variant<RestoredLost, std::string> restored = restore_lost(wanted);
-    const auto* fault = std::get_if<std::string>(&restored);
-    return fault == nullptr ? "" : *fault;
+    const Result<RestoredLost> restored = restore_lost(wanted);
+    return restored.message();
   }
 
   fs::path home_ = fs::path(testing::TempDir()) / "restore-lost";

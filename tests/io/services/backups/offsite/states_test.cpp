@@ -70,9 +70,7 @@ class StateCopies : public ::testing::Test {
     wish.database.applied = wish.database.applied.next();
     return copy_state(wish, targets_).front();
   }
-  std::vector<StateObject> listed() {
-    return std::get<std::vector<StateObject>>(list_states(*targets_[0].objects, kCluster, "a"));
-  }
+  std::vector<StateObject> listed() { return *list_states(*targets_[0].objects, kCluster, "a"); }
   // "ok: " or "NOT OK: ", and the detail.
   std::string verified() {
     Verify what;
@@ -106,8 +104,8 @@ TEST_F(StateCopies, ComeBackFromPartsAndFromOneObject) {
     ASSERT_EQ(copy().fault, "");
     const StateObject state = listed().front();
     EXPECT_TRUE(state.name.ends_with(part_bytes == 4'096 ? ".parts" : ".snapshot")) << state.name;
-    ASSERT_FALSE(get_state(*targets_[0].objects, state, home_ + "/fetched"));
-    EXPECT_EQ(std::get<SnapshotSummary>(check_snapshot(home_ + "/fetched")).keys, store_.keys());
+    ASSERT_EQ(get_state(*targets_[0].objects, state, home_ + "/fetched").message(), "");
+    EXPECT_EQ(check_snapshot(home_ + "/fetched")->keys, store_.keys());
     expect_verified("ok", "revision " + std::to_string(store_.applied().value));
   }
 }
@@ -156,9 +154,9 @@ TEST_F(StateCopies, EndWhileTheArchiveHasTheCheckpoint) {
 }
 
 TEST_F(StateCopies, ResumeWhenTheArchiveAtTheTargetHasAGap) {
-  targets_[0] = open_state_target(std::get<Target>(parse_target("file://" + home_ + "/near")), kCluster);
+  targets_[0] = open_state_target(*parse_target("file://" + home_ + "/near"), kCluster);
   const auto archive_object = [&](const std::string& path) {
-    ASSERT_EQ(targets_[0].objects->write(kCluster.hex() + "/archive/" + path, "x"), std::nullopt);
+    ASSERT_EQ(targets_[0].objects->write(kCluster.hex() + "/archive/" + path, "x").message(), "");
   };
   const auto archive_last_entry = [&] {
     archive_object(archive::SegmentName{store_.applied(), store_.applied(), 0, now_ms_, 1, "a"}.path());
@@ -226,7 +224,7 @@ TEST_F(StateCopies, FailVerificationIfAPartIsChangedOrMissing) {
   expect_verified("NOT OK", "is damaged");
   fs::remove(parts_of(state) / "000001");
   expect_verified("NOT OK", "000001 is missing");
-  EXPECT_TRUE(get_state(*targets_[0].objects, state, home_ + "/fetched")->is_damage);
+  EXPECT_TRUE(get_state(*targets_[0].objects, state, home_ + "/fetched").is(ErrorKind::kCorrupt));
 }
 
 TEST(OldKeysWarning, ComesOnlyIfKeysAreMuchOlderThanTheRest) {

@@ -1,0 +1,129 @@
+// The outcome of a call that can fail: a value, or an error with a kind and a message.
+//
+//   Result<Manifest> load(const std::string& path) {
+//     const std::string bytes = TRY(read_file(path));
+//     if (bytes.empty()) return Error::corrupt(path + " is empty");
+//     ...
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "core/base/assert.h"
+
+namespace patronus {
+
+// What a caller can do about an error.
+enum class ErrorKind : uint8_t {
+  kInvalid,      // an argument, a setting or a response is wrong
+  kNotFound,     // what was asked for doesn't exist
+  kDenied,       // credentials or permissions are lacking
+  kTemporary,    // the same call may succeed later, as after a timeout
+  kNoRoom,       // the disk is full, or no more files can be opened; the call may succeed later
+  kCorrupt,      // stored data isn't what was written
+  kUnsupported,  // stored data was written by a later release or by another program
+  kCancelled,    // the caller has asked to stop
+  kFailed,       // anything else
+};
+
+struct Error {
+  ErrorKind kind = ErrorKind::kFailed;
+  std::string message;  // one line for people
+
+  static Error invalid(std::string message);
+  static Error not_found(std::string message);
+  static Error denied(std::string message);
+  static Error temporary(std::string message);
+  static Error no_room(std::string message);
+  static Error corrupt(std::string message);
+  static Error unsupported(std::string message);
+  static Error cancelled(std::string message);
+  static Error failed(std::string message);
+
+  // The same kind, with text before or after the message.
+  [[nodiscard]] Error prefixed(std::string_view text) const;
+  [[nodiscard]] Error suffixed(std::string_view text) const;
+
+  friend bool operator==(const Error&, const Error&) = default;
+};
+
+template <typename T = void>
+class Result;
+
+// A result without a value. `return {};` reports success.
+template <>
+class [[nodiscard]] Result<void> {
+ public:
+  Result() = default;
+  Result(Error error) : error_(std::move(error)) {}  // NOLINT(google-explicit-constructor)
+
+  bool ok() const { return !error_; }
+  bool is(ErrorKind kind) const { return error_ && error_->kind == kind; }
+  // Only for a result that isn't ok().
+  const Error& error() const;
+  // That of the error; empty for a success.
+  std::string message() const;
+  // For `if (const auto failure = call().failure())`.
+  std::optional<Error> failure() const { return error_; }
+  // The same result, with text before the message of an error.
+  Result prefixed(std::string_view text) const;
+  void operator*() const {}
+
+ private:
+  std::optional<Error> error_;
+};
+
+template <typename T>
+class [[nodiscard]] Result : private Result<void> {
+ public:
+  // A text is a value only of Result<std::string>, so that a message can't be taken for one.
+  template <typename Value = T>
+    requires(std::is_convertible_v<Value, T> &&
+             (std::is_same_v<T, std::string> || !std::is_convertible_v<Value, std::string_view>))
+  Result(Value&& value)  // NOLINT(google-explicit-constructor)
+      : value_(std::in_place, std::forward<Value>(value)) {}
+  Result(Error error) : Result<void>(std::move(error)) {}  // NOLINT(google-explicit-constructor)
+
+  using Result<void>::ok;
+  using Result<void>::is;
+  using Result<void>::error;
+  using Result<void>::message;
+  using Result<void>::failure;
+  Result prefixed(std::string_view text) && {
+    return ok() ? std::move(*this) : Result(error().prefixed(text));
+  }
+
+  // Null after an error.
+  const T* if_ok() const { return ok() ? &*value_ : nullptr; }
+  T* if_ok() { return ok() ? &*value_ : nullptr; }
+  // These need a result that is ok().
+  const T& operator*() const& {
+    PATRONUS_ASSERT(ok(), "only a success has a value");
+    return *value_;
+  }
+  T& operator*() & { return const_cast<T&>(*std::as_const(*this)); }
+  T&& operator*() && { return std::move(**this); }
+  const T* operator->() const { return &**this; }
+  T* operator->() { return &**this; }
+
+ private:
+  std::optional<T> value_;
+};
+
+}  // namespace patronus
+
+// Yields the value of a Result, or returns its error from the enclosing function. It is a statement
+// expression, which both g++ and clang have.
+#define TRY(...) PATRONUS_TRY_AS(PATRONUS_TRY_NAME(__COUNTER__), __VA_ARGS__)
+#define PATRONUS_TRY_NAME(number) PATRONUS_TRY_JOINED(number)
+#define PATRONUS_TRY_JOINED(number) tried_##number
+#define PATRONUS_TRY_AS(name, ...)           \
+  __extension__({                            \
+    auto name = (__VA_ARGS__);               \
+    if (!(name).ok()) return (name).error(); \
+    *std::move(name);                        \
+  })
