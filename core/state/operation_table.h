@@ -1,9 +1,11 @@
-// A row for each operation of the log: its role, its audit record and its need of quota. The table is
-// slow to compile, so only source files include it.
+// A row for each operation of the log: its role, its name among an archive's changes, its audit record and
+// its need of quota. The table is slow to compile, so only source files include it.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <tuple>
 #include <utility>
 #include <variant>
@@ -42,98 +44,112 @@ Audited audit_import(std::string action, const WriteResult& result);
 // An import needs this much of the quota for each row, besides its own size.
 inline constexpr size_t kImportedRowOverhead = 320;
 
+// What changes no data that a restore could bring back, such as the renewal of a lease.
+inline constexpr std::string_view kNotListed;
+inline constexpr std::nullptr_t kNeverAudited = nullptr;
+
 template <typename Op>
 struct Operation {
-  UserRole role{};                                            // that a user needs; the system needs none
-  Audited (*audit)(const Op&, const WriteResult&) = nullptr;  // nullptr: never audited
-  size_t room = 0;  // it is refused if fewer bytes are left of the state's quota
+  using Audit = Audited (*)(const Op&, const WriteResult&);
+  // Only the last parameter has a default, so that a new row decides the others.
+  constexpr Operation(UserRole needed, std::string_view name, Audit record, size_t bytes = 0)
+      : role(needed), listed_as(name), audit(record), room(bytes) {}
+
+  UserRole role;  // that a user needs; the system needs none
+  std::string_view listed_as;
+  Audit audit;
+  size_t room;  // it is refused if fewer bytes are left of the state's quota
 };
 
 inline constexpr std::tuple kOperations = [] {
   using enum UserRole;
   return std::tuple{
       // Too frequent to audit each of them; see audit_of_keys().
-      Operation<PutOp>{kOperator},
-      Operation<DeleteOp>{kOperator},
-      Operation<BatchOp>{kOperator, audit_batch},
-      Operation<CompactOp>{kOperator},
-      Operation<ClearOp>{kOperator,
+      Operation<PutOp>{kOperator, "put", kNeverAudited},
+      Operation<DeleteOp>{kOperator, "delete", kNeverAudited},
+      Operation<BatchOp>{kOperator, "batch", audit_batch},
+      Operation<CompactOp>{kOperator, kNotListed, kNeverAudited},
+      Operation<ClearOp>{kOperator, "clear",
                          [](const auto& op, auto& result) {
                            return audited(op.drops_settings ? "namespace.delete" : "namespace.clear", op.ns,
                                           "keys: " + std::to_string(result.number));
                          }},
 
-      Operation<PutApplicationOp>{kAdmin, audit_application},
-      Operation<RotateApplicationOp>{kAdmin,
+      Operation<PutApplicationOp>{kAdmin, "set application", audit_application},
+      Operation<RotateApplicationOp>{kAdmin, "rotate token",
                                      [](const auto& op, auto&) {
                                        return audited("app.rotate", op.name,
                                                       "token " + op.token.id + ", overlap " +
                                                           std::to_string(op.overlap_ms / 1000) + " s");
                                      }},
-      Operation<RemoveApplicationOp>{kAdmin,
+      Operation<RemoveApplicationOp>{kAdmin, "remove application",
                                      [](const auto& op, auto& result) {
                                        return audited("app.remove", op.name,
                                                       "keys: " + std::to_string(result.number));
                                      }},
 
-      Operation<CreateUserOp>{kAdmin, audit_creation},
-      Operation<UpdateUserOp>{kAdmin, audit_update},
-      Operation<DeleteUserOp>{kAdmin, [](const auto& op, auto&) { return audited("user.delete", op.id); }},
+      Operation<CreateUserOp>{kAdmin, "accounts", audit_creation},
+      Operation<UpdateUserOp>{kAdmin, "accounts", audit_update},
+      Operation<DeleteUserOp>{kAdmin, "accounts",
+                              [](const auto& op, auto&) { return audited("user.delete", op.id); }},
       Operation<SetPasswordOp>{
-          kViewer,
+          kViewer, "accounts",
           [](const auto& op, auto&) { return audited("user.password", op.user_id, "", op.user_id); }},
-      Operation<OpenSessionOp>{kViewer, audit_login},
-      Operation<RefreshSessionOp>{kViewer, audit_refresh},
-      Operation<EndSessionsOp>{kViewer, audit_end},
-      Operation<TouchSessionsOp>{kAdmin},
-      Operation<ExpireSessionsOp>{kAdmin},
-      Operation<AddSigningKeyOp>{kAdmin, [](const auto& op, auto&) { return audited("key.rotate", op.id); }},
-      Operation<CorrectTimeOp>{kAdmin, audit_correction},
-      Operation<ChangeFactorsOp>{kViewer, audit_factors},
-      Operation<PutProviderUserOp>{kAdmin, audit_provider_user},
+      Operation<OpenSessionOp>{kViewer, "accounts", audit_login},
+      Operation<RefreshSessionOp>{kViewer, "accounts", audit_refresh},
+      Operation<EndSessionsOp>{kViewer, "accounts", audit_end},
+      Operation<TouchSessionsOp>{kAdmin, "accounts", kNeverAudited},
+      Operation<ExpireSessionsOp>{kAdmin, "accounts", kNeverAudited},
+      Operation<AddSigningKeyOp>{kAdmin, "accounts",
+                                 [](const auto& op, auto&) { return audited("key.rotate", op.id); }},
+      Operation<CorrectTimeOp>{kAdmin, "accounts", audit_correction},
+      Operation<ChangeFactorsOp>{kViewer, "accounts", audit_factors},
+      Operation<PutProviderUserOp>{kAdmin, "accounts", audit_provider_user},
 
-      Operation<AdmitNodeOp>{kAdmin,
+      Operation<AdmitNodeOp>{kAdmin, "nodes",
                              [](const auto& op, auto&) {
                                return audited("node.admit", op.id,
                                               op.peer_address +
                                                   (op.admitted_by.empty() ? "" : ", by " + op.admitted_by));
                              }},
       Operation<RemoveNodeOp>{
-          kAdmin,
+          kAdmin, "nodes",
           [](const auto& op, auto&) { return audited("node.remove", op.id, op.force ? "by force" : ""); }},
-      Operation<ReinitNodeOp>{kAdmin,
+      Operation<ReinitNodeOp>{kAdmin, "nodes",
                               [](const auto& op, auto&) {
                                 return audited("node.reinit", op.id, op.diverged ? "its state differs" : "");
                               }},
 
-      Operation<BeginRestoreOp>{kAdmin},
-      Operation<StageRowsOp>{kAdmin},
-      Operation<FinishRestoreOp>{kAdmin, audit_restore},
-      Operation<DropStagedOp>{kAdmin},
+      Operation<BeginRestoreOp>{kAdmin, kNotListed, kNeverAudited},
+      Operation<StageRowsOp>{kAdmin, kNotListed, kNeverAudited},
+      Operation<FinishRestoreOp>{kAdmin, "restore", audit_restore},
+      Operation<DropStagedOp>{kAdmin, kNotListed, kNeverAudited},
 
-      Operation<PutSiteOp>{kOperator,
+      Operation<PutSiteOp>{kOperator, "sites and policies",
                            [](const auto& op, auto& result) {
                              return audited(result.created ? "site.create" : "site.update", op.id,
                                             op.fields.name);
                            },
                            limits::kTableRowBytesMax},
-      Operation<DeleteSiteOp>{kOperator, [](const auto& op, auto&) { return audited("site.delete", op.id); }},
-      Operation<PutPolicyOp>{kOperator,
+      Operation<DeleteSiteOp>{kOperator, "sites and policies",
+                              [](const auto& op, auto&) { return audited("site.delete", op.id); }},
+      Operation<PutPolicyOp>{kOperator, "sites and policies",
                              [](const auto& op, auto& result) {
                                return audited(result.created ? "policy.create" : "policy.update", op.id,
                                               op.fields.name);
                              },
                              limits::kTableRowBytesMax},
-      Operation<DeletePolicyOp>{kOperator,
+      Operation<DeletePolicyOp>{kOperator, "sites and policies",
                                 [](const auto& op, auto&) { return audited("policy.delete", op.id); }},
-      Operation<VerdictsOp>{kAdmin},
-      Operation<ImportSitesOp>{kOperator,
+      Operation<VerdictsOp>{kAdmin, "sites and policies", kNeverAudited},
+      Operation<ImportSitesOp>{kOperator, "sites and policies",
                                [](const auto&, auto& result) { return audit_import("sites.import", result); },
                                kImportedRowOverhead},
       Operation<ImportPoliciesOp>{
-          kOperator, [](const auto&, auto& result) { return audit_import("policies.import", result); },
+          kOperator, "sites and policies",
+          [](const auto&, auto& result) { return audit_import("policies.import", result); },
           kImportedRowOverhead},
-      Operation<ChangeSitesOp>{kOperator,
+      Operation<ChangeSitesOp>{kOperator, "sites and policies",
                                [](const auto&, auto& result) {
                                  return result.number == 0
                                             ? Audited()
@@ -141,49 +157,49 @@ inline constexpr std::tuple kOperations = [] {
                                                       std::to_string(result.number) + " changed");
                                }},
 
-      Operation<InviteSitesOp>{kAdmin,
+      Operation<InviteSitesOp>{kAdmin, "site agents",
                                [](const auto& op, auto&) {
                                  return audited("site.invite", op.id,
                                                 "sites: " + std::to_string(op.sites.size()));
                                },
                                limits::kTableRowBytesMax},
-      Operation<WithdrawInvitationOp>{kAdmin,
+      Operation<WithdrawInvitationOp>{kAdmin, "site agents",
                                       [](const auto& op, auto&) { return audited("site.uninvite", op.id); }},
-      Operation<ClaimSiteOp>{kAdmin,
+      Operation<ClaimSiteOp>{kAdmin, "site agents",
                              [](const auto& op, auto& result) {
                                if (!result.created) return Audited();
                                const std::string host =
                                    op.status.host.empty() ? "" : ", on " + op.status.host;
                                return audited("site.join", op.site, "invitation " + op.invitation + host);
                              }},
-      Operation<RevokeAgentOp>{kOperator,
+      Operation<RevokeAgentOp>{kOperator, "site agents",
                                [](const auto& op, auto&) { return audited("site.revoke", op.site); }},
-      Operation<AgentReportsOp>{kAdmin},
+      Operation<AgentReportsOp>{kAdmin, kNotListed, kNeverAudited},
 
       // Too frequent to audit.
-      Operation<GrantLeaseOp>{kOperator},
-      Operation<RenewLeaseOp>{kOperator},
-      Operation<EndLeaseOp>{kOperator},
-      Operation<AcquireLockOp>{kOperator},
-      Operation<ReleaseLockOp>{kOperator},
+      Operation<GrantLeaseOp>{kOperator, kNotListed, kNeverAudited},
+      Operation<RenewLeaseOp>{kOperator, kNotListed, kNeverAudited},
+      Operation<EndLeaseOp>{kOperator, "end lease", kNeverAudited},
+      Operation<AcquireLockOp>{kOperator, kNotListed, kNeverAudited},
+      Operation<ReleaseLockOp>{kOperator, kNotListed, kNeverAudited},
 
-      Operation<EditOp>{kOperator},
+      Operation<EditOp>{kOperator, "edit", kNeverAudited},
       // Each command checks the right to its namespaces.
-      Operation<RedisOp>{kOperator,
+      Operation<RedisOp>{kOperator, "redis",
                          [](const auto&, auto& result) {
                            return result.number == 0 ? Audited()
                                                      : audited("namespace.clear", result.id,
                                                                "keys: " + std::to_string(result.number));
                          }},
-      Operation<RedisHolderOp>{kAdmin},
-      Operation<StagePieceOp>{kOperator},
-      Operation<LongStepOp>{kAdmin},
+      Operation<RedisHolderOp>{kAdmin, kNotListed, kNeverAudited},
+      Operation<StagePieceOp>{kOperator, kNotListed, kNeverAudited},
+      Operation<LongStepOp>{kAdmin, kNotListed, kNeverAudited},
 
-      Operation<RaiseVersionOp>{kAdmin},
+      Operation<RaiseVersionOp>{kAdmin, kNotListed, kNeverAudited},
 
       // Replicas come and go with the load, so they would push other records out of the audit log.
-      Operation<AdmitReplicaOp>{kAdmin},
-      Operation<ForgetReplicaOp>{kAdmin},
+      Operation<AdmitReplicaOp>{kAdmin, kNotListed, kNeverAudited},
+      Operation<ForgetReplicaOp>{kAdmin, kNotListed, kNeverAudited},
   };
 }();
 

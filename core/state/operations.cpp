@@ -12,6 +12,10 @@ UserRole role_for(const WriteOp& op) {
   return visit_operation(op, [](const auto&, const auto& row) { return row.role; });
 }
 
+std::string_view listed_name(const WriteOp& op) {
+  return visit_operation(op, [](const auto&, const auto& row) { return row.listed_as; });
+}
+
 const std::string* namespace_of(const WriteOp& op) {
   return std::visit(
       [](const auto& one) -> const std::string* {

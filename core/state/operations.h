@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <variant>
 
@@ -50,6 +51,8 @@ static_assert(has_own_tags(std::type_identity<WriteOp>{}, 9), "9 is retired");
 
 // The role that a user needs for it. Only administrators may write the system's own keys.
 [[nodiscard]] UserRole role_for(const WriteOp& op);
+// Its name in `patronusctl backup log`; empty if it isn't listed there.
+[[nodiscard]] std::string_view listed_name(const WriteOp& op);
 // The namespace whose keys it changes. Null for other operations, also those on leases and locks.
 [[nodiscard]] const std::string* namespace_of(const WriteOp& op);
 

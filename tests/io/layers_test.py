@@ -82,10 +82,16 @@ def ways_around_gateway(path: pathlib.Path) -> Iterator[str]:
                 yield f"{path}:{number} has {found[0]}, but only the gateway {what}"
 
 
+def own_system_namespaces(path: pathlib.Path) -> Iterator[str]:
+    for name in re.findall(r'constexpr \S+ k\w+ = "(_[a-z][\w-]*)"', (ROOT / path).read_text()):
+        yield f"{path} declares {name}, but system namespaces are rows of core/state/system_data.h"
+
+
 def main() -> int:
     files = includes_in("io")
     found = [*ways_up(files), *circle(files), *too_many_with_node(files | includes_in("core")),
-             *(fault for path in files for fault in ways_around_gateway(path))]
+             *(fault for path in files for fault in ways_around_gateway(path)),
+             *(fault for path in files | includes_in("core") for fault in own_system_namespaces(path))]
     print("\n".join(found) or f"{len(files)} files of io keep to their layers")
     return 1 if found or not files else 0
 

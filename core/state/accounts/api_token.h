@@ -13,10 +13,10 @@
 #include "core/base/mutant.h"
 #include "core/raft/entry.h"
 #include "core/state/accounts/account_ops.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
-inline constexpr std::string_view kApiTokenNamespace = "_tokens";
 // Of etcd's clients whose token has none of its own.
 inline constexpr std::string_view kSharedEtcdNamespace = "etcd";
 

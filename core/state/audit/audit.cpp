@@ -13,6 +13,11 @@
 namespace patronus {
 namespace {
 
+bool is_audited_namespace(std::string_view ns) {
+  const SystemData* row = system_data(ns);
+  return row != nullptr && row->audit == SystemData::Audit::kAudited;
+}
+
 std::string listed(const std::vector<std::string>& words) {
   std::string text;
   for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
@@ -225,9 +230,8 @@ Audited audit_import(std::string action, const WriteResult& result) {
                  std::to_string(counts.created) + " created, " + std::to_string(counts.changed) + " changed");
 }
 
-// Of the system's own keys, only those of the registry matter to administrators.
 Audited audit_batch(const BatchOp& op, const WriteResult&) {
-  if (!is_in_registry(op.ns) || op.then.empty()) return std::nullopt;
+  if (!is_audited_namespace(op.ns) || op.then.empty()) return std::nullopt;
   const BatchStep& step = op.then.front();
   const bool deletes = step.kind == StepKind::kDelete;
   const std::string_view value = step.value.view();
@@ -284,7 +288,7 @@ std::optional<AuditRecord> audit_of(const Command& command, const WriteResult& r
 
 bool may_be_audited(const WriteOp& op) {
   if (const auto* batch = std::get_if<BatchOp>(&op))
-    return is_in_registry(batch->ns) || audited_keys(op) != nullptr;
+    return is_audited_namespace(batch->ns) || audited_keys(op) != nullptr;
   return visit_operation(op, [](const auto&, const auto& row) { return row.audit != nullptr; });
 }
 

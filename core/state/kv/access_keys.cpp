@@ -7,8 +7,11 @@
 
 namespace patronus {
 
+static_assert(std::ranges::is_sorted(kSystemData, {}, &SystemData::name));
+
 bool decides_access(std::string_view ns) {
-  return is_system_namespace(ns) && std::ranges::find(kAccessNamespaces, ns) != kAccessNamespaces.end();
+  const SystemData* row = system_data(ns);
+  return row != nullptr && row->restore == SystemData::Restore::kFromDatabase;
 }
 
 bool is_access_row(std::string_view row_key) {
@@ -18,8 +21,9 @@ bool is_access_row(std::string_view row_key) {
 std::optional<RowValue> AccessKeys::row(std::string_view key) const { return keys_.row(key); }
 
 std::optional<std::string> AccessKeys::key_after(std::string_view key) const {
-  for (const std::string_view ns : kAccessNamespaces) {
-    const std::string before = row_key(RowKind::kKey, ns).append(kKeySeparator);
+  for (const SystemData& row : kSystemData) {
+    if (row.restore != SystemData::Restore::kFromDatabase) continue;
+    const std::string before = row_key(RowKind::kKey, row.name).append(kKeySeparator);
     std::optional<std::string> next = keys_.key_after(std::max<std::string_view>(key, before));
     if (next && next->starts_with(before)) return next;
   }

@@ -10,16 +10,11 @@
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/rows.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
 class Keys;
-
-// Tokens of machines that join, and the authority that signs their certificates.
-inline constexpr std::string_view kJoinNamespace = "_join";
-// In ascending order.
-inline constexpr std::array kAccessNamespaces{kApplicationNamespace, kConfigNamespace,   kGroupNamespace,
-                                              kJoinNamespace,        kSettingsNamespace, kApiTokenNamespace};
 
 [[nodiscard]] bool decides_access(std::string_view ns);
 // True if the row is such a key.

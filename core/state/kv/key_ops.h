@@ -13,6 +13,7 @@
 #include "core/base/protocol.h"
 #include "core/base/types.h"
 #include "core/state/kv/limits.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
@@ -37,22 +38,6 @@ void serialize_key(auto& ar, std::string& key) {
 void serialize_value(auto& ar, Blob& value) {
   widened(ar, value, limits::kValueBytesMax, protocol::kWideKeys, limits::kWideValueBytesMax);
 }
-
-// The system keeps its own keys in namespaces that clients can't read or write. Only BatchOp writes them.
-[[nodiscard]] inline bool is_system_namespace(std::string_view ns) { return ns.starts_with('_'); }
-// Those that apply() reads from protocol::kNamespaces on (core/state/rights/registry.h).
-inline constexpr std::string_view kApplicationNamespace = "_apps";
-inline constexpr std::string_view kConfigNamespace = "_config";
-inline constexpr std::string_view kGroupNamespace = "_groups";
-inline constexpr std::string_view kSettingsNamespace = "_namespaces";
-// For each application of Redis clients, the letters of notify-keyspace-events.
-inline constexpr std::string_view kKeyEventsNamespace = "_redis_events";
-// The scripts of Redis clients (core/state/redis/families/script_cache.cpp).
-inline constexpr std::string_view kScriptsNamespace = "_redis_scripts";
-// Processes that hold something for Redis clients (core/state/redis/holdings.h).
-inline constexpr std::string_view kHoldersNamespace = "_redis_holders";
-// Targets of notifications, and what they have received.
-inline constexpr std::string_view kNotificationNamespace = "_notifications";
 
 // The content type of values that clients store without naming one.
 inline constexpr std::string_view kValueType = "application/octet-stream";

@@ -8,12 +8,11 @@
 #include "core/base/time.h"
 #include "core/base/types.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
 class StateView;
-
-inline constexpr std::string_view kContradictionNamespace = "_contradictions";
 
 struct Contradiction {
   Incarnation incarnation;  // of the other node

@@ -10,12 +10,11 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
 class StateView;
-
-inline constexpr std::string_view kDivergenceNamespace = "_divergences";
 
 struct Divergence {
   NodeId node;

@@ -8,6 +8,7 @@
 
 #include "core/base/protocol.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
@@ -25,8 +26,6 @@ struct RaiseVersionOp {
   friend bool operator==(const RaiseVersionOp&, const RaiseVersionOp&) = default;
 };
 
-// The hold is a key of the system, because the oldest version must be able to store it.
-inline constexpr std::string_view kUpgradeNamespace = "_upgrade";
 inline constexpr std::string_view kHoldKey = "hold";
 
 // Begins or ends the hold.

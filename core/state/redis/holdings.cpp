@@ -9,13 +9,12 @@
 #include "core/base/mutant.h"
 #include "core/state/redis/run.h"
 #include "core/state/redis/writes.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 namespace redis {
 namespace {
 
-constexpr std::string_view kHeldNamespace = "_redis_held";
-constexpr std::string_view kIndexNamespace = "_redis_index";
 constexpr size_t kHolderBytes = 8;
 constexpr char kHeldPieceMark = 'p';
 

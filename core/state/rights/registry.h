@@ -23,11 +23,6 @@
 
 namespace patronus {
 
-[[nodiscard]] inline bool is_in_registry(std::string_view ns) {
-  return ns == kApiTokenNamespace || ns == kGroupNamespace || ns == kSettingsNamespace ||
-         ns == kConfigNamespace || ns == kApplicationNamespace;
-}
-
 // A user or program that is known. Valid until the next entry.
 struct Principal {
   std::string_view id;

@@ -17,6 +17,7 @@
 #include "core/base/limits.h"
 #include "core/node/requests/request.h"
 #include "core/state/state_view.h"
+#include "core/state/system_data.h"
 #include "io/node/gateway/caller.h"
 #include "io/node/gateway/credentials.h"
 #include "io/node/gateway/identifier.h"
@@ -27,9 +28,6 @@
 #include "io/protocols/auth/crypto.h"
 
 namespace patronus {
-
-// Where Redis clients reach each voter, by its id.
-inline constexpr std::string_view kRedisAddressNamespace = "_redis_addresses";
 
 using CoreRequest = std::variant<ClientWrite, ClientRead, ClientTransfer>;
 

@@ -7,13 +7,11 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/base/protocol.h"
+#include "core/state/system_data.h"
 #include "io/base/limits.h"
 
 namespace patronus {
 namespace {
-
-// A key for each token that was used. Its value is the time in milliseconds, in decimal digits.
-constexpr std::string_view kTokenUseNamespace = "_token_uses";
 
 int64_t stored_use(const StateView& store, const std::string& token_id) {
   const std::optional<KeyView> use = store.kv().get(kTokenUseNamespace, token_id);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/state/system_data.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
@@ -21,8 +22,6 @@
 namespace patronus::api {
 namespace {
 
-// Has a DeviceLogin for each code, until that expires.
-constexpr std::string_view kDeviceCodes = "_device-codes";
 constexpr size_t kDeviceCodeChars = 8;
 
 struct DeviceLogin {

@@ -4,6 +4,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/system_data.h"
 #include "io/contract/accounts/sessions.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/body.h"
@@ -17,9 +18,6 @@
 namespace patronus::api {
 namespace {
 
-// Holds the ids of used codes, each with the id of the request that logged in with it. The value is empty if
-// the code came from another browser.
-constexpr std::string_view kUsedCodes = "_login-codes";
 constexpr std::string_view kExchangePath = "/_patronus/login";
 
 bool is_printable_ascii(std::string_view text) {

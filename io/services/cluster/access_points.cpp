@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/state/system_data.h"
 #include "io/base/values/address.h"
 #include "io/contract/applications/access_points.h"
 #include "io/contract/settings/live_settings.h"
@@ -18,8 +19,6 @@
 namespace patronus::api {
 namespace {
 
-// Has the address at which the load balancer serves Redis clients.
-constexpr std::string_view kBalancerNamespace = "_balancer";
 constexpr const char* kBalancerRedisKey = "redis";
 // After a setting has changed, a node opens its port within a second, and records it within another.
 constexpr Duration kListenerPatience = std::chrono::seconds(3);

@@ -10,14 +10,10 @@
 
 #include "core/node/context.h"
 #include "core/state/state_view.h"
+#include "core/state/system_data.h"
 #include "io/contract/cluster/status.h"
 
 namespace patronus::api {
-
-// Each member keeps its zone here under its id, so that it is known while the member is down.
-inline constexpr std::string_view kZoneNamespace = "_zones";
-// The same for the address of its listener for etcd's clients.
-inline constexpr std::string_view kEtcdAddressNamespace = "_etcd_addresses";
 
 // Empty if it has none.
 [[nodiscard]] std::string zone_of(const StateView& store, const NodeId& id);

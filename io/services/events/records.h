@@ -9,11 +9,11 @@
 
 #include "core/base/time.h"
 #include "core/state/state_view.h"
+#include "core/state/system_data.h"
 #include "io/contract/cluster/events.h"
 
 namespace patronus::events {
 
-inline constexpr std::string_view kEventNamespace = "_events";
 inline constexpr std::string_view kHeadKey = "head";
 
 // Every write of events replaces the head, on condition that it is unchanged.

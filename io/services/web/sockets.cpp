@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/state/system_data.h"
 #include "io/contract/limits.h"
 #include "io/contract/web/sockets.h"
 #include "io/node/gateway/permit.h"
@@ -22,9 +23,6 @@
 
 namespace patronus::api {
 namespace {
-
-// Holds the ids of used tickets.
-constexpr std::string_view kUsedTickets = "_socket-tickets";
 
 using Source = std::function<std::unique_ptr<MessageSource>(const Caller& caller, Now now)>;
 

@@ -71,26 +71,32 @@ std::string batch_name(const BatchOp& batch) {
   return puts ? "put" : "";
 }
 
-// Empty for what the cluster does by itself, and for what changes no data, such as the renewal of a lease.
+// Empty for what the cluster does by itself, unless that takes keys away.
 std::string operation_name(const Command& command) {
   const WriteOp& op = command.op;
-  if (const auto* lease = std::get_if<LeaseOp>(&op))
-    return std::holds_alternative<EndLeaseOp>(*lease) ? "end lease" : "";
-  if (const auto* restore = std::get_if<RestoreOp>(&op))
-    return std::holds_alternative<FinishRestoreOp>(*restore) ? "restore" : "";
-  if (!command.authority) return "";
-  if (const auto* batch = std::get_if<BatchOp>(&op)) return batch_name(*batch);
-  if (std::holds_alternative<PutOp>(op)) return "put";
-  if (std::holds_alternative<DeleteOp>(op)) return "delete";
-  if (std::holds_alternative<ClearOp>(op)) return "clear";
-  if (std::holds_alternative<EditOp>(op)) return "edit";
-  if (std::holds_alternative<AccountOp>(op)) return "accounts";
-  if (std::holds_alternative<TableOp>(op)) return "sites and policies";
-  return std::holds_alternative<MemberOp>(op) ? "nodes" : "";
+  if (!command.authority && !std::holds_alternative<LeaseOp>(op) && !std::holds_alternative<RestoreOp>(op))
+    return "";
+  const auto* batch = std::get_if<BatchOp>(&op);
+  return batch != nullptr ? batch_name(*batch) : std::string(listed_name(op));
+}
+
+// The first of the wanted namespaces that has the application's name, or else that name.
+std::string namespace_among(const std::vector<std::string>& wanted, const std::string& application) {
+  const auto found = std::ranges::find_if(wanted, [&](const std::string& ns) {
+    for (int64_t number = 0; number < limits::kRedisDatabases; ++number) {
+      if (ns == redis_database(application, number)) return true;
+    }
+    return ns == application + ".etcd";
+  });
+  return found == wanted.end() ? application : *found;
 }
 
 void describe(const Command& command, const std::vector<std::string>& wanted, const NoteChange& note) {
   if (const auto* redis = std::get_if<RedisOp>(&command.op)) return describe_redis(*redis, wanted, note);
+  if (const auto* op = std::get_if<ApplicationOp>(&command.op)) {
+    const std::string name = std::visit([](const auto& one) { return one.name; }, *op);
+    return note(namespace_among(wanted, name), operation_name(command));
+  }
   const std::string* ns = namespace_of(command.op);
   note(ns != nullptr ? *ns : "", operation_name(command));
 }

@@ -21,8 +21,10 @@ namespace {
 
 bool stays_with_original(std::string_view row) {
   const auto kind = static_cast<RowKind>(row.front());
+  const SystemData* data = kind == RowKind::kKey ? system_data(key_name(row).ns) : nullptr;
+  if (data != nullptr) return data->fork == SystemData::Fork::kNotForked;
   return kind == RowKind::kSession || kind == RowKind::kSigningKeys || kind == RowKind::kStoredResponse ||
-         kind == RowKind::kFormer || is_access_row(row);
+         kind == RowKind::kFormer;
 }
 
 bool is_file_of_node(const std::string& name) {

@@ -119,7 +119,7 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
     if (row && row->key == kClusterSettingsKey)
       quota_ = quota_set_in(deserialized<ClusterSettings>(row->value).value_or(ClusterSettings{}));
   }
-  if (name.ns.starts_with('_')) return {};  // the system's own keys
+  if (is_system_namespace(name.ns)) return {};
   const auto selected = selected_keys_.find(name.ns);
   if (!is_whole() && selected == selected_keys_.end()) return {};
   const std::optional<Clearing> clearing =

@@ -14,6 +14,7 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/kv/key_ops.h"
+#include "core/state/system_data.h"
 
 namespace patronus {
 
@@ -89,8 +90,6 @@ struct ReleaseLockOp {
 };
 using LeaseOp = std::variant<GrantLeaseOp, RenewLeaseOp, EndLeaseOp, AcquireLockOp, ReleaseLockOp>;
 
-inline constexpr std::string_view kLeaseNamespace = "_leases";
-inline constexpr std::string_view kLockNamespace = "_locks";
 [[nodiscard]] constexpr bool is_lease_namespace(std::string_view ns) {
   return ns == kLeaseNamespace || ns == kLockNamespace;
 }

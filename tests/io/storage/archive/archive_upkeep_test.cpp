@@ -25,15 +25,13 @@ class ArchiveUpkeep : public ::testing::Test {
   }
   // Returns the oldest revision that is left.
   uint64_t prune(const Stamp& now, Duration retention) {
-    EXPECT_FALSE(std::get<bool>(archive::prune(archive_, now, retention)));
-    const uint64_t oldest = std::get<0>(archive_.bases()).front().index.value;
+    EXPECT_FALSE(*archive::prune(archive_, now, retention));
+    const uint64_t oldest = archive_.bases()->front().index.value;
     for (uint64_t revision = oldest; revision <= 40; ++revision)
-      EXPECT_EQ(replay_to(archive_, {.revision = Index{revision}}).index(), 0U) << revision;
+      EXPECT_TRUE(replay_to(archive_, {.revision = Index{revision}}).ok()) << revision;
     return oldest;
   }
-  archive::Coverage survey(const archive::Head& known = {}) {
-    return std::get<0>(archive::survey(archive_, known, "a"));
-  }
+  archive::Coverage survey(const archive::Head& known = {}) { return *archive::survey(archive_, known, "a"); }
 
   ArchivedHistory history_{60'000};
   sim::MemoryObjects objects_;
@@ -45,7 +43,7 @@ TEST_F(ArchiveUpkeep, KeepsWhatTheOldestPromisedSecondNeeds) {
   EXPECT_EQ(prune(history_.now, 20min + 1ms), 10U);
   EXPECT_EQ(prune(history_.now, 20min), 20U);
   EXPECT_FALSE(objects_.all.contains(log_[1]));
-  EXPECT_EQ(std::get<0>(archive_.list(archive::kPartsFolder)).folders.size(), 2U);
+  EXPECT_EQ(archive_.list(archive::kPartsFolder)->folders.size(), 2U);
   EXPECT_EQ(prune({kYearMs, kFirstWallMs + kYearMs}, 1min), 30U);
 }
 
@@ -98,7 +96,7 @@ class ArchiveChanges : public ::testing::Test {
     Lines lines;
     pages_ = 0;
     do {
-      const archive::ChangePage page = std::get<0>(archive::list_changes(archive_, query));
+      const archive::ChangePage page = *archive::list_changes(archive_, query);
       for (const archive::Change& one : page.changes)
         lines.push_back(std::to_string(one.revision.value) + " " + one.caller + " " + one.ns + " " +
                         one.operation + " " + std::to_string(one.count));
@@ -127,6 +125,15 @@ TEST_F(ArchiveChanges, CountsByCallerNamespaceAndSecond) {
   EXPECT_EQ(changes({.since_ms = history_.stamp(5).wall_ms, .until_ms = history_.stamp(6).wall_ms}),
             (Lines{"5 ann shop put 1", "6 bob shop put 1"}));
   EXPECT_EQ(changes({.since_ms = history_.now.wall_ms + 1}), Lines{});
+}
+
+TEST_F(ArchiveChanges, ShowsTheRemovalOfAnApplicationInEachOfItsNamespaces) {
+  history_.write(ApplicationOp{RemoveApplicationOp{"shop"}}, Authority{"", "ann"});
+  store(2, 2);
+  EXPECT_EQ(changes(), Lines{"2 ann shop remove application 1"});
+  EXPECT_EQ(changes({.namespaces = {"shop.etcd"}}), Lines{"2 ann shop.etcd remove application 1"});
+  EXPECT_EQ(changes({.namespaces = {"shop-3"}}), Lines{"2 ann shop-3 remove application 1"});
+  EXPECT_EQ(changes({.namespaces = {"shopping"}}), Lines{});
 }
 
 TEST_F(ArchiveChanges, ShowsFlushallInEachDatabaseOfItsApplication) {
