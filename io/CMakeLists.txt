@@ -84,7 +84,7 @@ add_custom_command(OUTPUT embedded_pages.inc
   DEPENDS ${PAGES} ${chartjs_MODULE} ${d3geo_NODE_PATH}/d3-geo/package.json ${WEB}/embed.cmake VERBATIM)
 
 # The services that applications call with each request, and duties of each turn of the event loop; then the other services.
-set(EACH_TURN cluster/node_status notifications/notifier sdwan/site_agent sdwan/site_plans services)
+set(EACH_TURN backups/duties cluster/duties cluster/node_status notifications/notifier sdwan/site_agent sdwan/site_plans services)
 list(JOIN EACH_TURN "|" EACH_TURN_FILES)
 list(TRANSFORM EACH_TURN PREPEND services/)
 patronus_library(hot_services services/keys/* services/etcd/* services/etcd/rpc/* ${EACH_TURN} PUBLIC patronus_services)

@@ -29,6 +29,11 @@ Services::Services(ServiceOptions options, const Node& node, Gateway& gateway, a
               std::move(options.zone),
               std::move(options.ctl_command)},
       dashboard{view, web::Pages(std::move(options.web_directory))} {
+  add_duties(accounts, duties);
+  add_duties(cluster, duties);
+  add_duties(configuration, duties);
+  add_duties(backups, node, duties);
+  notifier.add_duty(duties);
   // A missing service shows at the start, and not with a request.
   for (const Endpoint& endpoint : endpoints()) {
     for (const Operation* operation : endpoint.operations) view_for(operation->handler);

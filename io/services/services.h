@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "io/node/operations/duties.h"
 #include "io/node/operations/subjects.h"
 #include "io/services/accounts/service.h"
 #include "io/services/backups/service.h"
@@ -50,6 +51,7 @@ class Services final : public Subjects {
   WebService dashboard;
   NotificationService notifications{view};
   notify::Notifier notifier{view};
+  Duties duties;
 
  private:
   View& view_for(const Handler& handler);

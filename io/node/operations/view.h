@@ -55,6 +55,9 @@ class NodeControl {
   virtual void force_new_cluster() = 0;
 };
 
+class Duties;
+class DutyHost;
+
 struct View {
   NodeId self;
   Gateway& gateway;

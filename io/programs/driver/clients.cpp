@@ -1,14 +1,13 @@
 // How the driver accepts clients, and reacts to those that take too much: it reports a shortage in the node's
-// health. And what it tells the other nodes for their clients: failed logins, and this node's own health.
+// health. And what it tells and accepts from the other nodes for their clients.
 #include <utility>
 
 #include "core/base/limits.h"
 #include "io/base/limits.h"
-#include "io/contract/codec.h"
-#include "io/contract/limits.h"
+
 #include "io/node/operations/no_password.h"
 #include "io/programs/driver/driver.h"
-#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/node_keys.h"
 
 namespace patronus {
 namespace {
@@ -28,9 +27,9 @@ ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
   const ConnId conn = next_conn_++;
   if (listen_port == ListenPort::kPeer) return links_.accept(conn, now_.mono, remote.ip) ? conn : 0;
   if (listen_port == ListenPort::kRedis) {
-    redis_.accept(conn, needs_no_password_ ? api::without_password(remote) : remote, now_);
+    redis_.accept(conn, services_.accounts.needs_no_password ? api::without_password(remote) : remote, now_);
   } else if (listen_port == ListenPort::kEtcd) {
-    etcd_.accept(conn, needs_no_password_ ? api::without_password(remote) : remote, now_);
+    etcd_.accept(conn, services_.accounts.needs_no_password ? api::without_password(remote) : remote, now_);
   } else {
     http_.accept(conn, remote, now_);
   }
@@ -39,8 +38,10 @@ ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
 
 void Driver::serve_at(ListenPort listen_port, const Address& address) {
   if (listen_port == ListenPort::kRedis) redis_.set_address(address);
-  if (listen_port == ListenPort::kEtcd) etcd_address_ = address.port == 0 ? "" : address.text();
-  next_key_check_ = now_.mono;
+  services_.cluster.redis_address = redis_.address();
+  if (listen_port == ListenPort::kEtcd)
+    services_.cluster.etcd_address = address.port == 0 ? "" : address.text();
+  services_.duties.repeat_soon();
 }
 
 // Shown in /health/ready?verbose; the node stays ready.
@@ -103,22 +104,24 @@ void Driver::on_relayed(const PeerIdentity& from, std::string_view bytes) {
   dispatcher_.relayed(from.id, bytes, now_);
 }
 
-// Without a deadline of its own: a node that has peers wakes for heartbeats anyway.
-void Driver::share_report() {
-  const Configuration& configuration = node_.raft().log().configuration();
-  if (configuration.empty() || now_.mono < next_report_) return;
-  next_report_ = now_.mono + limits::kNodeReportInterval;
-  std::string report = contract::to_json(api::own_report(services_.cluster, now_));
-  if (report.size() > limits::kNodeReportBytesMax) return;
-  send_to_all(NodeReport{std::move(report)});
+bool Driver::is_revoked(const NodeId& id, const std::string& key) const {
+  return api::is_revoked_key(node_.store(), node_.raft().log().configuration(), id, key);
 }
 
-void Driver::send_to_all(MessageBody&& body) {
+void Driver::follow_deny_list() {
+  if (!process_.peer_key) return;
+  const std::pair version{node_.store().kv().count(kJoinNamespace), node_.store().members().version()};
+  if (std::exchange(deny_list_version_, version) != version) links_.refuse_revoked(now_.mono);
+}
+
+bool Driver::send_to_all(MessageBody&& body) {
+  if (!boot_is_durable_) return false;
   const Message message{node_.raft().hard_state().cluster_id, node_.raft().term(), std::move(body)};
   for (const Member& member : node_.raft().log().configuration().members) {
     if (member.id != services_.view.self) links_.send(member.id, message);
   }
   for (const auto& [id, replica] : node_.store().replicas().all()) links_.send(id, message);
+  return true;
 }
 
 void Driver::share_login_failure(LoginFailed&& failure) { send_to_all(std::move(failure)); }

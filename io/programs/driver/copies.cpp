@@ -1,5 +1,5 @@
-// The driver's part in checkpoints, snapshots and the dashboard's database: passes on what the core wants of
-// them, and tells it what was done.
+// The driver's part in checkpoints, snapshots, backups and the dashboard's database: passes on what the core
+// wants of them, and tells it what was done.
 #include <utility>
 
 #include "io/base/limits.h"
@@ -38,6 +38,19 @@ void Driver::snapshot_answered(SnapshotAnswer&& answer) {
   now_ = ports_.now();
   if (snapshot_ && snapshot_->ticket == answer.ticket) snapshot_.reset();
   dispatcher_.snapshot_answered(std::move(answer), now_);
+}
+
+void Driver::set_backup(backup::Report&& report) {
+  std::vector<std::string> urls;
+  urls.reserve(report.targets.size());
+  for (const backup::TargetReport& target : report.targets) urls.push_back(target.url);
+  services_.backups.archiver.set_copied_targets(std::move(urls));
+  services_.backups.backup.report = std::move(report);
+}
+
+void Driver::archive_job_done(archive::JobResult&& result) {
+  now_ = ports_.now();
+  services_.backups.archiver.take(std::move(result));
 }
 
 bool Driver::perform_snapshot(Effect& effect) {

@@ -24,9 +24,9 @@ bool Driver::drain_for_operator(bool on, const std::string& by) {
   now_ = ports_.now();
   ports_.log({NoticeKind::kOperator, by + (on ? " drains this node" : " takes this node in again")});
   step(Drain{on});
-  maintenance_ends_ = on ? now_.mono + limits::kNodeMaintenanceMax : Instant{};
+  services_.cluster.maintenance_ends = on ? now_.mono + limits::kNodeMaintenanceMax : Instant{};
   // At once, since the operator may stop the node next.
-  keep_drain_mark();
+  api::keep_drain_mark(services_.cluster, *this, now_);
   return true;
 }
 

@@ -49,8 +49,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
       http_(services_.view, clients_, dispatcher_),
       redis_(std::move(options.redis), gateway_, ports, clients_, activity_, metrics_),
       etcd_(gateway_, ports, clients_, dispatcher_, http_),
-      etcd_address_(std::move(options.etcd_address)),
-      needs_no_password_(options.needs_no_password),
+
       encoder_(node_.identity().incarnation, options.log_position, options.segment_bytes,
                node_.raft().hard_state()),
       segments_(options.log_segments),
@@ -68,6 +67,11 @@ Driver::Driver(DriverOptions options, Ports& ports)
     return stored != nullptr ? stored->connections_max : std::nullopt;
   });
   services_.cluster.activity = &activity_;
+  services_.cluster.redis_address = redis_.address();
+  services_.cluster.etcd_address = std::move(options.etcd_address);
+  services_.accounts.needs_no_password = options.needs_no_password;
+  // A key can be revoked without a change that follow_deny_list() notices.
+  services_.duties.every(limits::kKeyCheckInterval, [this](api::DutyHost&, Now) { deny_list_version_ = {}; });
   if (options.advertises_https) services_.redirect_scheme = "https://";
 }
 
@@ -81,7 +85,7 @@ void Driver::start() {
   performing_ = true;
   perform(effects);
   // Before the node's first step, which would compact entries that the archive lacks.
-  follow_archive();
+  services_.duties.step(*this, now_);
   process_events();
   flush();
 }
@@ -293,6 +297,10 @@ void Driver::submit(WriteOp&& op, Duration patience) {
   step(ClientWrite{RequestId{}, std::move(op), std::nullopt, now_.mono + patience, std::nullopt});
 }
 
+void Driver::write_own(WriteOp&& op) {
+  step(ClientWrite{RequestId{}, std::move(op), std::nullopt, now_.mono + limits::kExpiryRetry, std::nullopt});
+}
+
 void Driver::sdwan_engine_ran(std::string_view remark) {
   now_ = ports_.now();
   report(ComponentReport{"sdwan", true, std::string(remark)});
@@ -307,8 +315,7 @@ void Driver::flush() {
   flush_node();
   recorder_.follow_leader(!node_.raft().leader().empty(), now_.mono);
   retune();
-  keep_signing_key();
-  record_events();
+
   follow_shortage();
   follow_memory(false);
   drain_if_leaving();
@@ -316,10 +323,9 @@ void Driver::flush() {
   if (boot_is_durable_) update_peer_targets();
   for (const NodeId& peer : std::exchange(to_redial_, {})) links_.redial(peer, now_.mono);
   if (boot_is_durable_) report_search();
-  if (boot_is_durable_) share_report();
+
   start_wanted_snapshot();
-  follow_archive();
-  for (BatchOp& op : services_.notifier.step(node_.knows_as_leader(), now_)) write_own(std::move(op));
+  if (!stopped_) services_.duties.step(*this, now_);
   // All disks begin with the new writes while this thread sends responses. Followers come first, since the
   // way to their disks is longer.
   links_.flush(now_.mono);
@@ -347,9 +353,10 @@ void Driver::flush() {
     ports_.wake_at(Instant::never());
     return;
   }
-  Instant next = std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
-                           redis_.deadline(), etcd_.deadline(), activity_.deadline(), archive_deadline()});
-  next = std::min({next, services_.notifier.deadline(), log_health_deadline(), clients_.deadline()});
+  Instant next =
+      std::min({node_.deadline(), gateway_.deadline(), dispatcher_.deadline(), http_.deadline(),
+                redis_.deadline(), etcd_.deadline(), activity_.deadline(), services_.duties.deadline()});
+  next = std::min({next, log_health_deadline(), clients_.deadline()});
   if (boot_is_durable_) next = std::min(next, links_.deadline());
   // The node has asked for these during this flush.
   if (!to_redial_.empty()) next = std::min(next, now_.mono);

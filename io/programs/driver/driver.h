@@ -24,7 +24,7 @@
 #include "io/programs/driver/gate.h"
 #include "io/services/cluster/node_status.h"
 #include "io/services/etcd/rpc/server.h"
-#include "io/services/events/recorder.h"
+
 #include "io/services/redis/server.h"
 #include "io/services/sdwan/recorder.h"
 #include "io/services/services.h"
@@ -56,7 +56,10 @@ struct DriverOptions {
   bool needs_no_password = false;  // Config::needs_no_password
 };
 
-class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, private Gateway::Core {
+class Driver final : private PeerLinks::Listener,
+                     private Dispatcher::Listener,
+                     private Gateway::Core,
+                     private api::DutyHost {
  public:
   Driver(DriverOptions options, Ports& ports);
   ~Driver() override = default;
@@ -164,7 +167,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
             gate_.held() + to_write_.size()};
   }
 
-  const Node& node() const { return node_; }
+  const Node& node() const override { return node_; }
   const Metrics& metrics() const { return metrics_; }
   bool stopped() const { return stopped_; }
   // This node has stopped because it was removed from the cluster.
@@ -227,9 +230,14 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   Index applied_index() const override { return node_.store().applied(); }
   ProcessFigures process_figures() const override { return process_; }
 
+  // api::DutyHost
+  void write_own(WriteOp&& op) override;
+  void report(Report&& report) override;
+  void wake_node() override { step(Wake{}); }
+  bool send_to_all(MessageBody&& body) override;
+
   // driver.cpp
   void step(Event&& event);
-  void report(Report&& report);
   void step_node(Event&& event, Effects& effects);
   void process_events();
   void process(Event&& event);
@@ -251,9 +259,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   // memory.cpp
   // Tells the node what the shell holds, and the shell what it may hold. `is_measured`: process_ is fresh.
   void follow_memory(bool is_measured);
-  // archive.cpp
-  Instant archive_deadline() const;
-  void follow_archive();
+
   // copies.cpp
   // Performs an effect that concerns a snapshot; returns false for other effects.
   bool perform_snapshot(Effect& effect);
@@ -262,16 +268,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   void drain_if_leaving();
   void continue_drain();
   void leave_as_removed(std::string reason);
-  // events.cpp
-  void record_events();
-  void keep_drain_mark();
-  // keys.cpp: adds what the state lacks.
-  void write_own(WriteOp&& op);
-  void keep_signing_key();
-  void keep_node_authority();
-  void keep_node_key();
-  void keep_placement();
-  void follow_deny_list();
+
   // settings.cpp
   void follow_config();
   void use_settings();
@@ -279,10 +276,9 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   // clients.cpp
   // Tells the node whether clients use up a limit.
   void follow_shortage();
-  void share_report();
+  void follow_deny_list();
   // True for a member, or an admitted replica.
   bool takes_part(const PeerIdentity& peer) const;
-  void send_to_all(MessageBody&& body);
 
   Ports& ports_;
   auth::ClusterSecrets secrets_;
@@ -299,8 +295,7 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   HttpServer http_;
   redis::Server redis_;
   etcd::Server etcd_;
-  std::string etcd_address_;
-  const bool needs_no_password_;
+
   Gate gate_;
   wal::Encoder encoder_;
   wal::SegmentIndex segments_;
@@ -339,23 +334,20 @@ class Driver final : private PeerLinks::Listener, private Dispatcher::Listener, 
   std::optional<std::string> removed_;  // the reason to give when the process stops
   bool is_copy_ = false;
   Index noted_commit_;
-  ArchivedThrough archived_through_;               // as last reported to the node
+
   std::pair<size_t, uint64_t> deny_list_version_;  // changes if the deny list may have
   Node::TargetsVersion targets_;
   bool may_be_listed_;
   PeersSought sought_;  // as last reported to the node
   std::vector<NodeId> to_redial_;
-  Instant next_key_check_;
-  Instant next_report_;
+
   // As follow_config() last saw them.
   std::optional<uint64_t> config_changes_;
   std::string signing_key_;
   SettingTexts settings_told_;  // to the ports
   Retune tuned_;
   history::Recorder recorder_;
-  events::Recorder event_recorder_;
-  Instant maintenance_ends_;  // of an operator's drain
-  bool told_setup_token_ = false;
+
   std::string shortage_;  // as last reported to the node
   struct Draining {
     Instant listener_closes;  // no more requests from then on

@@ -25,7 +25,7 @@ void Driver::follow_config() {
 }
 
 void Driver::use_settings() {
-  next_key_check_ = now_.mono;
+  services_.duties.repeat_soon();
   services_.backups.archiver.reconsider();
   const LiveSettings& values = services_.settings.values();
   SettingTexts texts = texts_of(values);
@@ -51,7 +51,7 @@ void Driver::reload(OwnSettings own, std::vector<auth::ClusterSecret> secrets) {
 
 void Driver::note_reload(api::ReloadOutcome outcome) {
   services_.settings.note_reload(std::move(outcome));
-  next_report_ = Instant{};
+  services_.cluster.next_report = Instant{};
 }
 
 void Driver::retune() {

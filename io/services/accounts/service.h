@@ -13,6 +13,9 @@ struct KnownProvider;
 struct AccountService : View {
   Logins logins{gateway, crypto, settings.values()};
   std::shared_ptr<const KnownProvider> provider = {};  // null until a login needs it
+  bool needs_no_password = false;                      // Config::needs_no_password
 };
+
+void add_duties(AccountService& node, Duties& duties);
 
 }  // namespace patronus::api

@@ -18,4 +18,6 @@ struct BackupService : View {
   uint64_t replay_request = 0;
 };
 
+void add_duties(BackupService& node, const Node& core, Duties& duties);
+
 }  // namespace patronus::api

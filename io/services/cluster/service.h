@@ -31,6 +31,15 @@ struct ClusterService : View {
   std::string openapi = {};                      // openapi_document(), once somebody has asked for it
   const activity::Activity* activity = nullptr;  // null only in tests
   BalancerWatch balancers = {};
+  // At which clients reach this node; empty if it serves none.
+  std::string redis_address = {};
+  std::string etcd_address = {};
+  Instant next_report = {};       // to the other nodes
+  Instant maintenance_ends = {};  // of an operator's drain
 };
+
+void add_duties(ClusterService& node, Duties& duties);
+// Records in the state that an operator has drained this node, or takes that back.
+void keep_drain_mark(ClusterService& node, DutyHost& host, Now now);
 
 }  // namespace patronus::api

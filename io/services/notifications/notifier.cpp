@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "core/base/mutant.h"
+#include "core/node/node.h"
+#include "io/node/operations/duties.h"
 #include "io/services/events/records.h"
 #include "io/services/notifications/limits.h"
 #include "io/services/notifications/requests.h"
@@ -15,6 +17,13 @@ namespace {
 constexpr uint64_t kNotifierTicket = uint64_t{1} << 63U;
 
 }  // namespace
+
+void Notifier::add_duty(api::Duties& duties) {
+  const auto send = [this](api::DutyHost& host, Now now) {
+    for (BatchOp& op : step(host.node().knows_as_leader(), now)) host.write_own(std::move(op));
+  };
+  duties.add(send, [this] { return deadline(); });
+}
 
 std::vector<BatchOp> Notifier::step(bool leads, Now now) {
   if (now.mono < next_step_) return {};

@@ -22,6 +22,7 @@ class Notifier {
  public:
   explicit Notifier(const api::View& node) : node_(node), outages_(node) {}
 
+  void add_duty(api::Duties& duties);
   // Call step() at this time at the latest.
   [[nodiscard]] Instant deadline() const { return channels_.empty() ? Instant::never() : next_step_; }
   // Returns what the node must write. `leads`: this node is the leader, and has applied all that is

@@ -14,15 +14,11 @@
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/auth/tokens/key_ring.h"
-#include "io/services/accounts/provider.h"
-#include "io/services/backups/archive_targets.h"
 #include "io/services/backups/archiver.h"
 #include "io/services/cluster/cluster.h"
-#include "io/services/cluster/joins.h"
-#include "io/services/cluster/shared_certificate.h"
-#include "io/services/notifications/records.h"
 #include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/settings/service.h"
+#include "io/services/settings/wrapped_secrets.h"
 
 namespace patronus::api {
 namespace {
@@ -130,9 +126,7 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
   if (node.crypto.record().previous.empty()) return secret_status(node, now);
   const StateView& store = node.state;
   if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
-      rewrapped_authority(store, node.crypto) || rewrapped_shared_certificate(store, node.crypto) ||
-      rewrapped_client_secret(store, node.crypto) || rewrapped_backup_credentials(store, node.crypto) ||
-      notify::rewrapped_targets(store, node.crypto))
+      !rewrapped_secrets(store, node.crypto).empty())
     return Problem::conflict("still_in_use",
                              "the leader has not encrypted the cluster's keys with the new secret "
                              "yet; try again in a moment")

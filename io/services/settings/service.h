@@ -12,4 +12,6 @@ struct SettingsService : View {
   Logins& logins;
 };
 
+void add_duties(SettingsService& node, Duties& duties);
+
 }  // namespace patronus::api

@@ -1,0 +1,60 @@
+// The background work of the archive: tells the archiver how far the node is, and the node what it must keep.
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "core/node/node.h"
+#include "io/node/operations/duties.h"
+#include "io/services/backups/service.h"
+
+namespace patronus::api {
+namespace {
+
+// The archiver waits while the state is still that of the cluster that this one continues.
+Instant archive_deadline(const Archiver& archiver, const Node& core) {
+  const Instant deadline = archiver.deadline();
+  if (deadline == Instant::never()) return deadline;
+  const std::optional<Configuration>& applied = core.store().base().configuration;
+  return applied && applied->cluster_id == core.raft().hard_state().cluster_id ? deadline : Instant::never();
+}
+
+// `told` is what the core was last told.
+void follow_archive(BackupService& node, ArchivedThrough& told, DutyHost& host, Now now) {
+  const Node& core = host.node();
+  Archiver& archiver = node.archiver;
+  if (now.mono < archive_deadline(archiver, core)) return;
+  const Store& store = core.store();
+  const Log& log = core.raft().log();
+  const auto is_before = [&](const Member& one) { return one.id < node.self; };
+  archiver.step(
+      {.log = log,
+       .cluster = store.base().configuration->cluster_id,
+       .applied = store.applied(),
+       .state_hash = store.hash(),
+       .checkpoint = core.checkpoint_applied(),
+       .is_replica = core.context().boot.is_replica,
+       .leads = core.raft().is_leader(),
+       .is_fresh = core.vouches(now),
+       .is_trusted = !core.context().refuses_clients(now),
+       .rank = static_cast<size_t>(std::ranges::count_if(store.base().configuration->members, is_before)),
+       .secret = node.crypto.record().active,
+       .now = now.mono,
+       .cluster_time = core.cluster_stamp(now)});
+  const ArchivedThrough through{archiver.needs_log_after(log), archiver.stored_needs(log)};
+  const bool waits_anew = !through.needed.empty() && through.needed != told.needed;
+  if (std::exchange(told, through) != through) host.report(through);
+  const bool wishes_checkpoint = archiver.take_checkpoint_wish();
+  if (wishes_checkpoint) host.report(CopyWanted{});
+  if (wishes_checkpoint || waits_anew) host.wake_node();
+}
+
+}  // namespace
+
+void add_duties(BackupService& node, const Node& core, Duties& duties) {
+  duties.add([&node, told = ArchivedThrough()](DutyHost& host,
+                                               Now now) mutable { follow_archive(node, told, host, now); },
+             [&node, &core] { return archive_deadline(node.archiver, core); });
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,86 @@
+// The background work of members: what each records about itself, its reports to the others, and the history
+// of findings and alarms.
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/node/node.h"
+#include "io/base/limits.h"
+#include "io/contract/codec.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/duties.h"
+#include "io/services/cluster/cluster.h"
+#include "io/services/cluster/event_survey.h"
+#include "io/services/cluster/joins.h"
+#include "io/services/cluster/node_keys.h"
+#include "io/services/cluster/placement.h"
+#include "io/services/cluster/service.h"
+#include "io/services/events/maintenance.h"
+#include "io/services/events/recorder.h"
+
+namespace patronus::api {
+namespace {
+
+// Every node checks the authority, because the one that has it in a file may never become the leader.
+void keep_certificate_keys(ClusterService& node, DutyHost& host, Now now) {
+  host.write_if_any(missing_authority(node.joins, node.state, node.crypto));
+  const ProcessFigures process = node.control.process_figures();
+  if (!process.peer_key || !node.core.context().is_member()) return;
+  host.write_if_any(missing_node_key(node.state, node.self, process.peer_key->name,
+                                     process.peer_key->not_after, node.cluster_stamp(now).wall_ms / 1000));
+}
+
+void keep_placement(ClusterService& node, DutyHost& host) {
+  if (!node.state.members().is_wanted(node.self, node.core.context().boot.incarnation)) return;
+  std::optional<BatchOp> change = missing_record(node.state, kZoneNamespace, node.self, node.zone);
+  if (!change) change = missing_record(node.state, kEtcdAddressNamespace, node.self, node.etcd_address);
+  // Without waiting for its turn: a script may add an application as soon as the node is ready.
+  host.write_if_any(missing_record(node.state, kRedisAddressNamespace, node.self, node.redis_address));
+  if (!change && node.core.knows_as_leader()) change = outdated_placement(node.state);
+  host.write_if_any(std::move(change));
+}
+
+void record_events(ClusterService& node, events::Recorder& recorder, DutyHost& host, Now now) {
+  if (!recorder.is_due(now.mono)) return;
+  const Raft& raft = node.core.raft();
+  const Store& store = node.core.store();
+  const bool is_current = node.core.vouches(now) && store.base().term == raft.term();
+  const events::RecordingNode self{
+      .state = store,
+      .now = now.mono,
+      .wall_ms = node.core.cluster_stamp(now).wall_ms,
+      .election_timeout = raft.election_timeout(),
+      .is_current = is_current,
+      .leads = raft.is_leader(),
+      .silence = raft.is_leader() ? Duration{} : now.mono - raft.last_leader_contact()};
+  host.write_if_any(recorder.look(self, surveyor_of(node, now)));
+  if (is_current) keep_drain_mark(node, host, now);
+}
+
+void share_report(ClusterService& node, DutyHost& host, Now now) {
+  if (now.mono < node.next_report || node.core.raft().log().configuration().empty()) return;
+  std::string report = contract::to_json(own_report(node, now));
+  if (report.size() > limits::kNodeReportBytesMax || host.send_to_all(NodeReport{std::move(report)}))
+    node.next_report = now.mono + limits::kNodeReportInterval;
+}
+
+}  // namespace
+
+void keep_drain_mark(ClusterService& node, DutyHost& host, Now now) {
+  if (node.state.version() < protocol::kEvents) return;
+  const Duration left = std::max(node.maintenance_ends, now.mono) - now.mono;
+  host.write_if_any(events::missing_drain_mark(node.state, node.self, left));
+}
+
+void add_duties(ClusterService& node, Duties& duties) {
+  duties.every(limits::kKeyCheckInterval,
+               [&node](DutyHost& host, Now now) { keep_certificate_keys(node, host, now); });
+  duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) { keep_placement(node, host); });
+  duties.add([&node, recorder = events::Recorder()](DutyHost& host, Now now) mutable {
+    record_events(node, recorder, host, now);
+  });
+  duties.add([&node](DutyHost& host, Now now) { share_report(node, host, now); });
+}
+
+}  // namespace patronus::api

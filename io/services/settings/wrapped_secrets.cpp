@@ -1,0 +1,62 @@
+#include "io/services/settings/wrapped_secrets.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/node/node.h"
+#include "core/state/system_data.h"
+#include "io/base/limits.h"
+#include "io/node/operations/duties.h"
+#include "io/services/accounts/provider.h"
+#include "io/services/backups/archive_targets.h"
+#include "io/services/cluster/joins.h"
+#include "io/services/cluster/shared_certificate.h"
+#include "io/services/notifications/records.h"
+#include "io/services/settings/service.h"
+
+namespace patronus::api {
+namespace {
+
+struct WrappedSecret {
+  std::string_view ns;
+  // Returns nullopt if there is nothing to encrypt again.
+  std::optional<BatchOp> (*rewrapped)(const StateView&, auth::ClusterSecrets&);
+};
+
+constexpr auto kWrappedSecrets = std::to_array<WrappedSecret>({
+    {kJoinNamespace, rewrapped_authority},
+    {kJoinNamespace, rewrapped_shared_certificate},
+    {kNotificationNamespace, notify::rewrapped_targets},
+    {kConfigNamespace, rewrapped_client_secret},
+    {kConfigNamespace, rewrapped_backup_credentials},
+});
+
+constexpr bool is_listed_as_declared(const SystemData& data) {
+  return (data.holds == SystemData::Holds::kWrappedSecrets) ==
+         (std::ranges::count(kWrappedSecrets, data.name, &WrappedSecret::ns) > 0);
+}
+static_assert(std::ranges::all_of(kSystemData, is_listed_as_declared),
+              "exactly those namespaces have rows here that hold wrapped secrets");
+
+}  // namespace
+
+std::vector<BatchOp> rewrapped_secrets(const StateView& state, auth::ClusterSecrets& secrets) {
+  std::vector<BatchOp> writes;
+  for (const WrappedSecret& secret : kWrappedSecrets) {
+    if (std::optional<BatchOp> write = secret.rewrapped(state, secrets)) writes.push_back(std::move(*write));
+  }
+  return writes;
+}
+
+void add_duties(SettingsService& node, Duties& duties) {
+  duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) {
+    if (node.crypto.record().previous.empty() || !host.node().knows_as_leader()) return;
+    if (node.logins.keys_are_locked() || node.crypto.lacks_active()) return;
+    for (BatchOp& write : rewrapped_secrets(node.state, node.crypto)) host.write_own(std::move(write));
+  });
+}
+
+}  // namespace patronus::api
