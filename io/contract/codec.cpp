@@ -227,6 +227,26 @@ protocol::Version read_fields(json::Fields& in, const Object& table, void* body)
   return needed;
 }
 
+std::vector<std::string_view> certain_fields(const Object& table) {
+  std::vector<std::string_view> names;
+  if (table.base != nullptr) names = certain_fields(*table.base);
+  for (const Field& field : table.fields) {
+    const Schema& schema = field.schema;
+    if (schema.is_required() && !schema.is_nullable && !schema.is_later) names.push_back(field.name);
+  }
+  return names;
+}
+
+Result<> check_response(std::string_view text, const Object& table) {
+  const auto parsed = json::parse(text, {.bytes_max = text.size(), .members_max = text.size()});
+  const auto* object = std::get_if<picojson::value>(&parsed);
+  if (object == nullptr || !object->is<picojson::object>()) return Error::invalid("is not a JSON object");
+  for (const std::string_view name : certain_fields(table)) {
+    if (!object->contains(std::string(name))) return Error::invalid("lacks the field " + std::string(name));
+  }
+  return {};
+}
+
 void take_fields(const picojson::value& object, const Object& table, void* body) {
   if (!object.is<picojson::object>()) return;
   if (table.base != nullptr) take_fields(object, *table.base, body);

@@ -3,8 +3,10 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/protocol.h"
+#include "core/base/result.h"
 #include "io/base/json/fields.h"
 #include "io/base/json/value.h"
 #include "io/base/json/writer.h"
@@ -19,6 +21,11 @@ void write_fields(json::Writer& out, const Object& table, const void* body);
 // Reads a request, and adds an error to `in` for each field that is missing or breaks its rules. The member
 // of such a field keeps its value. Returns the cluster's version that the request needs.
 protocol::Version read_fields(json::Fields& in, const Object& table, void* body);
+
+// The fields that a response of every release has, with a value.
+[[nodiscard]] std::vector<std::string_view> certain_fields(const Object& table);
+// Fails unless the text is a JSON object with those fields. The message continues "it ...".
+Result<> check_response(std::string_view text, const Object& table);
 
 // Reads an answer, which may be of another release: unknown fields are ignored, no limit is checked, and the
 // member of a field that is missing or has another type keeps its value.

@@ -31,6 +31,7 @@ struct Schema {
   bool is_optional = false;   // it may be missing, and a blank member is left out
   bool has_default = false;   // a request may leave it out, but it is always written
   bool is_read_only = false;  // it is ignored in a request, so that clients can send back what they have read
+  bool is_later = false;      // it is always written, but a release that has its route doesn't know it
   bool is_size = false;       // a number of bytes, which people type and read with a unit
   uint8_t first_choice = 0;   // the value of the enumerator that the first choice stands for
   protocol::Version since = 0;  // the cluster's version that a request needs if the member isn't blank
@@ -41,6 +42,7 @@ struct Schema {
 inline constexpr Schema kOrNull{.is_nullable = true};
 inline constexpr Schema kOptional{.is_optional = true};
 inline constexpr Schema kDefaulted{.has_default = true};
+inline constexpr Schema kLater{.is_later = true};
 inline constexpr Schema kReadOnly{.is_read_only = true};
 inline constexpr Schema kAnything{.type = Type::kAny};
 inline constexpr Schema kText{.type = Type::kText};
@@ -90,6 +92,10 @@ inline constexpr Schema kBoolean{.type = Type::kBoolean};
 }
 [[nodiscard]] constexpr Schema defaulted(Schema schema) {
   schema.has_default = true;
+  return schema;
+}
+[[nodiscard]] constexpr Schema later(Schema schema) {
+  schema.is_later = true;
   return schema;
 }
 [[nodiscard]] constexpr Schema since(protocol::Version version, Schema schema) {

@@ -37,7 +37,7 @@ struct Token {
          {"etcd_namespace", etcd_namespace, kOrNull,
           "That of its keys of etcd's API, if it has one of its own."},
          {"hosts", hosts, "Of the applications whose login it passes. null: no such limit."},
-         {"certificates", certificates, "How many client certificates stand for it."},
+         {"certificates", certificates, kLater, "How many client certificates stand for it."},
          {"created_at", created_at},
          {"created_by", created_by, "A user's id."},
          {"expires_at", expires_at, kOrNull}}};

@@ -38,13 +38,14 @@ struct User {
              {"email", email},
              {"name", name},
              {"role", role, kRole},
-             {"groups", groups, "The names of the user's groups."},
+             {"groups", groups, kLater, "The names of the user's groups."},
              {"disabled", disabled},
              {"invited_until", invited_until, kOrNull,
               "Of a user without a password: when the link to choose one expires."},
              {"provider", provider, kOrNull, "The issuer of the provider at which the user logs in."},
-             {"factors", factors, one_of("totp passkey")},
-             {"lacks_factor", lacks_factor, "The role needs a second factor, so the user may only add one."},
+             {"factors", factors, later(one_of("totp passkey"))},
+             {"lacks_factor", lacks_factor, kLater,
+              "The role needs a second factor, so the user may only add one."},
              {"created_at", created_at},
              {"mod_revision", mod_revision}}};
   }

@@ -134,7 +134,7 @@ struct BackupStatus {
              {"litestream", litestream},
              {"reported_at", reported_at, kOrNull},
              {"targets", targets, "Of the copies of this node's database."},
-             {"archives", archives},
+             {"archives", archives, kLater},
              {"now", now},
              {"verify", verify}}};
   }

@@ -39,10 +39,10 @@ struct InvitationView {
 
   Object table() {
     return {"JoinToken",
-            {{"id", id},
-             {"kind", kind, kInvitationKind},
-             {"count", count, "How many machines it admits."},
-             {"used_by", used_by, "Their names."},
+            {{"id", id, kLater},
+             {"kind", kind, later(kInvitationKind)},
+             {"count", count, kLater, "How many machines it admits."},
+             {"used_by", used_by, kLater, "Their names."},
              {"expires_at", expires_at}}};
   }
 };

@@ -76,7 +76,7 @@ struct NodeView {
          {"contradicts", contradiction, kOptional,
           "Its log contradicts that of the responding node. Missing otherwise."},
          {"zone", zone, kOrNull},
-         {"weight", weight, "Its share of the clients, 0 to 100."},
+         {"weight", weight, kLater, "Its share of the clients, 0 to 100."},
          {"canary", is_canary, kOptional,
           "It leaves leadership to others while the upgrade is held. Missing otherwise."},
          {"log_room", room, one_of("none low unknown plenty", LogSpace::kNone)},

@@ -40,7 +40,7 @@ struct TableImport {
              {"created", created},
              {"changed", changed},
              {"unchanged", unchanged},
-             {"removals", removals,
+             {"removals", removals, kLater,
               "How many of the changes remove a line, a gateway, a network or a tag that a policy uses from "
               "a site, or a limit from a policy. They are listed first."},
              {"changes", changes, at_most(limits::kImportItemsShown), "The first ones."},

@@ -90,7 +90,7 @@ struct PolicyView {
              {"max_packet_loss_pct", fields.max_packet_loss_pct},
              {"selected_path", selected_path, kOrNull,
               "The path that traffic should take; null: none keeps the limits, or the policy is from a tag."},
-             {"compliance", compliance, kCompliance,
+             {"compliance", compliance, later(kCompliance),
               "Whether it has a usable path. unmeasured: it is disabled, or paths have no result yet. From a "
               "tag: outside if any pair is, else within if any pair is."},
              {"pairs", pairs, kOptional, "Only of a policy from a tag."},

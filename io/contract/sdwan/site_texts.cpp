@@ -142,7 +142,7 @@ std::optional<std::string> with_port(std::string_view address, uint16_t port) {
 }
 
 Result<std::string> gateway_in(std::string_view text) {
-  if (says_none(text)) return Error::invalid(std::string());
+  if (says_none(text)) return std::string();
   if (const std::optional<Network> address = Network::parse_address(sheets::cleaned(text)))
     return address->address_text();
   return Error::invalid(sheets::shown(text) +

@@ -67,7 +67,7 @@ struct NetworkSummary {
             {"endpoints", endpoints},
             {"paths", paths},
             {"policies", policies},
-            {"pairs", pairs, "Each policy with each of its source sites."},
+            {"pairs", pairs, kLater, "Each policy with each of its source sites."},
             {"revision", revision}};
   }
 };

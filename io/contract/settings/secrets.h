@@ -47,7 +47,7 @@ struct SecretStatus {
          {"retired", retired},
          {"sites_with_old_keys", sites_with_old_keys, "Their probe keys are derived from an earlier secret."},
          {"nodes", nodes},
-         {"archived", archived,
+         {"archived", archived, kLater,
           "The spans of the archives that can be restored only with an earlier secret."}}};
   }
 };

@@ -31,6 +31,7 @@ int ask(Cluster& cluster, const ApiGiven& given) {
     throw Stop{kUsage,
                "'" + given.path + "' is no path; it begins with a slash, such as /api/v1/cluster/status"};
   Question question;
+  question.is_for_node = true;
   question.method = given.method;
   question.path = given.path;
   if (!given.body.empty()) question.body = given.body;

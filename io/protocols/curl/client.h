@@ -88,6 +88,7 @@ enum class Failure : uint8_t {
   kLinkLocal,    // by refuses_link_local
   kNoStartTls,
   kLoginDenied,  // by a mail server
+  kForeign,      // set by a caller: the response isn't from the kind of server that it expects
   kOther,
 };
 

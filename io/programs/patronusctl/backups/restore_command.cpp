@@ -93,6 +93,7 @@ class Restoring {
     request.app = given_.selection.app;
     request.as = given_.selection.as;
     Question question = to(contract::kBeginRestore).with(request);
+    if (!request.dry_run) question.response = &contract::table_of<contract::RestoreStatus>();
     question.is_safe_to_repeat = dry_run;
     question.patience = kSnapshotAnswer;
     return question;

@@ -47,9 +47,9 @@ void remember(const Wanted& cluster) {
   if (text != contract::to_json(stored)) or_stop(write_file(kClusterFile, text, kPublic, IfThere::kReplace));
 }
 
-template <typename Result>
-Result fetched_from(const Nodes& nodes, const Question& question, const std::string& what) {
-  const Answer<Result> answer(nodes.ask(question));
+template <typename Response>
+Response fetched_from(const Nodes& nodes, const Question& question, const std::string& what) {
+  const Answer<Response> answer(nodes.ask(question));
   if (answer.status == 200) return *answer;
   throw Stop{answer.status == 401 ? kNotAllowed : kError, "can't get " + what + ": " + failure_of(answer)};
 }
@@ -116,7 +116,7 @@ contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, cons
 
 void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fetched& fetched,
                          Followed& result) {
-  or_stop(fault_of(cluster));
+  or_stop(check_texts(cluster));
   std::string shared = fetched.shared ? fetched.shared->chain + fetched.shared->key : text_of(kSharedPem);
   if (cluster.shared_certificate.empty()) shared.clear();
   Site site = site_of(self);
@@ -145,7 +145,7 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
 }
 
 void follow_with_keepalived(const Enrolment& self, const Wanted& cluster, Followed& result) {
-  or_stop(fault_of(cluster));
+  or_stop(check_texts(cluster));
   const KeepalivedPlan plan = plan_keepalived(cluster, site_of(self));
   if (!plan.problem.empty()) result.problems.push_back(plan.problem);
   if (!plan.text) return;

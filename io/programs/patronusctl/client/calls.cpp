@@ -41,6 +41,7 @@ Question question_to(http::Method method, std::string_view path,
                      std::initializer_list<std::string_view> names) {
   static constexpr std::string_view kMethods[] = {"GET", "HEAD", "PUT", "POST", "DELETE", "PATCH"};
   Question question;
+  question.is_for_node = true;
   question.method = kMethods[static_cast<size_t>(method)];
   for (const std::string_view name : names) {
     PATRONUS_ASSERT(path.find('{') != std::string_view::npos, "each name has a parameter");
@@ -121,7 +122,9 @@ int print_pages(Cluster& cluster, const Question& first,
 
 HttpReply update_json(Cluster& cluster, const Question& put, const ChangeJson& change, bool may_create) {
   for (unsigned attempts = 1;; ++attempts) {
-    HttpReply read = cluster.ask(question_to(http::Method::kGet, put.path, {}));
+    Question get = question_to(http::Method::kGet, put.path, {});
+    get.response = put.response;
+    HttpReply read = cluster.ask(get);
     const bool is_new = read.status == 404 && may_create;
     const std::string present = is_new ? "{}" : successful(read).body;
     const auto [before, after] = change(present);

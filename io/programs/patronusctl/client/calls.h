@@ -28,7 +28,7 @@ void add_parameter(Question& question, std::string_view name, std::string_view v
 // Lets the write be repeated on another node after a lost response: it is applied once.
 void apply_once(Question& question);
 
-template <typename Result, typename Body>
+template <typename Response, typename Body>
 struct Request : Question {
   Request& with(const Body& content) {
     body = contract::to_json(content);
@@ -52,9 +52,11 @@ struct Request : Question {
   }
 };
 
-template <typename Result, typename Body>
-[[nodiscard]] Request<Result, Body> to(const contract::Route<Result, Body>& route, const auto&... names) {
-  return {question_to(route.method, route.path, {names...})};
+template <typename Response, typename Body>
+[[nodiscard]] Request<Response, Body> to(const contract::Route<Response, Body>& route, const auto&... names) {
+  Request<Response, Body> request{question_to(route.method, route.path, {names...})};
+  request.response = &contract::table_of<Response>();
+  return request;
 }
 
 [[nodiscard]] inline bool is_success(const HttpReply& reply) { return reply.status / 100 == 2; }
@@ -63,28 +65,28 @@ template <typename Result, typename Body>
 HttpReply successful(HttpReply reply);
 
 // A reply with its body as a struct, which has its defaults after a failure.
-template <typename Result>
+template <typename Response>
 struct Answer : HttpReply {
   explicit Answer(HttpReply reply) : HttpReply(std::move(reply)) {
-    if (is_success(*this)) contract::take_fields(body, contract::table_of<Result>(), &result);
+    if (is_success(*this)) contract::take_fields(body, contract::table_of<Response>(), &result);
   }
-  const Result& operator*() const { return result; }
-  const Result* operator->() const { return &result; }
+  const Response& operator*() const { return result; }
+  const Response* operator->() const { return &result; }
 
-  Result result = {};
+  Response result = {};
 };
 
-template <typename Result, typename Body>
-Answer<Result> attempt(Cluster& cluster, const Request<Result, Body>& request) {
-  return Answer<Result>(cluster.ask(request));
+template <typename Response, typename Body>
+Answer<Response> attempt(Cluster& cluster, const Request<Response, Body>& request) {
+  return Answer<Response>(cluster.ask(request));
 }
 
 // Like attempt(), but a failure ends the verb.
-template <typename Result, typename Body>
-Answer<Result> call(Cluster& cluster, const Request<Result, Body>& request) {
-  Answer<Result> answer(successful(cluster.ask(request)));
+template <typename Response, typename Body>
+Answer<Response> call(Cluster& cluster, const Request<Response, Body>& request) {
+  Answer<Response> answer(successful(cluster.ask(request)));
   // The object was deleted before the node could show it.
-  if (answer.status == 204 && !std::is_same_v<Result, contract::Nothing>) throw Stop{explain(answer)};
+  if (answer.status == 204 && !std::is_same_v<Response, contract::Nothing>) throw Stop{explain(answer)};
   return answer;
 }
 
@@ -124,16 +126,16 @@ template <typename List, typename Body>
 // Reads the object at the request's path, lets `change` change it, and writes it unless somebody else has
 // meanwhile; then it begins again. Fields that only the nodes' release knows are kept, and those that only
 // this one knows are sent only if they were changed. With `may_create`, a missing object has its defaults.
-template <typename Result, typename Body>
-Answer<Result> update(Cluster& cluster, const Request<Result, Body>& put, const auto& change,
-                      bool may_create = false) {
+template <typename Response, typename Body>
+Answer<Response> update(Cluster& cluster, const Request<Response, Body>& put, const auto& change,
+                        bool may_create = false) {
   const auto typed = [&](std::string_view text) {
-    auto object = contract::from_json<Result>(text);
+    auto object = contract::from_json<Response>(text);
     std::string before = contract::to_json(object);
     change(object);
     return std::pair(std::move(before), contract::to_json(object));
   };
-  return Answer<Result>(update_json(cluster, put, typed, may_create));
+  return Answer<Response>(update_json(cluster, put, typed, may_create));
 }
 
 }  // namespace patronus::ctl

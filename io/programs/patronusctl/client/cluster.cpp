@@ -28,7 +28,7 @@ constexpr const char* kNodeAuthorities = "/etc/patronus/tls/ca.crt";  // patronu
 
 }  // namespace
 
-std::optional<std::string> endpoint_fault(std::string& endpoint) {
+Result<> complete_endpoint(std::string& endpoint) {
   while (endpoint.ends_with('/')) endpoint.pop_back();
   if (endpoint.starts_with(':')) endpoint = "127.0.0.1" + endpoint;
   if (endpoint.find("://") == std::string::npos) endpoint = "https://" + endpoint;
@@ -37,10 +37,11 @@ std::optional<std::string> endpoint_fault(std::string& endpoint) {
   std::optional<Address> address = parse_address(rest);
   if (!address) address = parse_address(rest + ":443");
   if (!address || (!plain && !endpoint.starts_with("https://")))
-    return "--endpoint '" + endpoint + "' is not an endpoint; use https://host:port";
+    return Error::invalid("--endpoint '" + endpoint + "' is not an endpoint; use https://host:port");
   if (plain && !address->is_loopback())
-    return "--endpoint '" + endpoint + "' would show the token to anyone on the way; use https://";
-  return std::nullopt;
+    return Error::invalid("--endpoint '" + endpoint +
+                          "' would show the token to anyone on the way; use https://");
+  return {};
 }
 
 std::string refresh_cookie_of(const HttpReply& reply) {
@@ -76,7 +77,7 @@ Cluster::Cluster(const Connection& connection)
   if (endpoints_.empty() && session_) endpoints_ = session_->endpoints;
   if (endpoints_.empty()) endpoints_.emplace_back(kDefaultEndpoint);
   for (std::string& endpoint : endpoints_) {
-    if (!fault_) fault_ = endpoint_fault(endpoint);
+    if (usable_.ok()) usable_ = complete_endpoint(endpoint);
   }
   if (ca_.empty() && session_) ca_ = session_->ca;
   // On a node's machine no option is necessary.
@@ -87,17 +88,19 @@ Cluster::Cluster(const Connection& connection)
   if (session_ && !is_of(*session_)) session_.reset();
   // CLI11 takes an empty variable for one that isn't set.
   if (const char* set = std::getenv("PATRONUS_TOKEN");
-      set != nullptr && token_.empty() && session_ && !fault_)
-    fault_ = "PATRONUS_TOKEN is empty; give it a token, or unset it to act as " + session_->email;
+      set != nullptr && token_.empty() && session_ && usable_.ok())
+    usable_ =
+        Error::invalid("PATRONUS_TOKEN is empty; give it a token, or unset it to act as " + session_->email);
   if (token_.empty() && session_) token_ = session_->access_token;
   const std::optional<Duration> timeout = parse_duration(connection.timeout);
   const bool in_range =
       timeout && *timeout >= std::chrono::milliseconds(1) && *timeout <= limits::kCtlTimeoutMax;
-  if (!in_range && !fault_)
-    fault_ = "--timeout '" + connection.timeout + "' is not a duration of 1ms to 10m; use for example 10s";
+  if (!in_range && usable_.ok())
+    usable_ = Error::invalid("--timeout '" + connection.timeout +
+                             "' is not a duration of 1ms to 10m; use for example 10s");
   auto revoked = read_revoked_nodes(connection.crl, ca_);
   if (!revoked.ok()) {
-    if (!fault_) fault_ = revoked.message();
+    if (usable_.ok()) usable_ = revoked.error();
     revoked = RevokedNodes();
   }
   http_.emplace(ca_, in_range ? *timeout : limits::kRequestTimeoutDefault, std::move(*revoked));
@@ -122,7 +125,7 @@ Question Cluster::with_identity(Question question) const {
 
 HttpReply Cluster::ask_at(const std::string& endpoint, const Question& question) {
   HttpReply reply = http_->ask(endpoint, with_identity(question));
-  if (reply.status == 0) reply.error = endpoint + " does not answer: " + reply.error;
+  if (reply.status == 0) reply.error = failure_at(endpoint, reply);
   return reply;
 }
 
@@ -193,7 +196,7 @@ HttpReply Cluster::ask(const Question& question) {
 HttpReply Cluster::ask_node(const std::string& address, const Question& question) {
   const bool plain = endpoints_.front().starts_with("http://");
   std::string endpoint = (plain ? "http://" : "https://") + address;
-  if (const auto fault = endpoint_fault(endpoint)) return {.error = *fault};
+  if (const auto fault = complete_endpoint(endpoint).failure()) return {.error = fault->message};
   return ask_as_user(question, [&] { return ask_at(endpoint, question); });
 }
 
@@ -252,9 +255,8 @@ int explain(const HttpReply& reply) {
   }
   const contract::Problem problem = problem_of(reply);
   const std::string& code = problem.code;
-  std::string line = !problem.detail.empty()
-                         ? problem.detail
-                         : "the node responded with HTTP status " + std::to_string(reply.status);
+  std::string line = problem.detail.empty() ? reply.error : problem.detail;
+  if (line.empty()) line = "the node responded with HTTP status " + std::to_string(reply.status);
   if (reply.status == 401) line += "; patronusctl login --email ADDRESS begins a session";
   // The node's text names an HTTP header, which a user of patronusctl doesn't write.
   if (reply.status == 401 && problem.detail.starts_with("this needs a token: "))

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/members.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/http_client.h"
@@ -36,8 +37,8 @@ class Cluster {
  public:
   explicit Cluster(const Connection& connection);
 
-  // The error in the connection's settings, in one line; empty if they are valid.
-  [[nodiscard]] const std::optional<std::string>& fault() const { return fault_; }
+  // Fails if the connection's settings are wrong.
+  const Result<>& usable() const { return usable_; }
 
   // Sends the request to an endpoint that has a leader, if there is one. Tries another one if that one can't
   // be reached, or answers 503 and did nothing. Renews an expired access token first.
@@ -47,9 +48,9 @@ class Cluster {
   // without those this is the public status.
   [[nodiscard]] HttpReply ask_status();
   // A GET that helps in an outage, with the credentials that ask_status() finds.
-  [[nodiscard]] HttpReply ask_diagnostic(const std::string& path);
+  [[nodiscard]] HttpReply ask_diagnostic(const Question& question);
   // Adds these credentials to a request, after ask_status().
-  [[nodiscard]] Question diagnostic(const std::string& path) const;
+  [[nodiscard]] Question diagnostic(Question question) const;
   void use_cluster_secret(std::string secret, std::string file) {
     cluster_secret_ = std::move(secret);
     secret_file_ = std::move(file);
@@ -98,7 +99,7 @@ class Cluster {
   Outlook look_around();
   std::vector<HttpReply> ask_for_status(const std::vector<std::string>& endpoints);
 
-  std::optional<std::string> fault_;
+  Result<> usable_;
   std::vector<std::string> endpoints_;
   std::string ca_;
   std::string token_;
@@ -114,9 +115,9 @@ class Cluster {
   std::optional<Outlook> outlook_;
 };
 
-// Checks an endpoint and completes it: "host:port" means HTTPS. Returns the error, or nullopt. Plain HTTP is
+// Checks an endpoint and completes it: "host:port" means HTTPS. Plain HTTP is
 // allowed only on loopback, since others could read the token.
-[[nodiscard]] std::optional<std::string> endpoint_fault(std::string& endpoint);
+Result<> complete_endpoint(std::string& endpoint);
 // The refresh token in the response's cookie; may be empty.
 [[nodiscard]] std::string refresh_cookie_of(const HttpReply& reply);
 // The body as a JSON object; an empty object if it isn't one.

@@ -32,9 +32,7 @@ bool is_public(const HttpReply& reply) { return reply.status == 200 && !status_i
 
 }  // namespace
 
-Question Cluster::diagnostic(const std::string& path) const {
-  Question question;
-  question.path = path;
+Question Cluster::diagnostic(Question question) const {
   question.with_token = false;
   if (!proof_.empty()) {
     question.headers.push_back("Authorization: " + proof_);
@@ -46,7 +44,7 @@ Question Cluster::diagnostic(const std::string& path) const {
 
 // Asks with the user's token, and again without it where that is refused or can't be checked.
 std::vector<HttpReply> Cluster::ask_for_status(const std::vector<std::string>& endpoints) {
-  Question question = diagnostic(to(contract::kGetStatus).path);
+  Question question = diagnostic(to(contract::kGetStatus));
   const bool has_credentials = !question.headers.empty();
   const int enough = kAnswers + kHasLeader + (has_credentials ? kInFull : 0);
   const auto ask = [&](const std::vector<std::string>& some) {
@@ -82,7 +80,7 @@ Cluster::Outlook Cluster::look_around() {
       for (const contract::NodeView& node : status.nodes) {
         std::string endpoint = scheme + node.address;
         if (node.is_replica()) continue;
-        if (endpoint_fault(endpoint)) continue;  // for example, plain HTTP would expose the token
+        if (!complete_endpoint(endpoint).ok()) continue;  // for example, plain HTTP would expose the token
         const auto has = [&](const auto& list) {
           return std::find(list.begin(), list.end(), endpoint) != list.end();
         };
@@ -106,7 +104,7 @@ Cluster::Outlook Cluster::look_around() {
     outlook.status.error.clear();
     for (const size_t i : order) {
       outlook.status.error +=
-          (outlook.status.error.empty() ? "" : "; ") + endpoints[i] + " does not answer: " + replies[i].error;
+          (outlook.status.error.empty() ? "" : "; ") + failure_at(endpoints[i], replies[i]);
     }
   }
   return outlook;
@@ -138,9 +136,9 @@ HttpReply Cluster::ask_status() {
   return outlook_->status;
 }
 
-HttpReply Cluster::ask_diagnostic(const std::string& path) {
+HttpReply Cluster::ask_diagnostic(const Question& question) {
   HttpReply status = ask_status();
-  return status.status == 0 ? std::move(status) : ask_in_turn(diagnostic(path));
+  return status.status == 0 ? std::move(status) : ask_in_turn(diagnostic(question));
 }
 
 }  // namespace patronus::ctl

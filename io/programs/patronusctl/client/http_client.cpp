@@ -4,7 +4,9 @@
 
 #include <algorithm>
 
+#include "core/base/result.h"
 #include "io/base/limits.h"
+#include "io/contract/codec.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
 
 namespace patronus::ctl {
@@ -24,6 +26,40 @@ HttpReply with_plain_error(HttpReply reply) {
   return reply;
 }
 
+// Such as: status 200, text/html, "<!DOCTYPE html><html><head><title>Sign in...".
+std::string summary_of_reply(const HttpReply& reply) {
+  constexpr size_t kQuotedBytes = 60;
+  std::string type(reply.header("content-type").substr(0, kQuotedBytes));
+  std::string start = reply.body.substr(0, kQuotedBytes);
+  // Whoever has responded must not control the terminal.
+  for (std::string* text : {&type, &start})
+    std::ranges::replace_if(*text, [](char c) { return c < ' ' || c > '~'; }, ' ');
+  std::string summary = "status " + std::to_string(reply.status) + (type.empty() ? "" : ", " + type);
+  if (reply.was_streamed) return summary;
+  if (start.empty()) return summary + ", no body";
+  return summary + ", '" + start + (reply.body.size() > kQuotedBytes ? "...'" : "'");
+}
+
+Result<> check_origin(const Question& request, const HttpReply& reply) {
+  const bool has_fields = reply.status <= 202 && request.response != nullptr &&
+                          !contract::certain_fields(*request.response).empty();
+  if (has_fields) return contract::check_response(reply.body, *request.response);
+  return reply.header("x-patronus-node").empty() ? Error::invalid("lacks the header X-Patronus-Node")
+                                                 : Result<>();
+}
+
+// A login page of a proxy, for example, has the status 200 too.
+HttpReply checked(const std::string& endpoint, const Question& request, HttpReply reply) {
+  if (!request.is_for_node || reply.status == 0) return reply;
+  const Result<> origin = check_origin(reply.status / 100 == 2 ? request : Question(), reply);
+  if (origin.ok()) return reply;
+  reply.error = endpoint + " did not respond like a Patronus node: its response to " + request.method + " " +
+                request.path.substr(0, request.path.find('?')) + " " + origin.message() + " (" +
+                summary_of_reply(reply) + ")";
+  if (reply.status / 100 != 2) return reply;
+  return {.error = std::move(reply.error), .was_sent = true, .failure = curl::Failure::kForeign};
+}
+
 // libcurl has no option for that. It still compares the certificate with the host of the URL.
 void send_no_server_name(const SSL* session, int event, int) {
   if (event == SSL_CB_HANDSHAKE_START)
@@ -31,6 +67,11 @@ void send_no_server_name(const SSL* session, int event, int) {
 }
 
 }  // namespace
+
+std::string failure_at(const std::string& endpoint, const HttpReply& reply) {
+  return reply.failure == curl::Failure::kForeign ? reply.error
+                                                  : endpoint + " does not answer: " + reply.error;
+}
 
 curl::Request HttpClient::with_settings(const std::string& endpoint, const Question& request) const {
   const Duration timeout = std::max(timeout_, request.patience);
@@ -75,10 +116,11 @@ HttpReply HttpClient::ask(const std::string& endpoint, const Question& request) 
 HttpReply HttpClient::or_nameless(const std::string& endpoint, const Question& request, HttpReply reply) {
   if (reply.failure == curl::Failure::kUnverified && !ca_.empty() && nameless_.insert(endpoint).second) {
     HttpReply second = client_.ask(with_settings(endpoint, request));
-    if (second.status != 0 || second.was_sent) return with_plain_error(std::move(second));
+    if (second.status != 0 || second.was_sent)
+      return checked(endpoint, request, with_plain_error(std::move(second)));
     nameless_.erase(endpoint);
   }
-  return with_plain_error(std::move(reply));
+  return checked(endpoint, request, with_plain_error(std::move(reply)));
 }
 
 std::vector<HttpReply> HttpClient::ask_all(const std::vector<std::string>& endpoints, const Question& request,

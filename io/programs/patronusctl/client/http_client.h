@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/time.h"
+#include "io/contract/fields.h"
 #include "io/protocols/curl/client.h"
 #include "io/protocols/tls/revocation.h"
 
@@ -25,6 +26,10 @@ struct Question {
   std::optional<std::string> body;
   std::string content_type = "application/json";
   bool with_token = true;  // Cluster adds it
+  // Set for a request to a node. A success that isn't a node's response then counts as no response: it lacks
+  // the certain fields of `response`, or, if there are none, the header that every node sends.
+  bool is_for_node = false;
+  const contract::Object* response = nullptr;
   // Set for a response without an end: if its status is 200, called with each part of the body as it
   // arrives, instead of HttpReply::body. The timeout then applies to silence, not to the whole request. It
   // returns false to end the request.
@@ -45,6 +50,9 @@ struct Question {
 };
 
 using HttpReply = curl::Reply;
+
+// For a reply without a status: what has gone wrong at this endpoint.
+[[nodiscard]] std::string failure_at(const std::string& endpoint, const HttpReply& reply);
 
 class HttpClient {
  public:

@@ -17,9 +17,9 @@ namespace patronus::ctl {
 // Like explain(), but it sends nobody to a login that can't work.
 [[nodiscard]] int explain_diagnostic(Cluster& cluster, const HttpReply& reply);
 // Like call(), for a GET that must work in an outage.
-template <typename Result, typename Body>
-Answer<Result> diagnose(Cluster& cluster, const Request<Result, Body>& request) {
-  Answer<Result> answer(cluster.ask_diagnostic(request.path));
+template <typename Response, typename Body>
+Answer<Response> diagnose(Cluster& cluster, const Request<Response, Body>& request) {
+  Answer<Response> answer(cluster.ask_diagnostic(request));
   if (!is_success(answer)) throw Stop{explain_diagnostic(cluster, answer)};
   return answer;
 }

@@ -69,10 +69,10 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   one.place = endpoint;
   Cluster there(connection);
   const std::string address = endpoint.substr(endpoint.find("://") + 3);
-  const auto ask = [&]<typename Result>(const Request<Result, contract::Nothing>& request) {
-    return Answer<Result>(there.ask_node(address, cluster.diagnostic(request.path)));
+  const auto ask = [&]<typename Response>(const Request<Response, contract::Nothing>& request) {
+    return Answer<Response>(there.ask_node(address, cluster.diagnostic(request)));
   };
-  HttpReply status = there.ask_node(address, cluster.diagnostic(to(contract::kGetStatus).path));
+  HttpReply status = there.ask_node(address, cluster.diagnostic(to(contract::kGetStatus)));
   // If the token is refused or can't be checked, get the public status.
   if (status.status != 0 && status.status != 200)
     status = there.ask_node(address, to(contract::kGetStatus).without_token());
@@ -202,7 +202,7 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
 
 // The nodes work out the alarms of the network themselves.
 std::vector<Finding> alarms_of(Cluster& cluster) {
-  const HttpReply reply = cluster.ask_diagnostic(to(findings::kGetFindings).path);
+  const HttpReply reply = cluster.ask_diagnostic(to(findings::kGetFindings));
   std::vector<Finding> alarms = Answer<findings::FindingList>(reply)->findings;
   std::erase_if(alarms, [](const Finding& one) { return one.alarm.empty(); });
   return alarms;

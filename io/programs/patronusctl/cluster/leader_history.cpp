@@ -18,7 +18,7 @@ namespace {
 int64_t narrowed(Cluster& cluster, int64_t end_ms, int64_t estimate_ms) {
   auto request = to(contract::kGetTimeseries).query("points", "1000");
   request.query("from", rfc3339(end_ms - estimate_ms - 1'000)).query("to", rfc3339(end_ms));
-  const Answer<contract::Timeseries> measured(cluster.ask(cluster.diagnostic(request.path)));
+  const Answer<contract::Timeseries> measured(cluster.ask(cluster.diagnostic(request)));
   for (const contract::NodeSample& sample : measured->samples) {
     if (sample.max_pause_ms && *sample.max_pause_ms <= 0)
       estimate_ms = std::min(estimate_ms, end_ms - sample.at.unix_ms);

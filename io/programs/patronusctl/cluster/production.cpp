@@ -45,11 +45,11 @@ ThisMachine look_at_machine() {
 }
 
 // Blank if the cluster is too old to have it.
-template <typename Result>
-Result if_offered(Cluster& cluster, const contract::Route<Result>& route) {
+template <typename Response>
+Response if_offered(Cluster& cluster, const contract::Route<Response>& route) {
   HttpReply reply = cluster.ask(to(route));
   if (reply.status == 404 || reply.status == 409) return {};
-  return *Answer<Result>(successful(std::move(reply)));
+  return *Answer<Response>(successful(std::move(reply)));
 }
 
 Installation gather_installation(Cluster& cluster) {

@@ -64,8 +64,7 @@ int print_upgrade(const Cluster& cluster, const HttpReply& reply) {
 
 int show_upgrade(Cluster& cluster) {
   (void)cluster.ask_status();
-  return print_upgrade(cluster,
-                       ask_upgraded_node(cluster, cluster.diagnostic(to(contract::kGetUpgrade).path)));
+  return print_upgrade(cluster, ask_upgraded_node(cluster, cluster.diagnostic(to(contract::kGetUpgrade))));
 }
 
 int hold_upgrade(Cluster& cluster) {

@@ -64,7 +64,8 @@ std::string shown_value(const contract::KeyContent& item) {
 
 int get_key(Cluster& cluster, const KeyGiven& g) {
   const bool as_json = cluster.format() == Format::kJson;
-  const auto request = as_recent_as(g, to_key(contract::kGetKey, g).query("meta", as_json ? "1" : ""));
+  auto request = as_recent_as(g, to_key(contract::kGetKey, g).query("meta", as_json ? "1" : ""));
+  if (!as_json) request.response = nullptr;  // it is the value itself
   const HttpReply reply = successful(cluster.ask(request));
   if (!reply.header("x-patronus-type").empty()) return print_collection(cluster, request, reply);
   as_json ? print_line(reply.body) : print_data(reply.body);
