@@ -9,6 +9,7 @@
 #include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/base/values/switch.h"
+#include "io/base/values/url.h"
 #include "io/contract/settings/live_settings.h"
 
 namespace patronus {
@@ -17,14 +18,11 @@ namespace {
 // Such as rediss://dashboard.example.org:6379, always with the port. `scheme` is the one without TLS.
 std::optional<std::string> checked_server_url(const std::string& typed, const std::string& scheme,
                                               uint16_t usual_port) {
-  const std::string text = ascii_lower(typed);
-  if (!text.starts_with(scheme + "://") && !text.starts_with(scheme + "s://")) return std::nullopt;
-  const size_t host_at = text.find("://") + 3;
-  const std::string rest = text.substr(host_at, text.size() - host_at - (text.ends_with('/') ? 1 : 0));
-  std::optional<Address> address = parse_address(rest);
-  if (!address) address = parse_address(rest + ":" + std::to_string(usual_port));
-  if (!address || !host_in_url(address->text())) return std::nullopt;
-  return text.substr(0, host_at) + address->text();
+  const Url url(ascii_lower(typed));
+  const std::optional<Address> address = url.bare_address(usual_port);
+  if ((url.scheme != scheme && url.scheme != scheme + "s") || !address || !host_in_url(address->text()))
+    return std::nullopt;
+  return url.scheme + "://" + address->text();
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 
 #include "io/base/json/utf8.h"
 #include "io/base/percent.h"
+#include "io/base/values/url.h"
 #include "io/protocols/http/authority.h"
 #include "io/protocols/http/syntax.h"
 
@@ -71,19 +72,15 @@ std::optional<Refusal> parse_query(std::string_view query, std::vector<QueryPara
 
 // Removes scheme and host from a target in absolute form. Any host is accepted, as in the Host header.
 std::optional<Refusal> reduce_to_origin_form(std::string& target) {
-  const std::string_view whole = target;
-  const size_t colon = whole.find("://");
-  if (colon == std::string_view::npos) return bad_target("the request target does not begin with a slash");
-  const std::string_view scheme = whole.substr(0, colon);
-  if (!equals_ignoring_case(scheme, "http") && !equals_ignoring_case(scheme, "https")) {
+  const Url url(target);
+  if (url.scheme.empty()) return bad_target("the request target does not begin with a slash");
+  if (!equals_ignoring_case(url.scheme, "http") && !equals_ignoring_case(url.scheme, "https")) {
     return bad_target("the request target is of another scheme than http and https");
   }
-  const std::string_view rest = whole.substr(colon + 3);
-  const size_t end = std::min(rest.find_first_of("/?#"), rest.size());
-  const std::optional<Authority> authority = parse_authority(rest.substr(0, end));
-  if (!authority || authority->host.empty()) return bad_target("the request target names no valid host");
-  const std::string_view path = rest.substr(end);
-  target = (path.starts_with('/') ? "" : "/") + std::string(path);
+  const std::optional<Authority> authority = parse_authority(url.authority);
+  if (url.login || !authority || authority->host.empty())
+    return bad_target("the request target names no valid host");
+  target = (url.rest.starts_with('/') ? "" : "/") + url.rest;
   return std::nullopt;
 }
 

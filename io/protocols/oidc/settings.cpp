@@ -7,6 +7,7 @@
 #include "core/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
+#include "io/base/values/url.h"
 
 namespace patronus::oidc {
 namespace {
@@ -33,13 +34,6 @@ void for_each_list(auto& settings, const auto& visit) {
   for (const RoleGroups& one : kRoleGroups) visit(one.field, settings.*one.groups);
   visit("copied_groups", settings.copied_groups);
   visit("domains", settings.domains);
-}
-
-// With its port.
-std::string_view host_in(std::string_view url) {
-  url.remove_prefix(std::min(url.find("://"), url.size()));
-  url.remove_prefix(std::min<size_t>(3, url.size()));
-  return url.substr(0, url.find_first_of("/?"));
 }
 
 void read_values(json::Fields& in, Settings& settings) {
@@ -95,7 +89,7 @@ bool Settings::has_role_groups() const {
                              [&](const RoleGroups& one) { return !(this->*one.groups).empty(); });
 }
 
-std::string Settings::shown_name() const { return name.empty() ? std::string(host_in(issuer)) : name; }
+std::string Settings::shown_name() const { return name.empty() ? Url(issuer).authority : name; }
 
 CopiedGroup copied_group(std::string_view setting) {
   const size_t equals = setting.rfind('=');
@@ -145,15 +139,13 @@ std::string provider_address(std::string_view text) {
 }
 
 bool is_safe_url(std::string_view url) {
-  const std::string_view host = host_in(url);
+  const Url parts(url);
   const bool is_plain =
       std::ranges::all_of(url, [](char c) { return c > ' ' && c < 0x7f && c != '#' && c != '\\'; });
-  if (!is_plain || host.empty() || host.find('@') != std::string_view::npos ||
-      url.size() > limits::kProviderUrlBytesMax)
+  if (!is_plain || parts.authority.empty() || parts.login || url.size() > limits::kProviderUrlBytesMax)
     return false;
-  const std::string_view name = host.substr(0, host.find(':'));
-  return url.starts_with("https://") ||
-         (url.starts_with("http://") && (name == "127.0.0.1" || name == "localhost"));
+  const std::string name = parts.authority.substr(0, parts.authority.find(':'));
+  return parts.scheme == "https" || (parts.scheme == "http" && (name == "127.0.0.1" || name == "localhost"));
 }
 
 }  // namespace patronus::oidc

@@ -12,6 +12,7 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
+#include "io/base/values/url.h"
 #include "io/protocols/auth/limits.h"
 #include "io/services/notifications/requests.h"
 
@@ -20,12 +21,10 @@ namespace {
 
 using TargetError = std::optional<std::string>;
 
-struct TargetUrl {
-  std::string scheme;
-  std::string login;      // as in the URL
-  std::string authority;  // the host, and the port if there is one
+// Without a fragment, and with the scheme and the host in lower case.
+struct TargetUrl : Url {
+  using Url::Url;
   std::string host;
-  std::string rest;  // path and query
 
   bool is_mail() const { return scheme.starts_with("smtp"); }
   bool is_below(std::string_view domain) const { return ("." + host).ends_with("." + std::string(domain)); }
@@ -35,26 +34,16 @@ bool is_visible_ascii(std::string_view text) {
   return std::ranges::all_of(text, [](char c) { return c > ' ' && c < '\x7f'; });
 }
 
-TargetError split_target_url(const std::string& typed, TargetUrl& url) {
-  const std::string text = without_stray_spaces(typed);
-  const size_t colon = text.find("://");
-  url.scheme = ascii_lower(text.substr(0, colon));
-  if (colon == std::string::npos ||
-      (url.scheme != "http" && url.scheme != "https" && url.scheme != "smtp" && url.scheme != "smtps"))
+TargetError normalize_target_url(TargetUrl& url) {
+  url.scheme = ascii_lower(url.scheme);
+  if (url.scheme != "http" && url.scheme != "https" && url.scheme != "smtp" && url.scheme != "smtps")
     return "the URL must begin with https:// or http://, and for mail with smtp:// or smtps://";
-  if (!is_visible_ascii(text))
+  if (!is_visible_ascii(url.text()))
     return "the URL has a blank, a control character or a character outside ASCII; write such characters as "
            "%XX";
-  const size_t end = std::min(text.find_first_of("/?#", colon + 3), text.size());
-  url.authority = text.substr(colon + 3, end - colon - 3);
-  url.rest = text.substr(end, text.find('#', end) - end);
-  if (const size_t at = url.authority.rfind('@'); at != std::string::npos) {
-    url.login = url.authority.substr(0, at);
-    url.authority.erase(0, at + 1);
-  }
+  url.rest = url.rest.substr(0, url.rest.find('#'));
   url.authority = ascii_lower(url.authority);
-  const bool has_port = url.authority.find(':') != std::string::npos && !url.authority.ends_with(']');
-  const std::optional<Address> address = parse_address(url.authority + (has_port ? "" : ":1"));
+  const std::optional<Address> address = url.address(1);
   if (address && is_link_local_host(address->host))
     return "the URL's host is a link-local or metadata address, to which nodes send nothing";
   if (!address || address->host.find('%') != std::string::npos ||
@@ -95,13 +84,14 @@ TargetError complete_target_path(Kind kind, TargetUrl& url) {
 
 TargetError take_target_login(const contract::WantedNotifyTarget& wanted, const TargetUrl& url,
                               Access& access) {
-  const size_t colon = std::min(url.login.find(':'), url.login.size());
-  const auto user = percent_decoded(url.login.substr(0, colon));
-  const auto password = percent_decoded(url.login.substr(std::min(colon + 1, url.login.size())));
+  const std::string login = url.login.value_or("");
+  const size_t colon = std::min(login.find(':'), login.size());
+  const auto user = percent_decoded(login.substr(0, colon));
+  const auto password = percent_decoded(login.substr(std::min(colon + 1, login.size())));
   if (!user || !password)
     return "the login in the URL has a % without two hexadecimal digits; write it as %25";
-  if (!url.login.empty() && !wanted.user.empty()) return "give the user either in the URL or with --user";
-  access.user = url.login.empty() ? std::string(trimmed(wanted.user)) : *user;
+  if (!login.empty() && !wanted.user.empty()) return "give the user either in the URL or with --user";
+  access.user = login.empty() ? std::string(trimmed(wanted.user)) : *user;
   access.password = *password;
   const bool lacks_password = !access.user.empty() && access.password.empty();
   (lacks_password ? access.password : access.token) =
@@ -169,8 +159,8 @@ Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted) {
       !is_alphanumeric(target.name.substr(0, 1), ""))
     return Error::invalid(
         "a name begins with a letter or digit, and has only those, dots, hyphens and underscores");
-  TargetUrl url;
-  if (TargetError error = split_target_url(wanted.url, url)) return Error::invalid(*error);
+  TargetUrl url(without_stray_spaces(wanted.url));
+  if (TargetError error = normalize_target_url(url)) return Error::invalid(*error);
   target.kind = wanted.kind.empty() ? kind_shown_by(url) : kind_named(wanted.kind);
   if (url.is_mail() != (target.kind == Kind::kMail))
     return Error::invalid(

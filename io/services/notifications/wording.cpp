@@ -10,6 +10,7 @@
 #include "io/base/percent.h"
 #include "io/base/time_text.h"
 #include "io/base/unicode.h"
+#include "io/base/values/url.h"
 
 namespace patronus::notify {
 namespace {
@@ -87,9 +88,8 @@ std::string Message::link() const {
 }
 
 std::string title_of(const Message& message) {
-  const size_t host = message.public_url.find("//");
   const std::string cluster =
-      host == std::string::npos ? message.cluster.substr(0, 8) : message.public_url.substr(host + 2);
+      message.public_url.empty() ? message.cluster.substr(0, 8) : Url(message.public_url).without_scheme();
   const auto count = std::ranges::count_if(
       message.notifications, [&](const Notification& one) { return !message.is_outdated(one); });
   return "[Patronus " + one_line(cluster, kTitleTextBytesMax) + "] " +

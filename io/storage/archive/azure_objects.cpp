@@ -9,6 +9,7 @@
 #include "io/base/json/base64.h"
 #include "io/base/percent.h"
 #include "io/base/time_text.h"
+#include "io/base/values/url.h"
 #include "io/protocols/auth/hmac.h"
 #include "io/protocols/http/answer_writer.h"
 #include "io/storage/archive/limits.h"
@@ -44,10 +45,9 @@ class AzureObjects : public Objects {
   AzureObjects(const Target& target, const Access& access) : target_(target), requests_(access) {
     const std::string endpoint =
         target.endpoint.empty() ? "https://" + target.account + ".blob.core.windows.net" : target.endpoint;
-    const size_t path = endpoint.find('/', endpoint.find("://") + 3);
-    host_ = endpoint.substr(0, path);
-    container_ =
-        (path == std::string::npos ? "" : endpoint.substr(path)) + "/" + percent_encoded(target.bucket);
+    const std::string path = Url(endpoint).rest;
+    host_ = endpoint.substr(0, endpoint.size() - path.size());
+    container_ = path + "/" + percent_encoded(target.bucket);
     const std::string& key = access.credentials.secret;
     const std::optional<std::string> bytes = json::base64_decode(key);
     key_ = bytes.value_or("");

@@ -6,6 +6,7 @@
 
 #include "core/base/result.h"
 #include "io/base/percent.h"
+#include "io/base/values/url.h"
 #include "io/storage/archive/file_objects.h"
 #include "io/storage/archive/object_requests.h"
 #include "io/storage/archive/s3_credentials.h"
@@ -97,7 +98,9 @@ class S3Objects : public Objects {
     const bool fits_host = !endpoint.starts_with("https://") || target_.bucket.find('.') == std::string::npos;
     if (target_.force_path_style.value_or(!endpoint_.empty()) || !fits_host)
       return endpoint + "/" + target_.bucket;
-    return endpoint.insert(endpoint.find("://") + 3, target_.bucket + ".");
+    Url url(endpoint);
+    url.authority.insert(0, target_.bucket + ".");
+    return url.text();
   }
 
   Result<ListPage> page(const std::string& prefix, const std::string& from) {

@@ -8,6 +8,7 @@
 #include "io/base/text.h"
 #include "io/base/values/duration.h"
 #include "io/base/values/switch.h"
+#include "io/base/values/url.h"
 #include "io/storage/archive/limits.h"
 
 namespace patronus::backup {
@@ -187,8 +188,8 @@ std::string Target::url() const {
 
 Result<Target> parse_target(std::string_view url) {
   // Errors don't show the whole URL, since it may contain a secret.
-  const size_t colon = url.find("://");
-  const std::string_view word = url.substr(0, colon == std::string_view::npos ? 0 : colon);
+  const Url parts(url);
+  const std::string_view word = parts.scheme;
   const auto* scheme = std::find_if(std::begin(kSchemes), std::end(kSchemes),
                                     [&](const Scheme& one) { return one.word == word; });
   if (scheme == std::end(kSchemes))
@@ -200,7 +201,7 @@ Result<Target> parse_target(std::string_view url) {
   target.retention = limits::kBackupRetention;
   target.snapshot_interval = limits::kBackupSnapshotInterval;
   target.sync_interval = limits::kBackupSyncInterval;
-  std::string_view rest = url.substr(colon + 3);
+  const std::string rest = parts.without_scheme();
   const size_t mark = rest.find('?');
   Result<> done = url.size() > limits::kBackupTargetBytesMax ? Error::invalid("it is too long")
                                                              : read_place(rest.substr(0, mark), target);

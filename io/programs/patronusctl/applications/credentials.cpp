@@ -6,6 +6,7 @@
 
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
+#include "io/base/values/url.h"
 #include "io/contract/applications/access_points.h"
 #include "io/contract/cluster/balancers.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -54,19 +55,15 @@ std::string with_commas(const std::vector<std::string>& texts) {
 }
 
 // While a port is off, the cluster can't say where it will be. This is the usual place.
-std::string usual_url(const Cluster& cluster, const std::string& scheme, const std::string& port) {
-  std::string host = cluster.endpoints().front();
-  host.erase(0, host.find("://") + 3);
-  const size_t colon = host.rfind(':');
-  if (colon != std::string::npos && host.find(']', colon) == std::string::npos) host.erase(colon);
-  return scheme + "://" + host + ":" + port;
+std::string usual_url(const Cluster& cluster, const std::string& scheme, uint16_t port) {
+  return scheme + "://" + Address{Url(cluster.endpoints().front()).address(port)->host, port}.text();
 }
 
 // The same for Redis, whose clients take only one address. That of a single node would fail with that node.
 std::string usual_redis_url(Cluster& cluster) {
   const auto balancers = attempt(cluster, to(contract::kListBalancers));
   if (!is_success(balancers) || (balancers->host.empty() && balancers->virtual_address.empty()))
-    return usual_url(cluster, "rediss", "6379");
+    return usual_url(cluster, "rediss", 6379);
   const std::string address = balancers->virtual_address.substr(0, balancers->virtual_address.find('/'));
   return "rediss://" + Address{balancers->host.empty() ? address : balancers->host, 6379}.text();
 }
@@ -80,8 +77,9 @@ void note_state(const std::string& protocol, const contract::AccessPoint& point,
 
 void add_redis(Cluster& cluster, const contract::AccessPoint& point, Credentials& out) {
   note_state("Redis", point, out);
-  out.redis_url = point.url.empty() ? usual_redis_url(cluster) : point.url;
-  out.redis_url.insert(out.redis_url.find("://") + 3, percent_encoded(out.user, "") + ":" + out.token + "@");
+  Url url(point.url.empty() ? usual_redis_url(cluster) : point.url);
+  url.login = percent_encoded(out.user, "") + ":" + out.token;
+  out.redis_url = url.text();
   if (!out.redis_url.starts_with("rediss:")) return;
   // Celery refuses a URL that doesn't say whether to check the certificate.
   out.python_redis_url = out.redis_url + "/0?ssl_cert_reqs=required";
@@ -91,7 +89,7 @@ void add_redis(Cluster& cluster, const contract::AccessPoint& point, Credentials
 void add_etcd(const Cluster& cluster, const contract::AccessPoint& point, Credentials& out) {
   note_state("etcd", point, out);
   out.etcd_endpoints = point.endpoints;
-  if (out.etcd_endpoints.empty()) out.etcd_endpoints.push_back(usual_url(cluster, "https", "2379"));
+  if (out.etcd_endpoints.empty()) out.etcd_endpoints.push_back(usual_url(cluster, "https", 2379));
 }
 
 int add_certificate(Cluster& cluster, const ClientFiles& files, Credentials& out) {

@@ -12,6 +12,7 @@
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
 #include "io/base/values/duration.h"
+#include "io/base/values/url.h"
 #include "io/contract/accounts/sessions.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
@@ -31,12 +32,11 @@ constexpr const char* kNodeAuthorities = "/etc/patronus/tls/ca.crt";  // patronu
 Result<> complete_endpoint(std::string& endpoint) {
   while (endpoint.ends_with('/')) endpoint.pop_back();
   if (endpoint.starts_with(':')) endpoint = "127.0.0.1" + endpoint;
-  if (endpoint.find("://") == std::string::npos) endpoint = "https://" + endpoint;
-  const bool plain = endpoint.starts_with("http://");
-  const std::string rest = endpoint.substr(endpoint.find("://") + 3);
-  std::optional<Address> address = parse_address(rest);
-  if (!address) address = parse_address(rest + ":443");
-  if (!address || (!plain && !endpoint.starts_with("https://")))
+  if (Url(endpoint).scheme.empty()) endpoint = "https://" + endpoint;
+  const Url url(endpoint);
+  const bool plain = url.scheme == "http";
+  const std::optional<Address> address = url.bare_address(443);
+  if (!address || (!plain && url.scheme != "https"))
     return Error::invalid("--endpoint '" + endpoint + "' is not an endpoint; use https://host:port");
   if (plain && !address->is_loopback())
     return Error::invalid("--endpoint '" + endpoint +
@@ -193,9 +193,12 @@ HttpReply Cluster::ask(const Question& question) {
   return ask_as_user(question, [&] { return ask_in_turn(question); });
 }
 
+std::string Cluster::endpoint_at(const std::string& address) const {
+  return Url(endpoints_.front()).scheme + "://" + address;
+}
+
 HttpReply Cluster::ask_node(const std::string& address, const Question& question) {
-  const bool plain = endpoints_.front().starts_with("http://");
-  std::string endpoint = (plain ? "http://" : "https://") + address;
+  std::string endpoint = endpoint_at(address);
   if (const auto fault = complete_endpoint(endpoint).failure()) return {.error = fault->message};
   return ask_as_user(question, [&] { return ask_at(endpoint, question); });
 }

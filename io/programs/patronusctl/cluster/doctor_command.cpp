@@ -1,4 +1,5 @@
 // patronusctl doctor: asks all nodes that it finds, and prints problems and remedies.
+#include "io/base/values/url.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/commands.h"
 
@@ -68,7 +69,7 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   Examined one;
   one.place = endpoint;
   Cluster there(connection);
-  const std::string address = endpoint.substr(endpoint.find("://") + 3);
+  const std::string address = Url(endpoint).authority;
   const auto ask = [&]<typename Response>(const Request<Response, contract::Nothing>& request) {
     return Answer<Response>(there.ask_node(address, cluster.diagnostic(request)));
   };
@@ -125,13 +126,12 @@ std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
   for (Examined& one : examine_at_once(cluster.endpoints(), connection, cluster)) {
     if (one.node.empty() || seen.insert(one.node).second) all.push_back(std::move(one));
   }
-  const std::string scheme =
-      cluster.endpoints().front().substr(0, cluster.endpoints().front().find("://") + 3);
+
   std::map<std::string, std::string> members;  // ids by endpoint
   for (const Examined& one : all) {
     if (!one.status) continue;
     for (const contract::NodeView& node : one.status->nodes) {
-      if (!node.address.empty()) members.emplace(scheme + node.address, node.id);
+      if (!node.address.empty()) members.emplace(cluster.endpoint_at(node.address), node.id);
     }
   }
   std::vector<std::string> others;

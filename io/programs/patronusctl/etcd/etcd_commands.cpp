@@ -10,6 +10,7 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
+#include "io/base/values/url.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -36,19 +37,15 @@ constexpr size_t kMismatchesShown = 50;
 
 // As etcdctl takes it: of a list the first, and TLS if there is a file for it. Returns the error, or nullopt.
 std::optional<std::string> read_endpoint(const ImportGiven& given, RawConnection::Options& options) {
-  const std::string text =
-      ascii_lower(trimmed(std::string_view(given.endpoint).substr(0, given.endpoint.find(','))));
+  const Url url(ascii_lower(trimmed(std::string_view(given.endpoint).substr(0, given.endpoint.find(',')))));
   const bool has_files = !(given.tls.ca + given.tls.certificate).empty();
-  if (text.starts_with("http://") && has_files)
-    return "certificates need an endpoint that begins with https://";
-  options.has_tls = text.starts_with("https://") || has_files;
-  std::string address =
-      text.starts_with("http://") || text.starts_with("https://") ? text.substr(text.find("//") + 2) : text;
-  if (address.ends_with('/')) address.pop_back();
-  if (address.find(':') == std::string::npos || address.ends_with(']')) address += ":2379";
-  if (!parse_address(address)) return "ENDPOINT is an address such as 10.0.0.1:2379 or https://etcd1:2379";
-  options.address = address;
-  options.name = "etcd at " + address;
+  if (url.scheme == "http" && has_files) return "certificates need an endpoint that begins with https://";
+  options.has_tls = url.scheme == "https" || has_files;
+  const std::optional<Address> address = url.bare_address(2379);
+  if (!address || (!url.scheme.empty() && url.scheme != "http" && url.scheme != "https"))
+    return "ENDPOINT is an address such as 10.0.0.1:2379 or https://etcd1:2379";
+  options.address = address->text();
+  options.name = "etcd at " + options.address;
   return std::nullopt;
 }
 

@@ -13,6 +13,7 @@
 #include "io/base/text.h"
 #include "io/base/values/address.h"
 #include "io/base/values/duration.h"
+#include "io/base/values/url.h"
 #include "io/contract/sdwan/agents.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -54,20 +55,18 @@ struct PrintedInvitation : contract::SiteInvitationView {
 };
 
 bool is_loopback_endpoint(const std::string& endpoint) {
-  const std::string rest = endpoint.substr(endpoint.find("://") + 3);
-  std::optional<Address> address = parse_address(rest);
-  if (!address) address = parse_address(rest + ":443");
+  const std::optional<Address> address = Url(endpoint).bare_address(443);
   return address && address->is_loopback();
 }
 
 // If the command talks to a node and not to a load balancer, agents need the other nodes too.
 std::vector<std::string> own_addresses_for_agents(Cluster& cluster) {
   std::vector<std::string> all = cluster.endpoints();
-  const std::string scheme = all.front().substr(0, all.front().find("://") + 3);
+
   std::vector<std::string> nodes;
   const auto status = status_of(cluster);
   for (const auto& node : status->nodes) {
-    std::string endpoint = scheme + node.address;
+    std::string endpoint = cluster.endpoint_at(node.address);
     if (!node.address.empty() && complete_endpoint(endpoint).ok()) nodes.push_back(std::move(endpoint));
   }
   const bool is_direct = std::ranges::any_of(all, [&](const std::string& endpoint) {

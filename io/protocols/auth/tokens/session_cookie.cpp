@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "io/base/json/base64.h"
+#include "io/base/values/url.h"
 #include "io/protocols/auth/cookies.h"
 #include "io/protocols/auth/limits.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
@@ -58,8 +59,8 @@ bool is_of_own_page(const http::Request& request) {
   const std::string* origin = request.header("origin");
   const std::string* host = request.header("host");
   if (origin == nullptr || host == nullptr) return false;
-  const size_t scheme = origin->find("://");
-  return scheme != std::string::npos && std::string_view(*origin).substr(scheme + 3) == *host;
+  const Url url(*origin);
+  return !url.scheme.empty() && url.without_scheme() == *host;
 }
 
 }  // namespace patronus::auth
