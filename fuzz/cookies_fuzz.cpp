@@ -77,16 +77,16 @@ void try_forwarded(std::string_view header) {
   const std::vector<std::string_view> values = {header};
   require(client_of("203.0.113.9", values, loopback).address == "203.0.113.9");
   const Client client = client_of("127.0.0.1", values, loopback);
-  const auto address = parse_ip(client.address);
-  require(address && address->text() == client.address);
-  require(address->is_v4() ? client.limit_key == client.address : client.limit_key.ends_with("/64"));
+  const auto address = patronus::parse_ip(client.address);
+  require(address && address->address_text() == client.address);
+  require(!address->is_v6 ? client.limit_key == client.address : client.limit_key.ends_with("/64"));
   const std::string appended = std::string(header) + ",198.51.100.1";
   const std::vector<std::string_view> more = {appended};
   require(client_of("127.0.0.1", more, loopback).address == "198.51.100.1");
 
   const auto parsed = TrustedProxies::parse(header);
-  if (const auto* proxies = std::get_if<TrustedProxies>(&parsed)) {
-    require(parse_ip(client_of("127.0.0.1", values, *proxies).address).has_value());
+  if (const auto* proxies = parsed.if_ok()) {
+    require(patronus::parse_ip(client_of("127.0.0.1", values, *proxies).address).has_value());
   } else {
     require(!parsed.message().empty());
   }

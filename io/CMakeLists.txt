@@ -98,9 +98,9 @@ patronus_library(redis_server services/redis/* PUBLIC patronus_io_node patronus_
 
 # Off-site backup: the protocol between node and backup process; then the backup process and restore.
 set(OFFSITE services/backups/offsite)
-patronus_library(offsite ${OFFSITE}/child ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start
+patronus_library(offsite ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start
   PRIVATE patronus_storage PUBLIC patronus_contract patronus_targets)
-patronus_library(backup ${OFFSITE}/* WITHOUT "child|mailbox|restore_at_start"
+patronus_library(backup ${OFFSITE}/* WITHOUT "mailbox|restore_at_start"
   PRIVATE OpenSSL::Crypto PUBLIC patronus_objects patronus_offsite patronus_peer patronus_tls)
 
 # ---- programs

@@ -19,7 +19,9 @@ namespace {
 constexpr Duration kNameTakes = 5ms;
 constexpr uint8_t kNetOfNodes = 10;  // 10.x.x.x
 
-bool is_socket_of_node(const UdpAddress& address) { return !address.is_v6 && address.ip[0] == kNetOfNodes; }
+bool is_socket_of_node(const UdpAddress& address) {
+  return !address.ip.is_v6 && address.ip.bytes[0] == kNetOfNodes;
+}
 
 }  // namespace
 
@@ -71,10 +73,7 @@ Lines::Lines(const Profile& profile, Events& events, Tape& tape, std::function<c
 Lines::~Lines() = default;
 
 UdpAddress Lines::open(HostId node, Receive receive) {
-  UdpAddress socket;
-  socket.ip[0] = kNetOfNodes;
-  socket.ip[3] = static_cast<uint8_t>(node + 1);
-  socket.port = ++ports_;
+  const UdpAddress socket{{false, {kNetOfNodes, 0, 0, static_cast<uint8_t>(node + 1)}, 32}, ++ports_};
   sockets_[socket] = std::move(receive);
   return socket;
 }

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 #include "core/state/tables/path_selection.h"
 
 namespace patronus {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/network.h"
 #include "core/base/protocol.h"
-#include "core/state/tables/network.h"
 
 namespace patronus {
 

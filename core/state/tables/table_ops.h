@@ -12,9 +12,9 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/network.h"
 #include "core/base/protocol.h"
 #include "core/base/types.h"
-#include "core/state/tables/network.h"
 #include "core/state/tables/site_details.h"
 
 namespace patronus {

@@ -3,10 +3,11 @@
 #include <arpa/inet.h>
 
 #include <algorithm>
-#include <array>
+
 #include <charconv>
 
 #include "core/base/limits.h"
+#include "core/base/network.h"
 #include "io/base/text.h"
 
 namespace patronus {
@@ -17,9 +18,7 @@ std::string Address::text() const {
 }
 
 bool Address::is_loopback() const {
-  in_addr v4{};
-  const bool is_v4 = inet_pton(AF_INET, host.c_str(), &v4) == 1;
-  return host == "localhost" || host == "::1" || (is_v4 && host.starts_with("127."));
+  return host == "localhost" || host == "::1" || (host.starts_with("127.") && Network::parse_address(host));
 }
 
 std::optional<Address> parse_address(std::string_view text) {
@@ -65,11 +64,10 @@ std::optional<std::string> host_in_url(std::string_view text) {
 std::optional<std::string> misread_address(std::string_view text) {
   const std::string host(text.substr(0, text.rfind(':')));
   in_addr number{};
-  if (inet_pton(AF_INET, host.c_str(), &number) == 1 || inet_aton(host.c_str(), &number) == 0)
-    return std::nullopt;
-  std::array<char, INET_ADDRSTRLEN> usual{};
-  inet_ntop(AF_INET, &number, usual.data(), usual.size());
-  return "is read as " + std::string(usual.data()) + "; write four numbers without leading zeros";
+  if (Network::parse_address(host) || inet_aton(host.c_str(), &number) == 0) return std::nullopt;
+  const std::optional<Network> usual =
+      Network::from_bytes({reinterpret_cast<const char*>(&number), sizeof number});
+  return "is read as " + usual->address_text() + "; write four numbers without leading zeros";
 }
 
 }  // namespace patronus

@@ -5,17 +5,11 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
+#include "io/base/values/url.h"
 #include "io/protocols/auth/remote.h"
 
 namespace patronus::api {
 namespace {
-
-std::string without_scheme(const std::string& typed, std::string_view scheme) {
-  std::string text = ascii_lower(without_stray_spaces(typed));
-  if (text.starts_with(scheme)) text.erase(0, scheme.size());
-  if (text.ends_with('/')) text.pop_back();
-  return text;
-}
 
 // Removes a final dot. False if DNS can't have this name.
 bool normalize_dns_name(std::string& name) {
@@ -26,12 +20,14 @@ bool normalize_dns_name(std::string& name) {
 }  // namespace
 
 std::optional<std::string> normalize_host(std::string& host) {
-  const std::string text = without_scheme(host, "https://");
-  if (text.starts_with("http://")) return "is for plain HTTP, but logins need HTTPS";
-  if (text.find('/') != std::string::npos) return "has a path; an application needs a whole host";
+  const Url url(ascii_lower(without_stray_spaces(host)));
+  const std::string text = url.text();
+  if (url.scheme == "http") return "is for plain HTTP, but logins need HTTPS";
+  if (url.rest.size() > 1) return "has a path; an application needs a whole host";
   if (text.find('*') != std::string::npos) return "is a pattern; name each host";
   if (!is_ascii(text)) return "isn't ASCII; write it as browsers send it, with xn--";
-  std::optional<Address> address = parse_address(text.find(':') == std::string::npos ? text + ":443" : text);
+  std::optional<Address> address =
+      url.scheme.empty() || url.scheme == "https" ? url.bare_address(443) : std::nullopt;
   if (!address || !normalize_dns_name(address->host))
     return "is no host such as wiki.example.org or wiki.example.org:8443";
   host = address->port == 443 ? address->host : address->text();
@@ -40,17 +36,16 @@ std::optional<std::string> normalize_host(std::string& host) {
 
 std::optional<std::string> normalize_upstream(std::string& upstream) {
   constexpr const char* kInvalid = "is no address with a port, such as 10.0.0.7:3000 or wiki1.internal:3000";
-  const std::string text = without_scheme(upstream, "http://");
-  if (text.starts_with("https://"))
-    return "is for HTTPS, but the load balancer speaks plain HTTP to upstreams";
-  std::optional<Address> address = parse_address(text);
-  if (!address && upstream.find("://") != std::string::npos) address = parse_address(text + ":80");
-  if (!address) return kInvalid;
+  const Url url(ascii_lower(without_stray_spaces(upstream)));
+  if (url.scheme == "https") return "is for HTTPS, but the load balancer speaks plain HTTP to upstreams";
+  // Without a scheme there is no usual port.
+  std::optional<Address> address = url.bare_address(url.scheme.empty() ? 0 : 80);
+  if (!address || (!url.scheme.empty() && url.scheme != "http")) return kInvalid;
   // HAProxy doesn't read /etc/hosts.
   if (address->host == "localhost") address->host = "127.0.0.1";
   if (std::optional<std::string> misread = misread_address(address->text())) return misread;
-  if (const std::optional<auth::IpAddress> ip = auth::parse_ip(address->host)) {
-    address->host = ip->text();
+  if (const std::optional<Network> ip = parse_ip(address->host)) {
+    address->host = ip->address_text();
     if (address->host == "0.0.0.0" || address->host == "::")
       return "is where a server listens; name the address at which the load balancer reaches it";
   } else if (!normalize_dns_name(address->host) ||

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/network.h"
 #include "core/base/result.h"
-#include "core/state/tables/network.h"
 #include "core/state/tables/site_details.h"
 #include "io/contract/sdwan/sites.h"
 

@@ -1,12 +1,10 @@
 // Reads PATRONUS_PEERS: a list of nodes, which may include this node, or one DNS name for all nodes.
-#include <arpa/inet.h>
-
 #include <algorithm>
-#include <array>
 #include <charconv>
 #include <set>
 
 #include "core/base/limits.h"
+#include "core/base/network.h"
 #include "io/base/text.h"
 #include "io/contract/settings/reading.h"
 
@@ -15,25 +13,12 @@ namespace {
 
 constexpr std::string_view kByName = "dns:";
 
-using Ip = std::array<unsigned char, 16>;
-
-std::optional<Ip> parse_ip(const std::string& host) {
-  Ip ip{};
-  in_addr v4{};
-  if (inet_pton(AF_INET6, host.c_str(), ip.data()) == 1) return ip;
-  if (inet_pton(AF_INET, host.c_str(), &v4) != 1) return std::nullopt;
-  // As an IPv4-mapped IPv6 address.
-  ip[10] = ip[11] = 0xFF;
-  std::copy_n(reinterpret_cast<const unsigned char*>(&v4), sizeof(v4), ip.begin() + 12);
-  return ip;
-}
-
 // Whether an entry without an id is this node's own address. Doesn't resolve names.
 bool is_own_address(const Reading& in, const Config& config, const Address& address) {
   if (address.port != config.peer_address.port) return false;
   const std::string& listens = config.peer_address.host;
   if (ascii_lower(address.host) == ascii_lower(listens)) return true;
-  const std::optional<Ip> ip = parse_ip(address.host);
+  const std::optional<Network> ip = parse_ip(address.host);
   if (ip && ip == parse_ip(listens)) return true;
   if (ascii_lower(address.host) == "localhost")
     return is_wildcard(listens) || config.peer_address.is_loopback();

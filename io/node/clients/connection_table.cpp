@@ -55,7 +55,7 @@ ConnectionTable::Place& ConnectionTable::add(ConnId conn, Protocol protocol, Cli
     note({text_of_limit(full), is_innocent ? first_to_go(applications).application : "", loser.address});
     end(loser);
   }
-  const std::optional<auth::IpAddress> ip = auth::parse_ip(remote.ip);
+  const std::optional<Network> ip = parse_ip(remote.ip);
   Place& place = places_[conn] = {conn, protocol, &server, auth::client_of(remote.ip, {}, proxies_).limit_key,
                                   ip && proxies_.contains(*ip)};
   pool.strangers.add(conn, place.address, place.is_proxys);

@@ -23,7 +23,7 @@ void SettingsInUse::follow(const StateView& store) {
   LiveSettings& values = resolved_.values;
   if (values.public_url.empty()) values.public_url = implied_.public_url;
   for (const std::string& text : implied_.proxies) {
-    const std::optional<auth::IpAddress> address = auth::parse_ip(text);
+    const std::optional<Network> address = parse_ip(text);
     if (!address || values.trusted_proxies.contains(*address)) continue;
     values.trusted_proxies.add(*address);
     values.trusted_proxies_text += (values.trusted_proxies_text.empty() ? "" : ", ") + text;

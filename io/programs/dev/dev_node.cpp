@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "io/base/child.h"
 #include "io/base/exit_codes.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/administrator.h"
@@ -24,7 +25,6 @@
 #include "io/programs/dev/loopback.h"
 #include "io/programs/dev/registry.h"
 #include "io/programs/uv/node_settings.h"
-#include "io/services/backups/offsite/child.h"
 
 namespace patronus::dev {
 namespace {
@@ -151,7 +151,7 @@ int exit_code_of_node(int code) {
   return report("the node was ended by signal " + std::to_string(code - kBySignal));
 }
 
-int supervise(backup::Child& node, const Signals& signals, const Config& config, const Directory& directory) {
+int supervise(Child& node, const Signals& signals, const Config& config, const Directory& directory) {
   constexpr timespec kBetweenChecks{.tv_sec = 0, .tv_nsec = 20'000'000};
   const Address& address = *config.listen_plain;
   while (send_request(address, "/health/ready").status != 200) {
@@ -208,10 +208,10 @@ int run_dev_node(Flags flags, bool no_password) {
                   "; name a free port, or leave out --listen-plain");
 
   std::error_code error;
-  backup::Command command{std::filesystem::read_symlink("/proc/self/exe", error).string()};
+  ChildCommand command{std::filesystem::read_symlink("/proc/self/exe", error).string()};
   if (error) return report("can't find its own program in /proc: " + error.message());
   for (const auto& [name, value] : flags) command.insert(command.end(), {flag_of(name), value});
-  auto started = backup::Child::start(command, backup::Child::Output::kShared);
+  auto started = Child::start(command, {.output_bytes_max = 0});
   if (!started.ok()) return report(started.message());
   // The child's destructor stops the node, before the directory is deleted.
   return supervise(*started, signals, read.config, directory);

@@ -47,7 +47,7 @@ void Prober::set_pace(Duration interval, size_t rate) {
 void Prober::start() { engine_->start(); }
 
 sdwan::Sent Prober::send(const sdwan::UdpAddress& to, std::string_view datagram) {
-  UdpSocket* const socket = to.is_v6 ? v6_.get() : v4_.get();
+  UdpSocket* const socket = to.ip.is_v6 ? v6_.get() : v4_.get();
   return socket == nullptr ? sdwan::Sent::kNever : socket->send(to, datagram);
 }
 

@@ -1,7 +1,5 @@
 #include "io/protocols/auth/proxy_header.h"
 
-#include <algorithm>
-
 namespace patronus::auth {
 namespace {
 
@@ -36,9 +34,7 @@ ProxyHeader read_proxy_header(std::string_view first_bytes) {
   // The addresses of the client and of the balancer, and then their ports.
   const size_t address_bytes = family == kTcpOverIpv4 ? 4 : 16;
   if (bytes < kFixedBytes + (2 * address_bytes) + 4) return {Status::kInvalid};
-  IpAddress client;
-  client.bytes[10] = client.bytes[11] = 0xff;
-  std::ranges::copy_backward(first_bytes.substr(kFixedBytes, address_bytes), client.bytes.end());
+  const Network client = Network::from_bytes(first_bytes.substr(kFixedBytes, address_bytes))->unmapped();
   return {Status::kComplete, bytes, client, number_at(first_bytes, kFixedBytes + (2 * address_bytes))};
 }
 

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string_view>
 
-#include "io/protocols/auth/remote.h"
+#include "core/base/network.h"
 
 namespace patronus::auth {
 
@@ -24,7 +24,7 @@ struct ProxyHeader {
   Status status = Status::kIncomplete;
   size_t bytes = 0;  // of a complete header; the client's follow
   // Not set for the balancer's own health checks, and for clients without TCP.
-  std::optional<IpAddress> client = {};
+  std::optional<Network> client = {};
   uint16_t port = 0;
 
   friend bool operator==(const ProxyHeader&, const ProxyHeader&) = default;

@@ -1,31 +1,15 @@
 // Identifies a client behind load balancers: the address that limits count and sessions show.
 #pragma once
 
-#include <array>
-#include <cstdint>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/network.h"
 #include "core/base/result.h"
 
 namespace patronus::auth {
-
-// IPv4 addresses are stored as IPv4-mapped IPv6 (RFC 4291 section 2.5.5.2), so that ::ffff:192.0.2.1 and
-// 192.0.2.1 are equal.
-struct IpAddress {
-  std::array<uint8_t, 16> bytes{};
-
-  [[nodiscard]] bool is_v4() const;
-  [[nodiscard]] std::string text() const;
-
-  friend bool operator==(const IpAddress&, const IpAddress&) = default;
-};
-
-// Only an address: no port, no brackets, no zone.
-[[nodiscard]] std::optional<IpAddress> parse_ip(std::string_view text);
 
 // Proxies whose X-Forwarded-For header is trusted.
 class TrustedProxies {
@@ -38,18 +22,11 @@ class TrustedProxies {
   // be accepted.
   static Result<TrustedProxies> parse(std::string_view text);
 
-  void add(const IpAddress& address) { blocks_.push_back({address}); }
-  [[nodiscard]] bool contains(const IpAddress& address) const;
+  void add(const Network& address) { blocks_.push_back(address.mapped()); }
+  [[nodiscard]] bool contains(const Network& address) const;
 
  private:
-  struct Block {
-    IpAddress address;
-    uint32_t prefix = 128;  // how many leading bits must match, of 128
-  };
-
-  static Result<Block> parse_block(std::string_view text);
-
-  std::vector<Block> blocks_;
+  std::vector<Network> blocks_;  // all as IPv6, so that ::/0 also has the IPv4 addresses
 };
 
 struct Client {

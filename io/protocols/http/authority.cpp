@@ -1,12 +1,11 @@
 #include "io/protocols/http/authority.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdint>
 #include <string>
 
+#include "core/base/network.h"
 #include "io/base/percent.h"
 #include "io/protocols/http/syntax.h"
 
@@ -43,8 +42,8 @@ bool is_ip_literal(std::string_view text) {
     return std::all_of(version.begin(), version.end(), [](char c) { return hex_value(c) >= 0; }) &&
            std::all_of(address.begin(), address.end(), [](char c) { return c == ':' || is_name_char(c); });
   }
-  in6_addr address{};
-  return inet_pton(AF_INET6, std::string(text).c_str(), &address) == 1;
+  const std::optional<Network> address = Network::parse_address(text);
+  return address && address->is_v6;
 }
 
 std::optional<uint16_t> parse_port(std::string_view digits) {

@@ -1,6 +1,5 @@
 #include "io/protocols/tls/certificate.h"
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <array>
@@ -8,17 +7,17 @@
 #include <array>
 #include <ctime>
 
+#include "core/base/network.h"
 #include "io/protocols/tls/asn1.h"
 
 namespace patronus::tls {
 namespace {
 
 std::string address_text(const ASN1_OCTET_STRING* bytes) {
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  const int family = ASN1_STRING_length(bytes) == 4 ? AF_INET : AF_INET6;
-  if (family == AF_INET6 && ASN1_STRING_length(bytes) != 16) return "(malformed address)";
-  if (inet_ntop(family, ASN1_STRING_get0_data(bytes), text.data(), text.size()) == nullptr) return "";
-  return text.data();
+  const std::optional<Network> address =
+      Network::from_bytes({reinterpret_cast<const char*>(ASN1_STRING_get0_data(bytes)),
+                           static_cast<size_t>(ASN1_STRING_length(bytes))});
+  return address ? address->address_text() : "(malformed address)";
 }
 
 GeneralNames alternative_names(const X509* certificate) {

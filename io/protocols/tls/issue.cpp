@@ -1,6 +1,5 @@
 #include "io/protocols/tls/issue.h"
 
-#include <arpa/inet.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -9,6 +8,8 @@
 #include <array>
 #include <utility>
 
+#include "core/base/network.h"
+#include "io/base/values/url.h"
 #include "io/protocols/tls/signing_request.h"
 
 namespace patronus::tls {
@@ -27,14 +28,6 @@ bool is_dns_label(std::string_view label) {
          std::all_of(label.begin(), label.end(), [](char c) {
            return is_digit(c) || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '-';
          });
-}
-
-// Four or sixteen bytes; empty if the text isn't an IP address.
-std::string address_bytes(const std::string& text) {
-  std::array<char, 16> bytes{};
-  if (inet_pton(AF_INET, text.c_str(), bytes.data()) == 1) return {bytes.data(), 4};
-  if (inet_pton(AF_INET6, text.c_str(), bytes.data()) == 1) return {bytes.data(), 16};
-  return "";
 }
 
 bool add_name(GENERAL_NAMES* names, int type, std::string_view value) {
@@ -63,9 +56,9 @@ bool add_alternative_names(X509* certificate, const Request& request) {
     if (!listed && is_dns_name(request.node)) all.insert(all.begin(), request.node);
   }
   for (const std::string& name : all) {
-    const std::string address = address_bytes(name);
-    const bool added =
-        address.empty() ? add_name(names.get(), GEN_DNS, name) : add_name(names.get(), GEN_IPADD, address);
+    const std::optional<Network> address = Network::parse_address(name);
+    const bool added = address ? add_name(names.get(), GEN_IPADD, address->address_bytes())
+                               : add_name(names.get(), GEN_DNS, name);
     if (!added) return false;
   }
   if (all.empty() && request.node.empty()) return true;
@@ -169,11 +162,12 @@ bool is_dns_name(std::string_view text) {
   }
 }
 
-bool is_ip_address(const std::string& text) { return !address_bytes(text).empty(); }
+bool is_ip_address(const std::string& text) { return Network::parse_address(text).has_value(); }
 
 bool is_crl_url(std::string_view text) {
-  const size_t scheme = text.starts_with("https://") ? 8 : text.starts_with("http://") ? 7 : text.size();
-  if (text.size() <= scheme || text.size() > kUrlMax || text[scheme] == '/') return false;
+  const Url url(text);
+  if ((url.scheme != "http" && url.scheme != "https") || url.authority.empty() || text.size() > kUrlMax)
+    return false;
   return std::all_of(text.begin(), text.end(), [](char c) {
     return c > 0x20 && c < 0x7f && std::string_view("\"<>\\^`{|}").find(c) == std::string_view::npos;
   });

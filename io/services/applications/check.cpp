@@ -234,7 +234,7 @@ bool asks_for_upstreams(const http::Request& request) {
 }
 
 std::optional<Problem> upstreams_problem(const View& node, const Call& call, const LoginHost* host) {
-  const std::optional<auth::IpAddress> peer = auth::parse_ip(call.remote.ip);
+  const std::optional<Network> peer = parse_ip(call.remote.ip);
   if (!peer || !node.settings.values().trusted_proxies.contains(*peer)) {
     return Problem::forbidden(
         "untrusted_balancer",

@@ -8,6 +8,7 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
+#include "io/base/values/url.h"
 #include "io/protocols/auth/remote.h"
 
 namespace patronus::api {
@@ -27,10 +28,10 @@ bool is_front_host_name(std::string_view name) {
 }
 
 // True for the first and the last address of an IPv4 network, which no machine can have.
-bool is_edge_of_network(const auth::IpAddress& address, int64_t prefix) {
-  if (!address.is_v4() || prefix > 30) return false;
+bool is_edge_of_network(const Network& address, int64_t prefix) {
+  if (address.is_v6 || prefix > 30) return false;
   uint32_t bits = 0;
-  for (size_t i = 12; i < address.bytes.size(); ++i) bits = bits << 8U | address.bytes.at(i);
+  for (size_t i = 0; i < 4; ++i) bits = bits << 8U | address.bytes.at(i);
   const uint32_t host_mask = UINT32_MAX >> static_cast<uint32_t>(prefix);
   return (bits & host_mask) == 0 || (bits & host_mask) == host_mask;
 }
@@ -38,14 +39,14 @@ bool is_edge_of_network(const auth::IpAddress& address, int64_t prefix) {
 }  // namespace
 
 std::optional<std::string> normalize_front_host(std::string& host) {
-  std::string text = ascii_lower(without_stray_spaces(host));
-  if (text.starts_with("http://")) return "is for plain HTTP, but load balancers serve HTTPS";
-  if (text.starts_with("https://")) text.erase(0, std::string_view("https://").size());
+  const Url url(ascii_lower(without_stray_spaces(host)));
+  if (url.scheme == "http") return "is for plain HTTP, but load balancers serve HTTPS";
+  std::string text = url.scheme == "https" ? url.without_scheme() : url.text();
   if (text.ends_with('/')) text.pop_back();
-  if (text.ends_with(":443") && !auth::parse_ip(text)) text.resize(text.size() - 4);
+  if (text.ends_with(":443") && !parse_ip(text)) text.resize(text.size() - 4);
   if (text.starts_with('[') && text.ends_with(']')) text = text.substr(1, text.size() - 2);
-  if (const std::optional<auth::IpAddress> address = auth::parse_ip(text)) {
-    host = address->text();
+  if (const std::optional<Network> address = parse_ip(text)) {
+    host = address->address_text();
     return std::nullopt;
   }
   if (text.ends_with('.')) text.pop_back();
@@ -60,10 +61,10 @@ std::optional<std::string> normalize_front_host(std::string& host) {
 }
 
 std::optional<std::string> normalize_machine_address(std::string& address) {
-  const std::optional<auth::IpAddress> ip = auth::parse_ip(without_stray_spaces(address));
+  const std::optional<Network> ip = parse_ip(without_stray_spaces(address));
   if (!ip) return "is no IP address such as 192.0.2.10";
-  const std::string text = ip->text();
-  const bool is_multicast = ip->is_v4() ? ip->bytes[12] >= 224 : ip->bytes[0] == 0xff;
+  const std::string text = ip->address_text();
+  const bool is_multicast = ip->bytes[0] >= (ip->is_v6 ? 0xff : 224);
   if (text == "0.0.0.0" || text == "::" || is_multicast) return "is not the address of one machine";
   address = text;
   return std::nullopt;
@@ -76,8 +77,8 @@ std::optional<std::string> normalize_virtual_address(std::string& address) {
   if (auto wrong = normalize_machine_address(ip)) return wrong;
   if (Address{ip, 0}.is_loopback()) return "is a loopback address, which other machines can't reach";
   if (slash != std::string::npos) {
-    const auth::IpAddress parsed = auth::parse_ip(ip).value_or(auth::IpAddress{});
-    const int64_t bits = parsed.is_v4() ? 32 : 128;
+    const Network parsed = parse_ip(ip).value_or(Network{});
+    const int64_t bits = parsed.full_length();
     const int64_t prefix = exact_number(text.substr(slash + 1)).value_or(0);
     if (prefix < 1 || prefix > bits)
       return "needs a prefix length from 1 to " + std::to_string(bits) + " after the slash";
@@ -100,7 +101,7 @@ void check_front_names(json::Fields& in, std::vector<std::string>& names) {
     const bool is_pattern = typed.starts_with("*.");
     std::string name = typed.substr(is_pattern ? 2 : 0);
     std::optional<std::string> why = normalize_front_host(name);
-    if (!why && is_pattern && auth::parse_ip(name)) why = "is a pattern of addresses";
+    if (!why && is_pattern && parse_ip(name)) why = "is a pattern of addresses";
     if (why) return in.error("names", "has '" + typed + "', which " + *why);
     if (is_pattern) name.insert(0, "*.");
     if (std::ranges::count(checked, name) == 0) checked.push_back(std::move(name));

@@ -81,7 +81,7 @@ std::vector<std::string> FrontSettings::all_names() const {
 
 std::vector<std::string> FrontSettings::host_names() const {
   std::vector<std::string> all = all_names();
-  std::erase_if(all, [](const std::string& name) { return name.starts_with('*') || auth::parse_ip(name); });
+  std::erase_if(all, [](const std::string& name) { return name.starts_with('*') || parse_ip(name); });
   return all;
 }
 

@@ -43,7 +43,7 @@ Problem no_shared_certificate() {
 
 // HAProxy chooses the shared certificate by the name that a client asks for, and clients send no addresses.
 std::optional<Problem> check_host_is_name(const FrontSettings& settings) {
-  if (!settings.host.empty() && !auth::parse_ip(settings.host)) return std::nullopt;
+  if (!settings.host.empty() && !parse_ip(settings.host)) return std::nullopt;
   return Problem::conflict("no_host",
                            "a shared certificate needs a host name: set one with patronusctl balancer set "
                            "--host, or do without by patronusctl balancer certificate unset");
@@ -192,7 +192,8 @@ Step fetch_shared_certificate(ClusterService& node, Call& call, Now) {
   if (shared.chain.empty()) return no_shared_certificate();
   std::optional<std::string> key = node.crypto.unwrap(shared.wrapped_key, kSharedKeyPlace);
   if (!key) return shared_key_locked();
-  return respond_with(contract::SharedCertificate{shared.info.fingerprint, shared.chain, std::move(*key)});
+  return respond_with(contract::SharedCertificate{
+      .fingerprint = shared.info.fingerprint, .chain = shared.chain, .key = std::move(*key)});
 }
 
 CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent, JoinChange& change,
@@ -215,9 +216,13 @@ CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent,
   std::optional<std::string> key = node.crypto.unwrap(acme.wrapped_account_key, kAccountKeyPlace);
   if (!key) return shared_key_locked();
   store_front_certificate(shared, change);
-  const contract::AcmeTask task{
-      acme.order, in_ms(limits::kAcmeLockLife) / 1000,     acme.directory, acme.email,
-      acme.ca,    front_settings(node.state).host_names(), std::move(*key)};
+  const contract::AcmeTask task{.order = acme.order,
+                                .lock_seconds = in_ms(limits::kAcmeLockLife) / 1000,
+                                .directory = acme.directory,
+                                .email = acme.email,
+                                .ca = acme.ca,
+                                .names = front_settings(node.state).host_names(),
+                                .account_key = std::move(*key)};
   return [response = respond_with(task)](Now) -> Step { return response; };
 }
 

@@ -80,15 +80,15 @@ PolicyFields with_defaults(const ImportedPolicy& policy) {
 
 contract::WantedPolicy policy_body(const PolicyFields& fields, std::string_view source,
                                    std::string_view destination) {
-  contract::WantedPolicy body{fields.name,
-                              fields.enabled,
-                              std::string(source),
-                              std::string(destination),
-                              std::string(preference_text(fields.prefer)),
-                              threshold_in(fields.max_latency_us, 1e3),
-                              threshold_in(fields.max_jitter_us, 1e3),
-                              threshold_in(fields.max_loss_ppm, 1e4),
-                              fields.source_tag};
+  contract::WantedPolicy body{.name = fields.name,
+                              .enabled = fields.enabled,
+                              .source_site = std::string(source),
+                              .destination_site = std::string(destination),
+                              .prefer = std::string(preference_text(fields.prefer)),
+                              .max_latency_ms = threshold_in(fields.max_latency_us, 1e3),
+                              .max_jitter_ms = threshold_in(fields.max_jitter_us, 1e3),
+                              .max_packet_loss_pct = threshold_in(fields.max_loss_ppm, 1e4),
+                              .source_tag = fields.source_tag};
   if (!fields.networks.empty()) body.networks.emplace();
   for (const Network& network : fields.networks) body.networks->push_back(network.text());
   if (fields.priority != 0) body.priority = fields.priority;
@@ -126,8 +126,11 @@ contract::PolicyView view_of(const Tables& tables, const Policy& policy, const c
 
 contract::PathView path_view(const Tables& tables, const PathKey& key,
                              const std::optional<PathState>& state) {
-  contract::PathView view{path_id(key), key.source_site, key.destination_site, key.source_endpoint,
-                          key.destination_endpoint};
+  contract::PathView view{.id = path_id(key),
+                          .source_site = key.source_site,
+                          .destination_site = key.destination_site,
+                          .source_endpoint = key.source_endpoint,
+                          .destination_endpoint = key.destination_endpoint};
   if (!state) return view;
   view.status = sdwan::path_status_text(state->verdict.status);
   view.latency_ms = state->verdict.latency_us / 1e3;

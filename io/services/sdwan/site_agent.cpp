@@ -10,7 +10,7 @@
 #include <variant>
 
 #include "core/base/hash.h"
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 #include "core/state/tables/site_agents.h"
 #include "io/base/json/base64.h"
 #include "io/base/values/address.h"

@@ -130,7 +130,8 @@ Recurrence read_recurrence(json::Fields& in) {
 
 void show_maintenance(const SiteDetails& details, int64_t now_ms, contract::SiteView& view) {
   const auto shown = [](const Maintenance& window) {
-    return contract::MaintenanceView{{window.from_wall_ms}, {window.until_wall_ms}, window.reason};
+    return contract::MaintenanceView{
+        .from = {window.from_wall_ms}, .until = {window.until_wall_ms}, .reason = window.reason};
   };
   if (details.maintenance) view.maintenance = shown(*details.maintenance);
   view.in_maintenance = sdwan::is_in_maintenance(details, now_ms);

@@ -128,7 +128,7 @@ void AcmeOrder::start_lego() {
       write_file(run_.account_key_file, traditional_key(task_->account_key), kPrivate, IfThere::kReplace));
   if (!task_->ca.empty()) or_stop(write_file(run_.ca_file, task_->ca, kPrivate, IfThere::kReplace));
   print_error("asks " + task_->directory + " for a certificate");
-  lego_.emplace(or_stop(backup::Child::start(run_.command, backup::Child::Output::kKept)));
+  lego_.emplace(or_stop(Child::start(run_.command)));
 }
 
 void AcmeOrder::look_at_lego() {

@@ -8,10 +8,10 @@
 #include <vector>
 
 #include "core/base/result.h"
+#include "io/base/child.h"
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/base/scratch.h"
-#include "io/services/backups/offsite/child.h"
 
 namespace patronus::ctl::balancer {
 
@@ -46,7 +46,7 @@ class AcmeOrder {
   Clock::time_point next_lock_at_;
   std::optional<Scratch> scratch_;
   LegoRun run_;
-  std::optional<backup::Child> lego_;
+  std::optional<Child> lego_;
   std::optional<contract::AcmeResult> result_;
 };
 

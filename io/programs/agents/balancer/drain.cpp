@@ -33,18 +33,18 @@ constexpr std::chrono::seconds kHoldWhileDraining{15};
 constexpr std::chrono::seconds kHoldAfterwards{5};
 
 // Replaces an earlier hold atomically. The entry expires, so nothing has to undo this.
-void hold_back_new_connections(const IpAddress& address, std::chrono::seconds duration) {
+void hold_back_new_connections(const Network& address, std::chrono::seconds duration) {
   const std::string program = find_program("nft");
   if (program.empty()) throw Stop{kError, "new connections can't be held back; run apt-get install nftables"};
-  const std::string type = address.is_v6() ? "ipv6_addr" : "ipv4_addr";
-  const std::string family = address.is_v6() ? "ip6" : "ip";
+  const std::string type = address.is_v6 ? "ipv6_addr" : "ipv4_addr";
+  const std::string family = address.is_v6 ? "ip6" : "ip";
   run_program({program,
                "add table inet patronus; delete table inet patronus; add table inet patronus; "
                "add set inet patronus draining { type " +
                    type + "; timeout " + std::to_string(duration.count()) +
                    "s; }; "
                    "add element inet patronus draining { " +
-                   address.text() +
+                   address.address_text() +
                    " }; "
                    "add chain inet patronus input { type filter hook input priority -10; }; "
                    "add rule inet patronus input " +
@@ -62,8 +62,8 @@ std::vector<pid_t> process_ids_in(const std::string& path) {
 }  // namespace
 
 void drain_address() {
-  const std::optional<IpAddress> address = IpAddress::parse(stored_configuration().virtual_address);
-  if (!address || interface_with(interfaces_here(), address->text()) == nullptr) return;
+  const std::optional<Network> address = Network::parse(stored_configuration().virtual_address);
+  if (!address || interface_with(interfaces_here(), address->address_text()) == nullptr) return;
   const std::optional<HaproxyState> before = haproxy_state();
   const std::vector<pid_t> master = process_ids_in(kHaproxyPidFile);
   if (!before || master.size() != 1) return;
@@ -85,7 +85,7 @@ void drain_address() {
     if (!happens_within(kWorkersEndPatience, have_ended)) throw Stop{kError, "HAProxy's old workers go on"};
   }
   hold_back_new_connections(*address, kHoldAfterwards);
-  print_error("the connections to " + address->text() + " have ended");
+  print_error("the connections to " + address->address_text() + " have ended");
 }
 
 }  // namespace patronus::ctl::balancer

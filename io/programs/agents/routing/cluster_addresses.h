@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 #include "io/base/worker.h"
 
 namespace patronus::ctl::routing {

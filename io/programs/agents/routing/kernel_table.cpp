@@ -71,8 +71,7 @@ Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
     if (!gateway->is_v6) return NextHop{gateway->address_text(), path.interface};
     // Linux would look an IPv6 gateway up in the agent's table, and take an exception there for "no route".
     if (!path.interface.empty()) return NextHop{gateway->address_text(), path.interface, true};
-    const balancer::Interface* beside =
-        balancer::interface_beside(interfaces, *balancer::IpAddress::parse(gateway->address_text()));
+    const balancer::Interface* beside = balancer::interface_beside(interfaces, *gateway);
     if (beside == nullptr || Network::parse("fe80::/10")->contains(*gateway) ||
         !is_plain_device_name(beside->name))
       return Error::invalid("no single interface leads to the gateway of " + line +

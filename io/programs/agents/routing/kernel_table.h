@@ -7,10 +7,10 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/network.h"
 #include "core/base/result.h"
-#include "core/state/tables/network.h"
 #include "io/programs/agents/routing/options.h"
-#include "io/programs/agents/routing/subprocess.h"
+#include "io/programs/agents/routing/program_result.h"
 #include "io/programs/agents/routing/target.h"
 #include "io/programs/patronusctl/balancer/network.h"
 

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/services.h"

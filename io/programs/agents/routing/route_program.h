@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "io/programs/agents/routing/options.h"
-#include "io/programs/agents/routing/subprocess.h"
+#include "io/programs/agents/routing/program_result.h"
 #include "io/programs/agents/routing/target.h"
 
 namespace patronus::ctl::routing {

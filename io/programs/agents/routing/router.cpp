@@ -42,11 +42,9 @@ std::unique_ptr<RouteTarget> target_for(const RoutingOptions& options, RunProgra
 std::vector<Network> connected_networks() {
   std::vector<Network> all;
   for (const balancer::Interface& interface : balancer::interfaces_here()) {
-    auto network = Network::parse_address(interface.address.text());
-    if (!network) continue;
-    if (interface.address.prefix.value_or(0) > 0)
-      network->length = static_cast<uint8_t>(*interface.address.prefix);
-    all.push_back(network->masked());
+    Network network = interface.address;
+    if (network.length == 0) network.length = network.full_length();
+    all.push_back(network.masked());
   }
   return all;
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 #include "io/programs/agents/routing/wanted.h"
 
 namespace patronus::ctl::routing {

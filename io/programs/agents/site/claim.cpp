@@ -102,7 +102,7 @@ Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText&
   contract::SiteClaim claim{.site = site, .credential = self.credential, .status = status_of(self)};
   for (const balancer::Interface& one : balancer::interfaces_here()) {
     if (site.empty() && claim.addresses.size() < limits::kAgentAddressesMax)
-      claim.addresses.push_back(one.address.text());
+      claim.addresses.push_back(one.address.address_text());
   }
   const Answer<contract::PlannedSite> answer(send_claim(invitation, claim, timeout));
   if (answer.status != 200) throw refusal_of(answer);

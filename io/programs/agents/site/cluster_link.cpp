@@ -1,6 +1,5 @@
 #include "io/programs/agents/site/cluster_link.h"
 
-#include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -10,6 +9,7 @@
 #include <utility>
 
 #include "io/base/random_word.h"
+#include "io/base/socket_address.h"
 #include "io/programs/agents/site/events.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/certificates/revoked_nodes.h"
@@ -48,10 +48,10 @@ bool bind_to_way(int socket, const Way& way) {
   sockaddr_storage own{};
   socklen_t size = sizeof(own);
   if (getsockname(socket, reinterpret_cast<sockaddr*>(&own), &size) != 0) return false;
-  void* ip = own.ss_family == AF_INET ? static_cast<void*>(&reinterpret_cast<sockaddr_in*>(&own)->sin_addr)
-                                      : &reinterpret_cast<sockaddr_in6*>(&own)->sin6_addr;
-  return inet_pton(own.ss_family, way.ip.c_str(), ip) != 1 ||
-         ::bind(socket, reinterpret_cast<sockaddr*>(&own), size) == 0;
+  const std::optional<Network> ip = Network::parse_address(way.ip);
+  const sockaddr_storage from = socket_address(ip.value_or(Network{}), 0);
+  return !ip || from.ss_family != own.ss_family ||
+         ::bind(socket, reinterpret_cast<const sockaddr*>(&from), size) == 0;
 }
 
 bool set_up_link_socket(int socket, const Way& way) {

@@ -7,7 +7,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 #include "io/base/random_word.h"
 #include "io/base/values/address.h"
 #include "io/protocols/curl/client.h"

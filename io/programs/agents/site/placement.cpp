@@ -12,8 +12,8 @@ Placement behind_nat(const Address& any, const std::string& device,
                      const std::vector<balancer::Interface>& here) {
   std::vector<std::string> ips;
   for (const balancer::Interface& one : here) {
-    const std::string ip = one.address.text();
-    if (one.name == device && one.address.is_v6() == (any.host == "::") && !ip.starts_with("fe80:"))
+    const std::string ip = one.address.address_text();
+    if (one.name == device && one.address.is_v6 == (any.host == "::") && !ip.starts_with("fe80:"))
       ips.push_back(ip);
   }
   return {ips.size() == 1 ? Address{ips.front(), any.port} : any, device};
@@ -33,7 +33,7 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
 
   // The address is that of a router with NAT, or the line is down.
   const Address any{ip.find(':') == std::string::npos ? "0.0.0.0" : "::", own.port};
-  const std::optional<balancer::IpAddress> gateway = balancer::IpAddress::parse(line.gateway);
+  const std::optional<Network> gateway = Network::parse(line.gateway);
   if (!line.interface.empty()) {
     const bool is_ready =
         std::ranges::any_of(here, [&](const auto& one) { return one.name == line.interface; });

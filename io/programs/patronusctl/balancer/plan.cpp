@@ -42,11 +42,6 @@ bool is_word(std::string_view text, std::string_view also) {
 
 bool is_endpoint(const std::string& text) { return is_word(text, "._-:[]") && parse_address(text); }
 
-bool is_plain_address(const std::string& text) {
-  const std::optional<IpAddress> address = IpAddress::parse(text);
-  return address && !address->prefix;
-}
-
 std::shared_ptr<const tls::RevocationLists> lists_in(const std::string& pem, const std::string& authorities) {
   Result<std::vector<tls::Crl>> lists = tls::parse_lists(pem);
   const Result<std::vector<tls::Certificate>> signers = tls::parse_certificates(authorities);
@@ -56,8 +51,8 @@ std::shared_ptr<const tls::RevocationLists> lists_in(const std::string& pem, con
 }
 
 std::string comparable(const std::string& name) {
-  const std::optional<IpAddress> address = IpAddress::parse(name);
-  return address ? address->text() : ascii_lower(name);
+  const std::optional<Network> address = Network::parse(name);
+  return address ? address->address_text() : ascii_lower(name);
 }
 
 // HAProxy keeps variables when it reloads, so one without a value is removed.
@@ -67,7 +62,9 @@ std::string variable_line(const std::string& name, const std::string& value) {
 
 // All peers share the address, whatever happens to the cluster's id or authority. Two clusters in one network
 // have different ones.
-int router_id(const IpAddress& shared) { return 1 + static_cast<unsigned char>(shared.bytes.back()) % 255; }
+int router_id(const Network& shared) {
+  return 1 + static_cast<unsigned char>(shared.address_bytes().back()) % 255;
+}
 
 std::string script_block(const std::string& name, const std::string& arguments, int fall, size_t weight) {
   return "vrrp_script " + name + " {\n    script \"" + kCheckScript + " " + name + arguments +
@@ -76,25 +73,24 @@ std::string script_block(const std::string& name, const std::string& arguments, 
 }
 
 // deploy/haproxy/README.md gives the reasons.
-std::string keepalived_text(const Interface& own, const IpAddress& shared, const std::string& device,
+std::string keepalived_text(const Interface& own, const Network& shared, const std::string& device,
                             size_t priority, const std::string& peers) {
-  const std::string prefix = std::to_string(shared.prefix.value_or(8 * shared.bytes.size()));
   std::string text =
       "# Written by patronusctl balancer run, which undoes changes.\n"
       "global_defs {\n    vrrp_version 3\n    script_user root\n    enable_script_security\n"
       "    max_auto_priority -1\n    vrrp_startup_delay 3\n}\n";
   text += script_block("live", "", 2, 0);
   text += script_block("ready", "", 5, kReadyWeight);
-  text += script_block("holds", " " + shared.text(), 1, kHolderWeight);
+  text += script_block("holds", " " + shared.address_text(), 1, kHolderWeight);
   text += "vrrp_instance patronus {\n    state BACKUP\n    interface " + own.name + "\n";
   text += "    virtual_router_id " + std::to_string(router_id(shared)) + "\n";
   text += "    priority " + std::to_string(priority) + "\n";
   text += "    advert_int 0.5\n    preempt_delay 3\n    higher_prio_send_advert true\n";
   text += "    garp_master_delay 1\n    garp_lower_prio_delay 1\n    garp_master_refresh 60\n";
-  text += "    unicast_src_ip " + own.address.text() + "\n    unicast_peer {\n" + peers + "    }\n";
+  text += "    unicast_src_ip " + own.address.address_text() + "\n    unicast_peer {\n" + peers + "    }\n";
   // The machine's own connections must not come from this address.
-  text += "    virtual_ipaddress {\n        " + shared.text() + "/" + prefix + " dev " + device +
-          (shared.is_v6() ? " preferred_lft 0" : "") + "\n    }\n";
+  text += "    virtual_ipaddress {\n        " + shared.text() + " dev " + device +
+          (shared.is_v6 ? " preferred_lft 0" : "") + "\n    }\n";
   return text + "    track_script {\n        live\n        ready\n        holds\n    }\n}\n";
 }
 
@@ -115,9 +111,9 @@ Result<> check_texts(const Wanted& cluster) {
     return wrong("port");
   if (cluster.balancers.size() > limits::kBalancersMax) return wrong("number of load balancers");
   for (const contract::EnrolledBalancer& one : cluster.balancers) {
-    if (!is_node_id(one.name) || !is_plain_address(one.address)) return wrong("load balancer");
+    if (!is_node_id(one.name) || !Network::parse_address(one.address)) return wrong("load balancer");
   }
-  if (!cluster.virtual_address.empty() && !IpAddress::parse(cluster.virtual_address))
+  if (!cluster.virtual_address.empty() && !Network::parse(cluster.virtual_address))
     return wrong("virtual address");
   if (!is_word(cluster.acme_thumbprint, "-_")) return wrong("thumbprint");
   if (cluster.authorities.empty()) return wrong("authority");
@@ -187,7 +183,7 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
 std::string certificate_list() { return std::string(kOwnPem) + " !*\n" + kSharedPem + "\n"; }
 
 KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
-  const std::optional<IpAddress> shared = IpAddress::parse(cluster.virtual_address);
+  const std::optional<Network> shared = Network::parse(cluster.virtual_address);
   const auto self = std::ranges::find(cluster.balancers, site.self.name, &contract::EnrolledBalancer::name);
   if (!shared || self == cluster.balancers.end()) return {""};
   const std::string cannot = "it can't take the virtual address: ";
@@ -195,27 +191,28 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   // Its own address may be missing only for a moment, and a mistyped virtual one must not end the former one.
   if (own == nullptr || !is_word(own->name, "._-"))
     return {std::nullopt, cannot + "no interface has its own address " + self->address};
-  if (own->address.is_v6() != shared->is_v6())
+  if (own->address.is_v6 != shared->is_v6)
     return {std::nullopt,
             cannot + "one of that and its own is IPv6; run patronusctl balancer setup --address"};
   const Interface* beside = interface_beside(site.interfaces, *shared);
-  if (beside == nullptr && !shared->prefix)
+  if (beside == nullptr && cluster.virtual_address.find('/') == std::string::npos)
     return {std::nullopt, cannot + "that is in none of its networks, and has no prefix length"};
   const std::string host = host_of_https(site.defaults);
   if (!host.empty() && host != "0.0.0.0" && host != "::" && host != "[::]")
     return {"", cannot + "FRONT_BIND in /etc/default/haproxy limits HAProxy to one address"};
   std::string peers;
   for (const contract::EnrolledBalancer& one : cluster.balancers) {
-    const std::optional<IpAddress> peer = IpAddress::parse(one.address);
-    if (peer && peer->is_v6() == shared->is_v6() && peer->bytes != own->address.bytes)
-      peers += "        " + peer->text() + "\n";
+    const std::optional<Network> peer = Network::parse(one.address);
+    if (peer && peer->is_v6 == shared->is_v6 && peer->bytes != own->address.bytes)
+      peers += "        " + peer->address_text() + "\n";
   }
   // Without a peer keepalived would use multicast, and give up the address when it gets its first one.
-  if (peers.empty()) peers = shared->is_v6() ? "        ::1\n" : "        127.0.0.1\n";
+  if (peers.empty()) peers = shared->is_v6 ? "        ::1\n" : "        127.0.0.1\n";
   const size_t step = (kRankMax - 1) / std::max<size_t>(cluster.balancers.size() - 1, 1);
   const size_t rank = kRankMax - step * static_cast<size_t>(self - cluster.balancers.begin());
-  const bool is_elsewhere =
-      beside != nullptr && !own->address.contains(*shared) && is_word(beside->name, "._-");
+  const bool is_elsewhere = beside != nullptr &&
+                            !own->address.contains({shared->is_v6, shared->bytes, shared->full_length()}) &&
+                            is_word(beside->name, "._-");
   return {keepalived_text(*own, *shared, is_elsewhere ? beside->name : own->name, rank, peers)};
 }
 

@@ -120,10 +120,10 @@ bool leads_to_ready_node(const Address& listener) {
 void wait_for_service(const Wanted& cluster) {
   const Address own = https_listener(text_of(kHaproxyDefaults));
   wait_until("HAProxy has a ready node", "haproxy", kServePatience, [&] { return leads_to_ready_node(own); });
-  const std::optional<IpAddress> shared = IpAddress::parse(cluster.virtual_address);
+  const std::optional<Network> shared = Network::parse(cluster.virtual_address);
   if (!shared || !is_there(kKeepalivedFile)) return;
-  wait_until("the virtual address " + shared->text() + " answers", kKeepalivedService, kServePatience,
-             [&] { return leads_to_ready_node({shared->text(), own.port}); });
+  wait_until("the virtual address " + shared->address_text() + " answers", kKeepalivedService, kServePatience,
+             [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
 }
 
 Rows enrol(const Front& front, const std::string& node, Duration timeout, const SendEnrolment& send) {
@@ -169,12 +169,13 @@ void check_front(const Front& front) {
     throw Stop{kUsage, "--address '" + front.address + "' is no IP address of this machine"};
   if (front.virtual_address.empty()) return;
   const std::string option = "--virtual-address '" + front.virtual_address + "' ";
-  const std::optional<IpAddress> shared = IpAddress::parse(front.virtual_address);
-  if (!shared) throw Stop{kUsage, option + "is no IP address, such as 192.0.2.10 or 192.0.2.10/24"};
-  const std::optional<IpAddress> held = IpAddress::parse(stored_configuration().virtual_address);
-  if (interface_with(here, shared->text()) != nullptr && (!held || held->bytes != shared->bytes))
+  const std::optional<Network> shared = Network::parse(front.virtual_address);
+  if (!shared || shared->length == 0)
+    throw Stop{kUsage, option + "is no IP address, such as 192.0.2.10 or 192.0.2.10/24"};
+  const std::optional<Network> held = Network::parse(stored_configuration().virtual_address);
+  if (interface_with(here, shared->address_text()) != nullptr && (!held || held->bytes != shared->bytes))
     throw Stop{kUsage, option + "belongs to this machine; choose one that no machine has"};
-  if (interface_beside(here, *shared) == nullptr && !shared->prefix) {
+  if (interface_beside(here, *shared) == nullptr && front.virtual_address.find('/') == std::string::npos) {
     throw Stop{kUsage, option +
                            "is in no network of this machine; choose an unused one there, or add the "
                            "length of its prefix"};
@@ -223,10 +224,10 @@ std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeou
 std::string address_for(const Front& front, const std::vector<std::string>& endpoints) {
   if (!front.address.empty()) return front.address;
   const std::vector<Interface> here = interfaces_here();
-  const std::optional<IpAddress> shared = IpAddress::parse(front.virtual_address);
+  const std::optional<Network> shared = Network::parse(front.virtual_address);
   if (const Interface* beside = shared ? interface_beside(here, *shared) : nullptr;
       beside && endpoints.empty())
-    return beside->address.text();
+    return beside->address.address_text();
   std::string found;
   for (const std::string& endpoint : endpoints) {
     if (found.empty()) found = source_towards(endpoint);

@@ -7,11 +7,11 @@
 #include <sstream>
 #include <thread>
 
+#include "io/base/child.h"
 #include "io/base/text.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
-#include "io/services/backups/offsite/child.h"
 
 namespace patronus::ctl {
 namespace {
@@ -38,7 +38,7 @@ std::string find_program(const std::string& name) {
 }
 
 void run_program(const std::vector<std::string>& command, const std::string& failure) {
-  const backup::Ended done = or_stop(backup::run_child(command, kProgramPatience), failure);
+  const Ended done = or_stop(run_child(command, kProgramPatience), failure);
   if (done.code != 0) throw Stop{kError, failure + std::string(trimmed(done.output))};
 }
 
@@ -49,7 +49,7 @@ void systemctl(const std::vector<std::string>& arguments, const std::string& fai
 }
 
 bool systemctl_agrees(const std::vector<std::string>& arguments) {
-  const auto done = backup::run_child(systemctl_with(arguments), kProgramPatience);
+  const auto done = run_child(systemctl_with(arguments), kProgramPatience);
   return done.ok() && done->code == 0;
 }
 

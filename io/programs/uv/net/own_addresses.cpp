@@ -1,10 +1,11 @@
 #include "io/programs/uv/net/own_addresses.h"
 
-#include <netinet/in.h>
 #include <unistd.h>
 #include <uv.h>
 
 #include <array>
+
+#include "io/base/socket_address.h"
 
 namespace patronus::uv {
 
@@ -19,14 +20,9 @@ std::vector<std::string> own_addresses() {
   int count = 0;
   if (uv_interface_addresses(&all, &count) != 0) return addresses;
   for (int i = 0; i < count; ++i) {
-    const uv_interface_address_t& one = all[i];
-    const bool v6 = one.address.address4.sin_family == AF_INET6;
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    const int code = v6 ? uv_ip6_name(&one.address.address6, text.data(), text.size())
-                        : uv_ip4_name(&one.address.address4, text.data(), text.size());
-    const bool is_local =
-        one.is_internal != 0 || (v6 && IN6_IS_ADDR_LINKLOCAL(&one.address.address6.sin6_addr));
-    if (code == 0 && !is_local) addresses.emplace_back(text.data());
+    const std::optional<Network> ip = ip_of(reinterpret_cast<const sockaddr*>(&all[i].address));
+    if (ip && all[i].is_internal == 0 && !Network::parse("fe80::/10")->contains(*ip))
+      addresses.push_back(ip->address_text());
   }
   uv_free_interface_addresses(all, count);
   return addresses;

@@ -6,6 +6,7 @@
 
 #include "core/base/result.h"
 #include "io/base/limits.h"
+#include "io/base/socket_address.h"
 #include "io/programs/uv/loop.h"
 #include "io/programs/uv/net/tcp_stream.h"
 
@@ -18,10 +19,8 @@ Remote remote_of(const uv_tcp_t* tcp, bool is_secure) {
   sockaddr_storage from{};
   int size = sizeof(from);
   if (uv_tcp_getpeername(tcp, reinterpret_cast<sockaddr*>(&from), &size) != 0) return {"", is_secure};
-  // Both families have the port at the same place.
-  return {.ip = ip_text(from),
-          .secure = is_secure,
-          .port = ntohs(reinterpret_cast<sockaddr_in*>(&from)->sin_port)};
+  return {
+      .ip = ip_text(from), .secure = is_secure, .port = port_of(reinterpret_cast<const sockaddr*>(&from))};
 }
 
 }  // namespace

@@ -21,11 +21,11 @@ void TcpStreams::read_first_bytes(Stream* stream, std::string_view bytes) {
     return;
   }
   const std::unique_ptr<Stream::Beginning> beginning = std::move(stream->beginning);
-  const std::optional<auth::IpAddress> peer = auth::parse_ip(beginning->remote.ip);
+  const std::optional<Network> peer = parse_ip(beginning->remote.ip);
   if (header.client && peer && proxies_.contains(*peer)) {
     listener_.on_proxied(
         stream->conn, stream->listen_port,
-        {.ip = header.client->text(), .secure = beginning->remote.secure, .port = header.port});
+        {.ip = header.client->address_text(), .secure = beginning->remote.secure, .port = header.port});
   }
   if (!stream->closing && !stream->finishing && bytes.size() > header.bytes)
     listener_.on_bytes(stream->conn, bytes.substr(header.bytes));

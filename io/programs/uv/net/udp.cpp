@@ -4,12 +4,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
 #include <utility>
 
+#include "io/base/socket_address.h"
 #include "io/services/sdwan/probes/limits.h"
 
 namespace patronus::uv {
@@ -17,50 +16,6 @@ namespace {
 
 using sdwan::Sent;
 using sdwan::UdpAddress;
-
-constexpr std::array<uint8_t, 12> kMappedV4{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};  // RFC 4291, 2.5.5.2
-
-// In the socket's address family.
-sockaddr_storage system_address(const UdpAddress& address, bool on_v6) {
-  sockaddr_storage out{};
-  if (!on_v6) {
-    auto* v4 = reinterpret_cast<sockaddr_in*>(&out);
-    v4->sin_family = AF_INET;
-    v4->sin_port = htons(address.port);
-    std::memcpy(&v4->sin_addr, address.ip.data(), sizeof(v4->sin_addr));
-    return out;
-  }
-  auto* v6 = reinterpret_cast<sockaddr_in6*>(&out);
-  v6->sin6_family = AF_INET6;
-  v6->sin6_port = htons(address.port);
-  if (address.is_v6) {
-    std::memcpy(&v6->sin6_addr, address.ip.data(), sizeof(v6->sin6_addr));
-  } else {
-    std::memcpy(v6->sin6_addr.s6_addr, kMappedV4.data(), kMappedV4.size());
-    std::memcpy(v6->sin6_addr.s6_addr + kMappedV4.size(), address.ip.data(), sizeof(in_addr));
-  }
-  return out;
-}
-
-UdpAddress own_address(const sockaddr* from) {
-  UdpAddress out;
-  if (from->sa_family == AF_INET) {
-    const auto* v4 = reinterpret_cast<const sockaddr_in*>(from);
-    out.port = ntohs(v4->sin_port);
-    std::memcpy(out.ip.data(), &v4->sin_addr, sizeof(v4->sin_addr));
-    return out;
-  }
-  const auto* v6 = reinterpret_cast<const sockaddr_in6*>(from);
-  out.port = ntohs(v6->sin6_port);
-  const uint8_t* ip = v6->sin6_addr.s6_addr;
-  if (std::equal(kMappedV4.begin(), kMappedV4.end(), ip)) {
-    std::memcpy(out.ip.data(), ip + kMappedV4.size(), sizeof(in_addr));
-  } else {
-    out.is_v6 = true;
-    std::memcpy(out.ip.data(), ip, out.ip.size());
-  }
-  return out;
-}
 
 // The device is set before the address, so that sockets on different devices can share a port. Returns
 // libuv's error code. uv_udp_open() sets SO_REUSEADDR, with which a port that is in use would go unnoticed.
@@ -121,7 +76,8 @@ Result<> UdpSocket::open(const Address& address, const std::string& device) {
                            unsigned) {
     auto* socket = static_cast<Socket*>(udp->data);
     if (size < 0 || from == nullptr || !socket->on_datagram) return;
-    socket->on_datagram(own_address(from), {buffer->base, static_cast<size_t>(size)});
+    socket->on_datagram({ip_of(from).value_or(Network{}).unmapped(), port_of(from)},
+                        {buffer->base, static_cast<size_t>(size)});
   };
   code = uv_udp_recv_start(&socket_->udp, lend, received);
   if (code != 0) return Error::failed(address.text() + ": " + uv_strerror(code));
@@ -134,14 +90,13 @@ Address UdpSocket::bound() const {
   int size = sizeof(where);
   if (!socket_->is_open || uv_udp_getsockname(&socket_->udp, reinterpret_cast<sockaddr*>(&where), &size) != 0)
     return {};
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  uv_ip_name(reinterpret_cast<const sockaddr*>(&where), text.data(), text.size());
-  return {text.data(), own_address(reinterpret_cast<const sockaddr*>(&where)).port};
+  const auto* own = reinterpret_cast<const sockaddr*>(&where);
+  return {ip_of(own).value_or(Network{}).address_text(), port_of(own)};
 }
 
 Sent UdpSocket::send(const UdpAddress& to, std::string_view datagram) {
-  if (!socket_->is_open || (to.is_v6 && !socket_->is_v6)) return Sent::kNever;
-  const sockaddr_storage where = system_address(to, socket_->is_v6);
+  if (!socket_->is_open || (to.ip.is_v6 && !socket_->is_v6)) return Sent::kNever;
+  const sockaddr_storage where = socket_address(socket_->is_v6 ? to.ip.mapped() : to.ip, to.port);
   const uv_buf_t buffer =
       uv_buf_init(const_cast<char*>(datagram.data()), static_cast<unsigned>(datagram.size()));
   const int code = uv_udp_try_send(&socket_->udp, &buffer, 1, reinterpret_cast<const sockaddr*>(&where));

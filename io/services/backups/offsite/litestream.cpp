@@ -11,8 +11,8 @@
 #include <string_view>
 #include <system_error>
 
+#include "io/base/child.h"
 #include "io/base/time_text.h"
-#include "io/services/backups/offsite/child.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/services/backups/offsite/litestream_config.h"
 #include "io/storage/file.h"
@@ -158,16 +158,16 @@ std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& 
   for (const char* ending : {"", "-wal", "-shm", ".tmp", ".tmp-wal", ".tmp-shm"})
     fs::remove(copy + ending, error);
   if (const auto failed = write_config(what).failure()) return RestoreFault{failed->message};
-  Command command{what.program,
-                  "restore",
-                  "-config",
-                  what.scratch + "/litestream.yml",
-                  "-no-expand-env",
-                  "-if-replica-exists",
-                  "-o",
-                  copy,
-                  "-generation",
-                  ask.generation};
+  ChildCommand command{what.program,
+                       "restore",
+                       "-config",
+                       what.scratch + "/litestream.yml",
+                       "-no-expand-env",
+                       "-if-replica-exists",
+                       "-o",
+                       copy,
+                       "-generation",
+                       ask.generation};
   if (ask.at_ms) command.insert(command.end(), {"-timestamp", rfc3339(*ask.at_ms)});
   command.push_back(what.scratch + "/shipped.db");
   Result<Ended> ended = run_child(command, limits::kBackupRestorePatience, what.meanwhile);

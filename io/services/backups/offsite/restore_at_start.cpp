@@ -7,7 +7,7 @@
 #include <sstream>
 #include <system_error>
 
-#include "io/services/backups/offsite/child.h"
+#include "io/base/child.h"
 #include "io/services/backups/offsite/limits.h"
 #include "io/storage/archive/target.h"
 #include "io/storage/directory/bootstrap_note.h"
@@ -27,10 +27,10 @@ std::string patronusctl() {
 }
 
 // patronusctl gets the peers too: it asks them whether their cluster still runs, also just before it writes.
-Command restore_command(const Config& config) {
+ChildCommand restore_command(const Config& config) {
   const RestoreSetting& wanted = *config.restore;
-  Command command{patronusctl(), "backup",  "restore",    "--once",        "--from",    wanted.from,
-                  "--at",        wanted.at, "--data-dir", config.data_dir, "--node-id", config.node_id};
+  ChildCommand command{patronusctl(), "backup",  "restore",    "--once",        "--from",    wanted.from,
+                       "--at",        wanted.at, "--data-dir", config.data_dir, "--node-id", config.node_id};
   for (const PeerAddress& peer : config.peers) command.insert(command.end(), {"--peer", peer.address});
   if (config.peers_name) command.insert(command.end(), {"--peer", config.peers_name->text()});
   if (config.peer_tls)

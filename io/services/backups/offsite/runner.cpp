@@ -213,7 +213,7 @@ void Runner::start_litestream() {
   }
   Result<Child> started = Child::start(
       {options_.litestream, "replicate", "-config", mailbox_ + "/litestream.yml", "-no-expand-env"},
-      Child::Output::kShared);
+      {.output_bytes_max = 0});
   if (!started.ok()) {
     litestream_fault_ = started.message();
     return;
@@ -338,7 +338,7 @@ uint64_t Runner::wanted_state() const {
   return 0;
 }
 
-Command Runner::own_command(const std::string& verb) const {
+ChildCommand Runner::own_command(const std::string& verb) const {
   return {options_.self,     "-o",        "json",
           "backup",          verb,        "--db",
           options_.database, "--targets", joined_urls(options_.targets)};
@@ -366,13 +366,13 @@ void Runner::keep_states() {
   }
   const std::optional<StateCopy> copy = schedule_.take(now_ms_, wanted_state());
   if (!copy) return;
-  Command command = own_command("put-state");
+  ChildCommand command = own_command("put-state");
   const size_t kept = copy->is_kept ? options_.states_kept : limits::kBackupRecentStatesKept;
   command.insert(command.end(), {"--data-dir", options_.data_directory, "--keep", std::to_string(kept),
                                  "--from-revision", std::to_string(copy->from)});
   if (!copy->is_kept) command.emplace_back("--recent");
   if (!copy->known.empty()) command.insert(command.end(), {"--known-keys", copy->known});
-  Result<Child> started = Child::start(command, Child::Output::kKept);
+  Result<Child> started = Child::start(command);
   if (!started.ok()) return take_states(started.message());
   copying_.emplace(std::move(*started));
 }
@@ -404,10 +404,10 @@ void Runner::keep_verifying() {
   const bool is_wanted = report_.verify_done < seen_.verify || options_.verify_interval.count() > 0;
   if (!is_wanted || !cluster_ || !file_ || now_ms_ < verify_.next_ms) return;
   verify_.next_ms = now_ms_ + std::max(in_ms(options_.verify_interval), kRetryMs);
-  Command command = own_command("verify-copies");
+  ChildCommand command = own_command("verify-copies");
   command.insert(command.end(), {"--litestream", options_.litestream, "--data-dir", options_.data_directory,
                                  "--state-interval", format_duration(options_.state_interval)});
-  Result<Child> started = Child::start(command, Child::Output::kKept);
+  Result<Child> started = Child::start(command);
   if (started.ok()) verify_.child.emplace(std::move(*started));
   verify_answers_ = seen_.verify;
 }

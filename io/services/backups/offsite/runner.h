@@ -12,7 +12,7 @@
 #include "core/base/result.h"
 #include "core/base/time.h"
 #include "core/base/types.h"
-#include "io/services/backups/offsite/child.h"
+#include "io/base/child.h"
 #include "io/services/backups/offsite/mailbox.h"
 #include "io/services/backups/offsite/shipping.h"
 #include "io/services/backups/offsite/state_schedule.h"
@@ -75,7 +75,7 @@ class Runner {
   void read_requests();
   void pursue_urgent();
   void end_urgent(std::string fault);
-  [[nodiscard]] Command own_command(const std::string& verb) const;
+  [[nodiscard]] ChildCommand own_command(const std::string& verb) const;
   // The index that a target's snapshot still lacks for `backup now`; 0 if none.
   uint64_t wanted_state() const;
   void keep_states();

@@ -50,7 +50,7 @@ class Names {
     bool failed = false;
   };
 
-  bool may_send_to(const UdpAddress& address) const { return address.is_v6 ? v6_ : v4_; }
+  bool may_send_to(const UdpAddress& address) const { return address.ip.is_v6 ? v6_ : v4_; }
   void ask_next();
   void forget_unused(Instant now);
 

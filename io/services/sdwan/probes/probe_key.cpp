@@ -37,7 +37,8 @@ std::string peer_key(std::string_view answering_probe_key, std::string_view aski
 
 std::string probe_key_answer(const Site& site, auth::Crypto& crypto) {
   const std::string key = json::base64url_encode(probe_key(site.id, site.fields.key_generation, crypto));
-  return contract::to_json(contract::ProbeKey{site.id, site.fields.key_generation, key});
+  return contract::to_json(
+      contract::ProbeKey{.site = site.id, .key_generation = site.fields.key_generation, .key = key});
 }
 
 std::optional<std::string> read_probe_key(std::string_view text, std::string_view site) {

@@ -1,18 +1,18 @@
 // The source or destination of a datagram: an IPv4 or IPv6 address with a port, in binary form.
 #pragma once
 
-#include <array>
 #include <compare>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "core/base/network.h"
+
 namespace patronus::sdwan {
 
 struct UdpAddress {
-  std::array<uint8_t, 16> ip{};  // IPv4 uses the first four bytes
-  bool is_v6 = false;
+  Network ip;
   uint16_t port = 0;
 
   // "ip:port", or "[ip]:port".

@@ -86,7 +86,7 @@ TEST(Values, InSettings) {
   EXPECT_FALSE(with("AUTO_JOIN", "false").auto_join);
   EXPECT_EQ(with("PEERS", "a=127.0.0.1:7443, b=127.0.0.1:2, c=127.0.0.1:3,").peers.size(), 2U);
   EXPECT_TRUE(with("TRUSTED_PROXIES", "10.0.0.1 10.0.0.2,")
-                  .live.values.trusted_proxies.contains(auth::parse_ip("10.0.0.2").value()));
+                  .live.values.trusted_proxies.contains(parse_ip("10.0.0.2").value()));
 }
 
 }  // namespace

@@ -9,8 +9,8 @@
 
 #include "io/programs/agents/routing/cluster_addresses.h"
 #include "io/programs/agents/routing/kernel_table.h"
+#include "io/programs/agents/routing/program_result.h"
 #include "io/programs/agents/routing/route_program.h"
-#include "io/programs/agents/routing/subprocess.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "tests/io/programs/agents/routed.h"
@@ -34,8 +34,8 @@ class KernelTables : public ::testing::Test {
     return all;
   }
   std::string hop(const std::string& network, const PathInUse& path) const {
-    const auto found = next_hop_of(networks_in(network).front(), path,
-                                   {{"eth2", *balancer::IpAddress::parse("2001:db8::2/64")}});
+    const auto found =
+        next_hop_of(networks_in(network).front(), path, {{"eth2", *Network::parse("2001:db8::2/64")}});
     const auto* next = found.if_ok();
     return next != nullptr ? next->gateway + "|" + next->device : found.message();
   }

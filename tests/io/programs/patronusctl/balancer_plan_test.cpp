@@ -27,7 +27,7 @@ Wanted three() {
 }
 
 Interface at(const std::string& name, const std::string& address) {
-  return {name, IpAddress::parse(address).value_or(IpAddress{})};
+  return {name, Network::parse(address).value_or(Network{})};
 }
 
 Site site(const std::string& name = "a", const std::string& address = "10.0.0.1") {

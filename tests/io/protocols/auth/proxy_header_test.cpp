@@ -48,12 +48,9 @@ TEST(ProxyHeader, RefusesOtherVersionsAndWrongLengths) {
 
 RC_GTEST_PROP(ProxyHeader, ReadsAnyAddressOnceAllOfTheHeaderHasArrived,
               (bool is_v4, uint16_t port, const std::string& extensions, const std::string& clients_bytes)) {
-  IpAddress client{*rc::gen::arbitrary<decltype(IpAddress::bytes)>()};
-  const std::string address(client.bytes.begin() + (is_v4 ? 12 : 0), client.bytes.end());
-  if (is_v4) {
-    client = *parse_ip("0.0.0.0");
-    for (size_t i = 0; i < 4; ++i) client.bytes.at(12 + i) = static_cast<uint8_t>(address[i]);
-  }
+  const auto address = *rc::gen::container<std::string>(is_v4 ? 4 : 16, rc::gen::arbitrary<char>());
+  const Network client = Network::from_bytes(address)->unmapped();
+  RC_ASSERT(address.ends_with(client.address_bytes()));
   const std::string bytes =
       header(0x21, is_v4 ? 0x11 : 0x21,
              address + std::string(address.size(), 9) + big_endian(port) + "ab" + extensions);

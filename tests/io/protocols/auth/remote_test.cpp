@@ -34,11 +34,11 @@ std::string address(std::string_view connection, const Values& forwarded,
 }
 
 TEST(Ip, ReadsAndWritesAddresses) {
-  EXPECT_EQ(parse_ip("192.0.2.1")->text(), "192.0.2.1");
-  EXPECT_EQ(parse_ip("2001:DB8:0:0:0:0:0:1")->text(), "2001:db8::1");
+  EXPECT_EQ(parse_ip("192.0.2.1")->address_text(), "192.0.2.1");
+  EXPECT_EQ(parse_ip("2001:DB8:0:0:0:0:0:1")->address_text(), "2001:db8::1");
   EXPECT_EQ(parse_ip("::ffff:192.0.2.1"), parse_ip("192.0.2.1"));
-  EXPECT_EQ(parse_ip("::ffff:c000:201")->text(), "192.0.2.1");
-  EXPECT_FALSE(parse_ip("::192.0.2.1")->is_v4());
+  EXPECT_EQ(parse_ip("::ffff:c000:201")->address_text(), "192.0.2.1");
+  EXPECT_TRUE(parse_ip("::192.0.2.1")->is_v6);
   for (const std::string& text :
        {std::string(), std::string("192.0.2"), std::string("192.0.2.1.5"), std::string("192.0.2.256"),
         std::string("192.0.2.01"), std::string(" 192.0.2.1"), std::string("192.0.2.1 "),
@@ -76,6 +76,7 @@ TEST(TrustedProxies, MayBeNobodyOrEverybody) {
   EXPECT_TRUE(proxies("0.0.0.0/0").contains(*parse_ip("203.0.113.9")));
   EXPECT_FALSE(proxies("0.0.0.0/0").contains(*parse_ip("2001:db8::1")));
   EXPECT_TRUE(proxies("::/0").contains(*parse_ip("2001:db8::1")));
+  EXPECT_TRUE(proxies("::/0").contains(*parse_ip("203.0.113.9")));
 }
 
 TEST(TrustedProxies, AreRefusedWithWhatWouldDo) {

@@ -21,9 +21,7 @@ class Balancers : public test::BalancerCase {
     (void)ask("GET /health/ready", "", headers);
     api_.remote.ip = before;
   }
-  bool trusts(const std::string& address) {
-    return settings().trusted_proxies.contains(*auth::parse_ip(address));
-  }
+  bool trusts(const std::string& address) { return settings().trusted_proxies.contains(*parse_ip(address)); }
 };
 
 TEST_F(Balancers, AnInvitationEnrolsAsManyAsItsCountAndGivesNoSecret) {

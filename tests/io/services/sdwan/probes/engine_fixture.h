@@ -58,6 +58,6 @@ class EngineTest : public ::testing::Test {
   std::unique_ptr<NodeAt> node_;
 };
 
-inline bool is_from_node(const UdpAddress& from) { return from.ip[3] >= 100; }
+inline bool is_from_node(const UdpAddress& from) { return from.ip.bytes[3] >= 100; }
 
 }  // namespace patronus::sdwan::test

@@ -26,7 +26,7 @@ class LongRounds : public ::testing::Test {
     world_.line = [this](const UdpAddress& from, const UdpAddress& to, std::string&) {
       const auto delay = delays_.find(from);
       if (delay != delays_.end()) return std::vector<Duration>{delay->second};
-      return std::vector<Duration>{from.ip[1] == 2 || to.ip[1] == 2 ? 20ms : 1ms};
+      return std::vector<Duration>{from.ip.bytes[1] == 2 || to.ip.bytes[1] == 2 ? 20ms : 1ms};
     };
     for (int site = 0; site <= kShops; ++site) add_site(site);
     PolicyFields fields{"p", true, "", "s0", PathPreference::kLatency, 150'000, {}, {}, "shop"};

@@ -289,7 +289,7 @@ TEST_F(EngineTest, HoldsNothingAgainstAnybodyThatIsOfTheDark) {
   const size_t before = fast->verdicts.size();
   uint8_t heard = 0;  // only sites 1 to `heard` answer
   world_.line = [&](const UdpAddress& from, const UdpAddress& to, std::string&) {
-    const bool is_dark = from == place(101) && to.ip[3] > heard;
+    const bool is_dark = from == place(101) && to.ip.bytes[3] > heard;
     return is_dark ? std::vector<Duration>{} : std::vector<Duration>{1ms};
   };
   world_.run(20s);

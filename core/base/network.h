@@ -1,4 +1,4 @@
-// An IPv4 or IPv6 prefix as a value.
+// An IPv4 or IPv6 prefix as a value. A single address is a prefix of the full length.
 #pragma once
 
 #include <array>
@@ -23,12 +23,18 @@ struct Network {
   [[nodiscard]] static std::optional<Network> parse(std::string_view text);
   // The same, but only an address without a length.
   [[nodiscard]] static std::optional<Network> parse_address(std::string_view text);
+  // From the 4 or 16 bytes of an address, in network order.
+  [[nodiscard]] static std::optional<Network> from_bytes(std::string_view bytes);
+  [[nodiscard]] std::string_view address_bytes() const;
   // With the length; IPv6 as in RFC 5952.
   [[nodiscard]] std::string text() const;
   [[nodiscard]] std::string address_text() const;
   [[nodiscard]] uint8_t full_length() const { return is_v6 ? 128 : 32; }
   // Without the bits beyond its length. Sites and policies have only such networks.
   [[nodiscard]] Network masked() const;
+  // Between 192.0.2.1 and ::ffff:192.0.2.1 (RFC 4291, section 2.5.5.2). Any other stays as it is.
+  [[nodiscard]] Network mapped() const;
+  [[nodiscard]] Network unmapped() const;
   // Also true for an equal one; never across families.
   [[nodiscard]] bool contains(const Network& other) const;
   [[nodiscard]] bool overlaps(const Network& other) const { return contains(other) || other.contains(*this); }
@@ -41,6 +47,9 @@ struct Network {
   }
   friend auto operator<=>(const Network&, const Network&) = default;
 };
+
+// A host's address, without a port, brackets or a zone. ::ffff:192.0.2.1 gives the same as 192.0.2.1.
+[[nodiscard]] std::optional<Network> parse_ip(std::string_view text);
 
 // Such as "10.1.0.0/16, 10.2.0.0/16"; empty if there are none.
 [[nodiscard]] std::string networks_text(const std::vector<Network>& networks);

@@ -1,4 +1,4 @@
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 
 #include <algorithm>
 #include <charconv>
@@ -11,6 +11,7 @@ namespace patronus {
 namespace {
 
 constexpr size_t kV6Groups = 8;
+constexpr Network kMappedNetwork{true, {0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff}, 96};
 
 std::vector<std::string_view> address_parts(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
@@ -108,6 +109,17 @@ std::optional<Network> Network::parse(std::string_view text) {
   return network;
 }
 
+std::optional<Network> Network::from_bytes(std::string_view bytes) {
+  if (bytes.size() != 4 && bytes.size() != 16) return std::nullopt;
+  Network address{.is_v6 = bytes.size() == 16, .length = static_cast<uint8_t>(8 * bytes.size())};
+  std::ranges::copy(bytes, address.bytes.begin());
+  return address;
+}
+
+std::string_view Network::address_bytes() const {
+  return {reinterpret_cast<const char*>(bytes.data()), full_length() / 8U};
+}
+
 std::string Network::address_text() const {
   if (is_v6) return v6_text(bytes);
   return std::to_string(bytes[0]) + "." + std::to_string(bytes[1]) + "." + std::to_string(bytes[2]) + "." +
@@ -127,8 +139,28 @@ Network Network::masked() const {
   return network;
 }
 
+Network Network::mapped() const {
+  if (is_v6) return *this;
+  Network network = kMappedNetwork;
+  std::copy_n(bytes.begin(), 4, network.bytes.end() - 4);
+  network.length += length;
+  return network;
+}
+
+Network Network::unmapped() const {
+  if (!kMappedNetwork.contains(*this)) return *this;
+  Network network{.length = static_cast<uint8_t>(length - kMappedNetwork.length)};
+  std::copy_n(bytes.end() - 4, 4, network.bytes.begin());
+  return network;
+}
+
 bool Network::contains(const Network& other) const {
   return length <= other.length && Network{other.is_v6, other.bytes, length}.masked() == masked();
+}
+
+std::optional<Network> parse_ip(std::string_view text) {
+  const std::optional<Network> address = Network::parse_address(text);
+  return address ? std::optional(address->unmapped()) : std::nullopt;
 }
 
 std::string networks_text(const std::vector<Network>& networks) {

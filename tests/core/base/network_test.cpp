@@ -1,5 +1,5 @@
 // Reads, writes and compares networks as the C library does.
-#include "core/state/tables/network.h"
+#include "core/base/network.h"
 
 #include <arpa/inet.h>
 #include <gtest/gtest.h>

@@ -1,0 +1,30 @@
+// The outcome of a program that sets routes, as the agent reports it.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace patronus::ctl::routing {
+
+struct ProgramResult {
+  std::string error = {};   // empty for exit code 0; otherwise such as "/usr/sbin/ip ended with code 2"
+  std::string output = {};  // standard output and standard error together
+};
+
+// The first argument is the program's path.
+using RunProgram =
+    std::function<ProgramResult(const std::vector<std::string>& command, std::string_view input)>;
+
+// Kills the program's process group when the time is over, or `is_stopping` becomes true.
+[[nodiscard]] ProgramResult run_with_input(const std::vector<std::string>& command, std::string_view input,
+                                           std::chrono::seconds time_limit,
+                                           const std::atomic<bool>& is_stopping);
+
+// The error with the last line of the output, which usually has the cause, as valid UTF-8.
+[[nodiscard]] std::string failure_of(const ProgramResult& result);
+
+}  // namespace patronus::ctl::routing
