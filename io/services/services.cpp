@@ -55,6 +55,7 @@ View& Services::view_for(const Handler& handler) {
 Target Services::target_of(const http::Request& request) const { return find(endpoints(), request); }
 
 Step Services::handle(const Operation& operation, Call& call, Now now) {
+  call.request.route = operation.path;
   return operation.handler.run(view_for(operation.handler), call, now);
 }
 

@@ -56,7 +56,8 @@ void Dispatcher::begin_counting(Waiting& waiting, const api::Call& call, std::st
 // Before the handler, which may take the request.
 void Dispatcher::note_place(Waiting& waiting, const api::Call& call, std::string_view ns) {
   waiting.counted.ns = ns;
-  if (names_key(*waiting.target.operation)) waiting.counted.key = call.request.segments[4];
+  if (names_key(*waiting.target.operation))
+    waiting.counted.key = call.request.path_param("key", waiting.target.operation->path);
 }
 
 void Dispatcher::end_counting(const Waiting& waiting, const http::Response& response, Work work, Now now) {

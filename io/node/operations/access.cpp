@@ -55,8 +55,9 @@ Problem only_for_its_namespaces(const Gateway& gateway, const Caller& caller) {
 }
 
 std::string_view namespace_in_path(const Operation& operation, const http::Request& request) {
-  return operation.names_namespace && operation.need != Need::kAdmin ? request.segments[3]
-                                                                     : std::string_view();
+  return operation.names_namespace && operation.need != Need::kAdmin
+             ? request.path_param("namespace", operation.path)
+             : std::string_view();
 }
 
 }  // namespace

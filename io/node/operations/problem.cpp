@@ -16,11 +16,16 @@ http::Response problem_response(const Problem& problem, const Origin& origin) {
     response.headers.push_back({"Retry-After", std::to_string(problem.retry_after_seconds.value_or(1))});
   }
   if (!problem.etag.empty()) response.headers.push_back({"ETag", problem.etag});
-  contract::Problem body{"about:blank",     std::string(http::reason_phrase(problem.status)),
-                         problem.status,    std::string(problem.code),
-                         problem.detail,    origin.request_id,
-                         problem.retryable, problem.maybe_applied,
-                         origin.leader,     problem.passkey_ids};
+  contract::Problem body{.type = "about:blank",
+                         .title = std::string(http::reason_phrase(problem.status)),
+                         .status = problem.status,
+                         .code = std::string(problem.code),
+                         .detail = problem.detail,
+                         .request_id = origin.request_id,
+                         .retryable = problem.retryable,
+                         .maybe_applied = problem.maybe_applied,
+                         .leader = origin.leader,
+                         .passkey_ids = problem.passkey_ids};
   for (const json::FieldError& error : problem.errors) body.errors.push_back({error.field, error.reason});
   response.body = contract::to_json(body);
   return response;

@@ -1,4 +1,5 @@
 #include "io/protocols/http/message.h"
+#include "core/base/assert.h"
 
 #include <array>
 #include <utility>
@@ -10,6 +11,17 @@ const std::string* Request::header(std::string_view lower_name) const {
     if (h.name == lower_name) return &h.value;
   }
   return nullptr;
+}
+
+const std::string& Request::path_param(std::string_view name, std::string_view path_template) const {
+  size_t position = 0;
+  for (size_t at = 0; at < path_template.size(); ++at) {
+    if (path_template[at] == '/') ++position;
+    if (path_template[at] == '{' &&
+        path_template.substr(at + 1, path_template.find('}', at) - at - 1) == name)
+      return segments.at(position - 1);
+  }
+  assertion_failed("false", "a handler asks only for parameters of its route", __FILE__, __LINE__);
 }
 
 const std::string* Request::param(std::string_view name) const {

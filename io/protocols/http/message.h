@@ -35,7 +35,12 @@ struct Request {
   std::vector<QueryParam> query;
   std::vector<Header> headers;
   std::string body;
-  bool keep_alive = true;  // whether the connection may stay open (RFC 9112 section 9.3)
+  bool keep_alive = true;       // whether the connection may stay open (RFC 9112 section 9.3)
+  std::string_view route = {};  // for a handler: its template, such as "/api/v1/users/{id}"
+
+  // The segment that stands for `{name}`, which the template must have.
+  [[nodiscard]] const std::string& path_param(std::string_view name) const { return path_param(name, route); }
+  [[nodiscard]] const std::string& path_param(std::string_view name, std::string_view path_template) const;
 
   // The value of the first header or parameter with that name, or null. Valid as long as the request.
   [[nodiscard]] const std::string* header(std::string_view lower_name) const;

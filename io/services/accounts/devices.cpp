@@ -86,9 +86,10 @@ Step begin_device_login(AccountService& node, Call& call, Now now) {
                    return Problem::unavailable("busy", "try again");
                  if (result.outcome != Outcome::kOk) return write_problem(result);
                  const std::string& site = node.logins.settings().public_url;
-                 const contract::NewDevice device{secret, code.substr(0, 4) + "-" + code.substr(4),
-                                                  site.empty() ? "" : site + "/#/device",
-                                                  in_ms(limits::kDeviceCodeLife) / 1000};
+                 const contract::NewDevice device{.secret = secret,
+                                                  .code = code.substr(0, 4) + "-" + code.substr(4),
+                                                  .url = site.empty() ? "" : site + "/#/device",
+                                                  .expires_in = in_ms(limits::kDeviceCodeLife) / 1000};
                  return respond_with(device, 201);
                }};
 }
@@ -111,7 +112,7 @@ Step look_at_device(AccountService& node, Call& call, Now now) {
   const bool is_right = is_repeated || (login && login->session.empty());
   if (auto problem = node.logins.end_guess(node.control, guess, is_right, now)) return std::move(*problem);
   if (!is_right) return no_such_device();
-  const contract::Device device{login->address, login->agent};
+  const contract::Device device{.address = login->address, .user_agent = login->agent};
   if (!kConfirms || is_repeated) return respond_with(device);
   login->session = call.caller->session;
   return Write{write_of_device(code, *login, revision_of_key(node.state, kDeviceCodes, code)),

@@ -32,7 +32,8 @@ const User& own_user(const AccountService& node, const Call& call) {
 
 Step get_factors(AccountService& node, Call& call, Now) {
   const Factors& factors = own_user(node, call).login.factors;
-  contract::Factors body{factors.totp.has_value(), {}, factors.recovery_codes.size()};
+  contract::Factors body{
+      .totp = factors.totp.has_value(), .passkeys = {}, .recovery_codes = factors.recovery_codes.size()};
   for (const Passkey& key : factors.passkeys)
     body.passkeys.push_back({json::base64url_encode(key.id), key.name, {key.created_wall_ms}});
   return respond_with(body);
@@ -105,9 +106,11 @@ Step make_totp_secret(AccountService& node, Call& call, Now now) {
   const std::string secret = auth::totp_secret(user.id, challenge.id, node.crypto);
   const std::optional<auth::RelyingParty> site = auth::relying_party(node.logins.settings().public_url);
   const std::string uri = auth::totp_uri(secret, site ? site->id : "Patronus", user.email);
-  return respond_with(
-      contract::TotpSecret{auth::challenge_text(challenge, purpose_of("totp", call), node.crypto),
-                           auth::base32(secret), uri, qr_code_of(uri)});
+  return respond_with(contract::TotpSecret{
+      .challenge = auth::challenge_text(challenge, purpose_of("totp", call), node.crypto),
+      .secret = auth::base32(secret),
+      .uri = uri,
+      .qr_code = qr_code_of(uri)});
 }
 
 // Wrong codes aren't counted, since this session was told the secret.
@@ -199,7 +202,7 @@ Step add_passkey(AccountService& node, Call& call, Now now) {
 
 Step remove_passkey(AccountService&, Call& call, Now) {
   ChangeFactorsOp op = change_by(call);
-  op.drops_passkey = json::base64url_decode(call.request.segments[4]).value_or("");
+  op.drops_passkey = json::base64url_decode(call.request.path_param("id")).value_or("");
   if (op.drops_passkey.empty() || op.drops_passkey.size() > limits::kPasskeyIdBytesMax)
     return factor_problem(refused(Outcome::kNotFound));
   return write_removal(call, std::move(op));
@@ -212,7 +215,7 @@ Step replace_recovery_codes(AccountService& node, Call& call, Now) {
 
 Step remove_factors_of_user(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_old_login(node, *call.caller, now)) return std::move(*problem);
-  const User* user = node.state.accounts().user(call.request.segments[3]);
+  const User* user = node.state.accounts().user(call.request.path_param("id"));
   if (user == nullptr) return no_such_user();
   if (auto problem = refuse_provider_user(*user)) return std::move(*problem);
   UpdateUserOp op;

@@ -25,7 +25,7 @@ namespace {
 
 contract::Group group_body(const StateView& store, const std::string& name, const Group& group,
                            Index revision) {
-  contract::Group body{name, group.users, revision};
+  contract::Group body{.name = name, .users = group.users, .mod_revision = revision};
   std::erase_if(body.users, [&](const std::string& id) { return store.accounts().user(id) == nullptr; });
   return body;
 }
@@ -63,7 +63,7 @@ Step respond_with_groups(AccountService& node, const http::Request& request, con
 
 Step respond_with_group(AccountService& node, const http::Request& request, const ReadResult&, Now) {
   const StateView& store = node.state;
-  const std::string& name = request.segments[3];
+  const std::string& name = request.path_param("name");
   const Group* group = store.registry().group(name);
   if (group == nullptr) return no_such_group(name);
   return group_response(200, store, name, *group, revision_of_key(store, kGroupNamespace, name));
@@ -124,7 +124,7 @@ Step create_group(AccountService& node, Call& call, Now) {
 
 Step replace_group(AccountService& node, Call& call, Now) {
   const StateView& store = node.state;
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (const auto fault = group_name_fault(name)) return Problem::invalid("invalid_group", *fault);
   if (store.version() < protocol::kNamespaces) return upgrade_pending();
   contract::GroupChange body;
@@ -141,7 +141,7 @@ Step replace_group(AccountService& node, Call& call, Now) {
 }
 
 Step delete_group(AccountService& node, Call& call, Now) {
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   if (group_name_fault(name)) return no_such_group(name);
   Problem problem;

@@ -32,8 +32,11 @@ Step issue_invitation(AccountService& node, const Call& call, const std::string&
         if (user == nullptr) return no_such_user();
         const std::string& site = node.logins.settings().public_url;
         const std::string url = site.empty() ? "" : site + "/#/invitation/" + token;
-        return respond_with(
-            contract::UserInvitation{user_body(*user, node.state.registry()), token, url, {expires_ms}}, 201);
+        return respond_with(contract::UserInvitation{.user = user_body(*user, node.state.registry()),
+                                                     .token = token,
+                                                     .url = url,
+                                                     .expires_at = {expires_ms}},
+                            201);
       });
 }
 
@@ -51,7 +54,7 @@ Step invite_again(AccountService& node, Call& call, Now now) {
   contract::NewLink body;
   if (auto problem = call.request.body.empty() ? std::nullopt : read_into(body, call))
     return std::move(*problem);
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   const User* user = node.state.accounts().user(id);
   if (user == nullptr) return no_such_user();
   // If the response were lost, the caller would have neither a password nor the link.

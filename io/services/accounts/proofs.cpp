@@ -95,7 +95,9 @@ Step get_login_methods(AccountService& node, Call&, Now) {
   const std::optional<ProviderSetup> setup = provider_setup(node.state);
   const bool has_passkeys = auth::relying_party(url) && node.state.version() >= protocol::kCompanyLogin;
   return respond_with(
-      contract::LoginMethods{url, has_passkeys, setup && !url.empty() ? setup->settings.shown_name() : ""});
+      contract::LoginMethods{.public_url = url,
+                             .passkeys = has_passkeys,
+                             .provider = setup && !url.empty() ? setup->settings.shown_name() : ""});
 }
 
 Step make_passkey_challenge(AccountService& node, Call& call, Now now) {
@@ -103,7 +105,8 @@ Step make_passkey_challenge(AccountService& node, Call& call, Now now) {
   std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
   if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
   const std::string challenge = auth::challenge_text(next_challenge(node, now), kPasskeyLogin, node.crypto);
-  return respond_with(contract::PasskeyChallenge{challenge, std::get<auth::RelyingParty>(site).id});
+  return respond_with(
+      contract::PasskeyChallenge{.challenge = challenge, .rp_id = std::get<auth::RelyingParty>(site).id});
 }
 
 Step log_in_by_passkey(AccountService& node, Call& call, Now now) {

@@ -23,7 +23,7 @@ using ProviderChecks = std::vector<ProviderCheck>;
 
 http::Response checks_response(const AccountService& node, const ProviderChecks& checks) {
   const bool is_ok = std::ranges::count(checks, "failed", &ProviderCheck::result) == 0;
-  return respond_with(contract::SsoTest{node.self, is_ok, checks});
+  return respond_with(contract::SsoTest{.node = node.self, .ok = is_ok, .checks = checks});
 }
 
 ProviderCheck discovery_failed(const std::string& reason) {

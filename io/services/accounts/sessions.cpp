@@ -15,8 +15,8 @@ Step get_me(AccountService& node, Call& call, Now now) {
   const Accounts& accounts = node.state.accounts();
   const std::string& session = call.caller->session;
   return respond_with(
-      contract::Me{user_body(*accounts.user(call.caller->user), node.state.registry()),
-                   session_body(*accounts.session(session), session, node.cluster_stamp(now))});
+      contract::Me{.user = user_body(*accounts.user(call.caller->user), node.state.registry()),
+                   .session = session_body(*accounts.session(session), session, node.cluster_stamp(now))});
 }
 
 Step list_sessions(AccountService& node, Call& call, Now now) {
@@ -44,18 +44,18 @@ Step end_session(AccountService& node, Call& call, Now) {
   if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   // An administrator may end anyone's session.
   const std::string owner = caller.role == UserRole::kAdmin ? std::string() : caller.user;
-  return by.write(EndSessionsOp{owner, call.request.segments[4], ""}, caller.role, empty_result);
+  return by.write(EndSessionsOp{owner, call.request.path_param("id"), ""}, caller.role, empty_result);
 }
 
 Step list_sessions_of_user(AccountService& node, Call& call, Now now) {
   const Accounts& accounts = node.state.accounts();
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   if (accounts.user(id) == nullptr) return no_such_user();
   return sessions_response(accounts.sessions_of(id), call.caller->session, node.cluster_stamp(now));
 }
 
 Step end_sessions_of_user(AccountService& node, Call& call, Now) {
-  const User* user = node.state.accounts().user(call.request.segments[3]);
+  const User* user = node.state.accounts().user(call.request.path_param("id"));
   if (user == nullptr) return no_such_user();
   AccountWriter by{call.caller};
   if (auto wrong = by.read_key(node, call)) return std::move(*wrong);

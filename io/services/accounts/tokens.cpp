@@ -134,7 +134,7 @@ Step create_token(AccountService& node, Call& call, Now now) {
 
 Step revoke_token(AccountService&, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   if (key_fault(id)) return no_such_token();
   return write_token(*call.caller, id, true, {StepKind::kDelete, id, Blob(), ""}, no_content());
 }
@@ -147,7 +147,7 @@ Step add_certificate(AccountService& node, Call& call, Now) {
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   const StateView& store = node.state;
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   const ApiToken* present = store.api_token(id);
   if (present == nullptr) return no_such_token();
   ApiToken token = *present;

@@ -53,12 +53,12 @@ Step create_user(AccountService& node, Call& call, Now) {
 }
 
 Step get_user(AccountService& node, Call& call, Now) {
-  const User* user = node.state.accounts().user(call.request.segments[3]);
+  const User* user = node.state.accounts().user(call.request.path_param("id"));
   return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.state.registry());
 }
 
 Step change_user(AccountService& node, Call& call, Now) {
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   const User* user = node.state.accounts().user(id);
   if (user == nullptr) return no_such_user();
   Problem problem;
@@ -90,7 +90,7 @@ Step change_user(AccountService& node, Call& call, Now) {
 }
 
 Step delete_user(AccountService& node, Call& call, Now) {
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   // A repeated deletion with the same key gets its first answer, which the log knows.
   const bool may_be_done = call.request.header("idempotency-key") != nullptr;
   const User* user = node.state.accounts().user(id);

@@ -212,7 +212,7 @@ Step get_activity(View& node, Call& call, Now) {
 }
 
 Step get_application_activity(View& node, Call& call, Now) {
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (auto problem = check_visible(node.state, *call.caller, name)) return *std::move(problem);
   return AskNodes{{Topic::kHistory, name},
                   [&node, caller = *call.caller, name](const Gathered& all, Now now) -> Step {
@@ -221,7 +221,7 @@ Step get_application_activity(View& node, Call& call, Now) {
 }
 
 Step get_application_clients(View& node, Call& call, Now) {
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (auto problem = check_details(node, *call.caller, name)) return *std::move(problem);
   const std::string* given = call.request.param("limit");
   const int64_t limit =
@@ -237,7 +237,7 @@ Step get_application_clients(View& node, Call& call, Now) {
 }
 
 Step get_slow_commands(View& node, Call& call, Now) {
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (auto problem = check_details(node, *call.caller, name)) return *std::move(problem);
   return AskNodes{{Topic::kSlow, name}, [&node, caller = *call.caller](const Gathered& all, Now) -> Step {
                     return respond_with(slow_body(node, caller, all));

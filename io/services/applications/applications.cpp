@@ -84,7 +84,7 @@ Step list_applications(View& node, Call& call, Now) {
 Step get_application(View& node, Call& call, Now) {
   return read_for(
       call.request, ReachedQuery{}, Consistency::kLinearizable,
-      [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) -> Step {
+      [&node, caller = *call.caller, name = call.request.path_param("name")](const ReadResult&, Now) -> Step {
         if (auto problem = check_visible(node.state, caller, name)) return *problem;
         return application_response(node, caller, name, *find_application(node.state, name),
                                     revision_of_application(node.state, name));
@@ -227,7 +227,7 @@ Step add_application(View& node, Call& call, Now now) {
 }
 
 Step write_application(View& node, const Call& call, const Application& application, Index expected) {
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   return write_for(call, ApplicationOp{PutApplicationOp{name, application, expected}},
                    [&node, caller = *call.caller, name, application](const WriteResult& result, Now) -> Step {
                      if (result.outcome != Outcome::kOk) return application_problem(name, result);
@@ -236,7 +236,7 @@ Step write_application(View& node, const Call& call, const Application& applicat
 }
 
 Step set_application(View& node, Call& call, Now) {
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (auto problem = check_stored(node.state, name)) return *problem;
   const Index present = revision_of_application(node.state, name);
   Expected expected;
@@ -257,7 +257,7 @@ Step set_application(View& node, Call& call, Now) {
 
 Step adopt_application(View& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   std::optional<Application> application = find_application(node.state, name);
   if (!application) return no_such_application(name);
   if (const Index revision = revision_of_application(node.state, name))
@@ -299,7 +299,7 @@ std::vector<std::string> namespaces_with_grants(const StateView& store, const st
 
 Step rotate_application(View& node, Call& call, Now now) {
   const StateView& store = node.state;
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   if (auto problem = refuse_idempotency_key(call.request)) return *problem;
   contract::Rotation given;
   if (auto problem = call.body().empty() ? std::nullopt : read_into(given, call)) return *problem;
@@ -332,7 +332,7 @@ Step rotate_application(View& node, Call& call, Now now) {
 
 Step remove_application(View& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("name");
   Expected expected;
   if (Problem problem; !settings_conditions(call.request, expected, problem)) return problem;
   if (namespace_fault(name)) return no_such_application(name);
@@ -341,7 +341,8 @@ Step remove_application(View& node, Call& call, Now) {
                      if (result.outcome == Outcome::kNotFound)
                        return check_stored(node.state, name).value_or(no_such_application(name));
                      if (result.outcome != Outcome::kOk) return application_problem(name, result);
-                     return respond_with(contract::RemovedApplication{result.number, result.revision});
+                     return respond_with(contract::RemovedApplication{.deleted_keys = result.number,
+                                                                      .revision = result.revision});
                    });
 }
 

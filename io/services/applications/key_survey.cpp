@@ -90,7 +90,7 @@ Step continue_survey(View& node, const std::shared_ptr<Survey>& survey) {
 Step survey_application(View& node, Call& call, Now) {
   return read_for(
       call.request, ReachedQuery{}, Consistency::kLinearizable,
-      [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) -> Step {
+      [&node, caller = *call.caller, name = call.request.path_param("name")](const ReadResult&, Now) -> Step {
         if (auto problem = check_visible(node.state, caller, name)) return *problem;
         const auto survey = std::make_shared<Survey>(Survey{caller});
         for (std::string& ns : find_application(node.state, name)->namespaces(name)) {

@@ -320,7 +320,8 @@ Instant RestoreHandler::deadline() const {
 
 http::Response RestoreHandler::show() const {
   if (asked_ && !run_)
-    return respond_with(contract::RestoreStatus{"checking", asked_->wish.id, asked_->caller.user, true});
+    return respond_with(contract::RestoreStatus{
+        .state = "checking", .id = asked_->wish.id, .by = asked_->caller.user, .driven_here = true});
   const std::optional<Restoration>& last = node_.store().staging().last();
   // Report this node's own run, unless the log shows a later one by another node.
   const bool is_told_here =

@@ -14,7 +14,7 @@ namespace patronus::api {
 namespace {
 
 contract::KeptSnapshot snapshot_body(const SnapshotInfo& info) {
-  return {info.id, info.index, info.bytes, info.made.unix_ms};
+  return {.id = info.id, .revision = info.index, .bytes = info.bytes, .made_ms = info.made.unix_ms};
 }
 
 Problem snapshot_failed(std::string&& why) { return Problem::unavailable("snapshot_failed", std::move(why)); }
@@ -24,7 +24,7 @@ Problem snapshot_failed(std::string&& why) { return Problem::unavailable("snapsh
 std::variant<SnapshotQuery, Problem> part_query(const http::Request& request) {
   SnapshotQuery query;
   query.task = is_read(request.method) ? SnapshotTask::kPart : SnapshotTask::kKeep;
-  query.id = request.segments[3];
+  query.id = request.path_param("id");
   if (!is_read(request.method)) {
     if (!is_snapshot_id(query.id)) return Problem::invalid("bad_snapshot", "no snapshot has this name");
     const std::string sizes =

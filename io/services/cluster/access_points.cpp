@@ -125,8 +125,8 @@ Step get_access_points(ClusterService& node, Call&, Now now) {
   };
   const auto respond = [&node](Pause::Reason, Now at) -> Step {
     const LiveSettings& settings = node.settings.values();
-    return respond_with(contract::AccessPoints{access_point(node, redis_port(settings), at),
-                                               access_point(node, etcd_port(settings), at)});
+    return respond_with(contract::AccessPoints{.redis = access_point(node, redis_port(settings), at),
+                                               .etcd = access_point(node, etcd_port(settings), at)});
   };
   const std::vector<SettingsChange>& changes = node.state.registry().cluster_settings().history;
   const bool is_settled =

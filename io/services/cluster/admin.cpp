@@ -67,8 +67,10 @@ Step force_election(ClusterService&, Call& call, Now) {
   const std::string target = transfer.target;
   return ChangeLeader{std::move(transfer), [target](const TransferResult& result, Now) -> Step {
                         if (result.failure) return transfer_problem(target, *result.failure);
-                        return respond_with(contract::ForcedElection{result.old_leader, result.new_leader,
-                                                                     result.term, in_ms(result.took)});
+                        return respond_with(contract::ForcedElection{.old_leader = result.old_leader,
+                                                                     .new_leader = result.new_leader,
+                                                                     .term = result.term,
+                                                                     .took_ms = in_ms(result.took)});
                       }};
 }
 
@@ -79,7 +81,8 @@ Step set_draining(ClusterService& node, const Call& call, bool on) {
         "this node is about to end, because it was told to stop or is taken out; it drains until then");
   }
   // Draining is not stored, so it ends with a restart.
-  return respond_with(contract::DrainState{node.self, on, on ? "undrain or restart" : ""});
+  return respond_with(
+      contract::DrainState{.node = node.self, .draining = on, .until = on ? "undrain or restart" : ""});
 }
 
 // The last node that accepts new clients drains only with ?force=1.
@@ -158,10 +161,17 @@ Step recover(ClusterService& node, Call& call, Now) {
   const RecoveryInfo info = node.control.recovery_info();
   if (const auto problem = refuse_recovery(call, node.self, info, node.crypto)) return *problem;
   if (!is_read(call.request.method)) node.control.force_new_cluster();
-  return respond_with(
-      contract::Remains{node.self, info.cluster_id.hex(), info.last_term, info.last_index, info.committed,
-                        info.voters, info.is_voter, info.is_lost, info.is_contradicted, in_ms(info.silence)},
-      is_read(call.request.method) ? 200 : 202);
+  return respond_with(contract::Remains{.node = node.self,
+                                        .cluster_id = info.cluster_id.hex(),
+                                        .last_term = info.last_term,
+                                        .last_index = info.last_index,
+                                        .committed_index = info.committed,
+                                        .voters = info.voters,
+                                        .voter = info.is_voter,
+                                        .lost = info.is_lost,
+                                        .contradicted = info.is_contradicted,
+                                        .silence_ms = in_ms(info.silence)},
+                      is_read(call.request.method) ? 200 : 202);
 }
 
 const Operation kAdminOperations[] = {

@@ -183,8 +183,9 @@ std::variant<Problem, JoinResponder> plan_enrolment(ClusterService& node, const 
   change.depend_on(kFrontSettingsKey);
   change.put(kFrontSettingsKey, serialized(settings));
   return [&node, stored, made = std::get<auth::NodeIssuer::Issued>(std::move(issued))](Now later) -> Step {
-    return respond_with(contract::OwnCertificate{
-        made.certificate, {made.not_after * 1000}, configuration_for(node, stored, later)});
+    return respond_with(contract::OwnCertificate{.certificate = made.certificate,
+                                                 .not_after = {made.not_after * 1000},
+                                                 .configuration = configuration_for(node, stored, later)});
   };
 }
 
@@ -262,8 +263,9 @@ Step renew_agent_certificate(ClusterService& node, Call& call, Now now) {
       node, {{}, {}, wanted.certificate_request, {}, configuration.certificate_names, 0}, now);
   if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
   const auto& made = std::get<auth::NodeIssuer::Issued>(issued);
-  return respond_with(
-      contract::OwnCertificate{made.certificate, {made.not_after * 1000}, std::move(configuration)});
+  return respond_with(contract::OwnCertificate{.certificate = made.certificate,
+                                               .not_after = {made.not_after * 1000},
+                                               .configuration = std::move(configuration)});
 }
 
 const Operation kAgentOperations[] = {

@@ -52,7 +52,7 @@ Step change_balancer_settings(ClusterService& node, Call& call, Now now) {
 }
 
 Step remove_balancer(ClusterService& node, Call& call, Now now) {
-  const auto plan = [&node, name = call.request.segments.back()](
+  const auto plan = [&node, name = call.request.path_param("name")](
                         JoinChange& change, Now at) -> std::variant<Problem, JoinResponder> {
     const auto all = stored_balancers(node.state);
     const auto found = all.find(name);

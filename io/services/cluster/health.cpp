@@ -22,7 +22,13 @@ namespace {
 Step get_health(ClusterService& node, Call& call, Now) {
   const Status status = node.control.node_status();
   const char* const word = status.draining ? "draining" : status.ready ? "ok" : "degraded";
-  contract::NodeHealth health{word, status.id, status.role, status.leader, "", status.term, node.version};
+  contract::NodeHealth health{.status = word,
+                              .node = status.id,
+                              .role = status.role,
+                              .leader = status.leader,
+                              .health = "",
+                              .term = status.term,
+                              .version = node.version};
   if (call.remote.is_at_etcd_port) health.health = status.ready ? "true" : "false";
   return respond_with(health, call.remote.is_at_etcd_port && !status.ready ? 503 : 200);
 }
@@ -46,7 +52,7 @@ Step get_ready(ClusterService& node, Call& call, Now now) {
       status.components.begin(), status.components.end(),
       [&](const ComponentView& component) { return component.allows_ready() || excluded(component); });
   const char* const word = status.draining ? "draining" : is_ready ? "ready" : "unready";
-  contract::Readiness readiness{word, status.id};
+  contract::Readiness readiness{.status = word, .node = status.id};
   for (const ComponentView& one : status.components) {
     if (one.ok && call.request.param("verbose") == nullptr) continue;
     readiness.components.push_back({one, excluded(one)});
@@ -64,7 +70,7 @@ Step get_ready(ClusterService& node, Call& call, Now now) {
 Step get_leader(ClusterService& node, Call&, Now) {
   const Status status = node.control.node_status();
   const bool leads = status.role == "leader";
-  return respond_with(contract::LeaderCheck{leads, status.leader}, leads ? 200 : 503);
+  return respond_with(contract::LeaderCheck{.is_leader = leads, .leader = status.leader}, leads ? 200 : 503);
 }
 
 Step get_metrics(ClusterService& node, Call&, Now now) {

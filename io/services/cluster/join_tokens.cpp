@@ -68,11 +68,12 @@ std::optional<Problem> refuse_names_of_nodes(const View& node, std::vector<std::
 }
 
 contract::InvitationView view_of_token(std::string id, const StoredToken& token) {
-  contract::InvitationView view{std::move(id),
-                                token.is_for_balancers ? InvitationKind::kBalancer : InvitationKind::kNode,
-                                token.count,
-                                {},
-                                {token.expires_ms}};
+  contract::InvitationView view{
+      .id = std::move(id),
+      .kind = token.is_for_balancers ? InvitationKind::kBalancer : InvitationKind::kNode,
+      .count = token.count,
+      .used_by = {},
+      .expires_at = {token.expires_ms}};
   for (const TokenUse& use : token.uses) view.used_by.push_back(use.name);
   return view;
 }
@@ -129,8 +130,8 @@ Step list_join_tokens(View& node, Call&, Now now) {
 }
 
 Step revoke_join_token(View& node, Call& call, Now now) {
-  const auto plan = [&node, id = call.request.segments.back()](JoinChange& change,
-                                                               Now) -> std::variant<Problem, JoinResponder> {
+  const auto plan = [&node, id = call.request.path_param("id")](JoinChange& change,
+                                                                Now) -> std::variant<Problem, JoinResponder> {
     if (!stored_token(node.state, id))
       return Problem::not_found("not_found",
                                 "there is no such invitation; patronusctl node invitations lists them");

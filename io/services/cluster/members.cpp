@@ -23,7 +23,7 @@ Step list_nodes(ClusterService& node, Call&, Now now) {
 }
 
 Step get_node(ClusterService& node, Call& call, Now now) {
-  const std::string& id = call.request.segments[4];
+  const std::string& id = call.request.path_param("id");
   const std::vector<NodeView> nodes = all_nodes(node, node.control.node_status(), now);
   const auto at = std::ranges::find(nodes, id, &NodeView::id);
   if (at == nodes.end()) return Problem::not_found("unknown_node", "the cluster has no node '" + id + "'");
@@ -85,7 +85,7 @@ Step add_node(ClusterService& node, Call& call, Now now) {
 // The id in the path of a request without a body.
 std::variant<std::string, Problem> node_id_of(const http::Request& request) {
   if (const auto unexpected = no_body(request)) return *unexpected;
-  const std::string& id = request.segments[4];
+  const std::string& id = request.path_param("id");
   if (!is_node_id(id)) return Problem::not_found("unknown_node", "the cluster has no such node");
   return id;
 }

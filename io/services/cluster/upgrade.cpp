@@ -48,8 +48,10 @@ Step upgrade_response(const NodeContext& node) {
   using State = contract::Upgrade::State;
   const State all_speak_more = is_held ? State::kHeld : State::kRising;
   const State some_speak_more = spoken_by_all(node) > version ? all_speak_more : State::kMixed;
-  return respond_with(
-      contract::Upgrade{version, is_held, highest_of(all) > version ? some_speak_more : State::kDone, all});
+  return respond_with(contract::Upgrade{.cluster_version = version,
+                                        .held = is_held,
+                                        .state = highest_of(all) > version ? some_speak_more : State::kDone,
+                                        .nodes = all});
 }
 
 Step set_hold(ClusterService& node, const Call& call, bool holds) {

@@ -24,7 +24,7 @@ Step get_weight(ClusterService& node, Call& call, Now) {
   Problem problem;
   const std::optional<bool> for_agent = flag(call.request, "agent", problem);
   if (!for_agent) return problem;
-  if (!*for_agent) return respond_with(contract::NodeWeight{id, weight});
+  if (!*for_agent) return respond_with(contract::NodeWeight{.node = id, .weight = weight});
   // With the weight 0 alone, HAProxy would still send the clients that stick to the node.
   http::Response line;
   line.body = weight == 0 ? "down #its weight is 0\n" : "up " + std::to_string(weight) + "%\n";
@@ -38,7 +38,7 @@ Step set_weight(ClusterService& node, Call& call, Now) {
   contract::WeightChange body;
   if (auto problem = read_into(body, call, nullptr, {limits::kOperatorBodyBytesMax})) return *problem;
   const uint64_t weight = body.weight;
-  const NodeId& id = call.request.segments[4];
+  const NodeId& id = call.request.path_param("id");
   const auto& wanted = store.members().wanted();
   if (!wanted.contains(id))
     return Problem::not_found("unknown_node", "the cluster has no voter '" + id + "'");
@@ -48,10 +48,11 @@ Step set_weight(ClusterService& node, Call& call, Now) {
   if (weight == 0 && !others_serve)
     return Problem::conflict("last_weight",
                              "no node would get clients any more; give another one a weight first");
-  return write_settings_key(
-      store, call, kConfigNamespace, std::string(kWeightKeyPrefix) + id,
-      weight == kFullWeight ? std::nullopt : std::optional(std::to_string(weight)),
-      [id, weight](const Record&) { return respond_with(contract::NodeWeight{id, weight}); });
+  return write_settings_key(store, call, kConfigNamespace, std::string(kWeightKeyPrefix) + id,
+                            weight == kFullWeight ? std::nullopt : std::optional(std::to_string(weight)),
+                            [id, weight](const Record&) {
+                              return respond_with(contract::NodeWeight{.node = id, .weight = weight});
+                            });
 }
 
 const Operation kWeightOperations[] = {

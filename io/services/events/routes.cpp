@@ -57,7 +57,7 @@ Step event_response(const View& node, const std::string& id) {
 }
 
 Step one_event_response(View& node, const http::Request& request, const ReadResult&, Now) {
-  return event_response(node, request.segments[4]);
+  return event_response(node, request.path_param("id"));
 }
 
 std::string name_of_acknowledger(const StateView& state, const Caller& caller) {
@@ -68,14 +68,15 @@ std::string name_of_acknowledger(const StateView& state, const Caller& caller) {
 
 Step acknowledge_event(View& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const std::string& id = call.request.segments[4];
+  const std::string& id = call.request.path_param("id");
   const std::optional<events::StoredEvent> stored = events::event_with_id(node.state, id);
   if (!stored) return no_such_event();
   const std::string key = events::key_of_acknowledgement(stored->number);
   if (node.state.get(kEventNamespace, key)) return event_response(node, id);
   const Caller& caller = *call.caller;
-  const contract::Acknowledgement by{
-      caller.user, name_of_acknowledger(node.state, caller), {node.cluster_stamp(now).wall_ms}};
+  const contract::Acknowledgement by{.user = caller.user,
+                                     .name = name_of_acknowledger(node.state, caller),
+                                     .at = {node.cluster_stamp(now).wall_ms}};
   // If the event was dropped meanwhile, or somebody else was faster, nothing is written.
   ClientWrite write = write_by(
       caller,

@@ -247,7 +247,7 @@ Problem batch_problem(const std::vector<std::string>& compares, const WriteResul
 
 contract::BatchResults results_of(const StateView& store, std::string_view ns, const WriteResult& result) {
   static constexpr std::array<std::string_view, 5> kNames{"", "put", "get", "delete", "delete_prefix"};
-  contract::BatchResults all{result.succeeded, result.revision};
+  contract::BatchResults all{.succeeded = result.succeeded, .revision = result.revision};
   for (const StepResult& step : result.steps) {
     contract::BatchResult one{{contract::AnyBytes::of(step.key)}};
     if (step.kind == StepKind::kGet) {
@@ -272,7 +272,7 @@ Step run_batch(View& node, Call& call, Now) {
   if (!is_sent_as_json(request)) return not_json();
   Problem problem;
   std::vector<std::string> compares;
-  std::variant<BatchOp, Problem> batch = read_batch(request.segments[3], request.body, compares);
+  std::variant<BatchOp, Problem> batch = read_batch(request.path_param("namespace"), request.body, compares);
   if (auto* wrong = std::get_if<Problem>(&batch)) return std::move(*wrong);
   for (const Compare& compare : std::get<BatchOp>(batch).compare) {
     if (compare.target == CompareTarget::kLock &&
@@ -282,8 +282,8 @@ Step run_batch(View& node, Call& call, Now) {
   ClientWrite write = write_by(caller, std::get<BatchOp>(std::move(batch)));
   const std::string& owner = MUTANT(kKeyOfSession) ? caller.session : caller.user;
   if (!idempotency(request, owner, write.idempotency, problem)) return problem;
-  auto respond = [&node, ns = request.segments[3], compares = std::move(compares)](const WriteResult& result,
-                                                                                   Now) -> Step {
+  auto respond = [&node, ns = request.path_param("namespace"), compares = std::move(compares)](
+                     const WriteResult& result, Now) -> Step {
     if (result.outcome != Outcome::kOk) return batch_problem(compares, result);
     return respond_with(results_of(node.state, ns, result));
   };

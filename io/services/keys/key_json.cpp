@@ -37,7 +37,7 @@ contract::KeyItem item_of(const KeyView& one, bool with_value, std::optional<int
 }
 
 std::optional<Problem> refuse_namespace(const http::Request& request) {
-  const std::string& ns = request.segments[3];
+  const std::string& ns = request.path_param("namespace");
   const std::optional<std::string> fault = namespace_fault(ns);
   if (!fault) return std::nullopt;
   return ns.starts_with('_') ? Problem::forbidden("system_namespace", *fault)

@@ -27,7 +27,7 @@ namespace {
 std::optional<Problem> refuse_key(const http::Request& request) {
   if (std::optional<Problem> fault = refuse_namespace(request)) return fault;
   // new_key_fault() also refuses "." and "..", which can't occur in a path.
-  const std::optional<std::string> fault = key_fault(request.segments[4]);
+  const std::optional<std::string> fault = key_fault(request.path_param("key"));
   return fault ? std::optional(Problem::invalid("invalid_key", *fault)) : std::nullopt;
 }
 
@@ -137,8 +137,8 @@ Step get_key(View& node, Call& call, Now) {
   const std::optional<bool> meta = flag(request, "meta", problem);
   const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
   if (!revision) return problem;
-  const std::string& ns = request.segments[3];
-  const std::string& key = request.segments[4];
+  const std::string& ns = request.path_param("namespace");
+  const std::string& key = request.path_param("key");
   std::optional<PageWanted> page = page_wanted(request, problem);
   if (!page) return problem;
   KeyWanted wanted{ns, key, std::move(*page), *meta};
@@ -233,7 +233,10 @@ Step put_result(const std::string& key, const WriteResult& result) {
   if (!result.steps.empty()) return put_result(key, result_of_one(result));
   if (result.outcome != Outcome::kOk) return key_problem(key, result);
   const Record& stored = result.record;
-  const contract::WrittenKey body{key, stored.create_revision, stored.mod_revision, stored.version};
+  const contract::WrittenKey body{.key = key,
+                                  .create_revision = stored.create_revision,
+                                  .mod_revision = stored.mod_revision,
+                                  .version = stored.version};
   return object_response(result.created ? 201 : 200, contract::to_json(body), stored.mod_revision);
 }
 
@@ -268,8 +271,8 @@ Step put_key(View& node, Call& call, Now) {
   if (!write_conditions(request, expected, problem) ||
       !idempotency(request, call.caller->user, idempotency_key, problem))
     return problem;
-  const std::string& ns = request.segments[3];
-  const std::string& key = request.segments[4];
+  const std::string& ns = request.path_param("namespace");
+  const std::string& key = request.path_param("key");
   Blob value(std::move(request.body));
   WriteOp op = bonds->lease || !bonds->lock.empty()
                    ? bound_write(ns, {StepKind::kPut, key, std::move(value), std::string(content_type), *ttl},
@@ -294,8 +297,8 @@ Step delete_key(View& node, Call& call, Now) {
   if (!bonds) return problem;
   Expected expected;
   if (!write_conditions(request, expected, problem)) return problem;
-  const std::string& ns = request.segments[3];
-  const std::string& key = request.segments[4];
+  const std::string& ns = request.path_param("namespace");
+  const std::string& key = request.path_param("key");
   WriteOp op = bonds->lock.empty() ? WriteOp(DeleteOp{ns, key, expected})
                                    : bound_write(ns, {StepKind::kDelete, key, Blob(), ""}, expected, *bonds);
   return write_for(call, std::move(op),
@@ -338,7 +341,7 @@ Step list_keys(View& node, Call& call, Now) {
   Problem problem;
   std::optional<PageWanted> page = page_wanted(request, problem);
   if (!page) return problem;
-  ListQuery query{request.segments[3], "", "", page->limit, false};
+  ListQuery query{request.path_param("namespace"), "", "", page->limit, false};
   if (const std::string* prefix = request.param("prefix")) query.prefix = *prefix;
   if (request.param("cursor") != nullptr) {
     const std::optional<std::string> key = json::base64url_decode(page->after);

@@ -62,12 +62,14 @@ Step lease_response(const View& node, LeaseId id, int status, Now now) {
   }
   const Stamp stamp = node.cluster_stamp(now);
   const contract::Time end{stamp.wall_ms + lease->expires_lease_ms - stamp.lease_ms};
-  return respond_with(contract::Lease{to_hex(id.value), lease->ttl_ms / 1000, end}, status);
+  return respond_with(
+      contract::Lease{.id = to_hex(id.value), .ttl_seconds = lease->ttl_ms / 1000, .expires_at = end},
+      status);
 }
 
 Step get_lease(View& node, Call& call, Now now) {
   Problem problem;
-  const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
+  const std::optional<LeaseId> id = read_lease(call.request.path_param("id"), problem);
   return id ? lease_response(node, *id, 200, now) : Step(problem);
 }
 
@@ -85,7 +87,7 @@ Step grant_lease(View& node, Call& call, Now) {
 
 Step renew_lease(View& node, Call& call, Now) {
   Problem problem;
-  const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
+  const std::optional<LeaseId> id = read_lease(call.request.path_param("id"), problem);
   if (!id) return problem;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return write_for(call, LeaseOp{RenewLeaseOp{*id}},
@@ -97,7 +99,7 @@ Step renew_lease(View& node, Call& call, Now) {
 
 Step end_lease(View&, Call& call, Now) {
   Problem problem;
-  const std::optional<LeaseId> id = read_lease(call.request.segments[3], problem);
+  const std::optional<LeaseId> id = read_lease(call.request.path_param("id"), problem);
   if (!id) return problem;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return write_for(call, LeaseOp{EndLeaseOp{*id}}, [](const WriteResult& result, Now) -> Step {

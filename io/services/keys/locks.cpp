@@ -129,7 +129,7 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
 
 // The name of the lock in the path, which the caller wants to acquire or release.
 std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Problem& problem) {
-  std::string lock = call.request.segments[3] + "/" + call.request.segments[4];
+  std::string lock = call.request.path_param("namespace") + "/" + call.request.path_param("name");
   return check_lock(gateway, *call.caller, Action::kWrite, lock, problem) ? std::optional(std::move(lock))
                                                                           : std::nullopt;
 }
@@ -179,7 +179,7 @@ Step release_lock(View& node, Call& call, Now) {
 }
 
 Step list_locks(View& node, Call& call, Now) {
-  const std::string& ns = call.request.segments[3];
+  const std::string& ns = call.request.path_param("namespace");
   if (const std::optional<std::string> fault = namespace_fault(ns))
     return Problem::invalid("invalid_namespace", *fault);
   Problem problem;

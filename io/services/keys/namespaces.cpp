@@ -30,8 +30,10 @@ bool is_known_grantee(const StateView& store, const Grant& grant) {
 contract::Namespace namespace_body(const StateView& store, const std::string& name,
                                    const NamespaceSettings& settings, Index revision) {
   const Space& space = store.kv().space(name);
-  const contract::NamespaceUsage usage{space.count(), space.used_bytes(), store.change_log().bytes(name),
-                                       store.change_log().of(name).oldest()};
+  const contract::NamespaceUsage usage{.keys = space.count(),
+                                       .bytes = space.used_bytes(),
+                                       .history_bytes = store.change_log().bytes(name),
+                                       .oldest_revision = store.change_log().of(name).oldest()};
   std::vector<contract::Grant> grants;
   for (const Grant& grant : settings.grants) {
     if (!is_known_grantee(store, grant)) continue;
@@ -92,11 +94,12 @@ Step list_namespace_objects(View& node, Call& call, Now) {
 
 Step get_namespace(View& node, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
-  return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
-                  [&node, caller = *call.caller, name = call.request.segments[3]](const ReadResult&, Now) {
-                    const StateView& store = node.state;
-                    return namespace_response(200, present_namespace(store, name, caller));
-                  });
+  return read_for(
+      call.request, ReachedQuery{}, Consistency::kLinearizable,
+      [&node, caller = *call.caller, name = call.request.path_param("namespace")](const ReadResult&, Now) {
+        const StateView& store = node.state;
+        return namespace_response(200, present_namespace(store, name, caller));
+      });
 }
 
 bool has_grantee(const NamespaceSettings& settings, const Grant& grant) {
@@ -157,7 +160,7 @@ NamespaceSettings own_settings(const json::Fields& in, const Application& owner,
 Step set_namespace(View& node, Call& call, Now) {
   const StateView& store = node.state;
   if (const auto fault = refuse_namespace(call.request)) return *fault;
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("namespace");
   contract::Replacement<contract::Namespace> body;
   NamespaceSettings& settings = body.wanted.settings;
   const auto& configured = store.registry().configured();
@@ -197,7 +200,7 @@ Step delete_namespace(View&, Call& call, Now) {
   Problem problem;
   Expected expected;
   if (!settings_conditions(call.request, expected, problem)) return problem;
-  const std::string& name = call.request.segments[3];
+  const std::string& name = call.request.path_param("namespace");
   return write_for(call, ClearOp{name, true, expected}, [name](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kOk) return no_content();
     if (result.outcome == Outcome::kPreconditionFailed) return settings_changed(result.record.mod_revision);
@@ -209,10 +212,11 @@ Step delete_namespace(View&, Call& call, Now) {
 Step clear_namespace(View&, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  return write_for(call, ClearOp{call.request.segments[3]}, [](const WriteResult& result, Now) -> Step {
-    if (result.outcome != Outcome::kOk) return write_problem(result);
-    return respond_with(contract::ClearedKeys{result.number, result.revision});
-  });
+  return write_for(
+      call, ClearOp{call.request.path_param("namespace")}, [](const WriteResult& result, Now) -> Step {
+        if (result.outcome != Outcome::kOk) return write_problem(result);
+        return respond_with(contract::ClearedKeys{.deleted = result.number, .revision = result.revision});
+      });
 }
 
 const Operation kNamespaceOperations[] = {

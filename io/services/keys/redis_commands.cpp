@@ -145,7 +145,7 @@ std::string read_units(const StateView& store, const redis::Context& context,
 Step read_by_commands(View& node, Call& call, Now) {
   auto units = units_in(call, false);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
-  auto respond = [&gateway = node.gateway, ns = call.request.segments[3], caller = *call.caller,
+  auto respond = [&gateway = node.gateway, ns = call.request.path_param("namespace"), caller = *call.caller,
                   units = std::get<0>(std::move(units))](const ReadResult& read, Now now) -> Step {
     const std::optional<Principal> who = gateway.store().principal(caller.user, caller.is_program());
     if (!who) return unauthorized("the session or token has ended");
@@ -207,7 +207,7 @@ Step write_in_pieces(const Caller& caller, RedisOp op, UnitPieces pieces) {
 Step write_by_commands(View& node, Call& call, Now) {
   auto units = units_in(call, true);
   if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
-  RedisOp op{.application = call.request.segments[3], .units = std::get<0>(std::move(units))};
+  RedisOp op{.application = call.request.path_param("namespace"), .units = std::get<0>(std::move(units))};
   if (op.units.front().commands.size() > limits::kRedisCommandBytesMax) {
     UnitPieces pieces(op.application, node.gateway.random_word() | 1U, op.units.front());
     return write_in_pieces(*call.caller, std::move(op), std::move(pieces));

@@ -82,7 +82,7 @@ std::vector<size_t> watches_of(const WatchList& watched, std::string_view ns, co
 
 std::variant<WatchList, Problem> understand_watch(const http::Request& request, const ChangeLog& log,
                                                   Index applied) {
-  WatchList watched{{{request.segments[3], "", {}}}, applied};
+  WatchList watched{{{request.path_param("namespace"), "", {}}}, applied};
   Watch& watch = watched.all.front();
   if (const auto fault = namespace_fault(watch.ns)) return bad_watch(*fault);
   if (const std::string* prefix = request.param("prefix")) watch.prefix = *prefix;

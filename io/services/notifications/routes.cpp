@@ -121,7 +121,7 @@ Step add_notify_target(NotificationService& node, Call& call, Now now) {
 }
 
 Step remove_notify_target(NotificationService& node, Call& call, Now) {
-  const std::string& name = call.request.segments[4];
+  const std::string& name = call.request.path_param("name");
   if (!notify_target_named(node.state, name)) return no_notify_target();
   notify::Batch batch;
   for (const std::string_view prefix :
@@ -146,13 +146,15 @@ Step store_notify_test(NotificationService& node, const Caller& caller, const no
       .put(notify::kHealthPrefix, target.name, health);
   return Write{write_by(caller, batch.take()), [&node, error](const WriteResult& result, Now) -> Step {
                  if (result.outcome != Outcome::kOk) return notify_write_problem(result);
-                 return respond_with(contract::NotifyTest{error.empty(), node.self, error});
+                 return respond_with(
+                     contract::NotifyTest{.delivered = error.empty(), .node = node.self, .error = error});
                }};
 }
 
 Step test_notify_target(NotificationService& node, Call& call, Now now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const std::optional<notify::Target> target = notify_target_named(node.state, call.request.segments[4]);
+  const std::optional<notify::Target> target =
+      notify_target_named(node.state, call.request.path_param("name"));
   if (!target) return no_notify_target();
   if (target->cluster != notify::cluster_of(node.state))
     return Problem::conflict("needs_confirmation",

@@ -139,7 +139,7 @@ Step list_site_invitations(View& node, Call&, Now now) {
 }
 
 Step withdraw_site_invitation(View&, Call& call, Now) {
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   if (!SiteTable::is_table_id(id)) return no_such("invitation");
   return write_for(call, SiteAgentOp{WithdrawInvitationOp{id}}, [](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kOk) return no_content();
@@ -148,7 +148,7 @@ Step withdraw_site_invitation(View&, Call& call, Now) {
 }
 
 contract::SiteAgentView site_agent_view(const View& node, const Site& site, int64_t lease_ms) {
-  contract::SiteAgentView view{site.id, site.fields.name};
+  contract::SiteAgentView view{.site = site.id, .site_name = site.fields.name};
   const SiteAgent* agent = node.state.tables().agents().agents.find(site.id);
   if (agent == nullptr) return view;
   view.state = agent->is_silent(lease_ms) ? AgentState::kSilent : AgentState::kOnline;
@@ -178,13 +178,13 @@ Step list_site_agents(View& node, const http::Request& request, const ReadResult
 }
 
 Step get_site_agent(View& node, const http::Request& request, const ReadResult&, Now now) {
-  const Site* site = node.state.tables().site(request.segments[3]);
+  const Site* site = node.state.tables().site(request.path_param("id"));
   if (site == nullptr) return no_such("site");
   return respond_with(site_agent_view(node, *site, node.cluster_stamp(now).lease_ms));
 }
 
 Step revoke_site_agent(View&, Call& call, Now) {
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   if (!SiteTable::is_table_id(id)) return no_such("site");
   return write_for(call, SiteAgentOp{RevokeAgentOp{id}}, [](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kOk) return no_content();

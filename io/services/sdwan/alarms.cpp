@@ -79,11 +79,11 @@ contract::EventSubject subject_of_alarm(const sdwan::Alarm& alarm) {
 }
 
 contract::AlarmView alarm_view(const sdwan::Alarm& alarm) {
-  contract::AlarmView view{std::string(alarm.code),
-                           std::string(alarm.severity()),
-                           alarm.text,
-                           alarm.remedy,
-                           {alarm.since_wall_ms}};
+  contract::AlarmView view{.code = std::string(alarm.code),
+                           .severity = std::string(alarm.severity()),
+                           .text = alarm.text,
+                           .remedy = alarm.remedy,
+                           .since = {alarm.since_wall_ms}};
   if (alarm.site != nullptr) view.site = {alarm.site->id, alarm.site->fields.name};
   if (alarm.line != nullptr) view.endpoint = alarm.line->address;
   for (size_t i = 0; i < std::min(alarm.policies.size(), limits::kAlarmPoliciesShown); ++i)

@@ -32,7 +32,7 @@ TableLimit nearest_limit(const Tables& tables, const TableOp& op) {
 }  // namespace
 
 Step get_entity(const EntityKind& kind, SdwanService& node, const http::Request& request, Now now) {
-  std::optional<http::Response> response = kind.response(node, request.segments[3], now);
+  std::optional<http::Response> response = kind.response(node, request.path_param("id"), now);
   return response ? Step(std::move(*response)) : Step(no_such(kind.noun));
 }
 

@@ -30,7 +30,7 @@ template <typename Op>
 [[nodiscard]] std::optional<Problem> read_put(SdwanService& node, const Call& call, Op& op,
                                               const CheckBody& read) {
   op.create = call.request.method == http::Method::kPost;
-  op.id = op.create ? auth::new_id(node.crypto) : call.request.segments[3];
+  op.id = op.create ? auth::new_id(node.crypto) : call.request.path_param("id");
   if (Problem problem; !write_conditions(call.request, op.expected, problem)) return problem;
   contract::Nothing none;
   return read_into(none, call, read, {16 * limits::kKiB, 128});
@@ -46,7 +46,7 @@ template <typename Op>
 
 template <typename Op>
 [[nodiscard]] Step delete_entity(const EntityKind& kind, Call& call) {
-  Op op{call.request.segments[3], {}};
+  Op op{call.request.path_param("id"), {}};
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   if (Problem problem; !write_conditions(call.request, op.expected, problem)) return problem;
   const auto deleted = [noun = std::string(kind.noun)](const WriteResult& result, Now) {

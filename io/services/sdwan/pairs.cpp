@@ -136,8 +136,8 @@ class PairPage {
 Step pairs_response(SdwanService& node, const http::Request& request, const ReadResult& read, Now now) {
   const Tables& tables = node.state.tables();
   PairPage page(node, request, read, now);
-  if (request.segments[2] == "policies") {
-    const Policy* policy = tables.policy(request.segments[3]);
+  if (request.route == contract::kListPolicyPairs.path) {
+    const Policy* policy = tables.policy(request.path_param("id"));
     if (policy == nullptr) return no_such("policy");
     page.add_pairs_of(*policy);
     return page.response();

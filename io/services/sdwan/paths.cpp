@@ -66,7 +66,7 @@ Step list_paths(SdwanService& node, Call& call, Now now) {
 }
 
 Step get_path(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
-  const auto path = path_of(node, request.segments[3]);
+  const auto path = path_of(node, request.path_param("id"));
   if (path == node.state.tables().paths().end()) return no_such("path");
   return respond_with(path_view(node.state.tables(), path->first, path->second));
 }
@@ -92,7 +92,7 @@ const Object kSamples{"",
                        {"step_seconds", optional(kInteger)}}};
 
 Step samples_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
-  const std::string& id = request.segments[3];
+  const std::string& id = request.path_param("id");
   const Tables& tables = node.state.tables();
   const auto path = path_of(node, id);
   if (path == tables.paths().end()) return no_such("path");
@@ -110,7 +110,7 @@ Step samples_response(SdwanService& node, const http::Request& request, const Re
 }
 
 Step get_past_samples(SdwanService& node, const Call& call, Now now) {
-  const std::string& id = call.request.segments[3];
+  const std::string& id = call.request.path_param("id");
   const auto& paths = node.state.tables().paths();
   const auto path = path_of(node, id);
   if (path == paths.end()) return no_such("path");
@@ -157,7 +157,11 @@ contract::PathCounts path_counts(const Tables& tables) {
     score += state->verdict.score;
   }
   const size_t alive = counts[1] + counts[2];
-  contract::PathCounts paths{tables.paths().size(), counts[1], counts[2], counts[3], counts[0]};
+  contract::PathCounts paths{.total = tables.paths().size(),
+                             .up = counts[1],
+                             .degraded = counts[2],
+                             .down = counts[3],
+                             .unknown = counts[0]};
   if (alive == 0) return paths;
   paths.mean_latency_ms = static_cast<double>(latency_us) / 1e3 / static_cast<double>(alive);
   paths.mean_packet_loss_pct = static_cast<double>(loss_ppm) / 1e4 / static_cast<double>(alive);

@@ -62,16 +62,16 @@ Step get_policy(SdwanService& node, const http::Request& request, const ReadResu
 }
 
 contract::SwitchView switch_view(const PathSwitch& one) {
-  return {{one.wall_ms},
-          one.from == 0 ? "" : to_hex(one.from),
-          one.to == 0 ? "" : to_hex(one.to),
-          std::string(kReasonNames.at(static_cast<size_t>(one.reason))),
-          one.value / (one.reason == SwitchReason::kLoss ? 1e4 : 1e3)};
+  return {.at = {one.wall_ms},
+          .from = one.from == 0 ? "" : to_hex(one.from),
+          .to = one.to == 0 ? "" : to_hex(one.to),
+          .reason = std::string(kReasonNames.at(static_cast<size_t>(one.reason))),
+          .value = one.value / (one.reason == SwitchReason::kLoss ? 1e4 : 1e3)};
 }
 
 Step switches_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
   const Tables& tables = node.state.tables();
-  const Policy* policy = tables.policy(request.segments[3]);
+  const Policy* policy = tables.policy(request.path_param("id"));
   if (policy == nullptr) return no_such("policy");
   const std::string* site = request.param("site");
   if (site == nullptr && !policy->fields.source_tag.empty())

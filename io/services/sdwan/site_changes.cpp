@@ -79,7 +79,8 @@ Step change_sites(SdwanService& node, Call& call, Now now) {
     if (result.outcome == Outcome::kRefused && !result.id.empty())
       return too_many_tags(node.state.tables().site(result.id));
     if (result.outcome != Outcome::kOk) return table_problem("site", result);
-    return respond_with(contract::ChangedSites{result.number, count - std::min(count, result.number)});
+    return respond_with(contract::ChangedSites{.changed = result.number,
+                                               .unchanged = count - std::min(count, result.number)});
   };
   return write_for(call, TableOp{std::move(op)}, written);
 }

@@ -30,7 +30,7 @@ Step get_site(SdwanService& node, const http::Request& request, const ReadResult
 }
 
 Step get_probe_key(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
-  const Site* site = node.state.tables().site(request.segments[3]);
+  const Site* site = node.state.tables().site(request.path_param("id"));
   if (site == nullptr) return no_such("site");
   return json_response(200, sdwan::probe_key_answer(*site, node.crypto));
 }

@@ -50,7 +50,10 @@ http::Response secret_status(SettingsService& node, Now now) {
   const auto old_keys = std::ranges::count_if(probe_inputs_of(node.state), [&](const std::string& input) {
     return node.crypto.uses_kept_key(auth::kProbeLabel, input);
   });
-  contract::SecretStatus status{record.active, record.previous, record.retired, old_keys};
+  contract::SecretStatus status{.active = record.active,
+                                .previous = record.previous,
+                                .retired = record.retired,
+                                .sites_with_old_keys = old_keys};
   for (auto& [id, secrets] : secrets_of_nodes(node, now)) status.nodes.push_back({id, std::move(secrets)});
   for (const contract::ArchiveStatus& archive : node.cluster.backup.archiver->status()) {
     for (const contract::SecretSpan& span : archive.secrets) {

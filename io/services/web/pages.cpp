@@ -95,8 +95,8 @@ http::Response Pages::document(const http::Request& request) const {
 }
 
 std::optional<http::Response> Pages::asset(const http::Request& request) const {
-  const std::string& version = request.segments[1];
-  const std::string& name = request.segments[2];
+  const std::string& version = request.path_param("version");
+  const std::string& name = request.path_param("file");
   const File* file = find(name);
   if (!directory_.empty()) {
     std::optional<http::Response> response = from_disk(name);

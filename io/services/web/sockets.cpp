@@ -119,7 +119,8 @@ Step make_ticket(WebService& node, Call& call, Now now) {
   const int64_t expires_ms = node.cluster_stamp(now).lease_ms + in_ms(limits::kSocketTicketLife);
   const std::string ticket =
       auth::make_socket_ticket({call.caller->session, auth::new_id(node.crypto), expires_ms}, node.crypto);
-  return respond_with(contract::SocketTicket{ticket, in_ms(limits::kSocketTicketLife) / 1000});
+  return respond_with(
+      contract::SocketTicket{.ticket = ticket, .expires_in = in_ms(limits::kSocketTicketLife) / 1000});
 }
 
 const Parameter kTicketParameter{"ticket", kText,

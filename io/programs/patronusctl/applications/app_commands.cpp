@@ -121,7 +121,9 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
   Steps steps;
   const bool evicts = after.eviction != Eviction::kNone;
   std::optional<uint64_t> quota = after.quota_bytes;
-  if (!quota && evicts) quota = status_of(cluster)->state_quota_bytes.value_or(0) / limits::kEvictingShare;
+  if (!quota && evicts) {
+    if (const auto whole = status_of(cluster)->state_quota_bytes) quota = *whole / limits::kEvictingShare;
+  }
   const bool has_changed = before.quota_bytes != after.quota_bytes || before.eviction != after.eviction;
   if (has_changed && quota && before.usage.counted_bytes > *quota) {
     steps.push_back((evicts ? "delete keys until the " : "refuse new keys until the ") +

@@ -57,6 +57,8 @@ class Cluster {
   }
   // Empty unless the user has named one.
   const std::string& secret_file() const { return secret_file_; }
+  // The URL of a node's address, with the scheme of the endpoints.
+  [[nodiscard]] std::string endpoint_at(const std::string& address) const;
   // Asks exactly one node, by its address; a drain, for example, is only for that node.
   [[nodiscard]] HttpReply ask_node(const std::string& address, const Question& question);
 

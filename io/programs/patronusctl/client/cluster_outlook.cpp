@@ -73,12 +73,12 @@ Cluster::Outlook Cluster::look_around() {
   const auto has_leader = [](const HttpReply& reply) { return worth(reply) >= kHasLeader; };
   if (std::none_of(replies.begin(), replies.end(), has_leader)) {
     // The endpoints may be cut off from the others, so ask the other members too.
-    const std::string scheme = endpoints_.front().substr(0, endpoints_.front().find("://") + 3);
+
     std::vector<std::string> more;
     for (const HttpReply& reply : replies) {
       const auto status = status_in(reply);
       for (const contract::NodeView& node : status.nodes) {
-        std::string endpoint = scheme + node.address;
+        std::string endpoint = endpoint_at(node.address);
         if (node.is_replica()) continue;
         if (!complete_endpoint(endpoint).ok()) continue;  // for example, plain HTTP would expose the token
         const auto has = [&](const auto& list) {

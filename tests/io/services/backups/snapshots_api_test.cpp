@@ -21,6 +21,7 @@ std::variant<SnapshotQuery, Problem> query(Method method, const char* offset, co
   http::Request request;
   request.method = method;
   request.segments = {"api", "v1", "snapshots", id};
+  request.route = "/api/v1/snapshots/{id}";
   request.body = bytes;
   if (offset != nullptr) request.query = {{"offset", offset}};
   return part_query(request);

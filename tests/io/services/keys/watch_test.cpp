@@ -16,6 +16,7 @@ namespace {
 http::Request request(std::vector<http::QueryParam> query = {}, const std::string& last_event = "") {
   http::Request request;
   request.segments = {"api", "v1", "state", "demo", "watch"};
+  request.route = "/api/v1/state/{namespace}/watch";
   request.query = std::move(query);
   if (!last_event.empty()) request.headers.push_back({"last-event-id", last_event});
   return request;
