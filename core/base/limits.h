@@ -416,6 +416,7 @@ inline constexpr int64_t kRedisDatabases = 16;  // for SELECT, as Redis has by d
 inline constexpr Duration kComparisonInterval = 10s;
 inline constexpr size_t kStateHashesMax = 16;        // in a report; a member that is further behind waits
 inline constexpr Duration kDisputePatience = 2s;     // for the hashes that would make a majority
+inline constexpr Duration kLaggardPatience = 60s;    // for those of a connected voter that is behind
 inline constexpr Duration kDivergenceRetry = 2s;     // between proposals to record or rebuild
 inline constexpr Duration kDivergenceKept = 8'760h;  // in the history
 

@@ -200,6 +200,14 @@ enum class Mutant {
   kAckWhileOverloaded,         // a follower acknowledges entries however many it has not applied
   kUpkeepOnlyWhenIdle,         // a leader does its own work only while it has applied all that is committed
   kNeverReadBack,              // log that is only on disk is never read again
+  kDisputeWithoutLaggard,      // two states count as disputed although a third node is about to decide
+  kAwaitCopiedState,           // a node that needs a snapshot is awaited to decide between two states
+  kTrimSharedHistoryEarly,     // histories are shortened while a quarter of their shared budget is free
+  kSkipRunChecksum,            // blocks of a sorted run are read without comparing their checksum
+  kOldestRunWins,              // of several sorted runs that have a key, the oldest one counts
+  kFoldDropsDeletions,         // a fold forgets deletions although an older run may have their rows
+  kFoldErasesUnread,           // a fold erases the block that it has read only in part
+  kKeepAbandonedRuns,          // the runs of a checkpoint that was never published keep their space
 };
 
 #ifdef PATRONUS_MUTANTS

@@ -40,7 +40,8 @@ void Checkers::after_step(const Host& host) {
   election_safety(host, seen);
   commits(host, seen);
   state_hash(host, seen);
-  check_no_alarm(host);
+  if (std::ranges::none_of(hosts_, [](const auto& one) { return one->disk().was_forged(); }))
+    check_no_alarm(host);
   const Log& log = host.node().raft().log();
   seen.last = log.last_index();
   const LogEnd place{log.term_at(log.configuration_index()).value_or(Term{}), log.configuration_index()};
@@ -288,6 +289,7 @@ void Checkers::state_hash(const Host& host, Seen& seen) {
     throw Violation("applied before durable",
                     host.name() + " applied another entry than its disk has at " + at(applied));
   }
+  if (host.disk().is_forged()) return;
   const auto [known, is_new] = hashes_.emplace(store.applied(), store.hash());
   if (!is_new && known->second != store.hash()) {
     throw Violation("state hash", host.name() + " has another state at " + at(store.applied()));

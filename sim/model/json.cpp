@@ -54,8 +54,13 @@ Json anything() { return Json("(anything)"); }
 Json beginning_with(const std::string& text) { return object({{"(beginning)", text}}); }
 Json between(int64_t least, int64_t most) { return object({{"(least)", least}, {"(most)", most}}); }
 
+Json one_of(List patterns) { return object({{"(one of)", Json(std::move(patterns))}}); }
+
 bool matches(const Json& pattern, const Json& value) {
   if (pattern == anything()) return true;
+  if (has(pattern, "(one of)"))
+    return std::ranges::any_of(list_of(pattern, "(one of)"),
+                               [&](const Json& one) { return matches(one, value); });
   if (has(pattern, "(beginning)"))
     return value.is<std::string>() && value.get<std::string>().starts_with(text_of(pattern, "(beginning)"));
   if (has(pattern, "(least)")) {

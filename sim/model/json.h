@@ -48,8 +48,10 @@ const List& list_of(const Json& object, const std::string& name);
 // nullopt unless the whole text is the shortest spelling of a number of 64 bits.
 std::optional<int64_t> whole_number(std::string_view text);
 
-// Patterns: any value; any text with this beginning; a number within bounds, where a missing one is 0.
+// Patterns: any value; one of these; any text with this beginning; a number within bounds, where a missing
+// one is 0.
 Json anything();
+Json one_of(List patterns);
 Json beginning_with(const std::string& text);
 Json between(int64_t least, int64_t most);
 // Objects must have the same fields, and lists the same order.

@@ -37,9 +37,11 @@ struct LogEntry {
   bool restores_lifetimes = false;
   bool restores_settings = false;
   bool is_third = false;
-  bool is_upgraded = false;   // afterwards, the cluster is beyond protocol version 1
-  Usages usage = {};          // afterwards; if it is empty, nothing of it is checked
-  int64_t history_bytes = 0;  // afterwards, also of the namespaces that the model doesn't know
+  bool is_upgraded = false;  // afterwards, the cluster is beyond protocol version 1
+  Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
+  // What the shared histories would take if the entry had dropped nothing, also those that the model doesn't
+  // know.
+  int64_t wanted_history_bytes = 0;
   // At most so many keys were evicted from each namespace.
   std::map<std::string, int64_t> evicted = {};
   int64_t script_ms = 0;  // see Execution, also for the next

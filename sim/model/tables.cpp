@@ -139,6 +139,23 @@ void keep_free_lines(const Json& before, Json& site, List& notes) {
   }
 }
 
+// Like the changes, they are from the state that the node had when it planned the entry.
+Json notes_of_import(const Execution& run) {
+  List possible;
+  const auto add_those_of = [&](const State& state) {
+    List notes;
+    for (Json site : list_of(run.request.body, "sites")) {
+      const std::string id = id_by_name(state.sites, site.get("name"));
+      if (!id.empty()) keep_free_lines(state.sites.at(id).fields, site, notes);
+    }
+    possible.emplace_back(notes);
+  };
+  if (!run.is_entry) add_those_of(run.state);
+  for (int64_t seen = run.began; run.is_entry && seen < run.revision; ++seen)
+    add_those_of(run.state_at(seen));
+  return one_of(std::move(possible));
+}
+
 Response import_rows(Execution& run) {
   const std::string table = is_about_sites(run.request) ? "sites" : "policies";
   const bool is_dry_run = run.has_arg("dry_run");
@@ -168,8 +185,7 @@ Response import_rows(Execution& run) {
                        {"unchanged", static_cast<int64_t>(items.size()) - created - changed},
                        {"changes", anything()},
                        {"removals", anything()},
-                       // Like the changes, they are from the state that the node had before the entry.
-                       {"notes", run.is_entry ? anything() : Json(notes)}})};
+                       {"notes", notes_of_import(run)}})};
 }
 
 Response change_sites(Execution& run) {

@@ -5,6 +5,7 @@
 #include "core/base/assert.h"
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/state/store.h"
 
 namespace patronus::sim {
 namespace {
@@ -245,6 +246,20 @@ bool Disk::rot(Track& tape) {
   byte = static_cast<char>(byte ^ (1 << tape.choose(8)));
   content_.damaged = true;
   return true;
+}
+
+bool Disk::forge(std::string_view value, std::string_view forgery) {
+  CheckpointStore& store = content_.checkpoint_store;
+  StoreLoader loader(store.end.base);
+  for (auto& [key, stored] : store.rows) {
+    if (static_cast<RowKind>(key.front()) == RowKind::kKey && stored.ends_with(value)) {
+      stored.replace(stored.size() - value.size(), value.size(), forgery);
+      forged_ = incarnation_;
+    }
+    if (!loader.add(key, stored).ok()) return false;
+  }
+  store.end.state_hash = std::move(loader).finish(std::nullopt)->hash();
+  return is_forged();
 }
 
 void Disk::create(Incarnation incarnation) {

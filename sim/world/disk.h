@@ -54,6 +54,11 @@ class Disk {
   // Flips a bit of the checkpoint store while the node runs. The node reads the store only when it makes a
   // snapshot or restarts. Returns false if the checkpoint store is empty.
   bool rot(Track& tape);
+  // Changes a key's value in the checkpoint store, with a fitting hash. Returns false if no key has the
+  // value.
+  bool forge(std::string_view value, std::string_view forgery);
+  bool was_forged() const { return static_cast<bool>(forged_); }
+  bool is_forged() const { return was_forged() && forged_ == incarnation_; }
   // A node has started from this disk, so earlier damage doesn't count any more.
   void trust() { content_.damaged = false; }
   // Removes all data, and notes the cluster that it belonged to.
@@ -149,6 +154,7 @@ class Disk {
   std::map<Incarnation, std::vector<Term>> wiped_;
   std::map<Incarnation, std::map<Term, NodeId>> votes_;
   Incarnation incarnation_;
+  Incarnation forged_;
 };
 
 }  // namespace patronus::sim

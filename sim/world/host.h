@@ -84,6 +84,9 @@ class Host final : private Ports {
   }
   void damage_disk() { disk_.damage(tape_); }
   bool corrupt_checkpoint() { return disk_.rot(tape_); }
+  bool forge_checkpoint(std::string_view value, std::string_view forgery) {
+    return disk_.forge(value, forgery);
+  }
   // How often the node detected a corrupt checkpoint store while it ran.
   uint64_t rot_found() const { return rot_found_; }
   // Makes the next sync of the log fail.

@@ -163,6 +163,9 @@ CAUGHT = [
     ("keep-log-in-memory", "the log for an absent node fills the memory of the others"),
     ("ack-while-overloaded", "a slow follower collects entries until it is out of memory"),
     ("never-read-back", "a node that was away never catches up"),
+    ("dispute-without-laggard", "a node whose state differs isn't rebuilt, since the third node was behind for a while"),
+    ("await-copied-state", "a leader outvotes another node with a copy of its own state"),
+    ("trim-shared-history-early", "watches can't resume although the shared history has room"),
     ("restore-misses-writes", "a restore brings back leases and tokens that ended while it was staged"),
     ("checkpoint-keeps-replaced", "after a restore, a restart finds the keys from before it"),
 ]

@@ -59,6 +59,11 @@ bool HashBook::knows(const MemberName& member) const {
   return page != pages_.end() && page->second.incarnation == member.incarnation;
 }
 
+bool HashBook::has_told(const NodeId& id, Index index) const {
+  const auto page = pages_.find(id);
+  return page != pages_.end() && std::ranges::count(page->second.hashes, index, &StateHash::index) > 0;
+}
+
 HashBook::Standing HashBook::standing(const NodeId& id) const {
   const auto page = pages_.find(id);
   return page == pages_.end() ? Standing{} : page->second.standing;

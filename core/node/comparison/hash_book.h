@@ -29,6 +29,8 @@ class HashBook {
   [[nodiscard]] bool knows(const MemberName& member) const;
   // Index 0 if nothing is known.
   [[nodiscard]] Standing standing(const NodeId& id) const;
+  // True if the member has told its hash at this index, at which `self` has one.
+  [[nodiscard]] bool has_told(const NodeId& id, Index index) const;
   // The members whose hash differs from that of `self` at the last index that both have, with that index.
   [[nodiscard]] const std::map<NodeId, Index>& others() const { return others_; }
 

@@ -5,6 +5,7 @@
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/node/state_transfer.h"
 
 namespace patronus {
 namespace {
@@ -73,12 +74,28 @@ void StateComparison::judge(Now now, Effects& out) {
   }
   const auto own = differs_since_.find(boot_.id);
   node_.diverged_since = own == differs_since_.end() ? std::nullopt : std::optional(own->second);
-  if (undecided().empty()) {
+  const std::vector<NodeId> names = undecided();
+  if (names.empty()) {
     undecided_since_.reset();
-    told_of_dispute_ = false;
-  } else if (!undecided_since_) {
-    undecided_since_ = now.mono;
+    is_disputed_ = told_of_dispute_ = false;
+    return;
   }
+  if (!undecided_since_) undecided_since_ = now.mono;
+  const bool awaits = awaits_voter(now, book_.others().at(names.front()));
+  if (now.mono - *undecided_since_ >= (awaits ? limits::kLaggardPatience : limits::kDisputePatience))
+    is_disputed_ = true;
+}
+
+// A voter that is behind will decide, unless it gets its state from the leader. Only the leader knows that.
+bool StateComparison::awaits_voter(Now now, Index disputed) const {
+  const std::vector<NodeId> copiers = members_without_snapshot(raft_, now);
+  return !MUTANT(kDisputeWithoutLaggard) &&
+         std::ranges::any_of(raft_.log().configuration().members, [&](const Member& member) {
+           return member.state == MemberState::kVoter && !book_.has_told(member.id, disputed) &&
+                  node_.reaches(member.id, member.incarnation) &&
+                  node_.links.at(member.id).protocol >= protocol::kComparison &&
+                  (std::ranges::count(copiers, member.id) == 0 || MUTANT(kAwaitCopiedState));
+         });
 }
 
 std::vector<NodeId> StateComparison::undecided() const {
@@ -89,16 +106,11 @@ std::vector<NodeId> StateComparison::undecided() const {
   return names;
 }
 
-std::vector<NodeId> StateComparison::disputed_by(Now now) const {
-  const bool lasts = undecided_since_ && now.mono - *undecided_since_ >= limits::kDisputePatience;
-  return lasts ? undecided() : std::vector<NodeId>();
-}
-
-std::string StateComparison::complaint(Now now) const {
+std::string StateComparison::complaint() const {
   if (const HashBook::Standing own = standing(boot_.id); own.differs)
     return "its state differs from that of the majority at entry " + std::to_string(own.at.value);
   std::string names;
-  for (const NodeId& id : disputed_by(now)) names += (names.empty() ? "" : ", ") + id;
+  for (const NodeId& id : disputed_by()) names += (names.empty() ? "" : ", ") + id;
   return names.empty() ? names : "its state differs from that of " + names + ", and no state has a majority";
 }
 
@@ -147,10 +159,14 @@ void StateComparison::record_and_heal(Now now, Effects& out) {
   next_proposal_ = now.mono + limits::kDivergenceRetry;
   if (node_.diverged_since) return;
   const int64_t wall_ms = raft_.cluster_stamp(now).wall_ms;
-  if (const std::vector<NodeId> names = disputed_by(now); !names.empty()) {
+  if (const std::vector<NodeId> names = disputed_by(); !names.empty()) {
     if (!std::exchange(told_of_dispute_, true))
-      out.emplace_back(Notice{NoticeKind::kDivergence, "node " + boot_.id + ": " + complaint(now)});
-    record_once(now, {boot_.id, boot_.incarnation, book_.others().at(names.front()), wall_ms, false}, out);
+      out.emplace_back(Notice{NoticeKind::kDivergence, "node " + boot_.id + ": " + complaint()});
+    const Index at = book_.others().at(names.front());
+    for (const Member& member : raft_.log().configuration().members) {
+      if (member.id == boot_.id || std::ranges::count(names, member.id) > 0)
+        record_once(now, {member.id, member.incarnation, at, wall_ms, false}, out);
+    }
   }
   bool may_heal = node_.knows_as_leader() && is_settled();
   const std::map<NodeId, MemberHealth> health = member_health(raft_, now);

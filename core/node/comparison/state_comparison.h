@@ -46,13 +46,16 @@ class StateComparison : public Duty {
   [[nodiscard]] bool has_doubts() const { return !differs_since_.empty() || undecided_since_.has_value(); }
   [[nodiscard]] Healing healing(const NodeId& id) const;
   // The members whose states differ from this node's while no hash has a majority.
-  [[nodiscard]] std::vector<NodeId> disputed_by(Now now) const;
+  [[nodiscard]] std::vector<NodeId> disputed_by() const {
+    return is_disputed_ ? undecided() : std::vector<NodeId>();
+  }
   // What is wrong with this node's state, for people; empty if nothing is known to be.
-  [[nodiscard]] std::string complaint(Now now) const;
+  [[nodiscard]] std::string complaint() const;
 
  private:
   [[nodiscard]] std::vector<StateHash> own_hashes() const;
   [[nodiscard]] std::vector<NodeId> undecided() const;
+  [[nodiscard]] bool awaits_voter(Now now, Index disputed) const;
   void judge(Now now, Effects& out);
   void record_and_heal(Now now, Effects& out);
   void record_once(Now now, const Divergence& divergence, Effects& out);
@@ -64,6 +67,7 @@ class StateComparison : public Duty {
   std::deque<StateHash> agreed_;             // at the latest indexes that all nodes keep
   std::map<NodeId, Instant> differs_since_;  // from the majority
   std::optional<Instant> undecided_since_;
+  bool is_disputed_ = false;
   bool told_of_dispute_ = false;
   Instant next_report_;
   Instant next_proposal_;

@@ -41,6 +41,9 @@ class ChangeLog : public StateComponent {
   // What the changes count in their budgets. In version 1, none are a namespace's own.
   size_t bytes() const { return shared_.bytes() + histories_.bytes(); }
   size_t bytes(std::string_view ns) const { return histories_.bytes(ns); }
+  // What is used of the shared budget, and what this object has given back to it in all.
+  size_t shared_bytes() const { return shared_.bytes() + histories_.shared_bytes(); }
+  uint64_t dropped_bytes() const { return shared_.dropped_bytes() + histories_.dropped_bytes(); }
   uint64_t hash() const { return compacted_.hash() + shared_.hash() + histories_.hash(); }
   // Not part of the state, so readers may change it.
   KeyFeed& feed() const { return feed_; }

@@ -144,6 +144,7 @@ void Histories::drop_chunk(All::iterator history) {
   own.chunks.pop_front();
   own.bytes -= chunk.bytes;
   bytes_ -= chunk.bytes;
+  dropped_bytes_ += own.budget ? 0 : chunk.bytes;
   hash_ -= chunk.hash;
   share(history, true);
 }
@@ -153,6 +154,7 @@ void Histories::remove(All::iterator history) {
   changes_.touch(head_key(history->first), *this);
   share(history, false);
   hash_ -= head_hash(history->first, history->second);
+  dropped_bytes_ += kHistoryOverheadBytes;
   all_.erase(history);
 }
 
@@ -160,7 +162,7 @@ void Histories::trim(All::iterator history, Compacted& floor) {
   const History& own = history->second;
   while (own.bytes > own.budget.value_or(UINT64_MAX) || own.changes.size() > limits::kHistoryChangesMax)
     drop_chunk(history);
-  while (shared_bytes_ > shared_budget()) {
+  while (shared_bytes_ > (MUTANT(kTrimSharedHistoryEarly) ? shared_budget() / 4 * 3 : shared_budget())) {
     const auto& [size, largest] = *by_size_.rbegin();
     const bool is_unfair = size > shared_budget() / limits::kHistoryFairShare;
     const auto loser = all_.find(is_unfair ? largest : by_age_.begin()->second);

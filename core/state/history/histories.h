@@ -49,6 +49,8 @@ class Histories : public CustomComponent {
   // What they count in their budgets.
   size_t bytes(std::string_view ns) const;
   size_t bytes() const { return bytes_; }
+  size_t shared_bytes() const { return shared_bytes_; }
+  uint64_t dropped_bytes() const { return dropped_bytes_; }
   uint64_t hash() const { return hash_; }
 
   std::optional<RowValue> row(std::string_view key) const;
@@ -104,6 +106,7 @@ class Histories : public CustomComponent {
   std::set<std::pair<size_t, std::string>> by_size_;
   std::set<std::pair<Index, std::string>> by_age_;
   size_t shared_bytes_ = 0;
+  uint64_t dropped_bytes_ = 0;
   size_t bytes_ = 0;
   uint64_t hash_ = 0;
   ByteBuffer scratch_;

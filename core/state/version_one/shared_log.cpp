@@ -62,6 +62,7 @@ void SharedLog::remove_oldest() {
   changes_.touch(row_key_of(log_.front().place), *this);
   hash_ -= log_.front().hash;
   bytes_ -= cost(log_.front());
+  dropped_bytes_ += cost(log_.front());
   log_.pop_front();
 }
 

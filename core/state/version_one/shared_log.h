@@ -34,6 +34,7 @@ class SharedLog : public CustomComponent {
   const std::deque<KeyChange>* of(std::string_view ns) const;
   bool empty() const { return log_.empty(); }
   size_t bytes() const { return bytes_; }
+  uint64_t dropped_bytes() const { return dropped_bytes_; }
   uint64_t hash() const { return hash_; }
 
   std::optional<RowValue> row(std::string_view key) const;
@@ -66,6 +67,7 @@ class SharedLog : public CustomComponent {
   std::deque<Logged> log_;
   ByNamespace by_namespace_;  // the same changes
   size_t bytes_ = 0;
+  uint64_t dropped_bytes_ = 0;
   uint64_t hash_ = 0;
 };
 

@@ -73,7 +73,7 @@ std::string healing_code(Healing healing) {
 
 // Without a majority nobody knows who is wrong, and all would be unready.
 std::optional<ComponentView> state_component(const Node& node, Now now) {
-  std::string reason = node.comparison().complaint(now);
+  std::string reason = node.comparison().complaint();
   if (reason.empty()) return std::nullopt;
   const std::optional<Instant>& since = node.context().diverged_since;
   if (!since) return ComponentView{"state", false, std::move(reason), now.wall, true, "no_majority"};

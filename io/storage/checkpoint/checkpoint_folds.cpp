@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/crc32c.h"
+#include "core/base/mutant.h"
 #include "io/storage/limits.h"
 
 namespace patronus {
@@ -72,7 +73,7 @@ void Fold::step(RunBlocks& blocks, std::vector<SortedRun>& runs) {
        bytes += merge_.advance(blocks)) {
     const std::optional<std::string_view> value = merge_.value(blocks);
     // A deletion is needed as long as an older run may have the row.
-    if (value || first_ > 0) (void)output_.add(blocks, merge_.key(), value);
+    if (value || (first_ > 0 && !MUTANT(kFoldDropsDeletions))) (void)output_.add(blocks, merge_.key(), value);
   }
   output_.flush(blocks);
   for (const SortedRun& rest : merge_.rest()) {

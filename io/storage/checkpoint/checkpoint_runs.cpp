@@ -6,6 +6,7 @@
 
 #include "core/base/bytes.h"
 #include "core/base/crc32c.h"
+#include "core/base/mutant.h"
 #include "core/state/rows.h"
 #include "io/storage/limits.h"
 
@@ -57,7 +58,9 @@ std::string_view RunBlocks::get(const SortedRun& run, uint64_t number, bool chec
   if (value.mv_size != size + kBlockSumBytes) note(kDamagedRun);
   if (error_ != 0) return {};
   const std::string_view bytes = lmdb_view(value).substr(0, size);
-  if (checks && Reader(lmdb_view(value).substr(size)).u32() != crc32c(bytes, crc32c(name))) note(kDamagedRun);
+  if (checks && !MUTANT(kSkipRunChecksum) &&
+      Reader(lmdb_view(value).substr(size)).u32() != crc32c(bytes, crc32c(name)))
+    note(kDamagedRun);
   return bytes;
 }
 
@@ -83,7 +86,8 @@ void RunBlocks::erase(std::string_view name) {
 }
 
 void RunBlocks::erase_before(const SortedRun& run, const SortedRun& rest) {
-  const uint64_t kept = rest.bytes() == 0 ? blocks_up_to(run.end) : rest.begin / kRunBlockBytes;
+  const uint64_t kept =
+      rest.bytes() == 0 || MUTANT(kFoldErasesUnread) ? blocks_up_to(rest.begin) : rest.begin / kRunBlockBytes;
   for (uint64_t number = run.begin / kRunBlockBytes; number < kept; ++number)
     erase(block_name(run.id, number));
 }
@@ -198,7 +202,7 @@ void RunMerge::enter(RunBlocks& blocks, size_t number) {
   input.key = read(blocks, input, input.run.begin + kRunRowHeadBytes, key_bytes);
   const auto comes_later = [this](size_t one, size_t other) {
     const int order = inputs_[one].key.compare(inputs_[other].key);
-    return order != 0 ? order > 0 : one < other;
+    return order != 0 ? order > 0 : (one < other) != MUTANT(kOldestRunWins);
   };
   // A large run mostly has the next key too.
   const bool is_next = order_.empty() || comes_later(order_.back(), number);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/assert.h"
+#include "core/base/mutant.h"
 #include "core/base/protocol.h"
 #include "core/base/result.h"
 #include "io/storage/checkpoint/checkpoint_store.h"
@@ -82,7 +83,7 @@ Result<> CheckpointStore::transact(const Work& work) {
 
 Result<> CheckpointStore::begin() {
   draft_.emplace();
-  may_have_leftovers_ = true;
+  may_have_leftovers_ = !MUTANT(kKeepAbandonedRuns);
   // A process that was killed while it read the file would keep all pages that are freed later from being
   // used.
   if (environment_) mdb_reader_check(environment_.get(), nullptr);

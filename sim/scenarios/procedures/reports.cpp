@@ -221,9 +221,8 @@ std::string ReportTrials::wrong_findings(const Host& asked) {
   bool was_advice = false;
   for (const picojson::value& one : array_of(shown, "findings")) {
     const std::string severity = text_of(one, "severity");
-    // The faults of the archive's target show for a while.
-    if (!profile_.archive.is_on || text_of(one, "code") != "backup")
-      found.insert(severity + " " + text_of(one, "code") + " " + text_of(one, "node"));
+
+    found.insert(severity + " " + text_of(one, "code") + " " + text_of(one, "node"));
     if (was_advice && severity != "ok") return "the most serious is not first in " + shown.serialize();
     was_advice = severity == "ok";
     const std::string command = text_of(one, "command");

@@ -97,6 +97,21 @@ TEST(StateComparison, ANodeThatLagsForAMomentCausesNoDispute) {
   }
 }
 
+size_t records_after_a_lag_of(Duration time) {
+  SmallCluster cluster;
+  cluster.lagging = {"c"};
+  diverge(cluster, {"b"});
+  cluster.connect("b");
+  cluster.pass(time);
+  return divergences_in(cluster["a"].store()).size();
+}
+TEST(StateComparison, ANodeThatLagsIsAwaitedButNotForEver) {
+  EXPECT_EQ(records_after_a_lag_of(limits::kLaggardPatience - 2s), 0U);
+  EXPECT_EQ(records_after_a_lag_of(limits::kLaggardPatience + 5s), 2U);
+  const MutantGuard guard(Mutant::kDisputeWithoutLaggard);
+  EXPECT_EQ(records_after_a_lag_of(kInterval), 2U);
+}
+
 TEST(StateComparison, ALeaderThatDiffersStepsDownFirst) {
   SmallCluster cluster;
   diverge(cluster, {"a"});

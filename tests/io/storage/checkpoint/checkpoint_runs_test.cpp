@@ -25,6 +25,7 @@
 #include "sim/hooks/hooks.h"
 #include "tests/io/storage/checkpoint_rows.h"
 #include "tests/io/storage/plain_files.h"
+#include "tests/mutant_guard.h"
 
 namespace patronus::checkpoint_runs_test {
 namespace {
@@ -198,7 +199,7 @@ class Steps {
       if (!folded.ok()) return folded.error();
       has_folded = *folded != Folded::kNothing;
       return {};
-      });
+    });
     folds_ += has_folded ? 1 : 0;
     return has_folded;
   }
@@ -246,15 +247,70 @@ TEST(CheckpointRuns, SurviveTheEndOfTheMap) {
   }
 }
 
-TEST(CheckpointRuns, OfAbandonedCheckpointsKeepNoSpace) {
+uint64_t file_size_after_abandoned_checkpoints() {
   const TemporaryDirectory directory;
   Random random(1);
   for (int i = 0; i < 6; ++i) {
     CheckpointStore store = open(directory.checkpoint_store());
-    ASSERT_TRUE(store.begin().ok() && store.write(random_rows(random, 100, 1'000, 40 * kKiB, 0)).ok() &&
+    EXPECT_TRUE(store.begin().ok() && store.write(random_rows(random, 100, 1'000, 40 * kKiB, 0)).ok() &&
                 store.append_down_to(0).ok());
   }
-  EXPECT_LT(std::filesystem::file_size(directory.checkpoint_store()), 6 * kMiB);
+  return std::filesystem::file_size(directory.checkpoint_store());
+}
+TEST(CheckpointRuns, OfAbandonedCheckpointsKeepNoSpace) {
+  EXPECT_LT(file_size_after_abandoned_checkpoints(), 6 * kMiB);
+  const test::MutantGuard guard(Mutant::kKeepAbandonedRuns);
+  EXPECT_GT(file_size_after_abandoned_checkpoints(), 6 * kMiB);
+}
+
+// nullopt if the store reports damage.
+std::optional<Rows> rows_unless_damaged(CheckpointStore& store) {
+  Rows rows;
+  const Result<> read = store.read([&](std::string_view key, std::string_view value) -> Result<> {
+    rows.emplace(key, value);
+    return {};
+  });
+  EXPECT_TRUE(read.ok() || read.is(ErrorKind::kCorrupt)) << read.message();
+  return read.ok() ? std::optional(rows) : std::nullopt;
+}
+
+// Each checkpoint replaces most rows, so that a fold of several steps is soon due.
+bool holds_its_rows_in_the_middle_of_a_fold() {
+  const TemporaryDirectory directory;
+  Random random(6);
+  CheckpointStore store = open(directory.checkpoint_store());
+  Rows model;
+  for (uint64_t index = 1; index <= 4; ++index) {
+    const std::vector<Row> rows = random_rows(random, 400, 200, 40 * kKiB);
+    change(model, rows);
+    EXPECT_TRUE(publish(store, rows, end_of(index)));
+  }
+  const Result<Folded> folded = store.fold();
+  EXPECT_TRUE(folded.ok() && *folded != Folded::kNothing) << folded.message();
+  return rows_unless_damaged(store) == model;
+}
+TEST(CheckpointRuns, HoldTheNewestRowsInTheMiddleOfAFold) {
+  EXPECT_TRUE(holds_its_rows_in_the_middle_of_a_fold());
+  for (const Mutant mutant : {Mutant::kOldestRunWins, Mutant::kFoldErasesUnread}) {
+    const test::MutantGuard guard(mutant);
+    EXPECT_FALSE(holds_its_rows_in_the_middle_of_a_fold()) << static_cast<int>(mutant);
+  }
+}
+
+TEST(CheckpointRuns, DetectAChangedValueByTheirChecksums) {
+  const TemporaryDirectory directory;
+  const std::string path = directory.checkpoint_store();
+  {
+    CheckpointStore store = open(path);
+    ASSERT_TRUE(publish(store, {{"key", RowValue{"true value", {}}}}, end_of(1)));
+  }
+  std::string bytes = test::content_of(path);
+  bytes.replace(bytes.find("true value"), 4, "fake");
+  test::put_file(path, bytes);
+  CheckpointStore store = open(path);
+  EXPECT_EQ(rows_unless_damaged(store), std::nullopt);
+  const test::MutantGuard guard(Mutant::kSkipRunChecksum);
+  EXPECT_EQ(rows_unless_damaged(store), (Rows{{"key", "fake value"}}));
 }
 
 TEST(CheckpointRuns, ArePublishedOnlyFromTheirVersionOn) {
@@ -280,7 +336,7 @@ TEST(CheckpointRuns, ArePublishedOnlyFromTheirVersionOn) {
 }
 
 // The large first run stays, so the fold must keep the deletions of its rows.
-TEST(CheckpointRuns, ThatAreTooManyAreFolded) {
+bool holds_its_rows_after_a_fold_of_the_later_runs() {
   const TemporaryDirectory directory;
   Random random(3);
   CheckpointStore store = open(directory.checkpoint_store());
@@ -290,11 +346,16 @@ TEST(CheckpointRuns, ThatAreTooManyAreFolded) {
     const std::vector<Row> rows =
         index == 1 ? random_rows(random, 1'000, 1'000, 6 * kKiB) : random_rows(random, 2, 1'000, 100, 50);
     change(model, rows);
-    ASSERT_TRUE(publish(store, rows, end_of(index)));
+    EXPECT_TRUE(publish(store, rows, end_of(index)));
     steps += fold_all(store);
   }
   EXPECT_EQ(steps, 1U);
-  EXPECT_TRUE(rows_of(store) == model);
+  return rows_of(store) == model;
+}
+TEST(CheckpointRuns, ThatAreTooManyAreFolded) {
+  EXPECT_TRUE(holds_its_rows_after_a_fold_of_the_later_runs());
+  const test::MutantGuard guard(Mutant::kFoldDropsDeletions);
+  EXPECT_FALSE(holds_its_rows_after_a_fold_of_the_later_runs());
 }
 
 TEST(CheckpointRuns, EstimateTheirLiveBytes) {
