@@ -123,7 +123,7 @@ struct AwaitNews {
 
 // A response with a write that nobody waits for.
 struct Reply {
-  std::variant<http::Response, Problem> response;
+  Checked<http::Response> response;
   WriteOp write;
   bool only_if_unread = false;  // writes only if the client has left
 };

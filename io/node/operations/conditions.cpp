@@ -108,28 +108,19 @@ std::optional<http::Response> refuse_headers(const Operation& operation, const h
   return response;
 }
 
-bool write_conditions(const http::Request& request, Expected& expected, Problem& problem) {
+Checked<Expected> write_conditions(const http::Request& request) {
   const std::optional<std::string> match = request.list("if-match");
   const std::optional<std::string> none = request.list("if-none-match");
-  if (match && none) {
-    problem = bad_header("If-Match and If-None-Match exclude each other");
-    return false;
-  }
-  if (none) {
-    if (*none != "*") {
-      problem = bad_header("If-None-Match of a write takes * only: the key must not exist yet");
-      return false;
-    }
-    expected = Index{0};
-  }
-  if (!match) return true;
+  if (match && none) return bad_header("If-Match and If-None-Match exclude each other");
+  if (none && *none != "*")
+    return bad_header("If-None-Match of a write takes * only: the key must not exist yet");
+  if (!match) return none ? Expected(Index{0}) : Expected();
   std::optional<http::EntityTags> tags = read_tags(*match);
   if (tags && !tags->tags.empty()) {
     std::erase_if(tags->tags, [](const http::EntityTag& tag) { return tag.is_weak; });
     if (tags->tags.empty()) {
-      problem = Problem::precondition_failed(
-          "precondition_failed", "a weak entity tag never matches in If-Match; send it without W/");
-      return false;
+      return Problem::precondition_failed("precondition_failed",
+                                          "a weak entity tag never matches in If-Match; send it without W/");
     }
   }
   std::optional<uint64_t> revision;
@@ -137,12 +128,9 @@ bool write_conditions(const http::Request& request, Expected& expected, Problem&
     const std::string& tag = tags->tags.front().text;
     revision = http::parse_number(std::string_view(tag).substr(1, tag.size() - 2));
   }
-  if (!revision || *revision == 0) {
-    problem = bad_header("If-Match takes one mod_revision such as \"17\", not '" + *match + "'");
-    return false;
-  }
-  expected = Index{*revision};
-  return true;
+  if (!revision || *revision == 0)
+    return bad_header("If-Match takes one mod_revision such as \"17\", not '" + *match + "'");
+  return Expected(Index{*revision});
 }
 
 std::unique_ptr<Validators> validators_of(const http::Request& request) {

@@ -19,9 +19,8 @@ namespace patronus::api {
                                                            const http::Request& request,
                                                            const Origin& origin);
 
-// Reads If-Match: "<mod_revision>" and If-None-Match: * of a write. Returns false and fills in `problem` if
-// they are invalid.
-[[nodiscard]] bool write_conditions(const http::Request& request, Expected& expected, Problem& problem);
+// Reads If-Match: "<mod_revision>" and If-None-Match: * of a write.
+Checked<Expected> write_conditions(const http::Request& request);
 
 // The versions that the client already has of what it reads (RFC 9110 section 13.1).
 struct Validators {

@@ -16,75 +16,59 @@ namespace {
 
 Problem bad_parameter(std::string detail) { return Problem::bad_request("bad_parameter", std::move(detail)); }
 
-// Reads consistency, min_revision and max_staleness. Returns false and fills in `problem` if they are
-// invalid.
-bool read_conditions(const http::Request& request, ClientRead& read, Problem& problem) {
+// Adds the parameters consistency, min_revision and max_staleness.
+Checked<ClientRead> with_read_conditions(const http::Request& request, ClientRead read) {
   if (const std::string* text = request.param("consistency")) {
-    if (*text != "linearizable" && *text != "stale") {
-      problem = bad_parameter("consistency is linearizable or stale, not '" + *text + "'");
-      return false;
-    }
+    if (*text != "linearizable" && *text != "stale")
+      return bad_parameter("consistency is linearizable or stale, not '" + *text + "'");
     read.consistency = *text == "stale" ? Consistency::kStale : Consistency::kLinearizable;
   }
   if (const std::string* text = request.param("min_revision")) {
     const std::optional<uint64_t> revision = http::parse_number(*text);
-    if (!revision) {
-      problem = bad_parameter("min_revision is a revision number, not '" + *text + "'");
-      return false;
-    }
+    if (!revision) return bad_parameter("min_revision is a revision number, not '" + *text + "'");
     read.min_revision = Index{*revision};
   }
   if (const std::string* text = request.param("max_staleness")) {
     read.max_staleness = parse_duration(*text);
-    if (!read.max_staleness) {
-      problem = bad_parameter("max_staleness is a duration such as 2s or 500ms, not '" + *text + "'");
-      return false;
-    }
-    if (request.param("consistency") != nullptr && read.consistency == Consistency::kLinearizable) {
-      problem = bad_parameter("a linearizable read is never stale; leave out consistency or max_staleness");
-      return false;
-    }
+    if (!read.max_staleness)
+      return bad_parameter("max_staleness is a duration such as 2s or 500ms, not '" + *text + "'");
+    if (request.param("consistency") != nullptr && read.consistency == Consistency::kLinearizable)
+      return bad_parameter("a linearizable read is never stale; leave out consistency or max_staleness");
     read.consistency = Consistency::kStale;
   }
-  return true;
+  return read;
 }
 
 }  // namespace
 
-std::optional<bool> flag(const http::Request& request, std::string_view name, Problem& problem) {
+Checked<bool> flag(const http::Request& request, std::string_view name) {
   const std::string* text = request.param(name);
   if (text == nullptr) return false;
   if (text->empty()) return true;
-  if (const std::optional<bool> is_on = parse_switch(*text)) return is_on;
-  problem = bad_parameter(std::string(name) + " is 1 or 0, not '" + *text + "'");
-  return std::nullopt;
+  if (const std::optional<bool> is_on = parse_switch(*text)) return *is_on;
+  return bad_parameter(std::string(name) + " is 1 or 0, not '" + *text + "'");
 }
 
-std::optional<PageWanted> page_wanted(const http::Request& request, Problem& problem) {
+Checked<PageWanted> page_wanted(const http::Request& request) {
   PageWanted page;
   if (const std::string* cursor = request.param("cursor")) page.after = *cursor;
   const std::string* text = request.param("limit");
   if (text == nullptr) return page;
   const std::optional<uint64_t> limit = http::parse_number(*text);
-  if (!limit || *limit == 0 || *limit > limits::kListItemsMax) {
-    problem =
-        bad_parameter("limit is 1 to " + std::to_string(limits::kListItemsMax) + ", not '" + *text + "'");
-    return std::nullopt;
-  }
+  if (!limit || *limit == 0 || *limit > limits::kListItemsMax)
+    return bad_parameter("limit is 1 to " + std::to_string(limits::kListItemsMax) + ", not '" + *text + "'");
   page.limit = static_cast<size_t>(*limit);
   return page;
 }
 
-bool idempotency(const http::Request& request, const std::string& user, std::optional<IdempotencyKey>& out,
-                 Problem& problem) {
+Checked<std::optional<IdempotencyKey>> idempotency(const http::Request& request, const std::string& user) {
   const std::string* key = request.header("idempotency-key");
-  if (key == nullptr) return true;
+  if (key == nullptr) return std::nullopt;
   const bool printable = std::all_of(key->begin(), key->end(), [](char c) { return c > 0x20 && c < 0x7f; });
   if (key->empty() || key->size() > limits::kIdempotencyKeyBytesMax || !printable) {
-    problem = Problem::bad_request("bad_header", "Idempotency-Key has 1 to " +
-                                                     std::to_string(limits::kIdempotencyKeyBytesMax) +
-                                                     " visible ASCII characters");
-    return false;
+    return Problem::bad_request("bad_header", "Idempotency-Key has 1 to " +
+                                                  std::to_string(limits::kIdempotencyKeyBytesMax) +
+                                                  " visible ASCII characters");
   }
   // If the key is reused for a different request, the hash differs and the request is refused.
   uint64_t hash = hash64(request.method_name);
@@ -95,8 +79,7 @@ bool idempotency(const http::Request& request, const std::string& user, std::opt
     hash = hash64(value == nullptr ? std::string_view() : std::string_view(*value),
                   hash + (value == nullptr ? 0 : 1));
   }
-  out = IdempotencyKey{user, *key, hash};
-  return true;
+  return IdempotencyKey{user, *key, hash};
 }
 
 std::optional<Problem> no_body(const http::Request& request) {
@@ -106,20 +89,17 @@ std::optional<Problem> no_body(const http::Request& request) {
 }
 
 Step write_for(const Call& call, WriteOp&& op, std::function<Step(const WriteResult&, Now)>&& then) {
-  Problem problem;
   ClientWrite write = write_by(*call.caller, std::move(op));
-  if (!idempotency(call.request, call.caller->user, write.idempotency, problem)) return problem;
+  write.idempotency = TRY(idempotency(call.request, call.caller->user));
   return Write{std::move(write), std::move(then)};
 }
 
 Step read_for(const http::Request& request, Query&& query, Consistency standard,
               std::function<Step(const ReadResult&, Now)>&& then) {
-  Problem problem;
   ClientRead read;
   read.query = std::move(query);
   read.consistency = standard;
-  if (!read_conditions(request, read, problem)) return problem;
-  return Read{std::move(read), std::move(then)};
+  return Read{TRY(with_read_conditions(request, std::move(read))), std::move(then)};
 }
 
 }  // namespace patronus::api

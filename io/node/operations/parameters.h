@@ -57,21 +57,18 @@ inline constexpr Parameter kStaleness{
     "know how far the cluster is."};
 inline constexpr Parameter kEtag{"ETag", kText, "The mod_revision in quotes."};
 
-// Reads a parameter that is 1 or 0; 0 if it is missing. nullopt if it is invalid; then `problem` is filled
-// in.
-[[nodiscard]] std::optional<bool> flag(const http::Request& request, std::string_view name, Problem& problem);
+// Reads a parameter that is 1 or 0; 0 if it is missing.
+Checked<bool> flag(const http::Request& request, std::string_view name);
 
 // The page of a list that a request wants.
 struct PageWanted {
   size_t limit = limits::kListItemsDefault;
   std::string after;  // the cursor: empty for the first page
 };
-[[nodiscard]] std::optional<PageWanted> page_wanted(const http::Request& request, Problem& problem);
+Checked<PageWanted> page_wanted(const http::Request& request);
 
-// Reads the write's Idempotency-Key, if it has one; the key is valid for this user only. Returns false and
-// fills in `problem` if it is invalid.
-[[nodiscard]] bool idempotency(const http::Request& request, const std::string& user,
-                               std::optional<IdempotencyKey>& out, Problem& problem);
+// Reads the write's Idempotency-Key, if it has one; the key is valid for this user only.
+Checked<std::optional<IdempotencyKey>> idempotency(const http::Request& request, const std::string& user);
 
 // The error if the request has a body; nullopt if it has none.
 [[nodiscard]] std::optional<Problem> no_body(const http::Request& request);

@@ -6,8 +6,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "core/base/result.h"
 #include "io/base/json/fields.h"
 #include "io/protocols/http/message.h"
 
@@ -103,6 +105,17 @@ struct Problem {
  private:
   Problem(int status_code, std::string_view problem_code, std::string text)
       : status(status_code), code(problem_code), detail(std::move(text)) {}
+};
+
+// Like Result, but its error is already worded for an HTTP client. A handler passes that on with TRY().
+template <typename T>
+struct [[nodiscard]] Checked : std::variant<T, Problem> {
+  using std::variant<T, Problem>::variant;
+
+  bool ok() const { return this->index() == 0; }
+  const Problem& error() const { return std::get<1>(*this); }
+  const T& operator*() const& { return std::get<0>(*this); }
+  T&& operator*() && { return std::get<0>(std::move(*this)); }
 };
 
 // What every answer says about its origin.

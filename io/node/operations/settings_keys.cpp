@@ -14,12 +14,10 @@ Index revision_of_key(const StateView& store, std::string_view ns, std::string_v
   return stored ? stored->mod_revision : Index{};
 }
 
-bool settings_conditions(const http::Request& request, Expected& expected, Problem& problem) {
+Checked<Expected> settings_conditions(const http::Request& request) {
   const std::optional<std::string> match = request.list("if-match");
-  if ((match != "\"0\"" && match != "0") || request.list("if-none-match"))
-    return write_conditions(request, expected, problem);
-  expected = Index{0};
-  return true;
+  if ((match != "\"0\"" && match != "0") || request.list("if-none-match")) return write_conditions(request);
+  return Expected(Index{0});
 }
 
 Problem settings_changed(Index present) {
@@ -43,9 +41,7 @@ BatchOp settings_batch(std::string_view ns, const std::string& key, std::optiona
 Step write_settings_key(const StateView& store, const Call& call, std::string_view ns, const std::string& key,
                         std::optional<std::string>&& value,
                         std::function<Step(const Record& stored)>&& respond) {
-  Problem problem;
-  Expected expected;
-  if (!settings_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(settings_conditions(call.request));
   return write_for(call, settings_batch(ns, key, std::move(value), expected),
                    [&store, ns = std::string(ns), key, respond = std::move(respond)](
                        const WriteResult& result, Now) -> Step {

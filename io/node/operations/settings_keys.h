@@ -19,7 +19,7 @@ namespace patronus::api {
 [[nodiscard]] Index revision_of_key(const StateView& store, std::string_view ns, std::string_view key);
 
 // Like write_conditions(). It also takes If-Match: "0", which is the ETag of settings that nobody has set.
-[[nodiscard]] bool settings_conditions(const http::Request& request, Expected& expected, Problem& problem);
+Checked<Expected> settings_conditions(const http::Request& request);
 // The 412 for settings that have this revision, and not the expected one.
 [[nodiscard]] Problem settings_changed(Index present);
 

@@ -12,8 +12,8 @@ std::optional<uint64_t> scaled(std::optional<double> value, double factor, doubl
 }
 
 PageWanted page_in(const http::Request& request) {
-  Problem checked_before;
-  return page_wanted(request, checked_before).value_or(PageWanted{});
+  const Checked<PageWanted> page = page_wanted(request);
+  return page.ok() ? *page : PageWanted{};
 }
 
 Problem no_such(std::string_view what) {

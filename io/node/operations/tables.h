@@ -58,7 +58,7 @@ template <typename Service>
   Handler handler;
   handler.service = &typeid(Service);
   handler.run = [=](View& node, Call& call, Now) -> Step {
-    if (Problem problem; !page_wanted(call.request, problem)) return problem;
+    TRY(page_wanted(call.request));
     return read_state(static_cast<Service&>(node), call, standard, respond);
   };
   return handler;

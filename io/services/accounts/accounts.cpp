@@ -201,9 +201,8 @@ Write AccountWriter::write(AccountOp&& op, UserRole role,
 // The body's hash detects another request with the same key, and it is written to the log. These bodies hold
 // passwords, so use a MAC: without the cluster secret it doesn't help to guess them.
 std::optional<Problem> AccountWriter::read_key(const AccountService& node, const Call& call) {
-  Problem problem;
   const http::Request& request = call.request;
-  if (!api::idempotency(request, call.caller->user, idempotency, problem)) return problem;
+  idempotency = TRY(api::idempotency(request, call.caller->user));
   if (!idempotency) return std::nullopt;
   std::string told = request.method_name + ' ' + request.target + '\n';
   for (const std::string_view name : {"if-match", "if-none-match"}) {

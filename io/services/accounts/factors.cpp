@@ -144,8 +144,7 @@ const Object kPasskeyOptions{"", {{"challenge", kText}}, nullptr, true};
 
 Step make_passkey_options(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
-  std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
-  if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
+  const auth::RelyingParty site = TRY(site_of_passkeys(node));
   const User& user = own_user(node, call);
   if (user.login.factors.passkeys.size() >= limits::kPasskeysMax)
     return Problem::conflict("too_many_passkeys", "you have ten passkeys; remove one first");
@@ -153,7 +152,7 @@ Step make_passkey_options(AccountService& node, Call& call, Now now) {
   json::Writer out(body);
   out.begin_object().field(
       "challenge", auth::challenge_text(next_challenge(node, now), purpose_of("passkey", call), node.crypto));
-  out.begin_object("rp").field("id", std::get<auth::RelyingParty>(site).id).field("name", "Patronus").end();
+  out.begin_object("rp").field("id", site.id).field("name", "Patronus").end();
   out.begin_object("user").field("id", json::base64url_encode(user.id)).field("name", user.email);
   out.field("displayName", user.name).end().begin_array("pubKeyCredParams");
   // ES256, EdDSA and RS256.
@@ -168,8 +167,7 @@ Step make_passkey_options(AccountService& node, Call& call, Now now) {
 }
 
 Step add_passkey(AccountService& node, Call& call, Now now) {
-  std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
-  if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
+  const auth::RelyingParty site = TRY(site_of_passkeys(node));
   contract::NewPasskey body;
   const auto check = [&](json::Fields& in) {
     decode_field(in, "client_data", body.client_data);
@@ -182,8 +180,7 @@ Step add_passkey(AccountService& node, Call& call, Now now) {
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   Result<auth::Ceremony> checked =
-      auth::read_ceremony(auth::Ceremony::Kind::kCreation, std::get<auth::RelyingParty>(site),
-                          body.client_data, body.authenticator_data);
+      auth::read_ceremony(auth::Ceremony::Kind::kCreation, site, body.client_data, body.authenticator_data);
   if (!checked.ok()) return Problem::invalid("invalid_passkey", checked.message());
   const auto& ceremony = *checked;
   const std::optional<Challenge> challenge = auth::read_challenge(

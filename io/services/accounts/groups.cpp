@@ -144,9 +144,7 @@ Step delete_group(AccountService& node, Call& call, Now) {
   const std::string& name = call.request.path_param("name");
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   if (group_name_fault(name)) return no_such_group(name);
-  Problem problem;
-  Expected expected;
-  if (!settings_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(settings_conditions(call.request));
   BatchOp op = settings_batch(kGroupNamespace, name, std::nullopt, expected);
   op.compare.insert(op.compare.begin(), {name, CompareTarget::kExists, CompareRelation::kEqual, 1, Blob()});
   return write_for(call, std::move(op), [&store = node.state, name](const WriteResult& result, Now) -> Step {

@@ -104,10 +104,8 @@ Step password_checked(AccountService& node, const Login& login, bool matches, No
                                                    : "the user is disabled";
     return login_failed(node, login.visitor, user, why, wrong);
   }
-  std::variant<LoginProof, Problem> proof =
-      check_second_factor(node, login.visitor, *user, login.factor, now);
-  if (auto* problem = std::get_if<Problem>(&proof)) return std::move(*problem);
-  OpenSessionOp op = session_for(node, login.visitor, *user, std::get<LoginProof>(std::move(proof)));
+  LoginProof proof = TRY(check_second_factor(node, login.visitor, *user, login.factor, now));
+  OpenSessionOp op = session_for(node, login.visitor, *user, std::move(proof));
   // The password may be changed, or the user disabled, while it is checked.
   op.password_version = login.password_version;
   std::string refusal = op.proof.kind == LoginProof::Kind::kNone ? wrong : why_used(op.proof);

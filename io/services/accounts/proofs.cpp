@@ -29,13 +29,10 @@ using Judged = Result<LoginProof>;
 // `user` may be null. Without a password, the authenticator must have checked who holds it.
 Judged judge_passkey(AccountService& node, const User* user, const contract::PasskeyUse& use, bool is_alone,
                      Now now) {
-  std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
-  if (auto* problem = std::get_if<Problem>(&site)) return Error::denied(std::move(problem->detail));
-  Result<auth::Ceremony> read =
-      auth::read_ceremony(auth::Ceremony::Kind::kLogin, std::get<auth::RelyingParty>(site), use.client_data,
-                          use.authenticator_data);
-  if (!read.ok()) return read.error();
-  const auto& ceremony = *read;
+  Checked<auth::RelyingParty> site = site_of_passkeys(node);
+  if (!site.ok()) return Error::denied(site.error().detail);
+  const auth::Ceremony ceremony =
+      TRY(auth::read_ceremony(auth::Ceremony::Kind::kLogin, *site, use.client_data, use.authenticator_data));
   std::optional<Challenge> challenge =
       auth::read_challenge(ceremony.challenge, kPasskeyLogin, node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge) return Error::denied("this attempt has expired; try again");
@@ -67,8 +64,8 @@ Judged judge_code(AccountService& node, const User& user, const std::string& cod
   return LoginProof{LoginProof::Kind::kTotp, factors.totp->seed, *step};
 }
 
-std::variant<LoginProof, Problem> counted(AccountService& node, const Visitor& visitor, const User* user,
-                                          const Guess& guess, Now now, const auto& judge) {
+Checked<LoginProof> counted(AccountService& node, const Visitor& visitor, const User* user,
+                            const Guess& guess, Now now, const auto& judge) {
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   Judged judged = judge();
 
@@ -102,11 +99,9 @@ Step get_login_methods(AccountService& node, Call&, Now) {
 
 Step make_passkey_challenge(AccountService& node, Call& call, Now now) {
   if (auto problem = no_body(call.request)) return std::move(*problem);
-  std::variant<auth::RelyingParty, Problem> site = site_of_passkeys(node);
-  if (auto* problem = std::get_if<Problem>(&site)) return std::move(*problem);
+  const auth::RelyingParty site = TRY(site_of_passkeys(node));
   const std::string challenge = auth::challenge_text(next_challenge(node, now), kPasskeyLogin, node.crypto);
-  return respond_with(
-      contract::PasskeyChallenge{.challenge = challenge, .rp_id = std::get<auth::RelyingParty>(site).id});
+  return respond_with(contract::PasskeyChallenge{.challenge = challenge, .rp_id = site.id});
 }
 
 Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
@@ -116,12 +111,11 @@ Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
   if (auto problem = read_into(use, call, check)) return std::move(*problem);
   const User* user = node.state.accounts().user(use.user);
   const Visitor visitor = visitor_of(node, call);
-  std::variant<LoginProof, Problem> proof =
+  Checked<LoginProof> proof =
       counted(node, visitor, user,
               {user == nullptr ? "passkey" : normal_email(user->email), visitor.client.limit_key}, now,
               [&] { return judge_passkey(node, user, use, true, now); });
-  if (auto* problem = std::get_if<Problem>(&proof)) return std::move(*problem);
-  const auto& shown = std::get<LoginProof>(proof);
+  const LoginProof shown = TRY(std::move(proof));
   return open_session(node, visitor, session_for(node, visitor, *user, shown), why_used(shown));
 }
 
@@ -165,8 +159,8 @@ void decode_passkey_use(json::Fields& in, contract::PasskeyUse& use, const std::
   decode_field(in, prefix + "signature", use.signature);
 }
 
-std::variant<LoginProof, Problem> check_second_factor(AccountService& node, const Visitor& visitor,
-                                                      const User& user, const SecondFactor& factor, Now now) {
+Checked<LoginProof> check_second_factor(AccountService& node, const Visitor& visitor, const User& user,
+                                        const SecondFactor& factor, Now now) {
   if (!user.login.factors.any()) return LoginProof{};
   if (!factor.passkey && factor.code.empty()) return ask_for_factor(user.login.factors);
   const bool is_totp = !factor.passkey && factor.code.size() == kTotpDigits;
@@ -184,7 +178,7 @@ std::string why_used(const LoginProof& proof) {
   return "this answer of the passkey was used before, or the passkey has been copied";
 }
 
-std::variant<auth::RelyingParty, Problem> site_of_passkeys(const AccountService& node) {
+Checked<auth::RelyingParty> site_of_passkeys(const AccountService& node) {
   if (std::optional<auth::RelyingParty> site = auth::relying_party(node.logins.settings().public_url))
     return std::move(*site);
   return Problem::conflict("no_public_url",

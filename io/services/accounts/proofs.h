@@ -24,14 +24,13 @@ void decode_field(json::Fields& in, std::string_view name, std::string& text);
 void decode_passkey_use(json::Fields& in, contract::PasskeyUse& use, const std::string& prefix);
 
 // For a user who has given the right password. Wrong guesses are limited.
-[[nodiscard]] std::variant<LoginProof, Problem> check_second_factor(AccountService& node,
-                                                                    const Visitor& visitor, const User& user,
-                                                                    const SecondFactor& factor, Now now);
+Checked<LoginProof> check_second_factor(AccountService& node, const Visitor& visitor, const User& user,
+                                        const SecondFactor& factor, Now now);
 // For the user, if the log refuses a proof that was right.
 [[nodiscard]] std::string why_used(const LoginProof& proof);
 
 // An error unless public_url names a site that passkeys can be for.
-[[nodiscard]] std::variant<auth::RelyingParty, Problem> site_of_passkeys(const AccountService& node);
+Checked<auth::RelyingParty> site_of_passkeys(const AccountService& node);
 // A challenge that works for limits::kChallengeLife.
 [[nodiscard]] Challenge next_challenge(AccountService& node, Now now);
 

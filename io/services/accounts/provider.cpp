@@ -86,7 +86,7 @@ std::optional<BatchOp> rewrapped_client_secret(const StateView& store, auth::Clu
   return provider_batch(*setup, "encrypted with the new cluster secret");
 }
 
-std::variant<ProviderCall, Problem> begin_provider_call(const AccountService& node, Now now) {
+Checked<ProviderCall> begin_provider_call(const AccountService& node, Now now) {
   std::optional<ProviderSetup> setup = provider_setup(node.state);
   if (!setup) return Problem::conflict("no_provider", "no provider is set; see patronusctl sso set --help");
   const std::string& site = node.logins.settings().public_url;

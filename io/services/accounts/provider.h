@@ -55,7 +55,7 @@ struct ProviderCall {
   [[nodiscard]] const oidc::Provider& provider() const { return known->provider; }
 };
 // An error if single sign-on is not set up.
-[[nodiscard]] std::variant<ProviderCall, Problem> begin_provider_call(const AccountService& node, Now now);
+Checked<ProviderCall> begin_provider_call(const AccountService& node, Now now);
 // Through the proxy and with the authority of the settings.
 [[nodiscard]] Step ask_provider(const ProviderCall& call, WebRequest request, Now now,
                                 std::function<Step(const WebAnswer&, Now)> then);

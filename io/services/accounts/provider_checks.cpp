@@ -125,11 +125,10 @@ Step try_client(AccountService& node, const ProviderCall& call, Now now) {
 
 Step test_provider(AccountService& node, Call& request, Now now) {
   if (auto problem = no_body(request.request)) return std::move(*problem);
-  std::variant<ProviderCall, Problem> call = begin_provider_call(node, now);
-  if (auto* problem = std::get_if<Problem>(&call))
-    return checks_response(node, {{"settings", "failed", std::move(problem->detail)}});
+  Checked<ProviderCall> call = begin_provider_call(node, now);
+  if (!call.ok()) return checks_response(node, {{"settings", "failed", call.error().detail}});
   return know_provider(
-      node, std::get<ProviderCall>(std::move(call)), true, now,
+      node, *std::move(call), true, now,
       [&node](const ProviderCall& known, Now then) { return try_client(node, known, then); },
       [&node](const std::string& reason) -> Step {
         return checks_response(node, {discovery_failed(reason)});

@@ -48,15 +48,12 @@ std::string purpose_of_state(const ProviderCall& call, const std::string& cookie
 Step begin_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = no_body(request.request)) return std::move(*problem);
   if (auto problem = refuse_other_pages(request.request)) return std::move(*problem);
-  std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
-  if (auto* problem = std::get_if<Problem>(&begun)) return std::move(*problem);
-  Problem wrong;
-  const std::optional<bool> chooses = flag(request.request, "choose_account", wrong);
-  if (!chooses) return wrong;
+  ProviderCall begun = TRY(begin_provider_call(node, now));
+  const bool chooses = TRY(flag(request.request, "choose_account"));
   // Tabs share the cookie, so that each can finish.
   std::string cookie = provider_cookie_of(request.request);
   if (cookie.empty()) cookie = auth::new_id(node.crypto);
-  const auto respond = [&node, cookie, prompts = *chooses](const ProviderCall& call, Now then) -> Step {
+  const auto respond = [&node, cookie, prompts = chooses](const ProviderCall& call, Now then) -> Step {
     const Challenge challenge = auth::new_challenge(
         node.cluster_stamp(then).lease_ms + in_ms(limits::kProviderLoginLife), node.crypto);
     const oidc::Attempt attempt(auth::challenge_text(challenge, purpose_of_state(call, cookie), node.crypto),
@@ -69,7 +66,7 @@ Step begin_provider_login(AccountService& node, Call& request, Now now) {
         {"Set-Cookie", auth::set_cookie({std::string(kProviderCookie), cookie, "/", life})});
     return response;
   };
-  return know_provider(node, std::get<ProviderCall>(std::move(begun)), false, now, respond, provider_failed);
+  return know_provider(node, std::move(begun), false, now, respond, provider_failed);
 }
 
 Step pass_answer_on(AccountService&, Call& call, Now) {
@@ -196,9 +193,7 @@ Step finish_provider_login(AccountService& node, Call& request, Now now) {
   if (auto problem = refuse_login(node, request.request)) return std::move(*problem);
   contract::ProviderAnswer answer;
   if (auto problem = read_into(answer, request)) return std::move(*problem);
-  std::variant<ProviderCall, Problem> begun = begin_provider_call(node, now);
-  if (auto* problem = std::get_if<Problem>(&begun)) return std::move(*problem);
-  auto& call = std::get<ProviderCall>(begun);
+  ProviderCall call = TRY(begin_provider_call(node, now));
   const std::string cookie = provider_cookie_of(request.request);
   const std::optional<Challenge> challenge = auth::read_challenge(
       answer.state, purpose_of_state(call, cookie), node.cluster_stamp(now).lease_ms, node.crypto);

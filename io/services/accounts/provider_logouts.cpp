@@ -88,10 +88,9 @@ Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& 
 }
 
 Step log_out_by_provider(AccountService& node, Call& request, Now now) {
-  std::variant<ProviderCall, Problem> call = begin_provider_call(node, now);
-  if (auto* problem = std::get_if<Problem>(&call)) return std::move(*problem);
+  ProviderCall call = TRY(begin_provider_call(node, now));
   return know_provider(
-      node, std::get<ProviderCall>(std::move(call)), false, now,
+      node, std::move(call), false, now,
       [&node, from = visitor_of(node, request), token = logout_token_in(request.request.body)](
           const ProviderCall& known, Now then) { return take_logout(node, known, from, token, true, then); },
       provider_failed);

@@ -27,11 +27,9 @@ std::optional<Problem> refuse_unseen_last_admin(const StateView& store, const Us
 }
 
 Step list_users(AccountService& node, Call& call, Now) {
-  Problem problem;
-  const std::optional<PageWanted> page = page_wanted(call.request, problem);
-  if (!page) return problem;
-  const size_t most = std::min(page->limit, CEILING(kUsersPage, limits::kListItemsMax));
-  std::vector<const User*> users = node.state.accounts().users_after(page->after, most + 1);
+  const PageWanted page = TRY(page_wanted(call.request));
+  const size_t most = std::min(page.limit, CEILING(kUsersPage, limits::kListItemsMax));
+  std::vector<const User*> users = node.state.accounts().users_after(page.after, most + 1);
   const bool more = users.size() > most;
   if (more) users.pop_back();
   return users_response(users, more, node.state.registry());
@@ -61,9 +59,7 @@ Step change_user(AccountService& node, Call& call, Now) {
   const std::string& id = call.request.path_param("id");
   const User* user = node.state.accounts().user(id);
   if (user == nullptr) return no_such_user();
-  Problem problem;
-  Expected expected;
-  if (!write_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(write_conditions(call.request));
   AccountWriter by{call.caller};
   if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   contract::UserChange changes;
@@ -95,9 +91,7 @@ Step delete_user(AccountService& node, Call& call, Now) {
   const bool may_be_done = call.request.header("idempotency-key") != nullptr;
   const User* user = node.state.accounts().user(id);
   if (user == nullptr && !may_be_done) return no_such_user();
-  Problem problem;
-  Expected expected;
-  if (!write_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(write_conditions(call.request));
   AccountWriter by{call.caller};
   if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
   if (user != nullptr) {

@@ -72,11 +72,9 @@ http::Response application_page(const StateView& store, const Caller& caller, co
 }
 
 Step list_applications(View& node, Call& call, Now) {
-  Problem problem;
-  const std::optional<PageWanted> wanted = page_wanted(call.request, problem);
-  if (!wanted) return problem;
+  const PageWanted wanted = TRY(page_wanted(call.request));
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
-                  [&node, caller = *call.caller, page = *wanted](const ReadResult& read, Now) {
+                  [&node, caller = *call.caller, page = wanted](const ReadResult& read, Now) {
                     return application_page(node.state, caller, page, read);
                   });
 }
@@ -239,8 +237,7 @@ Step set_application(View& node, Call& call, Now) {
   const std::string& name = call.request.path_param("name");
   if (auto problem = check_stored(node.state, name)) return *problem;
   const Index present = revision_of_application(node.state, name);
-  Expected expected;
-  if (Problem problem; !settings_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(settings_conditions(call.request));
   if (expected == Index{}) return settings_changed(present);
   Application application = *node.state.registry().application(name);
   contract::Replacement<contract::Application> body;
@@ -333,8 +330,7 @@ Step rotate_application(View& node, Call& call, Now now) {
 Step remove_application(View& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   const std::string& name = call.request.path_param("name");
-  Expected expected;
-  if (Problem problem; !settings_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(settings_conditions(call.request));
   if (namespace_fault(name)) return no_such_application(name);
   return write_for(call, ApplicationOp{RemoveApplicationOp{name, expected}},
                    [&node, name](const WriteResult& result, Now) -> Step {

@@ -28,7 +28,7 @@ Problem archive_busy() {
   return Problem::unavailable("archive_busy", "this node can't ask the archive at the moment; try again");
 }
 
-std::variant<StoredTarget, Problem> target_named(const BackupService& node, const std::string& name) {
+Checked<StoredTarget> target_named(const BackupService& node, const std::string& name) {
   if (const StoredTarget* found = node.archiver.find_target(name)) return *found;
   return Problem::not_found(
       "no_archive", name.empty() ? "this node has no archive; set one with patronusctl backup set"
@@ -132,8 +132,7 @@ std::string caller_name(const StateView& state, const std::string& id) {
   return token != nullptr ? token->name : "";
 }
 
-std::variant<archive::ChangeQuery, Problem> change_query(const BackupService& node,
-                                                         const http::Request& request, Now now) {
+Checked<archive::ChangeQuery> change_query(const BackupService& node, const http::Request& request, Now now) {
   archive::ChangeQuery query{node.cluster_stamp(now).wall_ms - in_ms(kChangesByDefault)};
   for (const std::string_view name : {"since", "until"}) {
     const std::string* text = request.param(name);
@@ -157,30 +156,27 @@ std::variant<archive::ChangeQuery, Problem> change_query(const BackupService& no
 }
 
 Step list_changes(BackupService& node, Call& call, Now now) {
-  std::variant<archive::ChangeQuery, Problem> query = change_query(node, call.request, now);
-  if (auto* problem = std::get_if<Problem>(&query)) return std::move(*problem);
+  archive::ChangeQuery query = TRY(change_query(node, call.request, now));
   const std::string* name = call.request.param("target");
-  std::variant<StoredTarget, Problem> target = target_named(node, name != nullptr ? *name : "");
-  if (auto* problem = std::get_if<Problem>(&target)) return std::move(*problem);
-  return ask_target(node, std::get<StoredTarget>(target), std::get<archive::ChangeQuery>(std::move(query)),
-                    now, [&node](const archive::JobResult& result, Now) -> Step {
-                      if (const auto* failure = std::get_if<Error>(&result.value))
-                        return Problem::conflict("archive_failed",
-                                                 "the archive can't be read: " + failure->message);
-                      const auto& page = std::get<archive::ChangePage>(result.value);
-                      contract::Slice<contract::ArchivedChange> body{
-                          .cursor = page.cursor ? std::to_string(page.cursor.value) : ""};
-                      node.state.meter().add(page.changes.size() * limits::kChangedRowWork);
-                      for (const archive::Change& one : page.changes)
-                        body.items.push_back({{one.wall_ms},
-                                              one.revision,
-                                              one.caller,
-                                              caller_name(node.state, one.caller),
-                                              one.ns,
-                                              one.operation,
-                                              one.count});
-                      return respond_with(body);
-                    });
+  const StoredTarget target = TRY(target_named(node, name != nullptr ? *name : ""));
+  return ask_target(
+      node, target, std::move(query), now, [&node](const archive::JobResult& result, Now) -> Step {
+        if (const auto* failure = std::get_if<Error>(&result.value))
+          return Problem::conflict("archive_failed", "the archive can't be read: " + failure->message);
+        const auto& page = std::get<archive::ChangePage>(result.value);
+        contract::Slice<contract::ArchivedChange> body{
+            .cursor = page.cursor ? std::to_string(page.cursor.value) : ""};
+        node.state.meter().add(page.changes.size() * limits::kChangedRowWork);
+        for (const archive::Change& one : page.changes)
+          body.items.push_back({{one.wall_ms},
+                                one.revision,
+                                one.caller,
+                                caller_name(node.state, one.caller),
+                                one.ns,
+                                one.operation,
+                                one.count});
+        return respond_with(body);
+      });
 }
 
 contract::ReplayStatus replay_status(const BackupService& node) {
@@ -263,10 +259,8 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
                                               " is in the future: the cluster's clock shows " +
                                               rfc3339(node.cluster_stamp(now).wall_ms));
   }
-  std::variant<StoredTarget, Problem> target = target_named(node, body.target);
-  if (auto* problem = std::get_if<Problem>(&target)) return std::move(*problem);
-  const WantedReplay wanted{std::get<StoredTarget>(std::move(target)), point, node.state.applied(),
-                            now.mono + kUploadPatience};
+  StoredTarget target = TRY(target_named(node, body.target));
+  const WantedReplay wanted{std::move(target), point, node.state.applied(), now.mono + kUploadPatience};
   if (missing_from_archive(node, wanted))
     node.archiver.request_upload(node.backup_requests.now, wanted.applied, now);
   return start_replay(node, wanted, now);

@@ -191,9 +191,8 @@ http::Response backup_status_response(const BackupView& view, const std::string&
   return respond_with(body);
 }
 
-std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const BackupView& view,
-                                                   const backup::Requests& last, Index applied,
-                                                   int64_t now_ms) {
+Checked<backup::Requests> ask_backup(BackupTask task, const BackupView& view, const backup::Requests& last,
+                                     Index applied, int64_t now_ms) {
   if (!is_heard(view, now_ms) && !uses_archive(view))
     return Problem::unavailable("backup_not_running", process_problem(view, now_ms));
   const backup::Report report = view.report.value_or(backup::Report{});
@@ -219,10 +218,8 @@ Step get_backup_status(BackupService& node, Call&, Now now) {
 }
 
 Step request_backup(BackupService& node, BackupTask task, Now now) {
-  std::variant<backup::Requests, Problem> asked =
-      ask_backup(task, node.backup, node.backup_requests, node.control.applied_index(), now.wall.unix_ms);
-  if (auto* refused = std::get_if<Problem>(&asked)) return std::move(*refused);
-  const auto& next = std::get<backup::Requests>(asked);
+  const backup::Requests next = TRY(
+      ask_backup(task, node.backup, node.backup_requests, node.control.applied_index(), now.wall.unix_ms));
   if (is_heard(node.backup, now.wall.unix_ms) && !node.ports.ask_backup(next))
     return Problem::unavailable("backup_not_running", "this node has no database");
   if (task == BackupTask::kCopy) {

@@ -40,8 +40,7 @@ struct BackupView {
 enum class BackupTask : uint8_t { kCopy, kVerify };
 // Returns `last` with the task's number increased; or an error if nothing makes backups. `applied`:
 // the last entry that this node has applied, which the copy must include.
-[[nodiscard]] std::variant<backup::Requests, Problem> ask_backup(BackupTask task, const BackupView& view,
-                                                                 const backup::Requests& last, Index applied,
-                                                                 int64_t now_ms);
+Checked<backup::Requests> ask_backup(BackupTask task, const BackupView& view, const backup::Requests& last,
+                                     Index applied, int64_t now_ms);
 
 }  // namespace patronus::api

@@ -53,8 +53,7 @@ Problem not_in_snapshot(const std::string& what) {
 
 }  // namespace
 
-std::variant<RestoreSelection, Problem> selection_of(const contract::RestoreRequest& request,
-                                                     const StateView& store) {
+Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, const StateView& store) {
   const auto invalid = [](std::string why) { return Problem::invalid("bad_selection", std::move(why)); };
   if (request.namespaces && request.app) return invalid("name either namespaces or an app, not both");
   if (request.namespaces && request.namespaces->empty())

@@ -14,8 +14,7 @@
 namespace patronus::api {
 
 // Empty if the request is for everything.
-[[nodiscard]] std::variant<RestoreSelection, Problem> selection_of(const contract::RestoreRequest& request,
-                                                                   const StateView& store);
+Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, const StateView& store);
 
 // Refuses a name for which the snapshot has no keys, and a copy that would be more open than its original.
 [[nodiscard]] std::optional<Problem> check_selection(const contract::RestoreRequest& request,

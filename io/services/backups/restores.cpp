@@ -70,12 +70,11 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
   if (auto wrong = read_into(wish, call, nullptr, {limits::kOperatorBodyBytesMax})) return wrong;
   if (!is_snapshot_id(wish.id)) return Problem::invalid("bad_snapshot", "id is not the name of a snapshot");
   if (auto wrong = obstacle(now)) return wrong;
-  std::variant<RestoreSelection, Problem> selection = selection_of(wish, node_.store());
-  if (auto* wrong = std::get_if<Problem>(&selection)) return std::move(*wrong);
+  RestoreSelection selection = TRY(selection_of(wish, node_.store()));
   asked_ = Asked{call.id, call.origin, *call.caller, std::move(wish)};
   target_ = {node_.store().version(),
              std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
-             node_.store().quota(), std::move(std::get<RestoreSelection>(selection))};
+             node_.store().quota(), std::move(selection)};
   check_begun_ = false;
   next_query_ = now.mono;
   return std::nullopt;

@@ -21,7 +21,7 @@ Problem snapshot_failed(std::string&& why) { return Problem::unavailable("snapsh
 
 }  // namespace
 
-std::variant<SnapshotQuery, Problem> part_query(const http::Request& request) {
+Checked<SnapshotQuery> part_query(const http::Request& request) {
   SnapshotQuery query;
   query.task = is_read(request.method) ? SnapshotTask::kPart : SnapshotTask::kKeep;
   query.id = request.path_param("id");
@@ -99,17 +99,14 @@ Step make_snapshot(BackupService&, Call& call, Now) {
 }
 
 Step get_part(BackupService&, Call& call, Now) {
-  std::variant<SnapshotQuery, Problem> query = part_query(call.request);
-  if (auto* wrong = std::get_if<Problem>(&query)) return std::move(*wrong);
-  return AskSnapshots{std::get<SnapshotQuery>(std::move(query)),
+  SnapshotQuery query = TRY(part_query(call.request));
+  return AskSnapshots{std::move(query),
                       [](SnapshotAnswer&& answer, Now) { return part_response(std::move(answer)); }};
 }
 
 Step put_part(BackupService&, Call& call, Now) {
-  std::variant<SnapshotQuery, Problem> query = part_query(call.request);
-  if (auto* wrong = std::get_if<Problem>(&query)) return std::move(*wrong);
-  return AskSnapshots{std::get<SnapshotQuery>(std::move(query)),
-                      [origin = call.origin](SnapshotAnswer&& answer, Now) {
+  SnapshotQuery query = TRY(part_query(call.request));
+  return AskSnapshots{std::move(query), [origin = call.origin](SnapshotAnswer&& answer, Now) {
                         return kept_response(std::move(answer), origin);
                       }};
 }

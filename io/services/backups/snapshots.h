@@ -11,7 +11,7 @@
 namespace patronus::api {
 
 // What a GET or PUT of a part wants of the node's snapshot files, or why it is refused.
-[[nodiscard]] std::variant<SnapshotQuery, Problem> part_query(const http::Request& request);
+Checked<SnapshotQuery> part_query(const http::Request& request);
 
 // The answers to a new snapshot, to a part that was read, and to one that was kept.
 [[nodiscard]] Step made_response(SnapshotAnswer&& answer);

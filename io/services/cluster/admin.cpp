@@ -87,15 +87,13 @@ Step set_draining(ClusterService& node, const Call& call, bool on) {
 
 // The last node that accepts new clients drains only with ?force=1.
 Step drain(ClusterService& node, Call& call, Now) {
-  Problem problem;
-  const std::optional<bool> force = flag(call.request, "force", problem);
-  if (!force) return problem;
+  const bool force = TRY(flag(call.request, "force"));
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   const Status status = node.control.node_status();
   const bool others_serve = std::any_of(status.nodes.begin(), status.nodes.end(), [&](const NodeView& other) {
     return other.id != status.id && other.voter && other.healthy && !other.draining;
   });
-  if (others_serve || *force || status.draining) return set_draining(node, call, true);
+  if (others_serve || force || status.draining) return set_draining(node, call, true);
   Problem refusal = Problem::conflict(
       "last_node",
       "no other node would take new clients: the others drain or are not heard; undrain or start one of them "

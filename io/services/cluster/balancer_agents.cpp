@@ -153,8 +153,8 @@ std::optional<Problem> adopt_front_settings(const ClusterService& node, const Ch
   return check_front_settings(node, settings);
 }
 
-std::variant<Problem, JoinResponder> plan_enrolment(ClusterService& node, const CheckedEnrolment& enrolment,
-                                                    JoinChange& change, Now now) {
+Checked<JoinResponder> plan_enrolment(ClusterService& node, const CheckedEnrolment& enrolment,
+                                      JoinChange& change, Now now) {
   const contract::BalancerEnrolment& wanted = enrolment.wanted;
   if (is_revoked_balancer(node.state, enrolment.credential_hash) ||
       is_revoked_balancer(node.state, enrolment.key_name))
@@ -173,16 +173,15 @@ std::variant<Problem, JoinResponder> plan_enrolment(ClusterService& node, const 
                         enrolment.key_name};
   if (!wanted.host.empty() && wanted.host != settings.host) stored.names.push_back(wanted.host);
   // Before the write, so that a failure doesn't use the invitation up.
-  auto issued = sign_for_machine(
-      node, {{}, {}, wanted.certificate_request, {}, names_for_agent(settings, stored), 0}, now);
-  if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
+  auto issued = TRY(sign_for_machine(
+      node, {{}, {}, wanted.certificate_request, {}, names_for_agent(settings, stored), 0}, now));
   // A repeated request gets no second audit record.
   const std::string key = std::string(kBalancerPrefix) + wanted.name;
   const std::optional<KeyView> present = node.state.get(kJoinNamespace, key);
   if (!present || present->value != serialized(stored)) change.put(key, serialized(stored));
   change.depend_on(kFrontSettingsKey);
   change.put(kFrontSettingsKey, serialized(settings));
-  return [&node, stored, made = std::get<auth::NodeIssuer::Issued>(std::move(issued))](Now later) -> Step {
+  return [&node, stored, made = std::move(issued)](Now later) -> Step {
     return respond_with(contract::OwnCertificate{.certificate = made.certificate,
                                                  .not_after = {made.not_after * 1000},
                                                  .configuration = configuration_for(node, stored, later)});
@@ -237,32 +236,28 @@ bool shows_current_certificate(const ClusterService& node, const contract::Balan
 }
 
 Step take_balancer_report(ClusterService& node, Call& call, Now now) {
-  auto agent = agent_of(node, call);
-  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  const auto agent = TRY(agent_of(node, call));
   contract::BalancerReport report;
   if (auto wrong = read_into(report, call, nullptr, {.members_max = 64 + limits::kSharedNamesMax}))
     return std::move(*wrong);
-  const auto& [name, stored] = std::get<BalancerAgent>(agent);
+  const auto& [name, stored] = agent;
   node.balancers.heard(name, call.remote.ip, report, shows_current_certificate(node, report, now), now.mono);
   return respond_with(configuration_for(node, stored, now));
 }
 
 // Only for the key of its enrolment, so that a removal revokes all that it has.
 Step renew_agent_certificate(ClusterService& node, Call& call, Now now) {
-  auto agent = agent_of(node, call);
-  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  const auto agent = TRY(agent_of(node, call));
   contract::OwnCertificateRequest wanted;
   if (auto wrong = read_into(wanted, call)) return std::move(*wrong);
-  const StoredBalancer& stored = std::get<BalancerAgent>(agent).stored;
+  const StoredBalancer& stored = agent.stored;
   if (!node.joins.issuer || node.joins.issuer->key_name(wanted.certificate_request) != stored.key_name) {
     return Problem::invalid("invalid_certificate_request",
                             "certificate_request is not signed with the key of the enrolment");
   }
   contract::BalancerConfiguration configuration = configuration_for(node, stored, now);
-  auto issued = sign_for_machine(
-      node, {{}, {}, wanted.certificate_request, {}, configuration.certificate_names, 0}, now);
-  if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
-  const auto& made = std::get<auth::NodeIssuer::Issued>(issued);
+  const auto made = TRY(sign_for_machine(
+      node, {{}, {}, wanted.certificate_request, {}, configuration.certificate_names, 0}, now));
   return respond_with(contract::OwnCertificate{.certificate = made.certificate,
                                                .not_after = {made.not_after * 1000},
                                                .configuration = std::move(configuration)});
@@ -300,7 +295,7 @@ const Operation kAgentOperations[] = {
 
 }  // namespace
 
-std::variant<Problem, BalancerAgent> agent_of(const View& node, const Call& call) {
+Checked<BalancerAgent> agent_of(const View& node, const Call& call) {
   if (!call.remote.secure) return agent_needs_https();
   const std::string* header = call.request.header("authorization");
   const auto credential = header == nullptr ? std::nullopt : auth::credentials_of(*header, "balancer");

@@ -17,7 +17,7 @@ struct BalancerAgent {
   StoredBalancer stored;
 };
 // Who has sent the request, according to this node's state. Plain HTTP is refused.
-[[nodiscard]] std::variant<Problem, BalancerAgent> agent_of(const View& node, const Call& call);
+Checked<BalancerAgent> agent_of(const View& node, const Call& call);
 // For a change that is planned again: a refusal if the agent has been removed or replaced since its request.
 [[nodiscard]] std::optional<Problem> check_still_enrolled(const View& node, const BalancerAgent& agent);
 

@@ -24,9 +24,9 @@ contract::BalancerList own_balancer_view(const ClusterService& node, Now now) {
 
 Step list_balancers(ClusterService& node, Call&, Now now) { return respond_with(known_balancers(node, now)); }
 
-std::variant<Problem, JoinResponder> plan_front_settings(ClusterService& node,
-                                                         const contract::BalancerSettingsChange& wanted,
-                                                         JoinChange& change) {
+Checked<JoinResponder> plan_front_settings(ClusterService& node,
+                                           const contract::BalancerSettingsChange& wanted,
+                                           JoinChange& change) {
   const FrontSettings before = front_settings(node.state);
   const FrontSettings after{wanted.host.value_or(before.host), wanted.names.value_or(before.names),
                             wanted.virtual_address.value_or(before.virtual_address)};
@@ -52,8 +52,8 @@ Step change_balancer_settings(ClusterService& node, Call& call, Now now) {
 }
 
 Step remove_balancer(ClusterService& node, Call& call, Now now) {
-  const auto plan = [&node, name = call.request.path_param("name")](
-                        JoinChange& change, Now at) -> std::variant<Problem, JoinResponder> {
+  const auto plan = [&node, name = call.request.path_param("name")](JoinChange& change,
+                                                                    Now at) -> Checked<JoinResponder> {
     const auto all = stored_balancers(node.state);
     const auto found = all.find(name);
     if (found == all.end()) {

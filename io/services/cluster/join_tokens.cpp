@@ -131,7 +131,7 @@ Step list_join_tokens(View& node, Call&, Now now) {
 
 Step revoke_join_token(View& node, Call& call, Now now) {
   const auto plan = [&node, id = call.request.path_param("id")](JoinChange& change,
-                                                                Now) -> std::variant<Problem, JoinResponder> {
+                                                                Now) -> Checked<JoinResponder> {
     if (!stored_token(node.state, id))
       return Problem::not_found("not_found",
                                 "there is no such invitation; patronusctl node invitations lists them");

@@ -18,9 +18,7 @@ Step attempt_plan(const StateView& state, const std::optional<Caller>& caller, J
     return Problem::unavailable("contended",
                                 "other requests change the same records all the time; try again");
   JoinChange change(state);
-  auto planned = plan(change, now);
-  if (auto* refusal = std::get_if<Problem>(&planned)) return std::move(*refusal);
-  auto& respond = std::get<JoinResponder>(planned);
+  auto respond = TRY(plan(change, now));
   if (change.batch().then.empty()) return respond(now);
   ClientWrite write;
   if (caller)

@@ -32,7 +32,7 @@ class JoinChange {
 
 using JoinResponder = std::function<Step(Now)>;
 // Fills in the change, which may stay empty. Returns a refusal, or what responds after the write.
-using JoinPlanner = std::function<std::variant<Problem, JoinResponder>(JoinChange& change, Now now)>;
+using JoinPlanner = std::function<Checked<JoinResponder>(JoinChange& change, Now now)>;
 
 // Without a caller, the node writes by its own authority.
 [[nodiscard]] Step write_planned(const StateView& state, const std::optional<Caller>& caller,

@@ -76,9 +76,7 @@ Step issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked, bool joi
   const bool is_node = !asked.node.empty();
   const NodeId id = asked.node;
   const std::string balancer = is_node ? "" : asked.names.front();
-  auto issued = sign_for_machine(node, std::move(asked), now);
-  if (auto* refusal = std::get_if<Problem>(&issued)) return std::move(*refusal);
-  const auto& made = std::get<auth::NodeIssuer::Issued>(issued);
+  const auto made = TRY(sign_for_machine(node, std::move(asked), now));
   contract::JoinAnswer body{.node = id,
                             .balancer = balancer,
                             .certificate = made.certificate,
@@ -175,8 +173,7 @@ Step join_with_token(ClusterService& node, const Call& call, const std::string& 
       secret, is_node ? contract::InvitationKind::kNode : contract::InvitationKind::kBalancer, name,
       (is_node ? "node\n" : "balancer\n") + name + '\n' + wanted.certificate_request, wanted.names};
   // Respond only when it is certain that other machines have not used the token up through other nodes.
-  const auto plan = [&node, wanted, machine](JoinChange& change,
-                                             Now at) -> std::variant<Problem, JoinResponder> {
+  const auto plan = [&node, wanted, machine](JoinChange& change, Now at) -> Checked<JoinResponder> {
     if (auto refusal = use_invitation(node, machine, change, at)) return std::move(*refusal);
     if (auto taken = refuse_name(wanted.id, node)) return std::move(*taken);
     Step issued = issue(node, {{}, {}, wanted.certificate_request, wanted.id, wanted.names, 0}, true, at);
@@ -225,8 +222,8 @@ const Operation kJoinOperations[] = {
 
 }  // namespace
 
-std::variant<Problem, auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node,
-                                                                 auth::NodeIssuer::Asked asked, Now now) {
+Checked<auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node, auth::NodeIssuer::Asked asked,
+                                                   Now now) {
   const std::optional<StoredAuthority> authority = stored_authority(node.state);
   if (!authority || node.gateway.configuration().empty() || !node.joins.issuer) return no_node_authority();
   std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kKeyPlace);

@@ -21,9 +21,8 @@ namespace patronus::api {
 struct ClusterService;
 
 // Fills in the authority and the time, and returns the certificate with that of its issuer.
-[[nodiscard]] std::variant<Problem, auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node,
-                                                                               auth::NodeIssuer::Asked asked,
-                                                                               Now now);
+Checked<auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node, auth::NodeIssuer::Asked asked,
+                                                   Now now);
 // Adds where clients reach the members, also for Redis and etcd.
 void add_nodes_for_balancer(const ClusterService& node, contract::JoinAnswer& answer);
 

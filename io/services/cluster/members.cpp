@@ -83,7 +83,7 @@ Step add_node(ClusterService& node, Call& call, Now now) {
 }
 
 // The id in the path of a request without a body.
-std::variant<std::string, Problem> node_id_of(const http::Request& request) {
+Checked<std::string> node_id_of(const http::Request& request) {
   if (const auto unexpected = no_body(request)) return *unexpected;
   const std::string& id = request.path_param("id");
   if (!is_node_id(id)) return Problem::not_found("unknown_node", "the cluster has no such node");
@@ -119,27 +119,17 @@ Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const Re
 }
 
 Step remove_node(ClusterService& node, Call& call, Now now) {
-  Problem problem;
-  std::variant<std::string, Problem> id = node_id_of(call.request);
-  if (auto* wrong = std::get_if<Problem>(&id)) return std::move(*wrong);
-  const std::optional<bool> force = flag(call.request, "force", problem);
-  const std::optional<bool> dry_run = flag(call.request, "dry_run", problem);
-  const std::optional<bool> revoke = flag(call.request, "revoke", problem);
-  if (!force || !dry_run || !revoke) return problem;
-  const RemoveNodeOp op{std::get<std::string>(id), *force};
-  const contract::NodeChange change{.id = op.id, .wanted = false, .revoked = *revoke, .dry_run = *dry_run};
-  return *revoke ? remove_and_revoke(node, call, now, op, change)
-                 : change_member(node, call, now, op, change);
+  const RemoveNodeOp op{TRY(node_id_of(call.request)), TRY(flag(call.request, "force"))};
+  const bool dry_run = TRY(flag(call.request, "dry_run"));
+  const bool revoke = TRY(flag(call.request, "revoke"));
+  const contract::NodeChange change{.id = op.id, .wanted = false, .revoked = revoke, .dry_run = dry_run};
+  return revoke ? remove_and_revoke(node, call, now, op, change) : change_member(node, call, now, op, change);
 }
 
 Step reinit_node(ClusterService& node, Call& call, Now now) {
-  Problem problem;
-  std::variant<std::string, Problem> id = node_id_of(call.request);
-  if (auto* wrong = std::get_if<Problem>(&id)) return std::move(*wrong);
-  const std::optional<bool> dry_run = flag(call.request, "dry_run", problem);
-  if (!dry_run) return problem;
-  return change_member(node, call, now, ReinitNodeOp{std::get<std::string>(id)},
-                       {.id = std::get<std::string>(id), .dry_run = *dry_run});
+  const std::string id = TRY(node_id_of(call.request));
+  const bool dry_run = TRY(flag(call.request, "dry_run"));
+  return change_member(node, call, now, ReinitNodeOp{id}, {.id = id, .dry_run = dry_run});
 }
 
 const Operation kMemberOperations[] = {

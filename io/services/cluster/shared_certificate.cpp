@@ -30,7 +30,7 @@ constexpr const char* kSharedKeyPlace = "balancer-certificate";
 constexpr const char* kAccountKeyPlace = "balancer-acme-account";
 static_assert(limits::kSharedKeyBytesMax <= limits::kWrappedPlainBytesMax);
 
-using CertificatePlan = std::variant<Problem, JoinResponder>;
+using CertificatePlan = Checked<JoinResponder>;
 
 Problem shared_key_locked() {
   return Problem::unavailable(
@@ -185,8 +185,7 @@ Step put_acme(ClusterService& node, Call& call, Now now) {
 // ---- Agents.
 
 Step fetch_shared_certificate(ClusterService& node, Call& call, Now) {
-  auto agent = agent_of(node, call);
-  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  TRY(agent_of(node, call));
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   FrontCertificate shared = front_certificate(node.state);
   if (shared.chain.empty()) return no_shared_certificate();
@@ -227,12 +226,11 @@ CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent,
 }
 
 Step lock_acme(ClusterService& node, Call& call, Now now) {
-  auto agent = agent_of(node, call);
-  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  auto agent = TRY(agent_of(node, call));
   if (const auto unexpected = no_body(call.request)) return *unexpected;
   return write_planned(
       node.state, std::nullopt,
-      [&node, who = std::get<BalancerAgent>(std::move(agent))](JoinChange& change, Now at) {
+      [&node, who = std::move(agent)](JoinChange& change, Now at) {
         return plan_acme_lock(node, who, change, at);
       },
       now);
@@ -272,14 +270,13 @@ CertificatePlan plan_acme_result(ClusterService& node, const BalancerAgent& agen
 }
 
 Step finish_acme(ClusterService& node, Call& call, Now now) {
-  auto agent = agent_of(node, call);
-  if (auto* refusal = std::get_if<Problem>(&agent)) return std::move(*refusal);
+  auto agent = TRY(agent_of(node, call));
   contract::AcmeResult result;
   if (auto wrong = read_into(result, call)) return std::move(*wrong);
   if (!node.joins.issuer) return no_node_authority();
   return write_planned(
       node.state, std::nullopt,
-      [&node, who = std::get<BalancerAgent>(std::move(agent)), result](JoinChange& change, Now at) {
+      [&node, who = std::move(agent), result](JoinChange& change, Now at) {
         return plan_acme_result(node, who, result, change, at);
       },
       now);

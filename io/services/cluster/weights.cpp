@@ -21,10 +21,8 @@ Step get_weight(ClusterService& node, Call& call, Now) {
   const NodeId& id = named != nullptr ? *named : node.self;
   if (!is_node_id(id)) return Problem::bad_request("bad_parameter", "of is the id of a node");
   const uint8_t weight = weight_of(node.state, id);
-  Problem problem;
-  const std::optional<bool> for_agent = flag(call.request, "agent", problem);
-  if (!for_agent) return problem;
-  if (!*for_agent) return respond_with(contract::NodeWeight{.node = id, .weight = weight});
+  const bool for_agent = TRY(flag(call.request, "agent"));
+  if (!for_agent) return respond_with(contract::NodeWeight{.node = id, .weight = weight});
   // With the weight 0 alone, HAProxy would still send the clients that stick to the node.
   http::Response line;
   line.body = weight == 0 ? "down #its weight is 0\n" : "up " + std::to_string(weight) + "%\n";

@@ -192,8 +192,8 @@ std::optional<std::string> content_type_fault(std::string_view content_type) {
   return std::nullopt;
 }
 
-std::variant<BatchOp, Problem> read_batch(const std::string& ns, std::string_view body,
-                                          std::vector<std::string>& compares) {
+Checked<BatchOp> read_batch(const std::string& ns, std::string_view body,
+                            std::vector<std::string>& compares) {
   std::variant<picojson::value, json::Error> parsed = json::parse(json::without_mark(body));
   if (const auto* error = std::get_if<json::Error>(&parsed)) {
     return Problem::bad_request("malformed_json",
@@ -270,18 +270,15 @@ Step run_batch(View& node, Call& call, Now) {
   const Caller& caller = *call.caller;
   if (const auto fault = refuse_namespace(request)) return *fault;
   if (!is_sent_as_json(request)) return not_json();
-  Problem problem;
   std::vector<std::string> compares;
-  std::variant<BatchOp, Problem> batch = read_batch(request.path_param("namespace"), request.body, compares);
-  if (auto* wrong = std::get_if<Problem>(&batch)) return std::move(*wrong);
-  for (const Compare& compare : std::get<BatchOp>(batch).compare) {
-    if (compare.target == CompareTarget::kLock &&
-        !check_lock(node.gateway, caller, Action::kRead, compare.key, problem))
-      return problem;
+  BatchOp batch = TRY(read_batch(request.path_param("namespace"), request.body, compares));
+  for (const Compare& compare : batch.compare) {
+    if (compare.target == CompareTarget::kLock)
+      TRY(checked_lock(node.gateway, caller, Action::kRead, compare.key));
   }
-  ClientWrite write = write_by(caller, std::get<BatchOp>(std::move(batch)));
+  ClientWrite write = write_by(caller, std::move(batch));
   const std::string& owner = MUTANT(kKeyOfSession) ? caller.session : caller.user;
-  if (!idempotency(request, owner, write.idempotency, problem)) return problem;
+  write.idempotency = TRY(idempotency(request, owner));
   auto respond = [&node, ns = request.path_param("namespace"), compares = std::move(compares)](
                      const WriteResult& result, Now) -> Step {
     if (result.outcome != Outcome::kOk) return batch_problem(compares, result);

@@ -14,8 +14,7 @@ namespace patronus::api {
 
 // Reads a batch; the error lists all mistakes. `compares` receives a description of each comparison, for the
 // message that says which one failed.
-[[nodiscard]] std::variant<BatchOp, Problem> read_batch(const std::string& ns, std::string_view body,
-                                                        std::vector<std::string>& compares);
+Checked<BatchOp> read_batch(const std::string& ns, std::string_view body, std::vector<std::string>& compares);
 
 // Why a value can't have this content type; nullopt if it can. The value is served with that type.
 [[nodiscard]] std::optional<std::string> content_type_fault(std::string_view content_type);

@@ -64,10 +64,8 @@ contract::LockOfCluster lock_of_cluster(const StateView& store, const std::strin
 template <typename NameOf, typename Show>
 Step list_system_keys(const StateView& store, const http::Request& request, std::string_view ns,
                       const NameOf& name_of, const Show& show) {
-  Problem problem;
-  const std::optional<PageWanted> page = page_wanted(request, problem);
-  if (!page) return problem;
-  const std::optional<std::string> after = json::base64url_decode(page->after);
+  const PageWanted page = TRY(page_wanted(request));
+  const std::optional<std::string> after = json::base64url_decode(page.after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
   contract::Slice<decltype(show(""))> body;
   std::string last = *after;
@@ -75,12 +73,12 @@ Step list_system_keys(const StateView& store, const http::Request& request, std:
   store.kv().for_each(ns, {*after, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
     const std::string_view name = name_of(one.key);
     if (name == last) return true;
-    if (++count > page->limit) return false;
+    if (++count > page.limit) return false;
     last = name;
     body.items.push_back(show(last));
     return true;
   });
-  if (count > page->limit) body.cursor = json::base64url_encode(last);
+  if (count > page.limit) body.cursor = json::base64url_encode(last);
   return respond_with(body);
 }
 

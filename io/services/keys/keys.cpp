@@ -76,17 +76,17 @@ http::Response key_response(const KeyView& one, bool with_meta, int64_t lease_ms
 constexpr Parameter kRevision{
     "revision", integer(1), "Reads the namespace as it was at this revision; 410 if its history is shorter."};
 
-// 0 if the request wants the present. nullopt if the parameter is invalid; then `problem` is filled in.
-std::optional<Index> revision_wanted(const http::Request& request, Problem& problem) {
+// 0 if the request wants the present.
+Checked<Index> revision_wanted(const http::Request& request) {
   const std::string* text = request.param(kRevision.name);
   if (text == nullptr) return Index{};
   const Index revision{http::parse_number(*text).value_or(0)};
-  if (!revision) problem = Problem::bad_request("bad_parameter", "revision is a whole number from 1");
-  return revision ? std::optional(revision) : std::nullopt;
+  if (!revision) return Problem::bad_request("bad_parameter", "revision is a whole number from 1");
+  return revision;
 }
 
-std::variant<KeysAt, Problem> past_keys(const StateView& store, const std::string& ns, const KeyRange& range,
-                                        Index revision) {
+Checked<KeysAt> past_keys(const StateView& store, const std::string& ns, const KeyRange& range,
+                          Index revision) {
   if (revision > store.applied()) {
     return Problem::bad_request("future_revision", "the latest revision that this read can see is " +
                                                        std::to_string(store.applied().value));
@@ -133,16 +133,12 @@ Step show_key(const StateView& store, const KeyWanted& wanted, const KeyView& on
 Step get_key(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
-  Problem problem;
-  const std::optional<bool> meta = flag(request, "meta", problem);
-  const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
-  if (!revision) return problem;
+  const bool meta = TRY(flag(request, "meta"));
+  const Index revision = TRY(revision_wanted(request));
   const std::string& ns = request.path_param("namespace");
   const std::string& key = request.path_param("key");
-  std::optional<PageWanted> page = page_wanted(request, problem);
-  if (!page) return problem;
-  KeyWanted wanted{ns, key, std::move(*page), *meta};
-  if (!*revision) {
+  KeyWanted wanted{ns, key, TRY(page_wanted(request)), meta};
+  if (!revision) {
     return read_for(request, GetQuery{ns, key}, Consistency::kLinearizable,
                     [&node, asked = std::move(wanted)](const ReadResult& read, Now) -> Step {
                       if (!read.record) return key_not_found(asked.key);
@@ -153,11 +149,10 @@ Step get_key(View& node, Call& call, Now) {
                                  : key_not_found(asked.key);
                     });
   }
-  const auto respond = [&node, wanted, at = *revision](const ReadResult& read, Now) {
-    std::variant<KeysAt, Problem> keys = past_keys(node.state, wanted.ns, {wanted.key}, at);
-    if (auto* wrong = std::get_if<Problem>(&keys)) return Step(std::move(*wrong));
+  const auto respond = [&node, wanted, at = revision](const ReadResult& read, Now) -> Step {
+    const KeysAt keys = TRY(past_keys(node.state, wanted.ns, {wanted.key}, at));
     Step step = key_not_found(wanted.key);
-    std::get<KeysAt>(keys).for_each(1, [&](const KeyView& one) {
+    keys.for_each(1, [&](const KeyView& one) {
       step = show_key(node.state, wanted, one, read.lease_ms);
       return false;
     });
@@ -173,24 +168,16 @@ struct Bonds {
   uint64_t token = 0;
 };
 
-std::optional<Bonds> read_bonds(const Gateway& gateway, const http::Request& request, const Caller& caller,
-                                Problem& problem) {
+Checked<Bonds> read_bonds(const Gateway& gateway, const http::Request& request, const Caller& caller) {
   Bonds bonds;
-  if (const std::string* text = request.param("lease")) {
-    const std::optional<LeaseId> lease = read_lease(*text, problem);
-    if (!lease) return std::nullopt;
-    bonds.lease = *lease;
-  }
+  if (const std::string* text = request.param("lease")) bonds.lease = TRY(read_lease(*text));
   const std::string* lock = request.param("lock");
   const std::string* token = request.param("fencing_token");
   if (lock == nullptr && token == nullptr) return bonds;
   bonds.token = token == nullptr ? 0 : http::parse_number(*token).value_or(0);
-  if (lock == nullptr || bonds.token == 0) {
-    problem = Problem::bad_request("bad_parameter", "give both lock=NAMESPACE/NAME and fencing_token=NUMBER");
-    return std::nullopt;
-  }
-  if (!check_lock(gateway, caller, Action::kRead, *lock, problem)) return std::nullopt;
-  bonds.lock = *lock;
+  if (lock == nullptr || bonds.token == 0)
+    return Problem::bad_request("bad_parameter", "give both lock=NAMESPACE/NAME and fencing_token=NUMBER");
+  bonds.lock = TRY(checked_lock(gateway, caller, Action::kRead, *lock));
   return bonds;
 }
 
@@ -248,10 +235,8 @@ Step put_key(View& node, Call& call, Now) {
     return Problem::bad_request("bad_parameter", "ttl_seconds is a whole number from 1 to " +
                                                      std::to_string(limits::kKeyTtlSecondsMax));
   }
-  Problem problem;
-  const std::optional<Bonds> bonds = read_bonds(node.gateway, request, *call.caller, problem);
-  if (!bonds) return problem;
-  if (bonds->lease && *ttl != 0) {
+  const Bonds bonds = TRY(read_bonds(node.gateway, request, *call.caller));
+  if (bonds.lease && *ttl != 0) {
     return Problem::bad_request("bad_parameter",
                                 "give ttl_seconds or lease, not both; a lease has its own time");
   }
@@ -266,17 +251,14 @@ Step put_key(View& node, Call& call, Now) {
                               "a value has at most " + std::to_string(limits::kWideValueBytesMax) +
                                   " bytes, this one " + std::to_string(request.body.size()));
   }
-  Expected expected;
-  std::optional<IdempotencyKey> idempotency_key;
-  if (!write_conditions(request, expected, problem) ||
-      !idempotency(request, call.caller->user, idempotency_key, problem))
-    return problem;
+  const Expected expected = TRY(write_conditions(request));
+  std::optional<IdempotencyKey> idempotency_key = TRY(idempotency(request, call.caller->user));
   const std::string& ns = request.path_param("namespace");
   const std::string& key = request.path_param("key");
   Blob value(std::move(request.body));
-  WriteOp op = bonds->lease || !bonds->lock.empty()
+  WriteOp op = bonds.lease || !bonds.lock.empty()
                    ? bound_write(ns, {StepKind::kPut, key, std::move(value), std::string(content_type), *ttl},
-                                 expected, *bonds)
+                                 expected, bonds)
                    : WriteOp(PutOp{ns, key, std::move(value), std::string(content_type), expected, *ttl});
   ClientWrite write = write_by(*call.caller, std::move(op));
   write.idempotency = std::move(idempotency_key);
@@ -292,15 +274,12 @@ Step delete_result(const std::string& key, const WriteResult& result) {
 Step delete_key(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_key(request)) return *fault;
-  Problem problem;
-  const std::optional<Bonds> bonds = read_bonds(node.gateway, request, *call.caller, problem);
-  if (!bonds) return problem;
-  Expected expected;
-  if (!write_conditions(request, expected, problem)) return problem;
+  const Bonds bonds = TRY(read_bonds(node.gateway, request, *call.caller));
+  const Expected expected = TRY(write_conditions(request));
   const std::string& ns = request.path_param("namespace");
   const std::string& key = request.path_param("key");
-  WriteOp op = bonds->lock.empty() ? WriteOp(DeleteOp{ns, key, expected})
-                                   : bound_write(ns, {StepKind::kDelete, key, Blob(), ""}, expected, *bonds);
+  WriteOp op = bonds.lock.empty() ? WriteOp(DeleteOp{ns, key, expected})
+                                  : bound_write(ns, {StepKind::kDelete, key, Blob(), ""}, expected, bonds);
   return write_for(call, std::move(op),
                    [key](const WriteResult& result, Now) { return delete_result(key, result); });
 }
@@ -318,10 +297,8 @@ http::Response list_response(const StateView& store, std::string_view ns, const 
 }
 
 Step list_namespaces(View& node, Call& call, Now) {
-  Problem problem;
-  std::optional<PageWanted> wanted = page_wanted(call.request, problem);
-  if (!wanted) return problem;
-  const auto respond = [&gateway = node.gateway, caller = *call.caller, wanted = std::move(*wanted)](
+  PageWanted wanted = TRY(page_wanted(call.request));
+  const auto respond = [&gateway = node.gateway, caller = *call.caller, wanted = std::move(wanted)](
                            const ReadResult& read, Now) -> Step {
     const Keys::Spaces& spaces = gateway.store().kv().spaces();
     Pager<contract::KeyCount> page(wanted, read);
@@ -338,35 +315,29 @@ Step list_namespaces(View& node, Call& call, Now) {
 Step list_keys(View& node, Call& call, Now) {
   const http::Request& request = call.request;
   if (const auto fault = refuse_namespace(request)) return *fault;
-  Problem problem;
-  std::optional<PageWanted> page = page_wanted(request, problem);
-  if (!page) return problem;
-  ListQuery query{request.path_param("namespace"), "", "", page->limit, false};
+  PageWanted page = TRY(page_wanted(request));
+  ListQuery query{request.path_param("namespace"), "", "", page.limit, false};
   if (const std::string* prefix = request.param("prefix")) query.prefix = *prefix;
   if (request.param("cursor") != nullptr) {
-    const std::optional<std::string> key = json::base64url_decode(page->after);
+    const std::optional<std::string> key = json::base64url_decode(page.after);
     if (!key || key_fault(*key))
       return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
     query.after_key = *key;
   }
-  const std::optional<bool> keys_only = flag(request, "keys_only", problem);
-  const std::optional<bool> meta = keys_only ? flag(request, "meta", problem) : std::nullopt;
-  const std::optional<Index> revision = meta ? revision_wanted(request, problem) : std::nullopt;
-  if (!revision) return problem;
-  query.keys_only = *keys_only;
-  const auto life = [wanted = *meta](const ReadResult& read) {
+  query.keys_only = TRY(flag(request, "keys_only"));
+  const bool meta = TRY(flag(request, "meta"));
+  const Index revision = TRY(revision_wanted(request));
+  const auto life = [wanted = meta](const ReadResult& read) {
     return wanted ? std::optional(read.lease_ms) : std::nullopt;
   };
-  const auto respond = [&node, query = std::move(query), at = *revision, life](const ReadResult& read,
-                                                                               Now) -> Step {
+  const auto respond = [&node, query = std::move(query), at = revision, life](const ReadResult& read,
+                                                                              Now) -> Step {
     const StateView& state = node.state;
     if (!at)
       return list_response(state, query.ns, state.list(query), read.revision, query.keys_only, life(read));
     const ListRange bounds(query);
-    std::variant<KeysAt, Problem> keys = past_keys(state, query.ns, bounds.range(), at);
-    if (auto* wrong = std::get_if<Problem>(&keys)) return std::move(*wrong);
-    return list_response(state, query.ns, std::get<KeysAt>(keys).list(query), at, query.keys_only,
-                         life(read));
+    const KeysAt keys = TRY(past_keys(state, query.ns, bounds.range(), at));
+    return list_response(state, query.ns, keys.list(query), at, query.keys_only, life(read));
   };
   return read_for(request, ReachedQuery{}, Consistency::kLinearizable, respond);
 }

@@ -19,21 +19,18 @@ LeaseId new_lease(auth::Crypto& crypto) {
   return LeaseId{Reader(bytes).u64() | 1};  // 0 means none
 }
 
-bool check_lock(const Gateway& gateway, const Caller& caller, Action action, const std::string& lock,
-                Problem& problem) {
-  if (const std::optional<std::string> fault = lock_fault(lock)) {
-    problem = Problem::invalid("invalid_lock", *fault);
-    return false;
-  }
-  const std::optional<Problem> lack = namespace_problem(gateway, caller, action, namespace_of_lock(lock));
-  if (lack) problem = *lack;
-  return !lack;
+Checked<std::string> checked_lock(const Gateway& gateway, const Caller& caller, Action action,
+                                  std::string lock) {
+  if (const std::optional<std::string> fault = lock_fault(lock))
+    return Problem::invalid("invalid_lock", *fault);
+  if (auto lack = namespace_problem(gateway, caller, action, namespace_of_lock(lock)))
+    return std::move(*lack);
+  return lock;
 }
 
-std::optional<LeaseId> read_lease(const std::string& text, Problem& problem) {
-  const std::optional<LeaseId> id = lease_id(text);
-  if (!id) problem = Problem::invalid("invalid_lease", "a lease's id has 16 hexadecimal digits");
-  return id;
+Checked<LeaseId> read_lease(const std::string& text) {
+  if (const std::optional<LeaseId> id = lease_id(text)) return *id;
+  return Problem::invalid("invalid_lease", "a lease's id has 16 hexadecimal digits");
 }
 
 Problem lease_problem(const WriteResult& result) {
@@ -68,9 +65,7 @@ Step lease_response(const View& node, LeaseId id, int status, Now now) {
 }
 
 Step get_lease(View& node, Call& call, Now now) {
-  Problem problem;
-  const std::optional<LeaseId> id = read_lease(call.request.path_param("id"), problem);
-  return id ? lease_response(node, *id, 200, now) : Step(problem);
+  return lease_response(node, TRY(read_lease(call.request.path_param("id"))), 200, now);
 }
 
 Step grant_lease(View& node, Call& call, Now) {
@@ -86,23 +81,19 @@ Step grant_lease(View& node, Call& call, Now) {
 }
 
 Step renew_lease(View& node, Call& call, Now) {
-  Problem problem;
-  const std::optional<LeaseId> id = read_lease(call.request.path_param("id"), problem);
-  if (!id) return problem;
+  const LeaseId id = TRY(read_lease(call.request.path_param("id")));
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  return write_for(call, LeaseOp{RenewLeaseOp{*id}},
-                   [&node, lease = *id](const WriteResult& result, Now now) -> Step {
+  return write_for(call, LeaseOp{RenewLeaseOp{id}},
+                   [&node, lease = id](const WriteResult& result, Now now) -> Step {
                      if (result.outcome != Outcome::kOk) return lease_problem(result);
                      return lease_response(node, lease, 200, now);
                    });
 }
 
 Step end_lease(View&, Call& call, Now) {
-  Problem problem;
-  const std::optional<LeaseId> id = read_lease(call.request.path_param("id"), problem);
-  if (!id) return problem;
+  const LeaseId id = TRY(read_lease(call.request.path_param("id")));
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  return write_for(call, LeaseOp{EndLeaseOp{*id}}, [](const WriteResult& result, Now) -> Step {
+  return write_for(call, LeaseOp{EndLeaseOp{id}}, [](const WriteResult& result, Now) -> Step {
     if (result.outcome != Outcome::kOk) return lease_problem(result);
     return no_content();
   });

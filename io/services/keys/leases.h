@@ -21,11 +21,10 @@ inline constexpr Parameter kFencingToken{"fencing_token", integer(1), "The numbe
 // A random id.
 [[nodiscard]] LeaseId new_lease(auth::Crypto& crypto);
 
-// Reads a lock's name, or a lease's id. Returns false and fills in `problem` if it is invalid, or if the
-// caller may not do this in the lock's namespace.
-[[nodiscard]] bool check_lock(const Gateway& gateway, const Caller& caller, Action action,
-                              const std::string& lock, Problem& problem);
-[[nodiscard]] std::optional<LeaseId> read_lease(const std::string& text, Problem& problem);
+// The lock's name, if it is valid and the caller may do this in its namespace.
+Checked<std::string> checked_lock(const Gateway& gateway, const Caller& caller, Action action,
+                                  std::string lock);
+Checked<LeaseId> read_lease(const std::string& text);
 // The error response for a failed write that names a lease or a lock.
 [[nodiscard]] Problem lease_problem(const WriteResult& result);
 

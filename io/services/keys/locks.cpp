@@ -128,35 +128,28 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
 };
 
 // The name of the lock in the path, which the caller wants to acquire or release.
-std::optional<std::string> lock_of(const Gateway& gateway, const Call& call, Problem& problem) {
-  std::string lock = call.request.path_param("namespace") + "/" + call.request.path_param("name");
-  return check_lock(gateway, *call.caller, Action::kWrite, lock, problem) ? std::optional(std::move(lock))
-                                                                          : std::nullopt;
+Checked<std::string> lock_of(const Gateway& gateway, const Call& call) {
+  return checked_lock(gateway, *call.caller, Action::kWrite,
+                      call.request.path_param("namespace") + "/" + call.request.path_param("name"));
 }
 
 Step acquire_lock(View& node, Call& call, Now now) {
-  Problem problem;
-  std::optional<std::string> lock = lock_of(node.gateway, call, problem);
-  if (!lock) return problem;
+  std::string lock = TRY(lock_of(node.gateway, call));
   contract::WantedLock wanted;
   const auto check = [](json::Fields& in) {
     if (in.has("lease") == in.has("ttl_seconds"))
       in.error("lease", "give the id of a lease, or ttl_seconds for a new one");
   };
   if (auto wrong = read_into(wanted, call, check)) return *wrong;
-  const std::optional<LeaseId> lease =
-      wanted.lease ? read_lease(*wanted.lease, problem) : new_lease(node.crypto);
-  if (!lease) return problem;
+  const LeaseId lease = wanted.lease ? TRY(read_lease(*wanted.lease)) : new_lease(node.crypto);
   const auto request =
-      std::make_shared<LockRequest>(node, std::move(*lock), *call.caller, *lease, !wanted.lease,
+      std::make_shared<LockRequest>(node, std::move(lock), *call.caller, lease, !wanted.lease,
                                     now.mono + std::chrono::seconds(wanted.wait_seconds));
   return request->ask(wanted.ttl_seconds * 1000, wanted.wait_seconds > 0, std::nullopt);
 }
 
 Step release_lock(View& node, Call& call, Now) {
-  Problem problem;
-  std::optional<std::string> lock = lock_of(node.gateway, call, problem);
-  if (!lock) return problem;
+  std::string lock = TRY(lock_of(node.gateway, call));
   // The query has the fencing token, or the body is the response to the request that acquired the lock.
   contract::LockToRelease wanted;
   if (auto wrong = no_body(call.request) ? read_into(wanted, call) : std::nullopt) return *wrong;
@@ -166,10 +159,9 @@ Step release_lock(View& node, Call& call, Now) {
   }
   if (wanted.fencing_token == 0)
     return Problem::bad_request("bad_parameter", "fencing_token is the number that came with the lock");
-  const std::optional<LeaseId> lease = wanted.lease ? read_lease(*wanted.lease, problem) : LeaseId{};
-  if (!lease) return problem;
+  const LeaseId lease = wanted.lease ? TRY(read_lease(*wanted.lease)) : LeaseId{};
   const FencingToken token{wanted.fencing_token};
-  return write_for(call, LeaseOp{ReleaseLockOp{std::move(*lock), token, *lease}},
+  return write_for(call, LeaseOp{ReleaseLockOp{std::move(lock), token, lease}},
                    [](const WriteResult& result, Now) -> Step {
                      if (result.outcome == Outcome::kOk) return no_content();
                      if (result.outcome != Outcome::kLockLost) return lease_problem(result);
@@ -182,16 +174,14 @@ Step list_locks(View& node, Call& call, Now) {
   const std::string& ns = call.request.path_param("namespace");
   if (const std::optional<std::string> fault = namespace_fault(ns))
     return Problem::invalid("invalid_namespace", *fault);
-  Problem problem;
-  const std::optional<PageWanted> page = page_wanted(call.request, problem);
-  if (!page) return problem;
-  const std::optional<std::string> after = json::base64url_decode(page->after);
+  const PageWanted page = TRY(page_wanted(call.request));
+  const std::optional<std::string> after = json::base64url_decode(page.after);
   if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
-  const std::vector<LockView> locks = node.state.leases().locks(ns, *after, page->limit + 1);
+  const std::vector<LockView> locks = node.state.leases().locks(ns, *after, page.limit + 1);
   contract::Slice<contract::ListedLock> body;
-  for (size_t i = 0; i < std::min(page->limit, locks.size()); ++i)
+  for (size_t i = 0; i < std::min(page.limit, locks.size()); ++i)
     body.items.push_back({locks[i].name, locks[i].token.value, locks[i].waiting});
-  if (locks.size() > page->limit) body.cursor = json::base64url_encode(body.items.back().name);
+  if (locks.size() > page.limit) body.cursor = json::base64url_encode(body.items.back().name);
   return respond_with(body);
 }
 

@@ -83,11 +83,9 @@ http::Response namespace_page(const Gateway& gateway, const Caller& caller, cons
 }
 
 Step list_namespace_objects(View& node, Call& call, Now) {
-  Problem problem;
-  const std::optional<PageWanted> wanted = page_wanted(call.request, problem);
-  if (!wanted) return problem;
+  const PageWanted wanted = TRY(page_wanted(call.request));
   return read_for(call.request, ReachedQuery{}, Consistency::kLinearizable,
-                  [&node, caller = *call.caller, page = *wanted](const ReadResult& read, Now) {
+                  [&node, caller = *call.caller, page = wanted](const ReadResult& read, Now) {
                     return namespace_page(node.gateway, caller, page, read);
                   });
 }
@@ -197,9 +195,7 @@ Step set_namespace(View& node, Call& call, Now) {
 Step delete_namespace(View&, Call& call, Now) {
   if (const auto fault = refuse_namespace(call.request)) return *fault;
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  Problem problem;
-  Expected expected;
-  if (!settings_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(settings_conditions(call.request));
   const std::string& name = call.request.path_param("namespace");
   return write_for(call, ClearOp{name, true, expected}, [name](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kOk) return no_content();

@@ -56,7 +56,7 @@ Problem too_many_commands(bool has_long_writes) {
                                 (has_long_writes ? "" : " once all nodes are upgraded"));
 }
 
-std::variant<std::vector<redis::Unit>, Problem> units_in(const Call& call, bool writes) {
+Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
   const http::Request& request = call.request;
   if (std::optional<Problem> fault = refuse_namespace(request)) return std::move(*fault);
   const std::string* type = request.header("content-type");
@@ -143,10 +143,9 @@ std::string read_units(const StateView& store, const redis::Context& context,
 }
 
 Step read_by_commands(View& node, Call& call, Now) {
-  auto units = units_in(call, false);
-  if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
+  auto units = TRY(units_in(call, false));
   auto respond = [&gateway = node.gateway, ns = call.request.path_param("namespace"), caller = *call.caller,
-                  units = std::get<0>(std::move(units))](const ReadResult& read, Now now) -> Step {
+                  units = std::move(units)](const ReadResult& read, Now now) -> Step {
     const std::optional<Principal> who = gateway.store().principal(caller.user, caller.is_program());
     if (!who) return unauthorized("the session or token has ended");
     const Stamp stamp{read.lease_ms, gateway.cluster_stamp(now).wall_ms};
@@ -205,9 +204,8 @@ Step write_in_pieces(const Caller& caller, RedisOp op, UnitPieces pieces) {
 }
 
 Step write_by_commands(View& node, Call& call, Now) {
-  auto units = units_in(call, true);
-  if (auto* wrong = std::get_if<Problem>(&units)) return std::move(*wrong);
-  RedisOp op{.application = call.request.path_param("namespace"), .units = std::get<0>(std::move(units))};
+  auto units = TRY(units_in(call, true));
+  RedisOp op{.application = call.request.path_param("namespace"), .units = std::move(units)};
   if (op.units.front().commands.size() > limits::kRedisCommandBytesMax) {
     UnitPieces pieces(op.application, node.gateway.random_word() | 1U, op.units.front());
     return write_in_pieces(*call.caller, std::move(op), std::move(pieces));

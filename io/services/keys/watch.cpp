@@ -60,7 +60,7 @@ std::optional<Problem> compacted_problem(const WatchList& watched, const ChangeL
 }
 
 // The last id that the client has seen; nullopt if it doesn't resume.
-std::variant<std::optional<Index>, Problem> last_event_id(const http::Request& request) {
+Checked<std::optional<Index>> last_event_id(const http::Request& request) {
   const std::string* last = request.header("last-event-id");
   if (last == nullptr || last->empty()) return std::nullopt;
   const std::optional<Index> seen = revision_in(*last);
@@ -80,15 +80,12 @@ std::vector<size_t> watches_of(const WatchList& watched, std::string_view ns, co
 
 }  // namespace
 
-std::variant<WatchList, Problem> understand_watch(const http::Request& request, const ChangeLog& log,
-                                                  Index applied) {
+Checked<WatchList> understand_watch(const http::Request& request, const ChangeLog& log, Index applied) {
   WatchList watched{{{request.path_param("namespace"), "", {}}}, applied};
   Watch& watch = watched.all.front();
   if (const auto fault = namespace_fault(watch.ns)) return bad_watch(*fault);
   if (const std::string* prefix = request.param("prefix")) watch.prefix = *prefix;
-  const auto last = last_event_id(request);
-  if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
-  if (const auto& seen = std::get<std::optional<Index>>(last)) {
+  if (const std::optional<Index> seen = TRY(last_event_id(request))) {
     watched.seen = *seen;
   } else if (const std::string* from = request.param("from_revision")) {
     const std::optional<Index> first = revision_in(*from);
@@ -100,11 +97,9 @@ std::variant<WatchList, Problem> understand_watch(const http::Request& request, 
   return watched;
 }
 
-std::variant<WatchList, Problem> understand_watches(const Call& call, const NamespaceCheck& check,
-                                                    const ChangeLog& log, Index applied) {
-  const auto last = last_event_id(call.request);
-  if (const auto* wrong = std::get_if<Problem>(&last)) return *wrong;
-  const std::optional<Index> seen = std::get<std::optional<Index>>(last);
+Checked<WatchList> understand_watches(const Call& call, const NamespaceCheck& check, const ChangeLog& log,
+                                      Index applied) {
+  const std::optional<Index> seen = TRY(last_event_id(call.request));
   contract::WantedWatches wanted;
   const auto check_names = [&](json::Fields& in) {
     for (size_t i = 0; i < wanted.watches.size(); ++i) {
@@ -182,9 +177,8 @@ class EventFormat final : public WatchFormat {
   std::string compacted(Index revision) const override { return compacted_event(revision); }
 };
 
-Step begin_watch(View& node, const Call& call, std::variant<WatchList, Problem>&& read, Now now) {
-  if (auto* wrong = std::get_if<Problem>(&read)) return std::move(*wrong);
-  auto& watched = std::get<WatchList>(read);
+Step begin_watch(View& node, const Call& call, Checked<WatchList>&& read, Now now) {
+  WatchList watched = TRY(std::move(read));
   if (!node.gateway.watches().has_room(call.caller->user, watched.all.size())) return too_many_watches();
   http::Response response;
   response.headers.push_back({"Content-Type", "text/event-stream"});

@@ -22,14 +22,12 @@ namespace patronus::api {
 // Reads GET /state/{namespace}/watch. Without Last-Event-ID and from_revision, the watch starts after
 // `applied`, the state's revision. The problem has status 410 if the client needs compacted changes,
 // or has seen revisions that don't exist: an older state was restored since.
-[[nodiscard]] std::variant<WatchList, Problem> understand_watch(const http::Request& request,
-                                                                const ChangeLog& log, Index applied);
+Checked<WatchList> understand_watch(const http::Request& request, const ChangeLog& log, Index applied);
 // Why the client may not watch a namespace; nullopt if it may.
 using NamespaceCheck = std::function<std::optional<Problem>(std::string_view ns)>;
 // The same for POST /state/watch, whose body lists several watches.
-[[nodiscard]] std::variant<WatchList, Problem> understand_watches(const Call& call,
-                                                                  const NamespaceCheck& check,
-                                                                  const ChangeLog& log, Index applied);
+Checked<WatchList> understand_watches(const Call& call, const NamespaceCheck& check, const ChangeLog& log,
+                                      Index applied);
 
 // The answer to a user who has as many watches as one may have.
 [[nodiscard]] Problem too_many_watches();

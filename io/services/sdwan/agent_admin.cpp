@@ -37,8 +37,8 @@ contract::SiteInvitationView site_invitation_view(const View& node, const std::s
 }
 
 // The ids in ascending order, also of sites that have an agent.
-std::variant<Problem, std::vector<std::string>> sites_to_invite(
-    const Tables& tables, const contract::SiteInvitationWanted& wanted) {
+Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
+                                                  const contract::SiteInvitationWanted& wanted) {
   std::vector<std::string> ids;
   if (wanted.all) {
     for (const auto& site : tables.sites()) ids.push_back(site.first);
@@ -101,9 +101,7 @@ Step invite_sites(View& node, Call& call, Now now) {
   if (auto wrong = read_into(wanted, call, check, {limits::kHttpBodyBytesMax, limits::kSitesMax + 64}))
     return std::move(*wrong);
   const Tables& tables = node.state.tables();
-  auto chosen = sites_to_invite(tables, wanted);
-  if (auto* refusal = std::get_if<Problem>(&chosen)) return std::move(*refusal);
-  auto& ids = std::get<std::vector<std::string>>(chosen);
+  auto ids = TRY(sites_to_invite(tables, wanted));
   node.gateway.meter().add(ids.size() * limits::kCopiedRowWork);
   const size_t left_out = std::erase_if(
       ids, [&](const std::string& id) { return !wanted.replace && tables.agents().active(id) != nullptr; });

@@ -104,12 +104,10 @@ const contract::AlarmList& alarm_list(const SdwanService& node, Now now) {
 }
 
 Step list_alarms(SdwanService& node, Call& call, Now now) {
-  Problem problem;
-  const std::optional<PageWanted> page = page_wanted(call.request, problem);
-  if (!page) return problem;
+  const PageWanted page = TRY(page_wanted(call.request));
   contract::AlarmList list = alarm_list(node, now);
   node.gateway.meter().add(list.items.size() * limits::kCopiedRowWork);
-  list.items.resize(std::min(list.items.size(), page->limit));
+  list.items.resize(std::min(list.items.size(), page.limit));
   return respond_with(list);
 }
 

@@ -31,7 +31,7 @@ template <typename Op>
                                               const CheckBody& read) {
   op.create = call.request.method == http::Method::kPost;
   op.id = op.create ? auth::new_id(node.crypto) : call.request.path_param("id");
-  if (Problem problem; !write_conditions(call.request, op.expected, problem)) return problem;
+  op.expected = TRY(write_conditions(call.request));
   contract::Nothing none;
   return read_into(none, call, read, {16 * limits::kKiB, 128});
 }
@@ -48,7 +48,7 @@ template <typename Op>
 [[nodiscard]] Step delete_entity(const EntityKind& kind, Call& call) {
   Op op{call.request.path_param("id"), {}};
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  if (Problem problem; !write_conditions(call.request, op.expected, problem)) return problem;
+  op.expected = TRY(write_conditions(call.request));
   const auto deleted = [noun = std::string(kind.noun)](const WriteResult& result, Now) {
     return result.outcome == Outcome::kOk ? Step(no_content()) : table_problem(noun, result);
   };

@@ -44,7 +44,7 @@ bool wants_history(const http::Request& request) {
   });
 }
 
-std::variant<history::Query, Problem> history_query(const http::Request& request, int64_t now_ms) {
+Checked<history::Query> history_query(const http::Request& request, int64_t now_ms) {
   const auto time_of = [&](const Parameter& parameter, int64_t standard) -> std::optional<int64_t> {
     const std::string* text = request.param(parameter.name);
     if (text == nullptr) return standard;
@@ -96,10 +96,7 @@ void write_history(json::Writer& out, const history::Answer& answer, const std::
 namespace {
 
 Step get_timeseries(SdwanService& node, Call& call, Now now) {
-  std::variant<history::Query, Problem> understood =
-      history_query(call.request, node.cluster_stamp(now).wall_ms);
-  if (auto* wrong = std::get_if<Problem>(&understood)) return std::move(*wrong);
-  auto& query = std::get<history::Query>(understood);
+  history::Query query = TRY(history_query(call.request, node.cluster_stamp(now).wall_ms));
   query.tracks = {std::string(history::kNodeTrack), std::string(history::kPeerTracks)};
   return AskHistory{std::move(query), [self = node.self](const history::Answer& answer, Now) -> Step {
                       std::string body;

@@ -23,8 +23,7 @@ inline constexpr Parameter kHistoryPoints{
 // Whether the request has one of these parameters.
 [[nodiscard]] bool wants_history(const http::Request& request);
 // The query without its tracks. `now_ms`: the cluster's time.
-[[nodiscard]] std::variant<history::Query, Problem> history_query(const http::Request& request,
-                                                                  int64_t now_ms);
+Checked<history::Query> history_query(const http::Request& request, int64_t now_ms);
 
 // Writes the array "samples".
 void write_samples(json::Writer& out, std::span<const history::Point> points,

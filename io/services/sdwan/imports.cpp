@@ -155,9 +155,7 @@ protocol::Version version_needed_by(const Op& op) {
 template <typename Op, typename Rows>
 Step import_file(SdwanService& node, const Call& call, const std::string& what, const Rows& present,
                  TableFile<Op> file) {
-  Problem problem;
-  const std::optional<bool> is_dry_run = flag(call.request, "dry_run", problem);
-  if (!is_dry_run) return problem;
+  const bool is_dry_run = TRY(flag(call.request, "dry_run"));
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
   const protocol::Version version = node.state.version();
   if (version < protocol::kNewest && version < version_needed_by(file.op)) return upgrade_pending();
@@ -173,14 +171,14 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
   const auto harmless = std::ranges::stable_partition(plan.steps, [&](const auto& step) {
     return step.before != nullptr && removes_something(node.state.tables(), step.before->fields, step.fields);
   });
-  contract::TableImport report{.dry_run = *is_dry_run,
+  contract::TableImport report{.dry_run = is_dry_run,
                                .unchanged = file.op.rows.size(),
                                .removals = plan.steps.size() - harmless.size(),
                                .changes = changes_of(node.state.tables(), plan),
                                .notes = std::move(file.notes)};
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
   // With a key, the log may have the response to an earlier attempt.
-  if (*is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
+  if (is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
     return import_response(report, {plan.created, plan.steps.size() - plan.created});
   if (plan.steps.empty()) file.op.rows.clear();
   return write_for(call, TableOp{std::move(file.op)},
@@ -218,10 +216,8 @@ void compare_with_state(ImportedSite& site, const Site* before, protocol::Versio
 
 Step import_sites(SdwanService& node, Call& call, Now) {
   FileOptions options = file_options(node, call);
-  Problem problem;
-  const std::optional<bool> adds_lines = flag(call.request, "add", problem);
-  if (!adds_lines) return problem;
-  options.adds_lines = *adds_lines;
+  const bool adds_lines = TRY(flag(call.request, "add"));
+  options.adds_lines = adds_lines;
   if (const std::string* text = call.request.param("default_port")) {
     const Result<uint16_t> port = typed::port_in(*text);
     if (!port.ok()) return Problem::bad_request("bad_parameter", "default_port: " + port.message());

@@ -38,8 +38,7 @@ class PairPage {
         request_(request),
         now_lease_ms_(node.cluster_stamp(now).lease_ms),
         page_(page_in(request), read) {
-    Problem checked_before;
-    has_paths_ = flag(request, "paths", checked_before).value_or(false);
+    has_paths_ = *flag(request, "paths");
     const std::string cursor = page_in(request).after;
     const size_t dot = std::min(cursor.find('.'), cursor.size());
     first_policy_ = cursor.substr(0, dot);
@@ -163,7 +162,7 @@ Step list_pairs(SdwanService& node, Call& call, Now now) {
                                                      std::string(parameter->schema.choices) + ", not '" +
                                                      *given + "'");
   }
-  if (Problem problem; !flag(call.request, "paths", problem)) return problem;
+  TRY(flag(call.request, "paths"));
   return reading(Consistency::kStale, pairs_response).run(node, call, now);
 }
 

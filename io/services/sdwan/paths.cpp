@@ -115,9 +115,7 @@ Step get_past_samples(SdwanService& node, const Call& call, Now now) {
   const auto path = path_of(node, id);
   if (path == paths.end()) return no_such("path");
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
-  std::variant<history::Query, Problem> understood = history_query(call.request, now_ms);
-  if (auto* wrong = std::get_if<Problem>(&understood)) return std::move(*wrong);
-  auto& query = std::get<history::Query>(understood);
+  history::Query query = TRY(history_query(call.request, now_ms));
   query.tracks = {std::string(history::kPathTracks) + id};
   if (node.samples != nullptr) {
     const WallTime unrecorded{now_ms - 2'000 * limits::kHistoryPathTurns};

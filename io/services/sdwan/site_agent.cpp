@@ -162,7 +162,7 @@ struct ProvenAgent {
   Index claim;
 };
 
-std::variant<Problem, ProvenAgent> prove_site_agent(const View& node, const http::Request& request) {
+Checked<ProvenAgent> prove_site_agent(const View& node, const http::Request& request) {
   const std::string_view given = agent_credentials(request, "site").value_or("");
   const size_t dot = std::min(given.find('.'), given.size());
   const std::string hash = site_secret_hash(given.substr(std::min(dot + 1, given.size())), node.crypto);
@@ -206,8 +206,7 @@ Step continue_plan_poll(SdwanService& node, const std::shared_ptr<const PlanPoll
 }
 
 Step poll_plan(SdwanService& node, Call& call, Now now) {
-  auto proven = prove_site_agent(node, call.request);
-  if (auto* refusal = std::get_if<Problem>(&proven)) return std::move(*refusal);
+  auto proven = TRY(prove_site_agent(node, call.request));
   contract::PlanRequest request;
   std::optional<contract::PartDigests> parts;
   const auto check = [&](json::Fields& in) {
@@ -216,7 +215,7 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
   };
   if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
   auto poll =
-      std::make_shared<const PlanPoll>(PlanPoll{std::get<ProvenAgent>(std::move(proven)),
+      std::make_shared<const PlanPoll>(PlanPoll{std::move(proven),
                                                 {request.site_digest, std::move(parts.value())},
                                                 now.mono + std::chrono::seconds(request.wait_seconds)});
   const SiteAgent& agent = *node.state.tables().agents().active(poll->agent.site);
@@ -229,9 +228,8 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
 }
 
 Step take_route_report(SdwanService& node, Call& call, Now now) {
-  auto proven = prove_site_agent(node, call.request);
-  if (auto* refusal = std::get_if<Problem>(&proven)) return std::move(*refusal);
-  const ProvenAgent& agent = std::get<ProvenAgent>(proven);
+  const auto proven = TRY(prove_site_agent(node, call.request));
+  const ProvenAgent& agent = proven;
   contract::RouteReport report;
   const auto check = [&](json::Fields& in) {
     const auto is_wrong = [](const contract::ReportedRoute& route) {

@@ -167,9 +167,7 @@ Step submit_settings(SettingsService& node, const Call& call, std::string value,
 Step write_settings(SettingsService& node, const Call& call, Now now, SettingTexts wanted,
                     std::optional<uint64_t> rolled_back_to) {
   const StateView& store = node.state;
-  Problem problem;
-  Expected expected;
-  if (!settings_conditions(call.request, expected, problem)) return problem;
+  const Expected expected = TRY(settings_conditions(call.request));
   const Index present = revision_of_key(store, kConfigNamespace, kClusterSettingsKey);
   if (expected.value_or(present) != present) {
     if (call.request.header("idempotency-key") == nullptr) return settings_changed(present);

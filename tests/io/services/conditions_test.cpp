@@ -75,10 +75,9 @@ TEST(Headers, AnUnsupportedConditionIsRefused) {
 
 // The expected revision, or the status of the refusal.
 std::string expected(Headers headers) {
-  Expected expected;
-  Problem problem;
-  if (!write_conditions(request(http::Method::kPut, std::move(headers)), expected, problem))
-    return "refused " + std::to_string(problem.status);
+  const Checked<Expected> read = write_conditions(request(http::Method::kPut, std::move(headers)));
+  if (!read.ok()) return "refused " + std::to_string(read.error().status);
+  const Expected expected = *read;
   return expected ? std::to_string(expected->value) : "any";
 }
 

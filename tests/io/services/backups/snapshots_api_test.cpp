@@ -16,8 +16,8 @@ using http::Method;
 
 constexpr const char* kId = "70-0123456789abcdef";
 
-std::variant<SnapshotQuery, Problem> query(Method method, const char* offset, const std::string& bytes = {},
-                                           const std::string& id = kId) {
+Checked<SnapshotQuery> query(Method method, const char* offset, const std::string& bytes = {},
+                             const std::string& id = kId) {
   http::Request request;
   request.method = method;
   request.segments = {"api", "v1", "snapshots", id};

@@ -124,8 +124,7 @@ http::Request list_request(const std::string& body) {
 }
 
 // The client may watch all namespaces but "closed".
-std::variant<WatchList, Problem> understand_list(const http::Request& request, const ChangeLog& log,
-                                                 Index applied) {
+Checked<WatchList> understand_list(const http::Request& request, const ChangeLog& log, Index applied) {
   const auto check = [](std::string_view ns) {
     return ns == "closed" ? std::optional(Problem::forbidden("forbidden", "")) : std::nullopt;
   };

@@ -12,7 +12,7 @@ namespace {
 
 using history::Summary;
 
-std::variant<history::Query, Problem> understand(std::vector<http::QueryParam> query) {
+Checked<history::Query> understand(std::vector<http::QueryParam> query) {
   http::Request request;
   request.query = std::move(query);
   return history_query(request, 1'700'000'000'000);
