@@ -124,7 +124,7 @@ class Failover:
             wire.close()
 
     def authority(self, name: str) -> Authority:
-        return Authority(self.patronusctl, self.directory / f"tls-{name}")
+        return Authority(self.directory / f"tls-{name}", self.patronusctl)
 
     def patronus(self, name: str, places: list[Place], authority: Optional[Authority]) -> Patronus:
         timeout = self.arguments.election_timeout

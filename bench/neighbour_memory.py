@@ -57,7 +57,7 @@ class MemoryWatcher:
     def repeat(self, look: Any, pause: float) -> None:
         while not self.is_over.wait(pause):
             for node in self.cluster.nodes:
-                if node.process is not None and node.is_running():
+                if node.process is not None and node.alive():
                     look(node, node.process.pid)
 
     def measure(self, node: Node, pid: int) -> None:

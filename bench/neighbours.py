@@ -210,7 +210,7 @@ class Neighbours:
         if self.watcher:
             self.watcher.stop()
         for node in self.cluster.nodes if self.cluster else []:
-            if node.is_running():
+            if node.alive():
                 node.kill()
         shutil.rmtree(self.directory, ignore_errors=True)
 

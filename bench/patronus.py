@@ -7,8 +7,6 @@ import json
 import os
 import secrets
 import shutil
-import ssl
-import subprocess
 import time
 from dataclasses import dataclass
 from pathlib import Path
@@ -16,6 +14,10 @@ from typing import Callable, ContextManager, Optional, Sequence
 
 from interruption import BenchError
 from systems import NODES, Answer, Cluster, Node, Write, free_ports
+
+# systems has put their folder on the path.
+from certificates import Authority as Authority
+from founding import node_settings, setup_token_of
 
 ROOT = Path(__file__).resolve().parent.parent
 ADMIN_EMAIL = "bench@example.org"
@@ -51,34 +53,6 @@ def loopback_places(count: int = NODES, inside: Callable[[], ContextManager[None
     return [Place(f"127.0.0.1:{client}", f"127.0.0.1:{peer}", inside) for client, peer in zip(ports[:count], ports[count:])]
 
 
-class Authority:
-    """Creates certificates with `patronusctl tls`, as an operator does."""
-
-    def __init__(self, patronusctl: str, directory: Path) -> None:
-        self.patronusctl = patronusctl
-        self.directory = directory
-        self._tls("init")
-
-    def issue(self, node: str, host: str) -> None:
-        self._tls("issue", "--node", node, "--name", host)
-
-    def settings(self, node: str) -> dict[str, str]:
-        return {"PATRONUS_TLS_CERT": str(self.directory / f"{node}.crt"),
-                "PATRONUS_TLS_KEY": str(self.directory / f"{node}.key"),
-                "PATRONUS_PEER_CA": str(self.directory / "ca.crt"),
-                "PATRONUS_TLS_CRL": str(self.directory / "ca.crl"),
-                "PATRONUS_CLUSTER_SECRET_FILE": str(self.directory / "cluster-secret")}
-
-    def client_context(self) -> ssl.SSLContext:
-        return ssl.create_default_context(cafile=str(self.directory / "ca.crt"))
-
-    def _tls(self, verb: str, *arguments: str) -> None:
-        done = subprocess.run([self.patronusctl, "tls", verb, "--dir", str(self.directory), *arguments],
-                              capture_output=True, text=True, timeout=60, stdin=subprocess.DEVNULL)
-        if done.returncode != 0:
-            raise BenchError(f"patronusctl tls {verb}: {done.stderr.strip()}")
-
-
 class Patronus(Cluster):
     """If nodes require a token, creates an administrator and logs in, unless a login or a header is given."""
 
@@ -97,25 +71,16 @@ class Patronus(Cluster):
         places = places or loopback_places()
         names = [f"n{i + 1}" for i in range(len(places))]
         inherited = {key: value for key, value in os.environ.items() if not key.startswith("PATRONUS_")}
-        common = {"PATRONUS_PEERS": ",".join(f"{name}={place.peer}" for name, place in zip(names, places))}
-        if authority is None:
-            common["PATRONUS_CLUSTER_SECRET"] = secrets.token_hex(32)
+        peers = {name: place.peer for name, place in zip(names, places)}
+        common = {} if authority else {"PATRONUS_CLUSTER_SECRET": secrets.token_hex(32)}
         for name, place in zip(names, places):
             data = directory / name
-            environment = inherited | common | self.doors(name, place, authority) | {
-                "PATRONUS_NODE_ID": name,
-                "PATRONUS_PEER_ADDR": place.peer,
-                "PATRONUS_DATA_DIR": str(data),
-            } | self.extra(extra_environment, name, data)
+            if authority:
+                authority.issue(name, "--name", place.host)
+            environment = (inherited | common | node_settings(name, place.client, peers, data, authority)
+                           | self.extra(extra_environment, name, data))
             self.nodes.append(Node(name, [binary], environment, directory / f"{name}.log", place.inside))
             self.addresses.append(place.client)
-
-    @staticmethod
-    def doors(name: str, place: Place, authority: Optional[Authority]) -> dict[str, str]:
-        if authority is None:
-            return {"PATRONUS_LISTEN_PLAIN": place.client}
-        authority.issue(name, place.host)
-        return {"PATRONUS_NODE_ADDR": place.client} | authority.settings(name)
 
     @staticmethod
     def extra(settings: Sequence[str], name: str, data: Path) -> dict[str, str]:
@@ -176,12 +141,7 @@ class Patronus(Cluster):
         return self.ask(self.addresses[0], "PUT", "/api/v1/state/bench/first", b"x", self.header_fields())
 
     def setup_token(self) -> Optional[str]:
-        """The setup token, which nodes write to their logs while there is no user."""
-        for node in self.nodes:
-            for line in node.log.read_text(errors="replace").splitlines():
-                if '"event":"setup_token"' in line:
-                    return json.loads(line)["message"].split()[-1]
-        return None
+        return next(filter(None, map(setup_token_of, self.nodes)), None)
 
     def make_administrator(self) -> None:
         self.wait_for("a setup token in a node's log", lambda: self.setup_token() is not None, 10)

@@ -114,7 +114,7 @@ class Profile:
         self.load = find_binary("patronus-load", "PATRONUS_LOAD", "run `make bench-profile`")
         self.directory = ROOT / "build" / f"profile-run-{os.getpid()}"
         self.directory.mkdir(parents=True)
-        authority = Authority(find_binary("patronusctl", "PATRONUSCTL"), self.directory / "tls")
+        authority = Authority(self.directory / "tls", find_binary("patronusctl", "PATRONUSCTL"))
         # The load generator speaks no TLS, so clients use a plain listener.
         self.cluster = Patronus(find_binary("patronusd", "PATRONUSD"), self.directory,
                                 ["PATRONUS_LISTEN_PLAIN=127.0.0.1:{port}"], authority=authority)

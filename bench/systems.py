@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import base64
 import contextlib
-import ctypes
 import http.client
 import json
 import os
-import random
-import signal
-import socket
 import ssl
 import subprocess
+import sys
 import time
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -20,43 +17,17 @@ from typing import Callable, ContextManager, Mapping, Optional
 
 from interruption import BenchError
 
+# Processes, ports, certificates and the settings of a node are those of the end-to-end tests.
+sys.path.append(str(Path(__file__).resolve().parents[1] / "tests/e2e/harness"))
+from ports import Ports  # noqa: E402
+from processes import Process, end_with_parent as end_with_parent  # noqa: E402
+
 NODES = 3
-PR_SET_PDEATHSIG = 1
-TICKS_PER_SECOND = os.sysconf("SC_CLK_TCK")
-_LIBC = ctypes.CDLL(None)  # Loaded before any fork, since the child of a process with threads must not load libraries.
-FIRST_PORT = 10_000
-
-
-def first_ephemeral_port() -> int:
-    try:
-        return int(Path("/proc/sys/net/ipv4/ip_local_port_range").read_text().split()[0])
-    except (OSError, ValueError, IndexError):
-        return 32_768
+_PORTS = Ports()
 
 
 def free_ports(count: int) -> list[int]:
-    """Free ports below the range for outgoing connections, so that a node that was down finds its port still free.
-    All sockets stay open until the last port is found, so that the ports differ."""
-    end = max(first_ephemeral_port(), FIRST_PORT + 1_000)
-    sockets: list[socket.socket] = []
-    try:
-        for _ in range(100 * count):
-            one = socket.socket()
-            sockets.append(one)
-            with contextlib.suppress(OSError):
-                one.bind(("127.0.0.1", random.randrange(FIRST_PORT, end)))
-            bound = [each.getsockname()[1] for each in sockets if each.getsockname()[1] != 0]
-            if len(bound) == count:
-                return bound
-        raise BenchError("there are no free ports on 127.0.0.1")
-    finally:
-        for one in sockets:
-            one.close()
-
-
-def end_with_parent() -> None:
-    """Runs in the child process: the kernel kills it when the benchmark ends, even if that is killed."""
-    _LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
+    return [_PORTS.take() for _ in range(count)]
 
 
 @dataclass
@@ -101,23 +72,18 @@ class Write:
     headers: dict[str, str]
 
 
-@dataclass
-class Node:
+class Node(Process):
     """One process of a cluster."""
 
-    name: str
-    command: list[str]
-    environment: dict[str, str]
-    log: Path
-    inside: Callable[[], ContextManager[None]] = contextlib.nullcontext  # the network namespace in which it is started
-    process: Optional[subprocess.Popen] = field(default=None, repr=False)
+    def __init__(self, name: str, command: list[str], environment: dict[str, str], log: Path,
+                 inside: Callable[[], ContextManager[None]] = contextlib.nullcontext) -> None:
+        super().__init__(name, log)
+        self.command = command
+        self.environment = environment
+        self.inside = inside
 
     def start(self) -> None:
-        self.log.parent.mkdir(parents=True, exist_ok=True)
-        with self.log.open("ab") as log, self.inside():
-            # In its own session, so that Ctrl-C only reaches the benchmark, which then ends its nodes.
-            self.process = subprocess.Popen(self.command, env=self.environment, stdin=subprocess.DEVNULL, stdout=log,
-                                            stderr=log, start_new_session=True, preexec_fn=end_with_parent)
+        self.spawn(self.command, self.environment)
 
     def check(self) -> None:
         code = self.process.poll()
@@ -125,19 +91,10 @@ class Node:
             raise BenchError(f"{self.name} has ended with code {code}; the end of its log:\n{self.log_tail()}")
 
     def log_tail(self) -> str:
-        lines = self.log.read_text(errors="replace").splitlines()[-10:]
-        return "\n".join("    " + line for line in lines) or "    (empty)"
-
-    def kill(self) -> None:
-        """kill -9. Returns once the kernel has closed all files and sockets of the process."""
-        self.process.kill()
-        self.process.wait()
-
-    def is_running(self) -> bool:
-        return self.process is not None and self.process.poll() is None
+        return "\n".join("    " + line for line in self.log_lines()[-10:]) or "    (empty)"
 
     def stop(self) -> None:
-        if self.process is None or self.process.poll() is not None:
+        if not self.alive():
             return
         self.process.terminate()
         try:
@@ -145,17 +102,6 @@ class Node:
         except subprocess.TimeoutExpired:
             self.process.kill()
             self.process.wait()
-
-    def rss_mb(self) -> float:
-        for line in Path(f"/proc/{self.process.pid}/status").read_text().splitlines():
-            if line.startswith("VmRSS:"):
-                return int(line.split()[1]) / 1024
-        raise BenchError(f"{self.name}: no VmRSS in /proc")
-
-    def cpu_seconds(self) -> float:
-        stat = Path(f"/proc/{self.process.pid}/stat").read_text()
-        fields = stat[stat.rindex(")") + 2:].split()  # The process name before it may contain spaces.
-        return (int(fields[11]) + int(fields[12])) / TICKS_PER_SECOND
 
 
 class Cluster:

@@ -52,7 +52,7 @@ class Training:
         self.load = find_binary("patronus-load", "PATRONUS_LOAD", "run `make build-optimised`")
         self.directory = Path(tempfile.mkdtemp(prefix="training-", dir=self.profile.parent)).resolve()
         # Nodes speak TLS with each other, as in production. The load generators speak none.
-        authority = Authority(find_binary("patronusctl", "PATRONUSCTL"), self.directory / "tls")
+        authority = Authority(self.directory / "tls", find_binary("patronusctl", "PATRONUSCTL"))
         self.cluster = Patronus(str(arguments.program.resolve()), self.directory,
                                 [SETTING, "PATRONUS_LISTEN_PLAIN=127.0.0.1:{port}", "PATRONUS_ETCD_ADDR=127.0.0.1:{port}",
                                  "PATRONUS_DRAIN_GRACE=0s", "LLVM_PROFILE_FILE={data}-%p.profraw"], authority=authority)

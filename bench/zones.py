@@ -196,7 +196,7 @@ class ZonesBench:
         self.directory.mkdir(parents=True)
         self.network = Zones(self.delay, ROUND_TRIPS, self.undo)
         self.undo.enter_context(self.network.namespaces[LEADER_ZONE].inside())
-        self.authority = Authority(self.patronusctl, self.directory / "tls")
+        self.authority = Authority(self.directory / "tls", self.patronusctl)
         self.patronus = Patronus(self.patronusd, self.directory, [f"PATRONUS_ELECTION_TIMEOUT={ELECTION_TIMEOUT_MS}ms",
                                                                   "PATRONUS_DRAIN_GRACE=0s"],
                                  places=self.places(8400), authority=self.authority)
@@ -365,7 +365,7 @@ class ZonesBench:
 def kill(cluster: Cluster) -> None:
     """Orderly ends, one after the other, would each wait for a transfer of leadership."""
     for node in cluster.nodes:
-        if node.is_running():
+        if node.alive():
             node.kill()
 
 

@@ -85,6 +85,7 @@ def failed_checks(root: Path, names: list[str], arguments: argparse.Namespace) -
         install_node_tools()
     eslint = [str(NODE_TOOLS / "node_modules/.bin/eslint"), "--config", str(NODE_TOOLS / "eslint.config.mjs")]
     mypy = ["mypy", "--strict", "--follow-imports=silent", "--no-error-summary", "--cache-dir", str(root / "build/lint/mypy")]
+    os.environ["MYPYPATH"] = str(root / "tests/e2e/harness")  # the benchmarks import it
     # Scripts import the modules beside them, and two folders may have modules of the same name.
     folders = sorted({Path(name).parent for name in sources(python)})
     results = {

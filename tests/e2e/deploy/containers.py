@@ -13,8 +13,9 @@ import tempfile
 from pathlib import Path
 from typing import Any, Mapping, Sequence
 
-from cluster import ROOT, end_with_parent
+from cluster import ROOT
 from offsite import litestream
+from processes import end_with_parent
 from waiting import wait_for
 
 PLACE = ROOT / "build" / "containers"

@@ -16,7 +16,7 @@ import uuid
 from pathlib import Path
 from typing import Iterator, Mapping, Optional, Sequence
 
-from cluster import end_with_parent
+from processes import end_with_parent
 from programs import require_program
 from waiting import wait_for
 

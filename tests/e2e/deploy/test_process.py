@@ -15,7 +15,8 @@ from typing import Callable, Optional
 
 import prometheus
 from case import Case, main
-from cluster import Cluster, Node, binary, clean_environment, end_with_parent
+from cluster import Cluster, Node, binary, clean_environment
+from processes import end_with_parent
 from waiting import wait_for
 
 PIPE_BYTES = 4096

@@ -16,8 +16,9 @@ from unittest import mock
 
 from case import Case, main
 from certificates import patronusctl, run_ctl
-from cluster import ELECTION_TIMEOUT, PASSWORD, binary, clean_environment, end_with_parent
+from cluster import ELECTION_TIMEOUT, PASSWORD, binary, clean_environment
 from ports import Ports
+from processes import end_with_parent
 from waiting import DEADLINE_SECONDS, wait_for
 
 OK, ERROR, USAGE, DEGRADED, NO_QUORUM, NOT_ALLOWED, CONFLICT = 0, 1, 2, 3, 4, 5, 6

@@ -10,8 +10,8 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Optional
 
-from cluster import end_with_parent
 from offsite import node_js, package
+from processes import end_with_parent
 from waiting import wait_for
 
 # Name, version and SHA-256 of the package.

@@ -18,17 +18,19 @@ def patronusctl() -> Path:
     return Path(os.environ.get("PATRONUSCTL") or beside)
 
 
-def run_ctl(*arguments: str, environment: Optional[Mapping[str, str]] = None) -> subprocess.CompletedProcess[str]:
+def run_ctl(*arguments: str, environment: Optional[Mapping[str, str]] = None,
+            program: Optional[str] = None) -> subprocess.CompletedProcess[str]:
     """`environment`: in addition to the test's own."""
-    return subprocess.run([str(patronusctl()), *arguments], capture_output=True, text=True, timeout=60,
+    return subprocess.run([program or str(patronusctl()), *arguments], capture_output=True, text=True, timeout=60,
                           stdin=subprocess.DEVNULL, env={**os.environ, **(environment or {})})
 
 
 class Authority:
     """What `patronusctl tls init` makes, in a directory of its own."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, program: Optional[str] = None) -> None:
         self.directory = directory
+        self._program = program
         self._tls("init", "--dir", str(directory))
 
     @property
@@ -72,7 +74,7 @@ class Authority:
         self._tls("crl", "--dir", str(self.directory), *options)
 
     def _tls(self, *arguments: str) -> None:
-        done = run_ctl("tls", *arguments)
+        done = run_ctl("tls", *arguments, program=self._program)
         assert done.returncode == 0, f"patronusctl tls {' '.join(arguments)}: {done.stderr}"
 
     def environment_of(self, node: str) -> dict[str, str]:

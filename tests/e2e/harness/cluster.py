@@ -2,26 +2,22 @@
 
 from __future__ import annotations
 
-import ctypes
-import json
 import os
-import resource
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
-import threading
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from types import TracebackType
 from typing import Any, Iterable, Mapping, Optional
 
 from certificates import Authority
 from client import Answer, Client
+from founding import node_settings, setup_token_of
 from ports import Ports
+from processes import Process
 from proxy import Link, Mode, Proxies
-from waiting import DEADLINE_SECONDS, wait_for
+from waiting import wait_for
 
 ROOT = Path(__file__).resolve().parents[3]
 LOG_TAIL_LINES = 60
@@ -36,10 +32,6 @@ SHORT_TIMEOUT = "500ms"
 ENDLESS_TIMEOUT = "60s"
 # The same for the request timeout.
 ENDLESS_REQUESTS = {"PATRONUS_REQUEST_TIMEOUT": "5m"}
-PR_SET_PDEATHSIG = 1
-_LIBC = ctypes.CDLL(None)  # Loaded before any fork: the child of a process with threads may not load anything.
-# The kernel kills a node when the thread that started it ends (end_with_parent). This thread lasts as long as the test.
-_STARTER = ThreadPoolExecutor(1)
 # What a sanitizer, an assertion or an uncaught exception leaves in a log.
 SIGNS_OF_A_CRASH = ("AddressSanitizer", "runtime error:", "ThreadSanitizer", "LeakSanitizer", "terminate called")
 
@@ -48,39 +40,26 @@ def binary() -> Path:
     return Path(os.environ.get("PATRONUSD") or ROOT / "build" / "patronusd").resolve()
 
 
-def end_with_parent() -> None:
-    """Runs in the child: a node must not outlive its test, even one that is killed."""
-    _LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
-
-
 def clean_environment(settings: Mapping[str, str]) -> dict[str, str]:
     """Ours without anything that would configure a node behind the test's back, and without this machine's keys for S3."""
     inherited = {name: value for name, value in os.environ.items() if not name.startswith(("PATRONUS_", "AWS_"))}
     return {**inherited, "AWS_EC2_METADATA_DISABLED": "true", "AWS_SHARED_CREDENTIALS_FILE": os.devnull, **settings}
 
 
-class Node(Client):
+class Node(Client, Process):
     """One node: its process, its files, and a client for it."""
 
     def __init__(self, name: str, directory: Path, http_port: int, peer_port: int,
                  authority: Optional[Authority] = None) -> None:
-        super().__init__(http_port, authority.client_context() if authority else None)
-        self.name = name
+        Client.__init__(self, http_port, authority.client_context() if authority else None)
+        Process.__init__(self, name, directory / name / "log")
         self.address = f"127.0.0.1:{http_port}"
         self.peer_port = peer_port
         self.data = directory / name / "data"
         self.database = directory / name / "dashboard.db"
-        self.log = directory / name / "log"
         self.environment: dict[str, str] = {}
         self.arguments: list[str] = []
         self.program: Optional[Path] = None  # another than the one under test
-        self.files_max: Optional[int] = None  # that its process may have open
-        self.process: Optional[subprocess.Popen[bytes]] = None
-        self.paused = False
-        self.log.parent.mkdir(parents=True, exist_ok=True)
-
-    def __repr__(self) -> str:
-        return self.name
 
     def move(self, http_port: int, peer_port: int) -> None:
         self.port = http_port
@@ -88,58 +67,7 @@ class Node(Client):
         self.peer_port = peer_port
 
     def start(self) -> None:
-        assert not self.alive(), f"{self.name} runs already"
-        if threading.current_thread() is threading.main_thread():
-            self._spawn()
-        else:
-            _STARTER.submit(self._spawn).result()
-
-    def _spawn(self) -> None:
-        with self.log.open("ab") as log:
-            self.process = subprocess.Popen([str(self.program or binary()), *self.arguments],
-                                            env=clean_environment(self.environment), stdout=log,
-                                            stderr=log, stdin=subprocess.DEVNULL, cwd=self.log.parent,
-                                            start_new_session=True, preexec_fn=self._before_it_runs)
-
-    def _before_it_runs(self) -> None:
-        end_with_parent()
-        if self.files_max is not None:
-            resource.setrlimit(resource.RLIMIT_NOFILE, (self.files_max, self.files_max))
-
-    def alive(self) -> bool:
-        return self.process is not None and self.process.poll() is None
-
-    def signal(self, number: signal.Signals) -> None:
-        assert self.process is not None and self.alive(), f"{self.name} does not run"
-        self.process.send_signal(number)
-
-    def kill(self) -> None:
-        """kill -9: no goodbye, nothing flushed."""
-        self.signal(signal.SIGKILL)
-        self.wait_ended()
-
-    def terminate(self) -> int:
-        """SIGTERM, as a service manager does; returns the exit code."""
-        self.signal(signal.SIGTERM)
-        return self.wait_ended()
-
-    def wait_ended(self, seconds: float = DEADLINE_SECONDS) -> int:
-        assert self.process is not None
-        try:
-            return self.process.wait(seconds)
-        except subprocess.TimeoutExpired:
-            raise AssertionError(f"{self.name} has not ended within {seconds:.0f} s") from None
-        finally:
-            self.paused = False
-
-    def pause(self) -> None:
-        """SIGSTOP: the process and its connections stay, nothing moves."""
-        self.signal(signal.SIGSTOP)
-        self.paused = True
-
-    def resume(self) -> None:
-        self.signal(signal.SIGCONT)
-        self.paused = False
+        self.spawn([str(self.program or binary()), *self.arguments], clean_environment(self.environment), self.log.parent)
 
     def wipe(self) -> None:
         """Loses the disk of a node that is down. It is set aside, so that a test may find it again."""
@@ -154,9 +82,6 @@ class Node(Client):
 
     def _lost_data(self) -> Path:
         return self.data.with_name("lost-data")
-
-    def log_lines(self) -> list[str]:
-        return self.log.read_text(errors="replace").splitlines() if self.log.exists() else []
 
     def wait_logged(self, *words: str) -> str:
         """The first line with all these words. A node does not wait until its log is written, so a line may come a
@@ -184,9 +109,7 @@ class Node(Client):
         return int(self.ask("GET", "/health").headers["x-patronus-revision"])
 
     def setup_token(self) -> Optional[str]:
-        """As it stands in the log while there is no user."""
-        found = [json.loads(line)["message"].split()[-1] for line in self.log_lines() if '"event":"setup_token"' in line]
-        return found[-1] if found else None
+        return setup_token_of(self)
 
 
 class Cluster:
@@ -223,19 +146,12 @@ class Cluster:
         if self.authority is not None:
             self.authority.issue(name)
         node = Node(name, self.directory, self._ports.take(), self._ports.take(), self.authority)
-        peers = [*self.nodes, node]
-        node.environment = {**self._environment_of(node), **self._settings,
-                            "PATRONUS_PEERS": ",".join(f"{one.name}=127.0.0.1:{one.peer_port}" for one in peers)}
+        node.environment = {**self._environment_of(node), **self._settings}
         return node
 
     def _environment_of(self, node: Node) -> dict[str, str]:
-        peers = ",".join(f"{other.name}=127.0.0.1:{self._port_towards(node, other)}" for other in self.nodes)
-        doors = {"PATRONUS_LISTEN_PLAIN": node.address}
-        if self.authority is not None:
-            doors = {"PATRONUS_NODE_ADDR": node.address, **self.authority.environment_of(node.name)}
-        return {"PATRONUS_NODE_ID": node.name, "PATRONUS_PEER_ADDR": f"127.0.0.1:{node.peer_port}",
-                "PATRONUS_PEERS": peers, "PATRONUS_DATA_DIR": str(node.data),
-                "PATRONUS_DB_PATH": str(node.database), **doors}
+        peers = {other.name: f"127.0.0.1:{self._port_towards(node, other)}" for other in dict.fromkeys([*self.nodes, node])}
+        return {**node_settings(node.name, node.address, peers, node.data, self.authority), "PATRONUS_DB_PATH": str(node.database)}
 
     def _port_towards(self, node: Node, other: Node) -> int:
         if self._proxies is None or node is other:

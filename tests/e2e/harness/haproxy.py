@@ -20,8 +20,9 @@ from typing import Mapping, Optional, Sequence
 
 from certificates import Authority
 from client import TIMEOUT_SECONDS, Answer, Client
-from cluster import ROOT, end_with_parent
+from cluster import ROOT
 from ports import Ports
+from processes import end_with_parent
 from waiting import DEADLINE_SECONDS, wait_for
 
 CONFIGURATION = ROOT / "deploy" / "haproxy" / "haproxy.cfg"

@@ -16,7 +16,8 @@ from typing import Iterator, Mapping, Optional
 
 from certificates import patronusctl
 from client import Client, Unreachable
-from cluster import ROOT, Cluster, Node, clean_environment, end_with_parent
+from cluster import ROOT, Cluster, Node, clean_environment
+from processes import end_with_parent
 from programs import require_program
 from waiting import wait_for
 

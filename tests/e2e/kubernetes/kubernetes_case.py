@@ -25,12 +25,13 @@ from typing import Any, Callable, Iterator
 from case import Case
 from certificates import patronusctl
 from client import Client, Unreachable
-from cluster import ADMIN, PASSWORD, binary, end_with_parent
+from cluster import ADMIN, PASSWORD, binary
 from control_plane import ControlPlane, kubernetes_programs
 from kubelets import OBJECTS, Kubelets
 from manifests import SOURCE, Kustomization
 from offsite import litestream
 from pods import CLONE_NEWNET, run
+from processes import end_with_parent
 from programs import require_program
 from waiting import wait_for
 

@@ -22,7 +22,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any, Callable, Optional
 
-from cluster import end_with_parent
+from processes import end_with_parent
 
 CLONE_NEWUTS = 0x04000000
 CLONE_NEWNET = 0x40000000

@@ -13,9 +13,10 @@ from typing import Any
 
 from case import main
 from client import Client
-from cluster import ADMIN, PASSWORD, SHORT_TIMEOUT, Cluster, end_with_parent
+from cluster import ADMIN, PASSWORD, SHORT_TIMEOUT, Cluster
 from operators import CONFLICT, ERROR, USAGE, Ctl
 from ports import Ports
+from processes import end_with_parent
 from programs import require_program
 from receivers import MailServer, WebReceiver
 from waiting import wait_for

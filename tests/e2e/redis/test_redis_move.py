@@ -13,8 +13,9 @@ import redis
 
 from case import SharedClusterCase, main
 from certificates import Authority, patronusctl
-from cluster import Cluster, clean_environment, end_with_parent
+from cluster import Cluster, clean_environment
 from ports import Ports
+from processes import end_with_parent
 from programs import require_program
 from waiting import wait_for
 

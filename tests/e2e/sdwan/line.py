@@ -17,8 +17,9 @@ from pathlib import Path
 from typing import Any, Optional
 
 from certificates import patronusctl
-from cluster import clean_environment, end_with_parent
+from cluster import clean_environment
 from ports import Ports
+from processes import end_with_parent
 from waiting import DEADLINE_SECONDS, wait_for
 
 POLL_SECONDS = 0.02

@@ -10,9 +10,10 @@ from typing import Any
 
 from case import main
 from certificates import patronusctl
-from cluster import Cluster, clean_environment, end_with_parent
+from cluster import Cluster, clean_environment
 from operators import CONFLICT, NOT_ALLOWED, OK, Ctl
 from ports import Ports
+from processes import end_with_parent
 from waiting import wait_for
 
 

@@ -17,8 +17,9 @@ from typing import Any
 
 from case import main
 from certificates import patronusctl
-from cluster import Cluster, clean_environment, end_with_parent
+from cluster import Cluster, clean_environment
 from operators import Ctl
+from processes import end_with_parent
 from programs import require_program
 from site_network import CLUSTER_ADDRESS, FIBER, LTE, Site, Traffic, hub_and_branches
 from waiting import wait_for

@@ -15,7 +15,8 @@ from typing import Any, Optional
 import peer_frames as peer
 from attacks import TOKEN_SECONDS, connect
 from client import Answer, Unreachable
-from cluster import ADMIN, PASSWORD, Cluster, Node, end_with_parent
+from cluster import ADMIN, PASSWORD, Cluster, Node
+from processes import end_with_parent
 from waiting import DEADLINE_SECONDS, wait_for
 
 FILES_MAX = 1_024  # that a node's process may open, as it is on many machines

@@ -8,10 +8,11 @@ from pathlib import Path
 
 from case import main
 from client import Client
-from cluster import ROOT, end_with_parent
+from cluster import ROOT
 from haproxy import haproxy
 from pages_case import WORKS, PagesCase, log_in
 from ports import Ports
+from processes import end_with_parent
 from waiting import wait_for
 
 # Another proxy in front, which serves the dashboard below a path.

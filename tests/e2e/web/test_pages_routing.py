@@ -10,9 +10,10 @@ from pathlib import Path
 
 from case import main
 from certificates import patronusctl
-from cluster import clean_environment, end_with_parent
+from cluster import clean_environment
 from pages_data_case import close_dialog, go, shown
 from pages_network_case import NetworkCase
+from processes import end_with_parent
 from waiting import wait_for
 
 NAMES = "[...document.querySelectorAll('#sites tbody a')].map(one => one.title)"
