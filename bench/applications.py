@@ -13,8 +13,8 @@ import statistics
 import time
 
 from interruption import BenchError, run_to_end, say
-from neighbour_clients import API, SharedCluster
 from patronus import ROOT, find_binary
+from sharing.clients import API, SharedCluster
 from systems import NODES
 
 REQUESTS = 21

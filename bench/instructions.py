@@ -17,7 +17,7 @@ from pathlib import Path
 from typing import Callable
 
 from interruption import BenchError
-from neighbour_clients import API, SharedCluster, as_protobuf, command
+from sharing.clients import API, SharedCluster, as_protobuf, command
 
 ROUNDS = 3
 REQUESTS = 512  # in a round

@@ -21,14 +21,14 @@ import time
 from typing import Any, Callable, Optional
 
 from interruption import BenchError, run_to_end, say
-from neighbour_clients import API, SharedCluster
-from neighbour_etcd_floods import ETCD_FLOODS
-from neighbour_floods import FLOODS as COMMON_FLOODS, MIB, Flood, Greedy
-from neighbour_memory import MemoryWatcher, fill_quota, return_and_restart, take_one_down
-from neighbour_redis_floods import REDIS_FLOODS
 from patronus import ROOT, find_binary
+from sharing.clients import API, SharedCluster
+from sharing.etcd_floods import ETCD_FLOODS
+from sharing.floods import FLOODS as COMMON_FLOODS, MIB, Flood, Greedy
+from sharing.memory_watcher import MemoryWatcher, fill_quota, return_and_restart, take_one_down
+from sharing.redis_floods import REDIS_FLOODS
+from sharing.work_ratios import measure_ratios, print_ratios
 from systems import end_with_parent
-from work_ratios import measure_ratios, print_ratios
 
 FLOODS = COMMON_FLOODS | REDIS_FLOODS | ETCD_FLOODS
 PARTS = [*FLOODS, "mix", "small", "ratios"]

@@ -16,9 +16,9 @@ from pathlib import Path
 
 from interruption import BenchError, run_to_end, say
 from load_generator import run_load
-from neighbour_clients import Redis
 from patronus import Authority, Patronus, find_binary
 from redis_clients import SETTING, make_token
+from sharing.clients import Redis
 from systems import end_with_parent
 
 KEYS = 10_000

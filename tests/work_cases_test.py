@@ -12,7 +12,7 @@ sys.path.insert(0, str(ROOT / "bench"))
 
 # The end-to-end tests keep that file complete.
 offered = set(re.findall(r"^(?:[A-Z]+|grpc|redis) [^ :\n]+$", (ROOT / "tests/fixtures/surface.txt").read_text(), re.MULTILINE))
-measured = {name for subject in importlib.import_module("work_ratios").SUBJECTS for name in subject.names()}
+measured = {name for subject in importlib.import_module("sharing.work_ratios").SUBJECTS for name in subject.names()}
 if offered != measured:
     sys.exit(f"bench/work_of_*.py lack cases for {sorted(offered - measured)}, and have needless ones for {sorted(measured - offered)}")
 print(f"all {len(offered)} have a case")

@@ -9,7 +9,7 @@ import json
 from typing import Any, Callable
 
 from interruption import BenchError
-from neighbour_clients import LARGEST_VALUE, Message, SharedCluster, as_json, as_protobuf
+from sharing.clients import LARGEST_VALUE, Message, SharedCluster, as_json, as_protobuf
 
 VALUE = LARGEST_VALUE[8192:]
 ALL_KEYS = {"1 key": b"k", "2 range_end": b"l"}

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 from typing import Any, Callable
 
 from interruption import BenchError, say
-from neighbour_clients import API, LARGEST_VALUE, SharedCluster, as_protobuf, command
+from sharing.clients import API, LARGEST_VALUE, SharedCluster, as_protobuf, command
 
 MILLION = 1_000_000
 MIB = 1 << 20

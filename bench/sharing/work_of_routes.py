@@ -7,7 +7,7 @@ import re
 from typing import Any, Callable
 
 from interruption import BenchError
-from neighbour_clients import API, LARGEST_VALUE, SharedCluster, command
+from sharing.clients import API, LARGEST_VALUE, SharedCluster, command
 
 SITES = 9900
 USERS = 9900

@@ -9,10 +9,10 @@ from pathlib import Path
 from typing import Any, Callable
 
 from interruption import BenchError, say
-from neighbour_clients import SharedCluster
-from work_of_etcd import EtcdCases
-from work_of_redis import RedisCases
-from work_of_routes import RouteCases
+from sharing.clients import SharedCluster
+from sharing.work_of_etcd import EtcdCases
+from sharing.work_of_redis import RedisCases
+from sharing.work_of_routes import RouteCases
 
 SUBJECTS: list[Any] = [RedisCases, EtcdCases, RouteCases]
 # Below the budget of a turn, the time is mostly that of waking an idle node, which requests share when there are many.

@@ -10,8 +10,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from neighbour_clients import SharedCluster
-from neighbour_floods import MIB
+from sharing.clients import SharedCluster
+from sharing.floods import MIB
 from systems import Node
 
 FILLED_SHARE = 0.94

@@ -5,8 +5,8 @@ from __future__ import annotations
 import time
 from typing import Any
 
-from neighbour_clients import Message, as_json, as_protobuf
-from neighbour_floods import EVERYTHING, MIB, MILLION, Flood, Greedy
+from sharing.clients import Message, as_json, as_protobuf
+from sharing.floods import EVERYTHING, MIB, MILLION, Flood, Greedy
 
 TXN_OPS = 10_000
 DESCEND, BY_VALUE = 2, 4

@@ -7,8 +7,8 @@ import time
 from typing import Iterator
 
 from interruption import BenchError
-from neighbour_clients import command
-from neighbour_floods import MIB, MILLION, Flood, Greedy
+from sharing.clients import command
+from sharing.floods import MIB, MILLION, Flood, Greedy
 
 REQUEST_BYTES = 32 * MIB
 # Connections that send the largest requests. Each has its own copy of the request, and the cluster runs one at a time anyway.

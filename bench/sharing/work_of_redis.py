@@ -7,7 +7,7 @@ import hashlib
 from typing import Callable
 
 from interruption import BenchError
-from neighbour_clients import LARGEST_VALUE, SharedCluster, command
+from sharing.clients import LARGEST_VALUE, SharedCluster, command
 
 SIZE = 100_000
 SCRIPT = b"for i = 1, 5000 do redis.call('GET', 'k' .. i) end"
