@@ -20,7 +20,7 @@ from interruption import BenchError
 # Processes, ports, certificates and the settings of a node are those of the end-to-end tests.
 sys.path.append(str(Path(__file__).resolve().parents[1] / "tests/e2e/harness"))
 from ports import Ports  # noqa: E402
-from processes import Process, end_with_parent as end_with_parent  # noqa: E402
+from processes import TICKS_PER_SECOND as TICKS_PER_SECOND, Process, end_with_parent as end_with_parent  # noqa: E402, F401
 
 NODES = 3
 _PORTS = Ports()

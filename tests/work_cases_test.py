@@ -14,5 +14,6 @@ sys.path.insert(0, str(ROOT / "bench"))
 offered = set(re.findall(r"^(?:[A-Z]+|grpc|redis) [^ :\n]+$", (ROOT / "tests/fixtures/surface.txt").read_text(), re.MULTILINE))
 measured = {name for subject in importlib.import_module("sharing.work_ratios").SUBJECTS for name in subject.names()}
 if offered != measured:
-    sys.exit(f"bench/work_of_*.py lack cases for {sorted(offered - measured)}, and have needless ones for {sorted(measured - offered)}")
+    sys.exit(f"bench/sharing/work_of_*.py lack cases for {sorted(offered - measured)}, "
+             f"and have needless ones for {sorted(measured - offered)}")
 print(f"all {len(offered)} have a case")
