@@ -81,11 +81,14 @@ void ChangeChecker::has_caught_up(const Host& leader, const Member& learner, Ind
 
 void ChangeChecker::majority_is_heard(const Host& host, const Configuration& before,
                                       const Configuration& next) {
-  const bool takes_out = std::any_of(next.members.begin(), next.members.end(), [&](const Member& member) {
+  const auto leaving = std::ranges::find_if(next.members, [&](const Member& member) {
     return member.state == MemberState::kLeaving && !had(before, member, MemberState::kLeaving);
   });
-  if (!takes_out) return;
+  if (leaving == next.members.end()) return;
   const std::map<NodeId, MemberHealth> health = member_health(host.node().raft(), host.clock());
+  // A voter that is down can't stand in for one whose disk is full, so it may be removed meanwhile.
+  const auto gone = health.find(leaving->id);
+  const bool needs_room = gone == health.end() || !gone->second.silent;
   size_t stay = 0;
   size_t heard = 0;
   for (const Member& member : next.members) {
@@ -93,7 +96,7 @@ void ChangeChecker::majority_is_heard(const Host& host, const Configuration& bef
     if (!votes_in(Half::kIncoming, member.state)) continue;
     ++stay;
     const auto known = health.find(member.id);
-    if (known != health.end() && known->second.healthy && known->second.has_room) ++heard;
+    if (known != health.end() && known->second.healthy && (known->second.has_room || !needs_room)) ++heard;
   }
   if (2 * heard <= stay) {
     throw Violation("removal guard", host.name() + " takes a voter out and has " + std::to_string(heard) +
