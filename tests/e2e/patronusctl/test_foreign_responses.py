@@ -33,14 +33,15 @@ ARGUMENTS = {
     "sso unset": "groups-claim", "state batch": "shop --file batch", "state delete": "shop k", "state export": "shop keys.json",
     "state get": "shop k", "state import": "shop keys", "state put": "shop k v", "user add": "a@example.org",
     "user password": "a", "user role": "a admin", "user invite": "a@example.org",
+    "node recover": "--cluster-secret-file secret", "user recover": "a@example.org --cluster-secret-file secret",
 }
 FILES = {"text": "correct horse battery staple\n", "batch": '{"then": [{"op": "get", "key": "k"}]}',
-         "keys": '{"items": [{"key": "k", "value": "v"}]}'}
+         "keys": '{"items": [{"key": "k", "value": "v"}]}', "secret": bytes(range(32)).hex()}
 # These work on the machine itself, run as services, or first need something else, such as another server or a snapshot.
-OTHERS = ("backup run", "balancer certificate set", "node recover",
+OTHERS = ("backup run", "balancer certificate set",
           "balancer renew", "balancer run", "balancer setup", "bench", "completion", "config validate", "etcd", "export",
           "logout", "node fork", "node renew", "probe-responder", "redis", "render litestream", "secret new", "setup", "site agent ",
-          "site join", "site leave", "snapshot restore", "snapshot status", "tls", "user recover")
+          "site join", "site leave", "snapshot restore", "snapshot status", "tls")
 
 
 def commands() -> list[str]:

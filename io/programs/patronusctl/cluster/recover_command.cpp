@@ -52,7 +52,7 @@ std::optional<Survivor> look_at(const Connection& connection, const std::string&
   Cluster node(alone);
   const auto known = attempt(node, to(contract::kGetStatus).without_token());
   if (known.status != 200) {
-    print_error(endpoint + " does not answer" + (known.status == 0 ? "" : " as a node does"));
+    print_error(known.status == 0 ? known.error : endpoint + " does not answer as a node does");
     return std::nullopt;
   }
   if (known->cluster_id.empty()) {
