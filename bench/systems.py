@@ -19,9 +19,12 @@ from interruption import BenchError
 
 # Processes, ports, certificates and the settings of a node are those of the end-to-end tests.
 sys.path.append(str(Path(__file__).resolve().parents[1] / "tests/e2e/harness"))
+import processes  # noqa: E402
 from ports import Ports  # noqa: E402
-from processes import TICKS_PER_SECOND as TICKS_PER_SECOND, Process, end_with_parent as end_with_parent  # noqa: E402, F401
+from processes import Process  # noqa: E402
 
+TICKS_PER_SECOND = processes.TICKS_PER_SECOND
+end_with_parent = processes.end_with_parent
 NODES = 3
 _PORTS = Ports()
 

@@ -8,7 +8,7 @@ from pathlib import Path
 # Where those are used. Whatever they use is pinned, also if it is defined elsewhere.
 USERS = ("core/state/**/*", "core/wal/format.*", "core/node/message.h", "core/node/member_reports.h", "core/node/belonging/epoch_store.h",
          "core/raft/message.*", "core/raft/entry.h", "core/raft/configuration.h", "core/raft/leader_record.h",
-         "core/raft/log_space.h", "core/raft/transfer_failure.h", "core/snapshot/snapshot.h")
+         "core/raft/log_space.h", "core/raft/transfer_failure.h", "core/snapshot/snapshot.h", "core/base/network.*")
 # These only concern reads, or a node's own work.
 FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "kLookedKeyWork", "kChangedKeyWork",
         "kNewest", "kNext", "kDivergenceKept", "kOthers", "kRecentNamespacesMax", "kGrowthStep", "kFetchedAhead",
@@ -23,6 +23,7 @@ NEVER_ENCODED = {"EditOutcome"}
 COMMENT = re.compile(r"//.*")
 CONSTANT = re.compile(r"constexpr (?:size_t|u?int\d+_t|Duration|Version|char|std::string_view) (k\w+)\s*=\s*([^;]+);")
 ENUM = re.compile(r"enum class (\w+) : uint8_t \{([^}]*)\}")
+LISTED = re.compile(r"listed_namespace\((.*)\)")  # only checks that the name has a row in the table of system data
 NAME = re.compile(r"\bk[A-Z]\w*")
 
 
@@ -37,7 +38,7 @@ def definitions(root: Path) -> list[str]:
     defined: dict[str, set[str]] = {}
     for text in users + _sources(root, ("core/base/limits.h", "core/base/protocol.h")):
         for name, value in CONSTANT.findall(text):
-            defined.setdefault(name, set()).add(" ".join(value.split()))
+            defined.setdefault(name, set()).add(LISTED.sub(r"\1", " ".join(value.split())))
     wanted = {name for text in users for name in NAME.findall(text)} - FREE - {"kTag"}
     lines: set[str] = set()
     while wanted:
