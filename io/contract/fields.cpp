@@ -86,7 +86,12 @@ Object joined_tables(Object&& first, const Object& second, std::string_view alwa
   first.name = {};
   first.fields.insert(first.fields.end(), second.fields.begin(), second.fields.end());
   for (const std::string& name : list_items(always)) {
-    for (Field& field : first.fields) field.schema.is_optional &= field.name != name;
+    for (Field& field : first.fields) {
+      if (field.name != name) continue;
+      field.schema.is_optional = false;
+      // It may be optional because an earlier release doesn't send it.
+      field.schema.is_later = true;
+    }
   }
   return std::move(first);
 }

@@ -58,7 +58,7 @@ struct ClusterHistory {
     return {{"changes", changes},
             {"total", total},
             {"revision", revision},
-            {"divergences", divergences, "Nodes whose state differed within a year."}};
+            {"divergences", divergences, kLater, "Nodes whose state differed within a year."}};
   }
 };
 
