@@ -4,7 +4,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 #include <vector>
 
 #include "io/base/values/duration.h"

@@ -4,7 +4,6 @@
 #include <span>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "core/base/archive.h"
 #include "io/base/text.h"

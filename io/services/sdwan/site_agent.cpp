@@ -7,7 +7,6 @@
 #include <set>
 #include <span>
 #include <utility>
-#include <variant>
 
 #include "core/base/hash.h"
 #include "core/base/network.h"

@@ -6,7 +6,6 @@
 #include <optional>
 #include <thread>
 #include <utility>
-#include <variant>
 
 #include "core/base/hash.h"
 #include "core/base/limits.h"

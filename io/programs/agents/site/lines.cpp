@@ -3,7 +3,6 @@
 #include <net/if.h>
 
 #include <algorithm>
-#include <variant>
 
 #include "io/programs/agents/site/events.h"
 #include "io/programs/patronusctl/balancer/network.h"

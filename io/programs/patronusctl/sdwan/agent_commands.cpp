@@ -6,7 +6,6 @@
 #include <chrono>
 #include <optional>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "io/base/json/base64.h"
