@@ -208,6 +208,8 @@ enum class Mutant {
   kFoldDropsDeletions,         // a fold forgets deletions although an older run may have their rows
   kFoldErasesUnread,           // a fold erases the block that it has read only in part
   kKeepAbandonedRuns,          // the runs of a checkpoint that was never published keep their space
+  kIgnoreBrokenLinks,  // the failure tolerance counts healthy nodes, whether or not they reach each other
+  kStayWithSlowLinks,  // a leader with slow links never hands over
 };
 
 #ifdef PATRONUS_MUTANTS

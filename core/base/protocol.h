@@ -63,5 +63,6 @@ inline constexpr Version kSiteRouting = 3;     // networks, agents, policies fro
 inline constexpr Version kReservedQuota =
     4;  // a long write reserves quota; audit records and revocations need none
 inline constexpr Version kOwnQuotaRestores = 4;  // a snapshot fits the quota under which it was taken
+inline constexpr Version kLinkProbes = 4;        // members probe their links to each other
 
 }  // namespace patronus::protocol

@@ -6,8 +6,11 @@
 
 namespace patronus {
 
-Leadership::Leadership(NodeContext& node, DatabaseCopy& database)
-    : Duty(node), database_(database), policy_(boot_.leader_priority, boot_.election_timeout) {}
+Leadership::Leadership(NodeContext& node, DatabaseCopy& database, LinkProbes& links)
+    : Duty(node),
+      database_(database),
+      links_(links),
+      policy_(boot_.leader_priority, boot_.election_timeout) {}
 
 void Leadership::drain(Now now, bool on, Effects& out) {
   if (on) leave_by_ = now.mono + limits::kLeavePatience;
@@ -35,6 +38,10 @@ bool Leadership::must_transfer() const { return is_unable_ && raft_.is_leader() 
 
 void Leadership::step(Now now, Effects& out) {
   follow_ability(now, out);
+  if (leaves_slow_links_ && !raft_.is_transferring()) {
+    leaves_slow_links_ = false;
+    if (!raft_.is_leader()) links_.handed_over(now);
+  }
   if (must_transfer() && now.mono >= next_transfer_) {
     next_transfer_ = now.mono + limits::kLeadershipTransferRetry;
     (void)raft_.transfer(now, NodeId{}, LeaderCause::kDrain, out);
@@ -50,12 +57,24 @@ void Leadership::review(Now now, Effects& out) {
   // Writes wait during each attempt, so there is a pause after it.
   if (database_.transfer_leadership(now, out)) next_review_ = now.mono + 10 * limits::kTransferTimeout;
   if (raft_.is_transferring()) return;
-  const Duration pace = disk_pace_.is_settled() ? disk_pace_.pace(now.mono) : Duration{0};
-  const std::optional<TransferPolicy::Choice> choice =
-      policy_.review(now.mono, raft_.led_since(), pace, raft_.room(), contenders(raft_, now));
+  const std::optional<TransferPolicy::Choice> choice = better_leader(now);
   if (!choice) return;
   out.emplace_back(Notice{NoticeKind::kTransferLeadership, choice->why});
   (void)raft_.transfer(now, choice->target, LeaderCause::kTransfer, out);
+}
+
+std::optional<TransferPolicy::Choice> Leadership::better_leader(Now now) {
+  const LinkMatrix matrix = links_.matrix(now);
+  std::vector<Contender> able = contenders(raft_, now);
+  for (Contender& one : able)
+    one.has_bad_links = matrix.needs_slow_links(one.id) || links_.has_handed_over(one.id, now);
+  const Duration pace = disk_pace_.is_settled() ? disk_pace_.pace(now.mono) : Duration{0};
+  if (auto choice = policy_.review(now.mono, raft_.led_since(), pace, raft_.room(), able)) return choice;
+  if (links_.has_any_handed_over(now)) return std::nullopt;
+  auto choice = link_handover_.review(
+      now.mono, {boot_.id, raft_.led_since(), node_.reports.priority(), raft_.room()}, matrix, able);
+  leaves_slow_links_ = choice.has_value();
+  return choice;
 }
 
 bool Leadership::may_leave(Now now) const {

@@ -13,6 +13,7 @@
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
 #include "core/base/types.h"
+#include "core/node/links/link_row.h"
 #include "core/raft/message.h"
 #include "core/raft/transfer_failure.h"
 #include "core/snapshot/snapshot.h"
@@ -248,6 +249,26 @@ struct LogReport {
   }
 };
 
+// Measures the link to the receiver, which responds at once (core/node/links/link_probes.h).
+struct LinkProbe {
+  static constexpr uint8_t kTag = 27;
+  static constexpr protocol::Version kSince = protocol::kLinkProbes;
+  int64_t sent_ns = 0;             // by the sender's monotonic clock
+  std::vector<LinkRow> rows = {};  // the sender's own, and those of members that can't reach the receiver
+
+  void serialize(auto& ar) {
+    ar(sent_ns);
+    ar(rows, limits::kMembersMax, 17);
+  }
+};
+struct LinkProbeResponse {
+  static constexpr uint8_t kTag = 28;
+  static constexpr protocol::Version kSince = protocol::kLinkProbes;
+  int64_t sent_ns = 0;  // of the probe
+
+  void serialize(auto& ar) { ar(sent_ns); }
+};
+
 // Messages of consensus come first, in the order of RaftBody. One with a kSince is sent only to nodes that
 // speak that version.
 using MessageBody =
@@ -255,7 +276,7 @@ using MessageBody =
                  Heartbeat, HeartbeatResponse, TimeoutNow, ForwardWrites, WritesRefused, ReadIndexRequest,
                  ReadIndexResponse, TransferRequest, TransferRefused, NotMember, OfferSnapshot, FetchPart,
                  SnapshotPart, DiskRolledBack, LoginFailed, MembersRequest, MembersResponse, NodeReport,
-                 StateReport, LogReport, WritesDelayed>;
+                 StateReport, LogReport, WritesDelayed, LinkProbe, LinkProbeResponse>;
 
 struct Message {
   ClusterId cluster_id;

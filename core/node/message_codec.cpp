@@ -74,12 +74,12 @@ Message from_raft(RaftMessage&& message) {
 
 std::string_view message_kind_name(size_t kind) {
   static constexpr std::string_view kNames[] = {
-      "PreVoteRequest", "PreVoteResponse",  "VoteRequest",       "VoteResponse",    "AppendRequest",
-      "AppendResponse", "Heartbeat",        "HeartbeatResponse", "TimeoutNow",      "ForwardWrites",
-      "WritesRefused",  "ReadIndexRequest", "ReadIndexResponse", "TransferRequest", "TransferRefused",
-      "NotMember",      "OfferSnapshot",    "FetchPart",         "SnapshotPart",    "DiskRolledBack",
-      "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport",      "StateReport",
-      "LogReport",      "WritesDelayed"};
+      "PreVoteRequest", "PreVoteResponse",  "VoteRequest",       "VoteResponse",     "AppendRequest",
+      "AppendResponse", "Heartbeat",        "HeartbeatResponse", "TimeoutNow",       "ForwardWrites",
+      "WritesRefused",  "ReadIndexRequest", "ReadIndexResponse", "TransferRequest",  "TransferRefused",
+      "NotMember",      "OfferSnapshot",    "FetchPart",         "SnapshotPart",     "DiskRolledBack",
+      "LoginFailed",    "MembersRequest",   "MembersResponse",   "NodeReport",       "StateReport",
+      "LogReport",      "WritesDelayed",    "LinkProbe",         "LinkProbeResponse"};
   static_assert(std::size(kNames) == std::variant_size_v<MessageBody>);
   return kind < kMessageKinds ? kNames[kind] : "";
 }

@@ -46,7 +46,7 @@ template <typename Self>
 auto Node::duties(Self& node) {
   using std::ref;
   return std::make_tuple(
-      part<&Node::try_bootstrap>(node), ref(node.leadership_), ref(node.requests_),
+      part<&Node::try_bootstrap>(node), ref(node.link_probes_), ref(node.leadership_), ref(node.requests_),
       part<&Node::apply_committed, &Node::next_apply>(node), part<&Intake::step>(node.context_.intake),
       part<&Node::write_checkpoints, &Node::next_checkpoint>(node), ref(node.memory_), ref(node.log_reader_),
       ref(node.database_), ref(node.state_transfer_), ref(node.rollback_guard_),
@@ -69,7 +69,8 @@ Node::Node(Boot boot, std::string version, Now now)
       rollback_guard_(context_, now),
       departure_(context_),
       database_(context_, health_),
-      leadership_(context_, database_),
+      link_probes_(context_),
+      leadership_(context_, database_, link_probes_),
       transfer_requests_(context_),
       state_transfer_(context_, checkpointer_, now),
       reconfiguration_(context_),
@@ -194,6 +195,8 @@ void Node::handle(Now now, Event&& event, Effects& out) {
       [&](PeerMessage& e) { on_message(now, e, out); },
       [&](WriteDone& e) {
         leadership_.disk_pace().done(e.took);
+        if (leadership_.disk_pace().is_settled())
+          link_probes_.synced(now, leadership_.disk_pace().pace(now.mono));
         context_.epochs.persisted(e.id);
         context_.raft.persisted(now, e.id, out);
       },
@@ -279,6 +282,9 @@ void Node::on_message(Now now, PeerMessage& event, Effects& out) {
     log_comparison_.on_report(now, event, *report, out);
     return rollback_guard_.hear(event, *report, out);
   }
+  // The link to a node whose log isn't trusted works all the same.
+  if (std::holds_alternative<LinkProbe>(body) || std::holds_alternative<LinkProbeResponse>(body))
+    return on_own_message(now, event, out);
   if (log_comparison_.ignores(now, event, out) ||
       rollback_guard_.ignores(now, event.from, event.incarnation, out))
     return;
@@ -344,6 +350,9 @@ void Node::on_own_message(Now now, PeerMessage& event, Effects& out) {
     state_transfer_.on_fetch_part(now, event, *fetch, out);
   if (auto* report = std::get_if<StateReport>(&body))
     comparison_.on_report(now, event, std::move(*report), out);
+  if (auto* probe = std::get_if<LinkProbe>(&body)) link_probes_.on_probe(now, event, std::move(*probe), out);
+  if (const auto* response = std::get_if<LinkProbeResponse>(&body))
+    link_probes_.on_response(now, event, *response);
 }
 
 void Node::try_bootstrap(Now now, Effects& out) {

@@ -21,6 +21,7 @@
 #include "core/node/database_copy.h"
 #include "core/node/health/health.h"
 #include "core/node/leadership.h"
+#include "core/node/links/link_probes.h"
 #include "core/node/log_reader.h"
 #include "core/node/memory/memory_keeper.h"
 #include "core/node/reconfiguration.h"
@@ -118,6 +119,7 @@ class Node {
   const Bootstrap& bootstrap() const { return bootstrap_; }
   const Undecodable& undecodable() const { return undecodable_; }
   const StateComparison& comparison() const { return comparison_; }
+  LinkMatrix link_matrix(Now now) const { return link_probes_.matrix(now); }
   const DatabaseCopy& database() const { return database_; }
   const ReplicaFeed& replica_feed() const { return replica_feed_; }
   const Requests& requests() const { return requests_; }
@@ -176,6 +178,7 @@ class Node {
   RollbackGuard rollback_guard_;
   Departure departure_;
   DatabaseCopy database_;
+  LinkProbes link_probes_;
   Leadership leadership_;
   TransferRequests transfer_requests_;
   StateTransfer state_transfer_;

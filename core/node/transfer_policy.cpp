@@ -39,10 +39,11 @@ std::optional<TransferPolicy::Choice> TransferPolicy::review(Instant now, Instan
                                                              const std::vector<Contender>& all) {
   note_pace(now, pace);
   if (std::optional<Choice> choice = roomier_one(now, room, all)) return choice;
-  // Not to a node with less space, which would then transfer leadership for that reason.
+  // Not to a node with less space or bad links, which would then transfer leadership for that reason.
   std::vector<Contender> contenders;
-  std::copy_if(all.begin(), all.end(), std::back_inserter(contenders),
-               [&](const Contender& one) { return one.room >= room || one.room == LogSpace::kUnknown; });
+  std::copy_if(all.begin(), all.end(), std::back_inserter(contenders), [&](const Contender& one) {
+    return (one.room >= room || one.room == LogSpace::kUnknown) && !one.has_bad_links;
+  });
   if (now < not_before_ || now - led_since < patience_) return std::nullopt;
   // The time before this node led doesn't count.
   const bool slow = slow_since_ && now - std::max(*slow_since_, led_since) >= patience_;

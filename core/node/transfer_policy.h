@@ -23,6 +23,7 @@ struct Contender {
   uint8_t priority = 0;
   Duration write{};  // how long a write to its log takes at present; 0 if unknown
   LogSpace room = LogSpace::kPlenty;
+  bool has_bad_links = false;  // they are slow, or it has recently handed over for that reason
 };
 
 // Empty if this node doesn't lead.

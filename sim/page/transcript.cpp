@@ -57,7 +57,9 @@ constexpr std::array<Words, kMessageKinds> kWords{
      {"report of health", "reports of health"},
      {"report of hashes", "reports of hashes"},
      {"report of the log", "reports of the log"},
-     {"word that writes wait", "words that writes wait"}}};
+     {"word that writes wait", "words that writes wait"},
+     {"link probe", "link probes"},
+     {"", "", 27}}};
 static_assert(!kWords.back().one.empty() || kWords.back().answers != kMessageKinds,
               "a new kind of message needs its words here");
 

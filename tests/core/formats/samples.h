@@ -259,6 +259,13 @@ inline Named<MessageBody> messages([[maybe_unused]] int version) {
 #ifdef HAS_VERSION_3
   if (version >= 3) all.emplace_back("WritesDelayed", WritesDelayed{{138, 139}});
 #endif
+#ifdef HAS_VERSION_4
+  if (version >= 4) {
+    all.emplace_back("LinkProbe",
+                     LinkProbe{140, {{"id", 141, true, 142, {{"peer", LinkState::kSlow, 143, 144, 45}}}}});
+    all.emplace_back("LinkProbeResponse", LinkProbeResponse{146});
+  }
+#endif
   return all;
 }
 

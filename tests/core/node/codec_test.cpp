@@ -47,6 +47,8 @@ FIELDS(MembersResponse, configuration_index, members)
 FIELDS(StateReport, hashes)
 FIELDS(LogReport, commit, commit_term, leads, rebuild, terms)
 FIELDS(WritesDelayed, sequences)
+FIELDS(LinkProbe, sent_ns, rows)
+FIELDS(LinkProbeResponse, sent_ns)
 FIELDS(NodeReport, json)
 FIELDS(OfferSnapshot, snapshot)
 FIELDS(FetchPart, snapshot, offset)
@@ -184,6 +186,11 @@ MessageBody body(size_t kind, Term term) {
           Index{number()}, Term{number()}, coin(), coin(), {{Index{number()}, Term{number()}, number()}}};
     case 26:
       return WritesDelayed{{number(), number()}};
+    case 27:
+      return LinkProbe{*rc::gen::arbitrary<int64_t>(),
+                       {{"n1", 3, coin(), 4, {{"n2", LinkState::kSlow, 5, 6, 7}, {"n3"}}}}};
+    case 28:
+      return LinkProbeResponse{*rc::gen::arbitrary<int64_t>()};
     default:
       return TimeoutNow{*rc::gen::element(LeaderCause::kTransfer, LeaderCause::kDrain, LeaderCause::kForced)};
   }

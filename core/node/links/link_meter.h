@@ -1,0 +1,41 @@
+// Judges one link by the responses to its probes. Probes share the connection with consensus, so they wait
+// behind the same queues and lost segments as a write.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "core/base/time.h"
+#include "core/node/links/limits.h"
+#include "core/node/links/link_row.h"
+
+namespace patronus {
+
+// Rounds up, so that only no time at all gives 0.
+[[nodiscard]] uint32_t reported_us(Duration duration);
+
+class LinkMeter {
+ public:
+  explicit LinkMeter(Instant now) : began_(now) {}
+
+  // The response to the probe that was sent at `sent`.
+  void responded(Instant sent, Instant now);
+  // `silence`: how long a link may go without a response.
+  [[nodiscard]] LinkState state(Instant now, Duration silence) const;
+  [[nodiscard]] LinkReport report(const NodeId& peer, Instant now, Duration silence) const;
+
+ private:
+  [[nodiscard]] size_t stalls() const;
+
+  Instant began_;
+  std::optional<Instant> responded_at_;
+  Instant sampled_at_;
+  std::array<Duration, limits::kLinkSamples> samples_{};
+  size_t count_ = 0;
+  Duration fastest_ = Duration::max();
+  bool is_slow_ = false;
+};
+
+}  // namespace patronus

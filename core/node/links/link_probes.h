@@ -1,0 +1,57 @@
+// Probes the links to all other members each second, and exchanges the results with them. So every member
+// has the whole matrix, also of links that carry nothing until the next election.
+#pragma once
+
+#include <map>
+#include <optional>
+
+#include "core/node/context.h"
+#include "core/node/links/link_matrix.h"
+#include "core/node/links/link_meter.h"
+
+namespace patronus {
+
+class LinkProbes : public Duty {
+ public:
+  explicit LinkProbes(NodeContext& node) : Duty(node) {}
+
+  void on_probe(Now now, const PeerMessage& event, LinkProbe&& probe, Effects& out);
+  void on_response(Now now, const PeerMessage& event, const LinkProbeResponse& response);
+  // A write to the log is done, and `pace` is how long the latest ones took.
+  void synced(Now now, Duration pace);
+  // This node gives up leadership because of its links.
+  void handed_over(Now now);
+
+  void step(Now now, Effects& out);
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): Node calls each duty by its own type
+  [[nodiscard]] Instant deadline() const { return is_active() ? next_probe_ : Instant::never(); }
+
+  [[nodiscard]] LinkMatrix matrix(Now now) const;
+  // True if this member has given up leadership because of its links, within limits::kLinkHandoverPause.
+  [[nodiscard]] bool has_handed_over(const NodeId& id, Now now) const;
+  [[nodiscard]] bool has_any_handed_over(Now now) const;
+
+ private:
+  struct HeardRow {
+    LinkRow row;
+    Instant at;
+    bool is_relayed = false;
+  };
+
+  [[nodiscard]] bool is_active() const;
+  [[nodiscard]] Duration silence() const;
+  [[nodiscard]] LinkRow own_row(Instant now);
+  void probe_soon();
+  void send(const NodeId& to, MessageBody body, Effects& out) const;
+
+  std::map<Incarnation, LinkMeter> meters_;
+  std::map<NodeId, HeardRow> rows_;  // also this node's own
+  std::map<NodeId, Instant> handover_pause_ends_;
+  Instant probed_at_;
+  Instant next_probe_;
+  Duration sync_{};
+  Instant synced_at_;
+  std::optional<Instant> slow_sync_since_;
+};
+
+}  // namespace patronus
