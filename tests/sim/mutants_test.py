@@ -168,6 +168,8 @@ CAUGHT = [
     ("trim-shared-history-early", "watches can't resume although the shared history has room"),
     ("restore-misses-writes", "a restore brings back leases and tokens that ended while it was staged"),
     ("checkpoint-keeps-replaced", "after a restore, a restart finds the keys from before it"),
+    ("ignore-broken-links", "the cluster says that a node may fail, although the others could not elect a leader"),
+    ("stay-with-slow-links", "all writes wait for the leader's congested link"),
 ]
 
 

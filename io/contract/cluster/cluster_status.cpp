@@ -9,6 +9,11 @@ const NodeView* ClusterStatus::node(const NodeId& id) const {
   return at == nodes.end() ? nullptr : &*at;
 }
 
+const LinkView* ClusterStatus::link(const NodeId& from, const NodeId& to) const {
+  const auto row = std::ranges::find(network, from, &NodeLinks::node);
+  return row == network.end() ? nullptr : row->link_to(to);
+}
+
 size_t count_voters(const std::vector<NodeView>& nodes) {
   return static_cast<size_t>(std::ranges::count(nodes, true, &NodeView::voter));
 }

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/cluster/network.h"
 #include "io/contract/cluster/nodes.h"
 
 namespace patronus::contract {
@@ -61,20 +62,19 @@ struct PublicStatus {
   std::string ctl_command = {};
 
   Object table() {
-    return {
-        {"cluster_id", cluster_id, kOrNull},
-        {"leader", leader, kOrNull},
-        {"healthy", healthy, "The cluster accepts writes."},
-        {"degraded", degraded, kOptional,
-         "A node is down, drains, differs, has a full disk or no vote yet, none may fail, or the quota is "
-         "full."},
-        {"writes", writes, one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
-        {"term", term},
-        {"waits_for", waits_for, kOptional},
-        {"needs_admin", needs_admin, kOptional,
-         "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
-        {"ctl_command", ctl_command, kOptional,
-         "How patronusctl is run here, if the node was told. For viewers, and while nobody can log in."}};
+    return {{"cluster_id", cluster_id, kOrNull},
+            {"leader", leader, kOrNull},
+            {"healthy", healthy, "The cluster accepts writes."},
+            {"degraded", degraded, kOptional,
+             "A node is down, drains, differs, has a full or slow disk, bad links or no vote yet, none may "
+             "fail, or the quota is full."},
+            {"writes", writes, one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
+            {"term", term},
+            {"waits_for", waits_for, kOptional},
+            {"needs_admin", needs_admin, kOptional,
+             "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
+            {"ctl_command", ctl_command, kOptional,
+             "How patronusctl is run here, if the node was told. For viewers, and while nobody can log in."}};
   }
 };
 
@@ -106,10 +106,13 @@ struct ClusterStatus : PublicStatus {
   std::vector<std::string> failing_notifications = {};
   bool notifications_unconfirmed = false;
   std::vector<NodeView> nodes = {};
+  std::vector<NodeLinks> network = {};
 
   bool is_complete() const { return quorum || !nodes.empty(); }
   // Null if there is none.
   const NodeView* node(const NodeId& id) const;
+  // As `from` measures it; null if that isn't known.
+  const LinkView* link(const NodeId& from, const NodeId& to) const;
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
@@ -127,7 +130,9 @@ struct ClusterStatus : PublicStatus {
          {"removed_with_certificate", removed_with_certificate, kOptional,
           "Removed nodes whose certificate is still valid. Missing if there are none."},
          {"quorum", quorum, kOptional},
-         {"failure_tolerance", failure_tolerance, kOptional, "How many more healthy voters can be lost now."},
+         {"failure_tolerance", failure_tolerance, kOptional,
+          "How many more voters can be lost now, whichever they are, so that the others keep or elect a "
+          "leader over the links that work."},
          {"zone_tolerance", zone_tolerance, kDefaulted,
           "How many zones can be lost now, whichever they are. null: no voter has a zone."},
          {"leader_zone", leader_zone, kOptional, "Where the leader should be. Missing if that isn't set."},
@@ -159,7 +164,9 @@ struct ClusterStatus : PublicStatus {
           "Names of targets that have taken no notification for minutes. Missing if there are none."},
          {"notifications_unconfirmed", notifications_unconfirmed, kOptional,
           "The cluster was restored or forked, and sends nothing to its earlier targets. Missing otherwise."},
-         {"nodes", nodes, kDefaulted}},
+         {"nodes", nodes, kDefaulted},
+         {"network", network, kOptional,
+          "The link matrix, without the members whose measurements this node lacks."}},
         "degraded");
     all.name = "ClusterStatus";
     return all;

@@ -51,12 +51,18 @@ struct NodeView {
   std::string zone = {};
   uint8_t weight = kFullWeight;
   bool is_canary = false;
+  bool link_down = false;
+  bool slow_network = false;
+  bool slow_disk = false;
 
   bool is_replica() const { return role == "replica"; }
   bool has_other_disk() const { return role == "nonmember"; }
   bool has_full_disk() const { return room <= LogSpace::kLow; }
   bool awaits_vote() const { return state == "learner" || state == "joining"; }
-  bool is_unwell() const { return !healthy || draining || diverged || has_full_disk() || awaits_vote(); }
+  bool is_unwell() const {
+    return !healthy || draining || diverged || has_full_disk() || awaits_vote() || link_down ||
+           slow_network || slow_disk;
+  }
 
   Object table() {
     return {
@@ -79,6 +85,11 @@ struct NodeView {
          {"weight", weight, kLater, "Its share of the clients, 0 to 100."},
          {"canary", is_canary, kOptional,
           "It leaves leadership to others while the upgrade is held. Missing otherwise."},
+         {"link_down", link_down, kOptional,
+          "It and another running member can't reach each other. Missing otherwise."},
+         {"slow_network", slow_network, kOptional, "All its links are slow. Missing otherwise."},
+         {"slow_disk", slow_disk, kOptional,
+          "Its log writes have taken 250 ms or more for 10 s. Missing otherwise."},
          {"log_room", room, one_of("none low unknown plenty", LogSpace::kNone)},
          {"if_lost", if_lost, kIfLost,
           "What happens if this node fails now: writes continue and another node may fail; they continue, "

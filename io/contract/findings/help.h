@@ -56,6 +56,13 @@ void look_at_revocations(const std::vector<Examined>& examined, std::vector<Find
 
 void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
+// ---- network.cpp: broken and slow links, and slow disks, by the link matrix.
+
+void look_at_network(const contract::ClusterStatus& status, std::vector<Finding>& findings);
+// For a node that the leader doesn't hear: it is running, and one of those findings names the cause.
+[[nodiscard]] bool is_unheard_because_of_network(const contract::ClusterStatus& status,
+                                                 const contract::NodeView& node);
+
 // ---- notifications.cpp: targets that get no notifications.
 
 void look_at_notifications(const contract::ClusterStatus& status, std::vector<Finding>& findings);

@@ -81,7 +81,7 @@ void cluster_families(Families& all, const Status& status) {
 void service_families(Families& all, const Status& status) {
   gauge(all, "patronus_writes_served", "1 if the cluster accepts writes",
         status.writes == WriteService::kServed ? 1 : 0);
-  gauge(all, "patronus_failure_tolerance", "Healthy voters that can still be lost before writes stop",
+  gauge(all, "patronus_failure_tolerance", "Voters that can still be lost before writes stop",
         static_cast<double>(status.failure_tolerance));
   if (status.zone_tolerance)
     gauge(all, "patronus_zone_tolerance", "Zones that can still be lost before writes stop",

@@ -4,6 +4,7 @@
 #include <ranges>
 #include <vector>
 
+#include "core/node/node.h"
 #include "core/state/members/divergences.h"
 #include "io/base/json/json.h"
 #include "io/contract/cluster/export_record.h"
@@ -58,6 +59,21 @@ void add_exports(contract::ClusterStatus& out, const StateView& store, const Sta
   });
 }
 
+void add_network(contract::ClusterStatus& out, const LinkMatrix& links) {
+  for (const NodeView& node : out.nodes) {
+    const LinkRow* row = links.row(node.id);
+    if (row == nullptr) continue;
+    contract::NodeLinks own{.node = node.id};
+    if (row->sync_us > 0) own.sync_us = row->sync_us;
+    for (const LinkReport& link : row->links) {
+      own.links.push_back(link.responds() ? contract::LinkView{link.peer, link.state, link.round_trip_us,
+                                                               link.fastest_us, link.stalled_percent}
+                                          : contract::LinkView{link.peer, link.state});
+    }
+    out.network.push_back(std::move(own));
+  }
+}
+
 contract::PublicStatus public_status(const ClusterService& node, const Status& status) {
   const bool is_served = status.writes == WriteService::kServed;
   return {.cluster_id = status.cluster_id ? status.cluster_id.hex() : "",
@@ -100,6 +116,7 @@ contract::ClusterStatus status_without_advice(const ClusterService& node, Now no
   add_exports(out, node.state, node.cluster_stamp(now));
   notify::add_to_status(out, node.state, node.cluster_stamp(now).wall_ms);
   out.nodes = all_nodes(node, status, now);
+  add_network(out, node.core.link_matrix(now));
   return out;
 }
 

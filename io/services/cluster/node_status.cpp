@@ -177,8 +177,17 @@ void fill_replicas(const Node& node, Status& status) {
   }
 }
 
-// What the cluster can still lose, by the number of voters that can take an entry now.
-void fill_outlook(const Configuration& configuration, Status& status) {
+void fill_links(const LinkMatrix& links, Status& status) {
+  for (NodeView& view : status.nodes) {
+    const LinkRow* row = links.row(view.id);
+    view.link_down = links.has_broken_link(view.id);
+    view.slow_network = links.has_slow_network(view.id);
+    view.slow_disk = row != nullptr && row->has_slow_disk;
+  }
+}
+
+// What the cluster can still lose, by the voters that can take an entry now, and the links between them.
+void fill_outlook(const Configuration& configuration, const LinkMatrix& links, Status& status) {
   if (configuration.empty()) return;
   // The nodes begin with the members, in their order.
   const auto view_of = [&](const Member& member) -> const NodeView& {
@@ -188,28 +197,32 @@ void fill_outlook(const Configuration& configuration, Status& status) {
     const NodeView& view = view_of(member);
     return view.healthy && view.role != "nonmember";
   };
+  // A node that is far behind may never catch up: it may lack the space for the state that it needs.
   const auto takes_entries = [&](const Member& member) {
     const NodeView& view = view_of(member);
-    // A node that is far behind may never catch up: it may lack the space for the state that it needs
-    // (simulator, seed 598).
     return is_heard(member) && view.room > LogSpace::kNone && view.lag_entries <= limits::kReadyLagEntriesMax;
+  };
+  // A node that is cut off from the leader alone can still help to elect the next one.
+  const auto can_help = [&](const Member& member) {
+    if (links.between(member.id, status.leader) == LinkState::kDown)
+      return view_of(member).room > LogSpace::kNone;
+    return MUTANT(kCountFullDisks) ? is_heard(member) : takes_entries(member);
   };
   status.writes = status.leader.empty()                                 ? WriteService::kNoLeader
                   : !quorum::has_majority(configuration, is_heard)      ? WriteService::kNoQuorum
                   : !quorum::has_majority(configuration, takes_entries) ? WriteService::kDisksFull
                                                                         : WriteService::kServed;
-  api::fill_zones(configuration, takes_entries, status);
+  const auto outcome_with = [&](const LinkMatrix::Selection& survives) {
+    const auto is_left = [&](const Member& member) { return survives(member) && can_help(member); };
+    if (status.writes != WriteService::kServed || !links.keeps_a_leader(status.leader, is_left))
+      return IfLost::kStops;
+    return links.spare(status.leader, is_left) == 0 ? IfLost::kNoSpare : IfLost::kContinues;
+  };
+  api::fill_zones(configuration, outcome_with, status);
   if (status.writes != WriteService::kServed) return;
-  status.failure_tolerance = MUTANT(kCountFullDisks) ? quorum::spare(configuration, is_heard)
-                                                     : quorum::spare(configuration, takes_entries);
-  for (NodeView& node : status.nodes) {
-    const auto is_left = [&](const Member& member) {
-      return &view_of(member) != &node && takes_entries(member);
-    };
-    node.if_lost = !quorum::has_majority(configuration, is_left) ? IfLost::kStops
-                   : quorum::spare(configuration, is_left) == 0  ? IfLost::kNoSpare
-                                                                 : IfLost::kContinues;
-  }
+  status.failure_tolerance = links.spare(status.leader, can_help);
+  for (NodeView& node : status.nodes)
+    node.if_lost = outcome_with([&](const Member& member) { return &view_of(member) != &node; });
 }
 
 }  // namespace
@@ -295,7 +308,9 @@ Status status_of(const Node& node, Now now) {
     // It tells the leader that it drains, so that it isn't given leadership.
     if ((view.diverged || view.is_canary) && view.id != status.id) view.draining = false;
   }
-  fill_outlook(raft.log().configuration(), status);
+  const LinkMatrix links = node.link_matrix(now);
+  fill_links(links, status);
+  fill_outlook(raft.log().configuration(), links, status);
   fill_replicas(node, status);
   status.settings_version = store.registry().cluster_settings().version();
   status.components = components_of(node, now);

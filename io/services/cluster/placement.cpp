@@ -79,8 +79,7 @@ bool is_canary(const NodeContext& node, const NodeId& id) {
          quorum::has_majority(configuration, [&](const Member& other) { return !stands_out(node, other); });
 }
 
-void fill_zones(const Configuration& configuration, const std::function<bool(const Member&)>& can_write,
-                Status& status) {
+void fill_zones(const Configuration& configuration, const OutcomeWith& outcome_with, Status& status) {
   const auto zone_of_member = [&](const Member& member) -> const std::string& {
     return status.nodes.at(static_cast<size_t>(&member - configuration.members.data())).zone;
   };
@@ -92,14 +91,10 @@ void fill_zones(const Configuration& configuration, const std::function<bool(con
   for (const auto& [name, count] : voters) status.zones.push_back({name, count, IfLost::kStops});
   // A set of zones has a bit for each. A voter without a zone may be in any of them.
   const auto loss_of = [&](unsigned lost) {
-    const auto is_left = [&](const Member& member) {
+    return outcome_with([&](const Member& member) {
       const auto zone = std::ranges::find(status.zones, zone_of_member(member), &ZoneView::name);
-      return zone != status.zones.end() && (lost >> (zone - status.zones.begin()) & 1U) == 0 &&
-             can_write(member);
-    };
-    if (status.writes != WriteService::kServed || !quorum::has_majority(configuration, is_left))
-      return IfLost::kStops;
-    return quorum::spare(configuration, is_left) == 0 ? IfLost::kNoSpare : IfLost::kContinues;
+      return zone != status.zones.end() && (lost >> (zone - status.zones.begin()) & 1U) == 0;
+    });
   };
   for (size_t i = 0; i < status.zones.size(); ++i) status.zones[i].if_lost = loss_of(1U << i);
   size_t fatal = status.zones.size();

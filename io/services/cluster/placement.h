@@ -30,9 +30,9 @@ namespace patronus::api {
 // leaves leadership to the others. Unless those are no majority.
 [[nodiscard]] bool is_canary(const NodeContext& node, const NodeId& id);
 
-// Sets Status::zones and zone_tolerance. `status.nodes` begins with the members, in their order. `can_write`:
-// whether a member would take an entry now.
-void fill_zones(const Configuration& configuration, const std::function<bool(const Member&)>& can_write,
-                Status& status);
+// Sets Status::zones and zone_tolerance. `status.nodes` begins with the members, in their order.
+// `outcome_with` says what happens if only the selected members survive.
+using OutcomeWith = std::function<IfLost(const std::function<bool(const Member&)>&)>;
+void fill_zones(const Configuration& configuration, const OutcomeWith& outcome_with, Status& status);
 
 }  // namespace patronus::api

@@ -41,9 +41,12 @@ void print_nodes(const std::vector<contract::NodeView>& nodes) {
                               : node.has_other_disk() ? "other disk"
                               : node.diverged         ? "state differs"
                               : node.draining         ? "draining"
+                              : node.link_down        ? "link down"
                               : !node.healthy         ? "not heard"
                               : node.has_full_disk()  ? "disk full"
                               : node.awaits_vote()    ? "catching up"
+                              : node.slow_network     ? "slow network"
+                              : node.slow_disk        ? "slow disk"
                                                       : "healthy";
     const std::string remarks =
         std::string(node.is_canary ? ", canary" : "") +

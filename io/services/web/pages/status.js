@@ -25,7 +25,7 @@ export function verdict(status) {
       more: `This node waits: ${status.waits_for ?? "for other nodes"}.`,
     };
   const voters = (status.nodes ?? []).filter(node => node.voter);
-  const down = voters.filter(node => !node.healthy).map(node => node.id);
+  const down = voters.filter(node => !node.healthy && !node.link_down).map(node => node.id);
   if (!status.healthy) return no_writes(status, voters, down);
   if (!status.nodes) return { kind: "ok", text: "Writes work." };
   const spare = status.failure_tolerance;
@@ -181,12 +181,14 @@ export function condition(status, node) {
   if (node.standing === "expected") return ["unknown", "expected, has not joined yet"];
   if (node.role === "replica")
     return !node.healthy ? ["unknown", "replica, not reached"] : node.draining ? ["unknown", "replica, stops"] : ["ok", "replica"];
+  if (node.link_down) return ["warning", "link down"];
   if (!node.healthy) return ["critical", `down${down_for(status, node)}`];
   if (node.role === "nonmember") return ["critical", "has another disk than the cluster knows"];
   if (node.diverged) return ["warning", "state differs"];
   if (node.draining) return ["warning", "draining"];
   if (node.log_room === "none" || node.log_room === "low") return ["warning", "disk full"];
   if (!node.voter) return ["warning", node.standing === "leaving" ? "leaving" : "catching up, no vote yet"];
+  if (node.slow_network || node.slow_disk) return ["warning", node.slow_network ? "slow network" : "slow disk"];
   if (node.weight === 0) return ["warning", "weight 0, gets no clients"];
   if (status.leader && (node.canary || node.weight < 100)) return ["ok", `${node.canary ? "canary" : "ready"}, weight ${node.weight}`];
   return status.leader ? ["ok", "ready"] : ["unknown", "has no leader"];

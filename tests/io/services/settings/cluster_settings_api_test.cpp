@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/raft/quorum.h"
 #include "io/services/cluster/placement.h"
 #include "tests/io/services/api_node.h"
 
@@ -93,9 +94,13 @@ std::string outlook_of(const std::string& voters) {
     configuration.members.push_back({id, Incarnation{1}, "", "", MemberState::kVoter});
     status.nodes.emplace_back().zone = zone == '-' ? "" : std::string(1, static_cast<char>(zone | 0x20));
   }
-  fill_zones(
-      configuration, [](const Member& member) { return member.id.back() < 'A' || member.id.back() > 'Z'; },
-      status);
+  const auto outcome_with = [&](const auto& survives) {
+    const auto is_left = [&](const Member& member) {
+      return survives(member) && (member.id.back() < 'A' || member.id.back() > 'Z');
+    };
+    return quorum::has_majority(configuration, is_left) ? IfLost::kContinues : IfLost::kStops;
+  };
+  fill_zones(configuration, outcome_with, status);
   std::string text = status.zone_tolerance ? std::to_string(*status.zone_tolerance) : "none";
   for (const ZoneView& zone : status.zones) text += zone.if_lost == IfLost::kStops ? " " + zone.name : "";
   return text;

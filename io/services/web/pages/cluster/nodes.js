@@ -8,6 +8,7 @@ import { ask } from "./dialog.js";
 import { ask_live, needs_version_2 } from "./forms.js";
 import { installed, log_command, start_command } from "./installation.js";
 import { invitation_card, invitation_needs, invite } from "./invitations.js";
+import { link_card } from "./links.js";
 import { behind, condition, disks, node_table, outcome, verdict, why_no_transfer, zone_outlook } from "./status.js";
 import { tolerance, transfer } from "./transfer.js";
 import { button, bytes, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
@@ -151,6 +152,7 @@ export const nodes = {
         ),
         node_table(status),
       ),
+      link_card(status),
       balancer_card(),
       invitation_card(),
     ];

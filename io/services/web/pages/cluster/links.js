@@ -1,0 +1,37 @@
+// The link matrix, on the Nodes page.
+import { h } from "./view.js";
+import { card, state, table } from "./ui.js";
+
+/**
+ * @typedef {{peer: string, state: string, round_trip_us?: number, stalled_percent?: number}} Link
+ * @typedef {{node: string, sync_us?: number, links: Link[]}} Row
+ * @typedef {{id: string, role: string}} Member
+ */
+
+/** @param {number} us */
+const in_ms = us => `${(Math.ceil(us / 100) / 10).toFixed(1)} ms`;
+
+/** @param {Link | undefined} link */
+function link_view(link) {
+  if (!link || link.state === "unknown") return state("unknown", "unknown");
+  if (link.state === "down") return state("critical", "down");
+  const time = in_ms(link.round_trip_us ?? 0);
+  return link.state === "slow" ? state("warning", `${time}, ${link.stalled_percent} % stalled`) : state("ok", time);
+}
+
+/** @param {{nodes: Member[], network?: Row[]}} status */
+export function link_card({ nodes, network }) {
+  const members = nodes.filter(node => node.role !== "replica" && node.role !== "expected");
+  if (!network || members.length < 2) return null;
+  /** @type {(from: Member, to: Member) => Link | undefined} */
+  const link = (from, to) => network.find(row => row.node === from.id)?.links.find(one => one.peer === to.id);
+  const columns = members.map(to => ({
+    name: `To ${to.id}`,
+    value: (/** @type {Member} */ from) => link(from, to)?.round_trip_us ?? 0,
+    view: (/** @type {Member} */ from) => (from === to ? "–" : link_view(link(from, to))),
+  }));
+  return card("Links between nodes", [
+    table("links", members, [{ name: "From", value: (/** @type {Member} */ from) => from.id }, ...columns]),
+    h("p", { class: "body soft small" }, "Mean round trips of the last 30 probes. An election needs the links between followers."),
+  ]);
+}
