@@ -14,7 +14,7 @@ Finding contradiction_of(const std::string& node, const std::string& others, Ind
           "writes were done. The node serves nobody and keeps its data until you choose",
       {"to keep these writes, and give up what the other nodes have written since, run `patronusctl "
        "node recover --node " +
-           node + " --yes`. To give up these writes instead",
+           node + "`, which shows how to go on. To give up these writes instead",
        "patronusctl node reinit " + node, true});
 }
 

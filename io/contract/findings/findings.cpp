@@ -1,8 +1,10 @@
 #include "io/contract/findings/findings.h"
 
 #include <algorithm>
+#include <array>
 #include <map>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "io/contract/findings/balancers.h"
@@ -13,7 +15,15 @@
 namespace patronus::findings {
 namespace {
 
-constexpr const char* kRecover = "patronusctl node recover --skip-unreachable --yes";
+constexpr const char* kRecover = "patronusctl node recover --skip-unreachable";
+
+// These mostly follow from another finding, so they come after the others of their severity.
+constexpr auto kSymptoms =
+    std::to_array<std::string_view>({"no_quorum", "not_ready", "impaired", "no_spare", "degraded"});
+
+std::pair<Severity, bool> urgency_of(const Finding& finding) {
+  return {finding.severity, std::ranges::count(kSymptoms, finding.code) == 0};
+}
 
 // What helps if a component of a node fails.
 std::string component_remedy(const std::string& component, const std::string& node) {
@@ -55,6 +65,7 @@ class Diagnosis {
     }
     look_at_revocations(examined_, findings_);
     if (status_ != nullptr) {
+      look_at_network(*status_, findings_);
       look_at_members();
       look_at_outlook();
       look_at_quota(*status_, findings_);
@@ -71,7 +82,7 @@ class Diagnosis {
     look_at_backups(examined_, findings_);
     look_at_balancers(examined_, findings_);
     std::stable_sort(findings_.begin(), findings_.end(),
-                     [](const Finding& a, const Finding& b) { return a.severity > b.severity; });
+                     [](const Finding& a, const Finding& b) { return urgency_of(a) > urgency_of(b); });
     return std::move(findings_);
   }
 
@@ -171,7 +182,7 @@ class Diagnosis {
           "nobody can write, and no leader can be elected: an election needs " + plural(quorum, "node") +
               " with their data, and only " + std::to_string(with_disks) + " can still have it",
           {"give the nodes their data directories back. If those are lost for good, start a new cluster from "
-           "one remaining node. Without --yes, this command only shows what would be lost",
+           "one remaining node. This command changes nothing; it shows what would be lost, and how to go on",
            kRecover, true});
       return;
     }
@@ -181,14 +192,16 @@ class Diagnosis {
       add(Severity::kCritical, "no_quorum", "", text + ", which is enough to elect one",
           {"wait a few seconds. If there is still no leader, check that the nodes reach each other, by "
            "default on port 7443. If they do, their data directories don't belong together: start a new "
-           "cluster from one node. Without --yes, this command only shows what would be lost",
+           "cluster from one node. This command changes nothing; it shows what would be lost, and how to go "
+           "on",
            kRecover, true});
       return;
     }
     add(Severity::kCritical, "no_quorum", "",
         text + (quorum == 0 ? "" : ", and " + std::to_string(quorum) + " are needed"),
-        {"start the nodes that are down. Only if their disks are lost for good, start a new cluster from one "
-         "remaining node. Without --yes, this command only shows what would be lost",
+        {"start the nodes that are down, and check the network between them. Only if their disks are lost "
+         "for good, start a new cluster from one "
+         "remaining node. This command changes nothing; it shows what would be lost, and how to go on",
          kRecover, true});
   }
 
@@ -244,9 +257,14 @@ class Diagnosis {
     const bool is_named =
         std::ranges::any_of(findings_, [](const Finding& found) { return found.code == "log_contradicted"; });
     if (is_named && (component == "log" || component == "leader")) return true;
-    if (component == "leader") return !has_leader_ || (one.status && !has_cluster(one));
-    const contract::NodeView* member = component == "vote" ? listed(one.node) : nullptr;
-    return member != nullptr && !member->voter;
+    if (component == "leader" && (!has_leader_ || (one.status && !has_cluster(one)))) return true;
+    const contract::NodeView* member = listed(one.node);
+    if (member == nullptr) return false;
+    if (component == "vote") return !member->voter;
+    const bool needs_disk = component == "wal" || component == "database" || component == "replication";
+    if (needs_disk && (member->has_full_disk() || member->slow_disk)) return true;
+    const bool needs_network = component == "leader" || component == "replication";
+    return needs_network && (member->slow_network || is_unheard_because_of_network(*status_, *member));
   }
 
   void look_at_members() {
@@ -287,14 +305,15 @@ class Diagnosis {
               : Help{
                     "give it its own disk back; with an empty disk it can join only once there is a leader"});
     // For an expired certificate there is a finding already.
-    else if (!node.healthy && !expired_.contains(id))
+    else if (!node.healthy && !expired_.contains(id) && !is_unheard_because_of_network(*status_, node))
       add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
           // Without a leader no node can be removed.
           has_leader_ ? Help{"start it. If its machine is lost for good, let a new machine with the same "
                              "name join, or remove the node",
                              "patronusctl node remove " + id, true}
                       : Help{"start it"});
-    if (node.draining)
+    // A node drains before it stops.
+    if (node.draining && node.healthy)
       add(Severity::kWarning, "drains", id,
           "node " + id + " is draining, so load balancers send it no new clients",
           {"when the work on it is done", "patronusctl node undrain " + id});

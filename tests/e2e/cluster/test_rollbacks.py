@@ -62,6 +62,11 @@ class Rollbacks(Case):
             self.assert_status(node.get("shop", lacks), 404)
             self.assertIsNone(finding(node, "log_contradicted"))
 
+    def recover(self, cluster, command):
+        """As it is printed, the command changes nothing."""
+        self.assertIn("nothing was done; with --yes", succeed(cluster, command))
+        return succeed(cluster, f"{command} --yes")
+
     def test_a_running_witness_prevents_the_loss(self):
         with Cluster().start() as cluster:
             _, followers, _ = self.write_after_images(cluster)
@@ -90,7 +95,7 @@ class Rollbacks(Case):
     def test_the_operator_keeps_the_lost_writes(self):
         with Cluster(election_timeout=SHORT_TIMEOUT).start() as cluster:
             _, followers, found = self.lose_writes(cluster)
-            said = succeed(cluster, found["remedy"].split("`")[1])
+            said = self.recover(cluster, found["remedy"].split("`")[1])
             wait_for("the others to set their data aside", lambda: all(was_set_aside(node) for node in followers))
             self.assert_whole(cluster, f"lost-{WRITES - 1}", "since")
         self.saw(said)
@@ -109,7 +114,7 @@ class Rollbacks(Case):
             wait_for("both to set their data aside", lambda: all(was_set_aside(node) for node in followers))
             found = wait_for("the doctor's finding", lambda: finding_of_doctor(cluster, "no_quorum"))
             wait_for("the witness to have waited for a leader", lambda: self.has_no_leader(witness))
-            succeed(cluster, found["command"])
+            self.recover(cluster, found["command"])
             self.assert_whole(cluster, f"lost-{WRITES - 1}", "since")
         self.saw(f"{found['text']}; {found['remedy']}")
 

@@ -95,7 +95,7 @@ class Doctor(Ctl):
             done = me.run("doctor", *me.flags(), **logged_in)
             self.assertEqual(done.returncode, NO_QUORUM, done.stdout)
             alone = next(one for one in cluster.nodes if one not in (node, other))
-            self.assertIn(("critical", "no_quorum", None, "patronusctl node recover --skip-unreachable --yes"), self._findings(alone))
+            self.assertIn(("critical", "no_quorum", None, "patronusctl node recover --skip-unreachable"), self._findings(alone))
             node.start()
             other.start()
             cluster.wait_ready()

@@ -72,13 +72,13 @@ class Examined:
         except AssertionError as error:
             raise AssertionError(f"{error}: {seen}") from None
 
-    def paste(self, finding: Finding, codes: tuple[int, ...] = (OK,)) -> str:
+    def paste(self, finding: Finding, codes: tuple[int, ...] = (OK,), added: str = "") -> str:
         """Runs the command in a shell, as the doctor prints it on a line of its own."""
         command: str = finding["command"]
         printed = self.me.run("doctor").stdout.splitlines()
         self._test.assertIn(f"    {command}", printed)
         settings = {"HOME": str(self.me.home), "XDG_STATE_HOME": str(self.me.home / "state")}
-        done = subprocess.run(command, shell=True, env=clean_environment(settings), capture_output=True, text=True,
+        done = subprocess.run(f"{command} {added}", shell=True, env=clean_environment(settings), capture_output=True, text=True,
                               check=False, stdin=subprocess.DEVNULL, timeout=60)
         self._test.assertIn(done.returncode, codes, f"{command}: {done.stdout}{done.stderr}")
         return done.stdout
@@ -135,7 +135,8 @@ class Findings(Ctl):
             found = seen.wait("no_quorum")
             self.assertTrue(found["last_resort"], found)
             self.assertEqual(seen.me.run("doctor").returncode, NO_QUORUM)
-            wait_for("it to be sure that no leader is left", lambda: "leads cluster" in seen.paste(found, codes=(OK, CONFLICT)))
+            wait_for("it to be sure that no leader is left", lambda: "nothing was done" in seen.paste(found, codes=(OK, CONFLICT)))
+            self.assertIn("leads cluster", seen.paste(found, added="--yes"))
             seen.wait_gone("no_quorum")
             seen.wait("one_voter")
             for node in lost:

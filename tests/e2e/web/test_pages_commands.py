@@ -129,7 +129,8 @@ class OneNode(OneNodeCase):
             self.assert_status(self.node.put("demo", "key", b"changed"), 200)
             restore = command_of(page, "Restore…")
             (self.cluster.directory / "state.snapshot").rename(self.cluster.directory / restore.split()[-1])
-            self.shell(runtimes + restore + " --keep-sessions")
+            self.assertNotIn("--yes", restore)
+            self.shell(runtimes + restore + " --keep-sessions --yes")
             self.assertEqual(self.node.get("demo", "key").body, b"saved")
 
     def test_buttons_that_need_a_second_node_or_administrator(self) -> None:

@@ -56,13 +56,11 @@ export const where_to_run = () =>
   });
 
 // A container doesn't have the user's files. They go through standard input or output, which a terminal would change.
-// With "<", nobody can answer a question any more, so the command needs --yes.
+// With "<", nobody can answer a question, so a restore only shows what it would do, and says how to go on.
 /** @type {(verb: string, direction: "<" | ">", file: string) => string} */
 export function file_command(verb, direction, file) {
   const piped = program().replace(" exec -it ", " exec -i ").replace("compose exec ", "compose exec -T ");
-  return piped === program()
-    ? `patronusctl ${verb} ${file}`
-    : `${piped} ${verb} ${direction === "<" ? "--yes " : ""}- ${direction} ${file}`;
+  return piped === program() ? `patronusctl ${verb} ${file}` : `${piped} ${verb} - ${direction} ${file}`;
 }
 
 // A command of a finding, or a sentence with commands, as they are typed here. Some verbs need the authority's directory

@@ -63,7 +63,8 @@ TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
     return find({one});
   };
   EXPECT_TRUE(finds(seen_by_n1(true, "false"), Severity::kCritical, "n3 has revisions 7 to 56",
-                    "recover --node n3 --yes`. To give up these writes instead: patronusctl node reinit n3"));
+                    "recover --node n3`, which shows how to go on. To give up these writes instead: "
+                    "patronusctl node reinit n3"));
   EXPECT_TRUE(finds(seen_by_n1(false, "false"), Severity::kCritical, "n1 has revisions 7 to 9", "reinit n1"));
   EXPECT_FALSE(finds(seen_by_n1(false, "false"), Severity::kCritical, "nobody can write", ""))
       << "the others may";
