@@ -21,6 +21,7 @@ int keep_session(Cluster& cluster, const Answer<contract::Tokens>& reply) {
   const std::string& email = reply->user.email;
   or_stop(store_session({cluster.endpoints(), cluster.ca(), email, reply->session_id, reply->access_token,
                          refresh_cookie_of(reply), std::time(nullptr) + reply->expires_in}));
+  cluster.learn_members(reply->access_token);
   HttpReply kept;  // without the tokens
   json::Writer(kept.body)
       .begin_object()

@@ -60,6 +60,7 @@ Duration Connection::request_timeout() const {
 
 Cluster::Cluster(const Connection& connection)
     : endpoints_(connection.endpoints),
+      has_typed_endpoints_(!connection.endpoints.empty()),
       ca_(connection.ca),
       token_(connection.token),
       token_is_given_(!connection.token.empty()),
@@ -155,6 +156,11 @@ HttpReply Cluster::ask_in_turn(const Question& question) {
       if (may_have_been_done) {
         last.error += "; the request may have been carried out, so no other endpoint was asked";
         return last;
+      }
+      if (endpoint == endpoints.end() && !outlook_ && !fallback_members().empty()) {
+        outlook_ = look_around();
+        endpoints = outlook_->endpoints;
+        endpoint = endpoints.begin();
       }
       continue;
     }

@@ -69,6 +69,12 @@ class Cluster {
   void end_by(std::chrono::steady_clock::time_point time) { http_->end_by(time); }
 
   const std::vector<std::string>& endpoints() const { return endpoints_; }
+  // Those, and after ask_status() the members that it has tried because they gave no leader.
+  const std::vector<std::string>& tried_endpoints() const {
+    return outlook_ ? outlook_->endpoints : endpoints_;
+  }
+  // After a login: remembers the members, so that later commands work while these endpoints are down.
+  void learn_members(const std::string& token);
   const std::string& ca() const { return ca_; }
   // The access token in requests; may be empty.
   const std::string& token() const { return token_; }
@@ -99,10 +105,14 @@ class Cluster {
     bool has_leader = false;
   };
   Outlook look_around();
+  // The members that may stand in for the endpoints, as they were last seen.
+  std::vector<std::string> fallback_members() const;
+  void remember_members_in(const HttpReply& status) const;
   std::vector<HttpReply> ask_for_status(const std::vector<std::string>& endpoints);
 
   Result<> usable_;
   std::vector<std::string> endpoints_;
+  bool has_typed_endpoints_;
   std::string ca_;
   std::string token_;
   bool token_is_given_ = false;

@@ -1,8 +1,11 @@
 // Finds out which endpoints answer and which have a leader.
 #include <algorithm>
+#include <iterator>
 #include <numeric>
+#include <set>
 
 #include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/client/known_members.h"
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
@@ -26,6 +29,16 @@ int worth(const HttpReply& reply) {
   const auto status = status_in(reply);
   return kAnswers + (status.healthy ? kHasLeader : 0) + (status.is_complete() ? kInFull : 0) +
          (!status.cluster_id.empty() ? kHasCluster : 0);
+}
+
+// Leaves out those with which, for example, plain HTTP would expose the token.
+std::vector<std::string> member_endpoints(const Cluster& cluster, const HttpReply& status) {
+  std::vector<std::string> endpoints;
+  for (const contract::NodeView& node : status_in(status).nodes) {
+    std::string endpoint = cluster.endpoint_at(node.address);
+    if (!node.is_replica() && complete_endpoint(endpoint).ok()) endpoints.push_back(std::move(endpoint));
+  }
+  return endpoints;
 }
 
 bool is_public(const HttpReply& reply) { return reply.status == 200 && !status_in(reply).is_complete(); }
@@ -67,26 +80,34 @@ std::vector<HttpReply> Cluster::ask_for_status(const std::vector<std::string>& e
   return replies;
 }
 
+std::vector<std::string> Cluster::fallback_members() const {
+  return has_typed_endpoints_ ? std::vector<std::string>() : known_members(endpoints_, ca_);
+}
+
+// Without TLS nothing proves that an address still belongs to this cluster.
+void Cluster::remember_members_in(const HttpReply& status) const {
+  if (worth(status) < kHasLeader + kInFull || !endpoints_.front().starts_with("https://")) return;
+  remember_members({endpoints_, ca_, member_endpoints(*this, status)});
+}
+
+void Cluster::learn_members(const std::string& token) {
+  token_ = token;
+  session_.reset();
+  remember_members_in(ask_in_turn(to(contract::kGetStatus)));
+}
+
 Cluster::Outlook Cluster::look_around() {
   std::vector<std::string> endpoints = endpoints_;
   std::vector<HttpReply> replies = ask_for_status(endpoints);
   const auto has_leader = [](const HttpReply& reply) { return worth(reply) >= kHasLeader; };
   if (std::none_of(replies.begin(), replies.end(), has_leader)) {
-    // The endpoints may be cut off from the others, so ask the other members too.
-
+    // The endpoints may be down or cut off from the others, so ask the other members too.
     std::vector<std::string> more;
-    for (const HttpReply& reply : replies) {
-      const auto status = status_in(reply);
-      for (const contract::NodeView& node : status.nodes) {
-        std::string endpoint = endpoint_at(node.address);
-        if (node.is_replica()) continue;
-        if (!complete_endpoint(endpoint).ok()) continue;  // for example, plain HTTP would expose the token
-        const auto has = [&](const auto& list) {
-          return std::find(list.begin(), list.end(), endpoint) != list.end();
-        };
-        if (!has(endpoints) && !has(more)) more.push_back(endpoint);
-      }
-    }
+    for (const HttpReply& reply : replies)
+      std::ranges::copy(member_endpoints(*this, reply), std::back_inserter(more));
+    if (more.empty()) more = fallback_members();
+    std::set<std::string> named(endpoints.begin(), endpoints.end());
+    std::erase_if(more, [&](const std::string& one) { return !named.insert(one).second; });
     std::vector<HttpReply> others = ask_for_status(more);
     std::move(others.begin(), others.end(), std::back_inserter(replies));
     endpoints.insert(endpoints.end(), more.begin(), more.end());
@@ -100,6 +121,7 @@ Cluster::Outlook Cluster::look_around() {
   for (const size_t i : order) outlook.endpoints.push_back(endpoints[i]);
   outlook.has_leader = worths[order.front()] >= kHasLeader;
   outlook.status = replies[order.front()];
+  if (!has_typed_endpoints_) remember_members_in(outlook.status);
   if (outlook.status.status == 0) {
     outlook.status.error.clear();
     for (const size_t i : order) {

@@ -20,6 +20,7 @@
 #include "io/contract/findings/zones.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/cluster/network_table.h"
 #include "io/programs/patronusctl/cluster/production.h"
 
 namespace patronus::ctl {
@@ -123,7 +124,11 @@ std::vector<Examined> examine_all(Cluster& cluster, const Connection& given) {
   connection.token = cluster.token();
   std::vector<Examined> all;
   std::set<std::string> seen;
-  for (Examined& one : examine_at_once(cluster.endpoints(), connection, cluster)) {
+  for (Examined& one : examine_at_once(cluster.tried_endpoints(), connection, cluster)) {
+    // The leader's status reports silent members.
+    if (one.node.empty() && !one.certificate_expired &&
+        std::ranges::count(cluster.endpoints(), one.place) == 0)
+      continue;
     if (one.node.empty() || seen.insert(one.node).second) all.push_back(std::move(one));
   }
 
@@ -226,8 +231,14 @@ void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>&
   }
 }
 
-int doctor(Cluster& cluster, const Connection& connection, const bool& for_production) {
-  if (for_production)
+struct DoctorOptions {
+  bool for_production = false;
+  bool shows_network = false;
+};
+
+int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& options) {
+  if (options.shows_network) return show_network(cluster);
+  if (options.for_production)
     return check_production(cluster,
                             [&](const std::string& text) { return as_typed(text, connection, cluster); });
   const std::vector<Examined> examined = examine_all(cluster, connection);
@@ -282,13 +293,16 @@ int doctor(Cluster& cluster, const Connection& connection, const bool& for_produ
 }  // namespace
 
 void add_doctor_command(const Verb& top) {
-  auto& for_production = top.keep<bool>();
+  auto& options = top.keep<DoctorOptions>();
   top.add_diagnostic(
       "doctor",
       "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
       "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count.",
-      {doctor, for_production},
-      {{"--production", for_production,
+      {doctor, options},
+      {Option("--network", options.shows_network,
+              "the round trips between all nodes and their disks' sync times instead")
+           .excludes("--production"),
+       {"--production", options.for_production,
         "a checklist for production instead, for administrators; exit code 3 while an item is open"}});
 }
 
