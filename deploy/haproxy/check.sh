@@ -4,7 +4,7 @@
 #
 #   check.sh connected        this machine has its own address, from which keepalived talks to the others
 #   check.sh live             it has that, and HAProxy answers
-#   check.sh ready            HAProxy has a ready node
+#   check.sh ready            HAProxy has a ready node, and the agent isn't giving up the address
 #   check.sh holds ADDRESS    this machine has the address
 set -eu
 
@@ -15,6 +15,7 @@ case $1 in
   holds) has_address "$2"; exit ;;
   connected) is_connected; exit ;;
   live) is_connected ;;
+  ready) [ ! -e /run/patronus-agent/yields ] ;;
 esac
 
 # The frontend "state" of haproxy.cfg.

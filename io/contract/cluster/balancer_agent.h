@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "io/contract/cluster/balancer_probes.h"
 #include "io/contract/cluster/balancers.h"
 #include "io/contract/cluster/joins.h"
 
@@ -50,6 +51,7 @@ struct BalancerReport {
   std::optional<CertificateView> certificate = {};
   std::string version = {};
   std::string error = {};
+  std::optional<BalancerProbes> probes = {};
 
   Object table() {
     return {
@@ -60,7 +62,8 @@ struct BalancerReport {
         {"redis_port", redis_port, optional(integer(0, UINT16_MAX)), "Where it serves Redis clients."},
         {"certificate", certificate, kOptional, "The one that HAProxy shows to clients of the host."},
         {"version", version, optional(text(32))},
-        {"error", error, optional(text(4 * limits::kKiB)), "What it can't do. The beginning is kept."}};
+        {"error", error, optional(text(4 * limits::kKiB)), "What it can't do. The beginning is kept."},
+        {"probes", probes, kOptional, "Only for a node that has sent probe_targets."}};
   }
 };
 
@@ -87,6 +90,8 @@ struct BalancerConfiguration {
   std::string shared_certificate = {};
   std::string acme_thumbprint = {};
   bool acme_due = false;
+  std::optional<std::vector<ProbeTarget>> probe_targets = {};
+  bool yields = false;
 
   Object table() {
     return {"BalancerConfiguration",
@@ -105,7 +110,11 @@ struct BalancerConfiguration {
               "The fingerprint of the certificate to show instead of its own."},
              {"acme_thumbprint", acme_thumbprint, kOptional,
               "Of the account's key (RFC 7638), to answer HTTP-01 challenges."},
-             {"acme_due", acme_due, kOptional, "A certificate is needed, and nobody has the lock."}}};
+             {"acme_due", acme_due, kOptional, "A certificate is needed, and nobody has the lock."},
+             {"probe_targets", probe_targets, kOptional,
+              "In the response to a report, if the node takes probes."},
+             {"yield", yields, kOptional,
+              "It is unreachable, and should let another one take the virtual IP address."}}};
   }
 };
 

@@ -11,6 +11,7 @@ namespace patronus::limits {
 inline constexpr size_t kJoinCountMax = 32;
 inline constexpr Duration kJoinTokenLifeMin = 1s;
 inline constexpr Duration kJoinTokenLifeMax = 7 * 24h;
+inline constexpr Duration kJoinCheckTimeout = 3s;  // of a connection that tests a firewall
 
 // Enrolment.
 inline constexpr size_t kBalancerCredentialBytesMin = 32;  // of its text
@@ -27,6 +28,19 @@ inline constexpr Duration kBalancerGrace = 15s;      // to report first, or to f
 inline constexpr size_t kBalancerErrorBytesMax = 300;
 static_assert(kBalancerSilence > kNodeReportInterval + 2 * kBalancerReportInterval,
               "a load balancer that only another node hears stays up");
+
+// Probes between load balancers.
+inline constexpr size_t kBalancerPortsMax = 3;  // HTTPS, Redis and etcd
+inline constexpr Duration kBalancerProbeInterval = 4s;
+inline constexpr Duration kBalancerClosedLasts =
+    10s;  // before it counts; a failover or a restart is over sooner
+inline constexpr Duration kBalancerAcceptDelay = 4s;  // until an accepted connection no longer shows as new
+inline constexpr Duration kBalancerVrrpSilence = 15s;
+inline constexpr Duration kBalancerYieldPause = 10min;
+static_assert(kBalancerClosedLasts > 2 * kBalancerProbeInterval && kBalancerClosedLasts > kBalancerSilence &&
+                  kBalancerVrrpSilence > kBalancerSilence + 2 * kBalancerProbeInterval,
+              "a load balancer that has stopped counts as down, and not as blocked");
+inline constexpr Duration kUnenrolledBalancerKept = 24h;  // after its last health check
 
 // The shared certificate. With its key it fits into an ordinary request.
 inline constexpr size_t kSharedChainBytesMax = 11 * kKiB;

@@ -31,6 +31,21 @@ struct CertificateView {
 
 enum class BalancerState : uint8_t { kUnknown, kUp, kDown };
 
+enum class ReachState : uint8_t { kUnknown, kReached, kUnverified, kUnreachable, kForeign };
+
+struct Reach {
+  ReachState state = ReachState::kUnknown;
+  std::vector<uint64_t> ports = {};
+
+  Object table() {
+    return {"Reach",
+            {{"state", state, one_of("unknown reached unverified unreachable foreign"),
+              "Whether other load balancers can connect on all client ports. unverified: they can't, but a "
+              "firewall seems to admit only clients. foreign: another cluster or server responds."},
+             {"ports", ports, kOptional, "On which they can't."}}};
+  }
+};
+
 struct BalancerView {
   std::string name = {};
   std::string address = {};
@@ -49,28 +64,33 @@ struct BalancerView {
   std::optional<CertificateView> certificate = {};
   std::optional<bool> certificate_current = {};
   bool certificate_overdue = false;
+  Reach reach = {};
+  std::vector<std::string> without_vrrp = {};
 
   Object table() {
-    return {"Balancer",
-            {{"name", name, "Its address, if it isn't enrolled."},
-             {"address", address},
-             {"node", node, kOrNull, "The node on its machine."},
-             {"enrolled", enrolled, "false: it has no agent, and is known only by its health checks."},
-             {"state", state, one_of("unknown up down"),
-              "Whether a node hears its agent. unknown: the nodes have listened for a few seconds only."},
-             {"silent_ms", silent_ms, kDefaulted, "Since a node last heard it. null: none has."},
-             {"checks", checks, "Its HAProxy checks the health of a node."},
-             {"haproxy_runs", haproxy_runs, kDefaulted, "null: it doesn't report, as for the next fields."},
-             {"ready_nodes", ready_nodes, kDefaulted, "How many nodes its HAProxy sends clients to."},
-             {"holds_address", holds_address, kDefaulted, "Its machine has the virtual address."},
-             {"redis_port", redis_port, kOptional, "Where it serves Redis clients."},
-             {"version", version, kOptional, "Of its agent."},
-             {"error", error, kOptional, "What its agent can't do."},
-             {"certificate", certificate, kDefaulted, "The one that its HAProxy shows, without the names."},
-             {"certificate_current", certificate_current, kDefaulted,
-              "That is the shared certificate or, if there is none, a valid one for all names."},
-             {"certificate_overdue", certificate_overdue, kOptional,
-              "It isn't, although the agent has had time to get it."}}};
+    return {
+        "Balancer",
+        {{"name", name, "Its address, if it isn't enrolled."},
+         {"address", address},
+         {"node", node, kOrNull, "The node on its machine."},
+         {"enrolled", enrolled, "false: it has no agent, and is known only by its health checks."},
+         {"state", state, one_of("unknown up down"),
+          "Whether a node hears its agent. unknown: the nodes have listened for a few seconds only."},
+         {"silent_ms", silent_ms, kDefaulted, "Since a node last heard it. null: none has."},
+         {"checks", checks, "Its HAProxy checks the health of a node."},
+         {"haproxy_runs", haproxy_runs, kDefaulted, "null: it doesn't report, as for the next fields."},
+         {"ready_nodes", ready_nodes, kDefaulted, "How many nodes its HAProxy sends clients to."},
+         {"holds_address", holds_address, kDefaulted, "Its machine has the virtual address."},
+         {"redis_port", redis_port, kOptional, "Where it serves Redis clients."},
+         {"version", version, kOptional, "Of its agent."},
+         {"error", error, kOptional, "What its agent can't do."},
+         {"certificate", certificate, kDefaulted, "The one that its HAProxy shows, without the names."},
+         {"certificate_current", certificate_current, kDefaulted,
+          "That is the shared certificate or, if there is none, a valid one for all names."},
+         {"certificate_overdue", certificate_overdue, kOptional,
+          "It isn't, although the agent has had time to get it."},
+         {"reach", reach, kLater},
+         {"without_vrrp", without_vrrp, kOptional, "The load balancers with which it can't exchange VRRP."}}};
   }
 };
 
@@ -103,6 +123,7 @@ struct BalancerList {
   std::optional<AcmeView> acme = {};
   Index revision = {};
   Time at = {};
+  Reach address_reach = {};
 
   Object table() {
     return {"Balancers",
@@ -110,6 +131,7 @@ struct BalancerList {
              {"host", host, kOrNull, "The name that clients use."},
              {"names", names, "Other names and addresses that clients use."},
              {"virtual_address", virtual_address, kOrNull, "It may have a prefix length: 192.0.2.10/24."},
+             {"address_reach", address_reach, kLater, "Of the virtual IP address."},
              {"settling", settling, kOptional,
               "Load balancers or their settings changed a few seconds ago, so the address may be moving."},
              {"certificate", certificate, kDefaulted,

@@ -60,6 +60,7 @@ void look_at_balancer(const BalancerList& list, const BalancerView& one, std::ve
     findings.back().subject = {contract::SubjectKind::kBalancer, one.name};
   };
   const std::string who = "load balancer " + one.name + " (" + one.address + ")";
+  if (!one.enrolled) return;
   if (one.state == BalancerState::kDown && one.checks) {
     add("balancer_down", "the agent of " + who + " doesn't report, so its HAProxy learns of no changes",
         {"run this on its machine", "systemctl restart patronus-agent"});
@@ -149,6 +150,17 @@ void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& 
 
 void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& findings) {
   if (list.items.empty()) return;
+  // One without an agent may have been retired, which nobody tells the cluster.
+  if (std::ranges::none_of(list.items,
+                           [](const BalancerView& one) { return one.enrolled || may_serve(one); })) {
+    const BalancerView& last = *std::ranges::min_element(list.items, {}, silence_of);
+    findings.push_back(finding_of(
+        Severity::kWarning, "no_balancer", "",
+        "load balancer " + last.name + " no longer checks the nodes, so its clients probably can't connect",
+        {"start HAProxy there. Only if it is gone for good", "patronusctl balancer remove " + last.name,
+         true}));
+    return;
+  }
   if (std::ranges::none_of(list.items, may_serve)) {
     findings.push_back(
         finding_of(Severity::kCritical, "no_balancer", "", "no load balancer works, so clients can't connect",
@@ -176,8 +188,9 @@ void age_balancers(BalancerList& view, Duration elapsed) {
       one = {one.name,      one.address, one.node, one.enrolled, BalancerState::kUnknown,
              one.silent_ms, one.checks};
   }
-  std::erase_if(view.items,
-                [](const BalancerView& one) { return !one.enrolled && one.state != BalancerState::kUp; });
+  std::erase_if(view.items, [](const BalancerView& one) {
+    return !one.enrolled && one.state == BalancerState::kUnknown;
+  });
 }
 
 BalancerList merged_balancers(BalancerList base, const std::vector<const BalancerList*>& others) {
@@ -186,6 +199,7 @@ BalancerList merged_balancers(BalancerList base, const std::vector<const Balance
   const size_t enrolled = base.items.size();
   for (const BalancerList* other : others) {
     all.insert(all.end(), other->items.begin(), other->items.end());
+    if (base.address_reach.state == contract::ReachState::kUnknown) base.address_reach = other->address_reach;
     base.settling = base.settling && other->settling;
     base.at.unix_ms = std::max(base.at.unix_ms, other->at.unix_ms);
   }
@@ -202,6 +216,11 @@ BalancerList merged_balancers(BalancerList base, const std::vector<const Balance
       merge_balancer(*known, one);
     }
   }
+  // Silent ones without an agent matter only while no other one is known: containers change their addresses.
+  const auto is_gone = [](const BalancerView& one) {
+    return !one.enrolled && one.state == BalancerState::kDown;
+  };
+  if (!std::ranges::all_of(base.items, is_gone)) std::erase_if(base.items, is_gone);
   // Another node's view may be from before the shared certificate was set.
   for (BalancerView& one : base.items) {
     if (one.certificate && base.certificate)
@@ -219,6 +238,7 @@ void look_at_balancers(const std::vector<Examined>& examined, std::vector<Findin
   const BalancerList list =
       merged_balancers(**std::ranges::max_element(views, {}, &BalancerList::revision), views);
   look_at_balancer_count(list, findings);
+  look_at_reach(list, findings);
   for (const BalancerView& one : list.items) look_at_balancer(list, one, findings);
   const auto serves = [](const BalancerView& one) { return one.enrolled && may_serve(one); };
   if (std::ranges::any_of(list.items, serves)) look_at_virtual_address(list, findings);

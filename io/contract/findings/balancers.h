@@ -17,6 +17,7 @@ void age_balancers(contract::BalancerList& view, Duration elapsed);
     contract::BalancerList base, const std::vector<const contract::BalancerList*>& others);
 
 // By the nodes' reports.
+void look_at_reach(const contract::BalancerList& list, std::vector<Finding>& findings);
 void look_at_balancers(const std::vector<Examined>& examined, std::vector<Finding>& findings);
 
 }  // namespace patronus::findings

@@ -238,11 +238,17 @@ bool shows_current_certificate(const ClusterService& node, const contract::Balan
 Step take_balancer_report(ClusterService& node, Call& call, Now now) {
   const auto agent = TRY(agent_of(node, call));
   contract::BalancerReport report;
-  if (auto wrong = read_into(report, call, nullptr, {.members_max = 64 + limits::kSharedNamesMax}))
+  constexpr size_t kProbeMembers = (limits::kBalancersMax + 1) * (5 + 4 * limits::kBalancerPortsMax);
+  if (auto wrong =
+          read_into(report, call, nullptr, {.members_max = 64 + limits::kSharedNamesMax + kProbeMembers}))
     return std::move(*wrong);
   const auto& [name, stored] = agent;
   node.balancers.heard(name, call.remote.ip, report, shows_current_certificate(node, report, now), now.mono);
-  return respond_with(configuration_for(node, stored, now));
+  contract::BalancerConfiguration configuration = configuration_for(node, stored, now);
+  const BalancerReach reach = node.balancers.reach(now.mono);
+  configuration.probe_targets = reach.targets_for(name, front_settings(node.state).virtual_ip());
+  configuration.yields = reach.must_yield(name);
+  return respond_with(configuration);
 }
 
 // Only for the key of its enrolment, so that a removal revokes all that it has.

@@ -45,6 +45,8 @@ bool BalancerWatch::follow(const StateView& state, Instant now) {
   const Index revision = revision_of_key(state, kJoinNamespace, kFrontSettingsKey);
   if (std::exchange(settings_revision_, revision) == revision) return false;
   changed_at_ = now;
+  // This is how an operator removes one that isn't enrolled.
+  std::erase_if(others_, [&](const auto& one) { return now - one.second > limits::kBalancerSilence; });
   std::map<std::string, Enrolled> before = std::exchange(enrolled_, {});
   for (const auto& [name, stored] : stored_balancers(state)) {
     const auto known = before.find(name);
@@ -65,6 +67,7 @@ void BalancerWatch::heard(const std::string& name, const std::string& source,
   if (shows_current || comes_up || !report.certificate) one.current_at = now;
   one.heard_at = now;
   one.source = source;
+  one.probes = report.probes;
   one.said = {.haproxy_runs = report.haproxy_runs,
               .ready_nodes = report.ready_nodes,
               .holds_address = report.holds_address,
@@ -98,10 +101,23 @@ void BalancerWatch::checked_from(const std::string& address, const std::string& 
   if (others_.size() < limits::kBalancersMax || others_.contains(key)) others_[key] = now;
 }
 
+BalancerReach BalancerWatch::reach(Instant now) const {
+  std::vector<ProbingBalancer> all;
+  for (const auto& [name, one] : enrolled_) {
+    if (!one.probes || now - *one.heard_at > limits::kBalancerSilence || one.said.haproxy_runs != true)
+      continue;
+    all.push_back(
+        {name, one.address, one.said.holds_address == true, one.said.ready_nodes > 0U, *one.probes});
+  }
+  return BalancerReach(std::move(all));
+}
+
 contract::BalancerList BalancerWatch::view(const StateView& state, Instant now, int64_t wall_ms) const {
   contract::BalancerList list{.revision = state.applied(), .at = {wall_ms}};
   add_front_records(list, state, wall_ms);
   list.settling = settings_revision_ != Index{} && now - changed_at_ < limits::kBalancerGrace;
+  const BalancerReach probed = reach(now);
+  if (!list.settling) list.address_reach = probed.of_virtual_address();
   for (const auto& [name, stored] : stored_balancers(state)) {
     contract::BalancerView& view = list.items.emplace_back();
     if (const auto known = enrolled_.find(name); known != enrolled_.end()) {
@@ -119,17 +135,20 @@ contract::BalancerList BalancerWatch::view(const StateView& state, Instant now, 
     view.address = stored.address;
     view.node = stored.node;
     view.enrolled = true;
+    view.reach = probed.of_balancer(name);
+    view.without_vrrp = probed.without_vrrp(name);
     // The shared certificate may have changed since its last report.
     if (view.certificate && list.certificate)
       view.certificate_current = view.certificate->fingerprint == list.certificate->fingerprint;
   }
   for (const auto& [who, at] : others_) {
-    if (now - at > limits::kBalancerSilence) continue;
+    if (now - at > limits::kUnenrolledBalancerKept) continue;
+    const bool is_up = now - at <= limits::kBalancerSilence;
     list.items.push_back({.name = who.first,
                           .address = who.second,
-                          .state = BalancerState::kUp,
+                          .state = is_up ? BalancerState::kUp : BalancerState::kDown,
                           .silent_ms = silence_ms(at, now),
-                          .checks = true});
+                          .checks = is_up});
   }
   return list;
 }

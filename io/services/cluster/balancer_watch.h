@@ -10,6 +10,7 @@
 #include "core/base/time.h"
 #include "core/state/state_view.h"
 #include "io/contract/cluster/balancer_views.h"
+#include "io/services/cluster/balancer_reach.h"
 
 namespace patronus::contract {
 struct BalancerReport;
@@ -27,6 +28,8 @@ class BalancerWatch {
   // A health check of HAProxy. `name` is what it calls itself, and may be empty.
   void checked_from(const std::string& address, const std::string& name, Instant now);
 
+  [[nodiscard]] BalancerReach reach(Instant now) const;
+
   // Without what other nodes have heard. `wall_ms` is the cluster's time.
   [[nodiscard]] contract::BalancerList view(const StateView& state, Instant now, int64_t wall_ms) const;
 
@@ -40,6 +43,7 @@ class BalancerWatch {
     Instant current_at = {};  // when it last showed the right certificate, or came up
     std::optional<Instant> checked_at = {};
     contract::BalancerView said = {};
+    std::optional<contract::BalancerProbes> probes = {};
   };
 
   std::optional<Index> applied_;

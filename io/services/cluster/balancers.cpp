@@ -1,5 +1,6 @@
 #include "io/services/cluster/balancers.h"
 
+#include <algorithm>
 #include <span>
 #include <utility>
 #include <vector>
@@ -56,18 +57,24 @@ Step remove_balancer(ClusterService& node, Call& call, Now now) {
                                                                     Now at) -> Checked<JoinResponder> {
     const auto all = stored_balancers(node.state);
     const auto found = all.find(name);
-    if (found == all.end()) {
+    const auto is_silent_one = [&](const contract::BalancerView& one) {
+      return one.name == name && one.state == contract::BalancerState::kDown;
+    };
+    if (found == all.end() && std::ranges::none_of(known_balancers(node, at).items, is_silent_one)) {
       return Problem::not_found(
           "not_found",
-          "no load balancer of this name is enrolled; one that isn't leaves the list when "
-          "its HAProxy stops");
+          "no load balancer of this name is enrolled; one that isn't can be removed after "
+          "its HAProxy has stopped");
     }
-    change.erase(std::string(kBalancerPrefix) + name);
-    revoke_balancer_ids(node.state, {found->second.credential_hash, found->second.key_name},
-                        node.cluster_stamp(at).wall_ms, change);
+    if (found != all.end()) {
+      change.erase(std::string(kBalancerPrefix) + name);
+      revoke_balancer_ids(node.state, {found->second.credential_hash, found->second.key_name},
+                          node.cluster_stamp(at).wall_ms, change);
+    }
     change.depend_on(kFrontSettingsKey);
     change.put(kFrontSettingsKey, serialized(front_settings(node.state)));
-    if (auto refusal = replace_acme_keys(node, change)) return std::move(*refusal);
+    if (auto refusal = found == all.end() ? std::nullopt : replace_acme_keys(node, change))
+      return std::move(*refusal);
     return [](Now) -> Step { return no_content(); };
   };
   return write_planned(node.state, call.caller, plan, now);
@@ -147,7 +154,10 @@ std::optional<contract::BalancerList> reported_balancers(const ClusterService& n
   // A report that is too long isn't sent at all.
   if (contract::to_json(view).size() > kReportedBalancersBytesMax) {
     constexpr size_t kShortErrorBytes = 40;
-    for (contract::BalancerView& one : view.items) one.error = one.error.substr(0, kShortErrorBytes);
+    for (contract::BalancerView& one : view.items) {
+      one.error = one.error.substr(0, kShortErrorBytes);
+      if (one.without_vrrp.size() > 2) one.without_vrrp.resize(2);
+    }
     if (view.uncovered_names.size() > 1) view.uncovered_names.resize(1);
   }
   return view;

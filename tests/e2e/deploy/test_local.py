@@ -228,6 +228,20 @@ class Local(Case):
         self.assertIn("keeps its backup targets until", self._do("run", DETACH="1", PATRONUS_BACKUP_TARGETS="off"))
         self.saw("copies beside the archive, and no warning about them in a run without Litestream")
 
+    def _check_dead_haproxy_is_found(self, client: Client) -> None:
+        node = Client(8443, client.context)
+        node.token = client.token
+
+        def is_found() -> bool:
+            return "no_balancer" in {one["code"] for one in node.ask("GET", "/api/v1/cluster/findings").json()["findings"]}
+
+        self.assertFalse(is_found())
+        os.kill(self._pid("haproxy"), signal.SIGTERM)
+        wait_for("a finding about HAProxy", is_found, START_SECONDS)
+        self.assertTrue(is_free(FRONT))
+        self.assertEqual(self._do("start"), "started haproxy\n")
+        wait_for("the finding to end", lambda: not is_found())
+
     def test_detached(self) -> None:
         told = self._do("run", DETACH="1", PLAIN="1")
         self.assertIn("https://127.0.0.1:8440", told)
@@ -248,6 +262,7 @@ class Local(Case):
         self.assertIn("  archive      file:///", told)
         self.assertEqual((self._pid("dashboard1.backup"), list(self.run_directory.glob("litestream*"))), (0, []))
         self.assertEqual(self._do("start"), "everything runs already\n")
+        self._check_dead_haproxy_is_found(client)
         for name in ("dashboard1", "dashboard3"):
             os.kill(self._pid(name), signal.SIGKILL)
         wait_for("the killed nodes to end", lambda: is_free(8443) and is_free(8445))

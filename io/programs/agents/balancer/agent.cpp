@@ -1,5 +1,6 @@
 #include "io/programs/agents/balancer/agent.h"
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <optional>
@@ -13,6 +14,8 @@
 #include "io/contract/cluster/balancer_limits.h"
 #include "io/contract/codec.h"
 #include "io/programs/agents/balancer/acme.h"
+#include "io/programs/agents/balancer/own_ports.h"
+#include "io/programs/agents/balancer/probes.h"
 #include "io/programs/agents/balancer/reporters.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/balancer/follow.h"
@@ -46,6 +49,19 @@ void attempt_step(std::vector<std::string>& problems, const std::function<void()
   }
 }
 
+// Without what comes from one node's memory.
+Wanted lasting_configuration(Wanted cluster) {
+  cluster.probe_targets.reset();
+  cluster.yields = false;
+  return cluster;
+}
+
+// A node may miss the reports of some load balancers, so all that judge probes must agree.
+bool must_yield(const std::vector<Wanted>& answers) {
+  return std::ranges::any_of(answers, &Wanted::yields) &&
+         std::ranges::all_of(answers, [](const Wanted& one) { return one.yields || !one.probe_targets; });
+}
+
 class Agent {
  public:
   explicit Agent(const Enrolment& self) : self_(self), known_(stored_configuration()), reporters_(self) {}
@@ -66,10 +82,12 @@ class Agent {
     if (const auto fault = newest ? check_texts(*newest).failure() : std::nullopt) {
       problems.push_back(fault->message);
     } else if (newest) {
-      known_ = *newest;
+      known_ = lasting_configuration(*newest);
+      assign_probes(heard.answers);
       follow(nodes, haproxy.has_value());
       attempt_step(problems, [&] { acme_.advance(self_, nodes, known_.acme_due); });
     }
+    attempt_step(problems, [&] { own_ports_.yield_if(must_yield(heard.answers), holds_address()); });
     problems.insert(problems.end(), followed_.problems.begin(), followed_.problems.end());
     error_.clear();
     for (const std::string& one : problems) error_ += (error_.empty() ? "" : "; ") + one;
@@ -85,6 +103,20 @@ class Agent {
     if (stored_enrolment(kEnrolmentFile).value_or(Enrolment{}).credential != self_.credential)
       throw Stop{kError, "this load balancer has been set up again"};
     return lock;
+  }
+
+  bool holds_address() const { return interface_with(interfaces_here(), known_.virtual_address) != nullptr; }
+
+  // By the node that hears the most load balancers.
+  void assign_probes(const std::vector<Wanted>& answers) {
+    PeerProbes::Task task{known_.cluster_id};
+    for (const Wanted& one : answers) {
+      if (one.cluster_id == known_.cluster_id && one.probe_targets &&
+          one.probe_targets->size() > task.targets.size())
+        task.targets = *one.probe_targets;
+    }
+    if (!known_.virtual_address.empty()) task.vrrp_from = parse_ip(self_.address);
+    probes_.assign(std::move(task));
   }
 
   void follow(const Nodes& nodes, bool haproxy_runs) {
@@ -123,11 +155,14 @@ class Agent {
         .revision = known_.revision,
         .haproxy_runs = haproxy.has_value(),
         .ready_nodes = haproxy ? haproxy->ready_nodes : 0,
-        .holds_address = interface_with(interfaces_here(), known_.virtual_address) != nullptr,
+        .holds_address = holds_address(),
         .redis_port = followed_.redis_port,
         .version = kProgramVersion,
         .error = tls::printable(error_).substr(0, limits::kBalancerErrorBytesMax)};
     if (!haproxy) return report;
+    own_ports_.observe(self_, known_, *haproxy);
+    own_ports_.fill(report.probes.emplace());
+    probes_.fill(*report.probes);
     // A worker keeps its certificates.
     if (const std::string key = haproxy->worker + " " + known_.host; !shown_ || key != shown_for_) {
       shown_ = certificate_shown(https_listener(read_small_file(kHaproxyDefaults).content), known_.host);
@@ -156,6 +191,8 @@ class Agent {
   Wanted known_;
   Reporters reporters_;
   AcmeOrder acme_;
+  OwnPorts own_ports_;
+  PeerProbes probes_;
 
   Followed followed_;
   std::string followed_text_;

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <utility>
 
+#include "core/base/hash.h"
 #include "io/contract/codec.h"
 #include "io/programs/dev/loopback.h"
 #include "io/programs/patronusctl/balancer/haproxy.h"
@@ -28,7 +29,9 @@ Site site_of(const Enrolment& self) {
           .defaults = text_of(kHaproxyDefaults),
           .present = text_of(kNodesFile),
           .interfaces = interfaces_here(),
-          .is_free = dev::is_free};
+          .is_free = dev::is_free,
+          .packaged_rules = hash64(read_small_file(kPackagedConfiguration).content +
+                                   read_small_file(kPackagedScript).content)};
 }
 
 // Without what changes all the time or has a file of its own.

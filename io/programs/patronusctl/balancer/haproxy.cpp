@@ -104,7 +104,7 @@ Rows write_checked(const std::vector<Content>& all) {
   if (former.empty()) return {};
   try {
     Rows written = write_changed(all);
-    run_program(check_command(), "HAProxy refuses its new configuration: ");
+    run_program(check_command(), "HAProxy refuses its new configuration, so the old rules stay active: ");
     return written;
   } catch (const Stop&) {
     for (const Content& one : former) store(one);
@@ -145,6 +145,15 @@ std::optional<HaproxyState> haproxy_state() {
   HaproxyState state{std::string(reply.header("x-worker"))};
   const std::string_view count = reply.header("x-ready-nodes");
   std::from_chars(count.data(), count.data() + count.size(), state.ready_nodes);
+  constexpr std::array kFrontends{"x-https", "x-redis", "x-etcd"};
+  for (size_t i = 0; i < kFrontends.size(); ++i) {
+    std::istringstream figures{std::string(reply.header(kFrontends.at(i)))};
+    uint64_t open = 0;
+    uint64_t per_second = 0;
+    if (!(figures >> open >> per_second)) continue;
+    state.accepts.at(i) = per_second > 0;
+    state.connections = state.connections.value_or(0) + open;
+  }
   return state.worker.empty() ? std::nullopt : std::optional(state);
 }
 

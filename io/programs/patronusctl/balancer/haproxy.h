@@ -3,12 +3,14 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "io/base/values/address.h"
+#include "io/contract/cluster/balancer_limits.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/protocols/tls/served.h"
@@ -41,6 +43,10 @@ Rows configure_service(bool is_enrolled, bool listens_on_ipv6);
 struct HaproxyState {
   std::string worker;  // its process id
   uint64_t ready_nodes = 0;
+  // For HTTPS, Redis and etcd: whether it has accepted a connection within a second. nullopt: no such
+  // frontend.
+  std::array<std::optional<bool>, limits::kBalancerPortsMax> accepts = {};
+  std::optional<uint64_t> connections = {};
 };
 // Of an enrolled load balancer; nullopt if HAProxy doesn't answer.
 [[nodiscard]] std::optional<HaproxyState> haproxy_state();

@@ -6,6 +6,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <functional>
+#include <future>
 #include <memory>
 
 #include "io/base/socket_address.h"
@@ -13,6 +15,40 @@
 #include "io/storage/file.h"
 
 namespace patronus::ctl::balancer {
+
+namespace {
+
+// A reset ends it, so that the server forwards nothing and keeps no socket in TIME_WAIT.
+bool accepts_connection(const Address& address, Duration timeout) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* first = nullptr;
+  if (getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &first) != 0)
+    return false;
+  const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(first, freeaddrinfo);
+  const timeval wait{in_ms(timeout) / 1000, in_ms(timeout) % 1000 * 1000};
+  const linger reset{1, 0};
+  for (const addrinfo* one = first; one != nullptr; one = one->ai_next) {
+    const File socket(::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
+    setsockopt(socket.fd(), SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
+    setsockopt(socket.fd(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+    if (::connect(socket.fd(), one->ai_addr, one->ai_addrlen) == 0) return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout) {
+  std::vector<std::future<bool>> under_way;
+  under_way.reserve(addresses.size());
+  for (const Address& address : addresses)
+    under_way.push_back(std::async(std::launch::async, accepts_connection, std::cref(address), timeout));
+  std::vector<bool> open;
+  open.reserve(addresses.size());
+  for (std::future<bool>& one : under_way) open.push_back(one.get());
+  return open;
+}
 
 std::vector<Interface> interfaces_here() {
   std::vector<Interface> all;

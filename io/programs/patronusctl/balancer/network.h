@@ -5,6 +5,8 @@
 #include <vector>
 
 #include "core/base/network.h"
+#include "core/base/time.h"
+#include "io/base/values/address.h"
 
 namespace patronus::ctl::balancer {
 
@@ -18,6 +20,10 @@ struct Interface {
 [[nodiscard]] const Interface* interface_with(const std::vector<Interface>& all, const std::string& address);
 // An interface with another address in the network of this one, or null.
 [[nodiscard]] const Interface* interface_beside(const std::vector<Interface>& all, const Network& address);
+
+// For each address, whether a TCP connection to it succeeds in time. All are tried at once, and nothing is
+// sent.
+[[nodiscard]] std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout);
 
 // The address from which this machine connects to host:port; empty if it has no route. Sends nothing there.
 [[nodiscard]] std::string source_towards(const std::string& endpoint);

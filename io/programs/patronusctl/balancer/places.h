@@ -7,6 +7,7 @@ inline constexpr const char* kHaproxyDirectory = "/etc/haproxy";
 inline constexpr const char* kHaproxyDefaults = "/etc/default/haproxy";
 inline constexpr const char* kNodesFile = "/etc/haproxy/patronus.cfg";
 inline constexpr const char* kPackagedConfiguration = "/usr/share/patronus/haproxy/haproxy.cfg";
+inline constexpr const char* kPackagedScript = "/usr/share/patronus/haproxy/login.lua";
 inline constexpr const char* kCheckScript = "/usr/share/patronus/haproxy/check.sh";
 
 inline constexpr const char* kCertificatesDirectory = "/etc/haproxy/certs";
@@ -26,6 +27,9 @@ inline constexpr const char* kClusterFile = "/etc/haproxy/patronus/cluster.json"
 inline constexpr const char* kKeepalivedFile = "/etc/haproxy/patronus/keepalived.conf";
 inline constexpr const char* kKeepalivedDraft = "/etc/haproxy/patronus/keepalived.draft";
 inline constexpr const char* kKeepalivedReloadDue = "/etc/haproxy/patronus/.reload";
+inline constexpr const char* kYieldedFile = "/etc/haproxy/patronus/.yielded";
+// While it exists, check.sh lowers the VRRP priority. It disappears with the agent.
+inline constexpr const char* kYieldsFile = "/run/patronus-agent/yields";
 // systemd removes it when the service stops.
 inline constexpr const char* kKeepalivedRuntime = "/run/patronus-keepalived";
 

@@ -175,6 +175,8 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
   text += variable_line("ENROLLED_AS", site.self.name);
   text += variable_line("CERTIFICATE_LIST", site.has_shared_certificate ? kCertificateList : "");
   text += variable_line("ACME_THUMBPRINT", cluster.acme_thumbprint);
+  // So an upgrade that changes them changes this file, and HAProxy is checked and reloaded.
+  text += "# For the package's rules " + to_hex(site.packaged_rules) + "\n";
   if (site.has_shared_certificate && variable_in(site.defaults, "FRONT_CERT"))
     ports.warnings.emplace_back("FRONT_CERT in /etc/default/haproxy hides the shared certificate; remove it");
   return {std::move(text), ports.redis_port, std::move(ports.warnings)};

@@ -39,6 +39,7 @@ struct Site {
   bool has_shared_certificate = false;
   std::vector<Interface> interfaces = {};
   std::function<bool(const Address&)> is_free = {};
+  uint64_t packaged_rules = 0;  // a hash of haproxy.cfg and login.lua
 };
 
 struct HaproxyPlan {

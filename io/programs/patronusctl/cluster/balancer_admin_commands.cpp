@@ -36,10 +36,12 @@ struct BalancerRemovalGiven {
 };
 
 std::string balancer_state(const contract::BalancerView& one) {
-  if (!one.enrolled) return "not enrolled";
+  if (!one.enrolled) return one.state == BalancerState::kDown ? "down, not enrolled" : "not enrolled";
   if (one.state == BalancerState::kUnknown) return "unknown";
   if (one.state == BalancerState::kDown) return one.checks ? "agent down" : "down";
-  return one.haproxy_runs == true ? "up" : "HAProxy down";
+  if (one.haproxy_runs != true) return "HAProxy down";
+  if (one.reach.state >= contract::ReachState::kUnreachable) return "unreachable";
+  return one.without_vrrp.empty() ? "up" : "up, VRRP blocked";
 }
 
 std::string balancer_certificate(const contract::BalancerView& one) {

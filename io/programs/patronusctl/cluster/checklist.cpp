@@ -59,13 +59,29 @@ ChecklistItem balancers_item(const Installation& all) {
       list.items, [](const contract::BalancerView& one) { return one.enrolled && !serves_clients(one); });
   if (failed != list.items.end())
     return open_item("load balancer " + failed->name + " doesn't serve", "patronusctl balancer list");
+  const auto is_blocked = [](const contract::Reach& reach) {
+    return reach.state >= contract::ReachState::kUnreachable;
+  };
+  for (const contract::BalancerView& one : list.items) {
+    if (is_blocked(one.reach))
+      return open_item("load balancer " + one.name + " is unreachable", "patronusctl doctor");
+    if (!one.without_vrrp.empty())
+      return open_item("VRRP doesn't pass between all load balancers", "patronusctl doctor");
+  }
+  if (is_blocked(list.address_reach))
+    return open_item("clients don't reach this cluster at " + list.virtual_address, "patronusctl doctor");
   if (serving < kProductionBalancers) {
     return open_item(
         std::string(serving == 0 ? "no load balancer is known" : "there is only one load balancer") +
             "; put one beside each node, with this command on its machine",
         list.host.empty() ? "patronusctl balancer setup --host NAME" : "patronusctl balancer setup");
   }
-  const std::string count = std::to_string(serving) + " load balancers serve";
+  const bool are_reached = std::ranges::all_of(list.items, [](const contract::BalancerView& one) {
+    return one.reach.state == contract::ReachState::kReached;
+  });
+  const std::string count =
+      std::to_string(serving) +
+      (are_reached ? " load balancers serve" : " load balancers run (not tested from another machine)");
   if (list.virtual_address.empty())
     return done_item(count +
                      "; they have no virtual address, so DNS or a TCP load balancer must lead to them");

@@ -14,7 +14,7 @@ import { button, card, command, count, duration, empty, facts, isolated, list, p
  * @typedef {{fingerprint: string, issuer: string, names?: string[], not_before: string, not_after: string}} Certificate
  * @typedef {{name: string, address: string, node: ?string, enrolled: boolean, state: string, silent_ms: ?number, checks: boolean,
  *   haproxy_runs: ?boolean, ready_nodes: ?number, holds_address: ?boolean, error?: string, certificate: ?Certificate,
- *   certificate_current: ?boolean, certificate_overdue?: boolean}} Balancer
+ *   certificate_current: ?boolean, certificate_overdue?: boolean, reach?: {state: string}, without_vrrp?: string[]}} Balancer
  * @typedef {{due: boolean, renewing: ?string, error: ?string, retry_at: ?string}} Acme
  * @typedef {{items: Balancer[], host: ?string, names: string[], virtual_address: ?string, settling?: boolean,
  *   certificate: ?Certificate, uncovered_names?: string[], acme: ?Acme}} Balancers
@@ -32,6 +32,8 @@ function condition(one) {
   if (one.state !== "up") return ["unknown", "not heard yet"];
   if (one.haproxy_runs === false) return ["critical", "HAProxy doesn't run"];
   if (one.ready_nodes === 0) return ["critical", "finds no ready node"];
+  if (["unreachable", "foreign"].includes(one.reach?.state ?? "")) return ["critical", "unreachable"];
+  if (one.without_vrrp) return ["warning", "up, VRRP blocked"];
   return one.error ? ["warning", "up, with an error"] : ["ok", "up"];
 }
 

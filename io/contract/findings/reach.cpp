@@ -1,0 +1,100 @@
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "io/contract/findings/balancers.h"
+#include "io/contract/findings/help.h"
+
+namespace patronus::findings {
+namespace {
+
+using contract::BalancerList;
+using contract::BalancerView;
+using contract::ReachState;
+
+constexpr const char* kShowBalancers = "patronusctl balancer list";
+
+std::string ports_of(const contract::Reach& reach) {
+  std::string text;
+  for (const uint64_t port : reach.ports) text += (text.empty() ? "" : ", ") + std::to_string(port);
+  return (reach.ports.size() == 1 ? "port " : "ports ") + text;
+}
+
+void add_about(const BalancerView& one, Finding finding, std::vector<Finding>& findings) {
+  finding.subject = {contract::SubjectKind::kBalancer, one.name};
+  findings.push_back(std::move(finding));
+}
+
+void look_at_reach_of(const BalancerView& one, std::vector<Finding>& findings) {
+  const std::string who = "load balancer " + one.name + " (" + one.address + ")";
+  const bool holds = one.holds_address == true;
+  const Severity severity = holds ? Severity::kCritical : Severity::kWarning;
+  if (one.reach.state == ReachState::kUnreachable) {
+    add_about(
+        one,
+        finding_of(severity, "balancer_unreachable", "",
+                   "the other load balancers can't connect to " + who + " on " + ports_of(one.reach) +
+                       ", and no client has either" + (holds ? "; it holds the virtual IP address" : ""),
+                   {"allow TCP " + ports_of(one.reach) + " in the firewall of its machine"}),
+        findings);
+  } else if (one.reach.state == ReachState::kForeign) {
+    add_about(one,
+              finding_of(severity, "balancer_unreachable", "",
+                         "another cluster or server responds at the address of " + who,
+                         {"check that no other machine has " + one.address}),
+              findings);
+  }
+}
+
+void look_at_reach_of_address(const BalancerList& list, std::vector<Finding>& findings) {
+  const std::string address = "the virtual IP address " + list.virtual_address;
+  const auto holder = std::ranges::find(list.items, std::optional(true), &BalancerView::holds_address);
+  if (list.address_reach.state == ReachState::kForeign) {
+    findings.push_back(finding_of(
+        Severity::kCritical, "virtual_address_conflict", "",
+        "another cluster or server responds at " + address + ", so clients reach that one",
+        {"give one of the two another address, with `patronusctl balancer set --virtual-address ADDRESS`"}));
+  } else if (list.address_reach.state == ReachState::kUnreachable && holder != list.items.end() &&
+             holder->reach.state != ReachState::kUnreachable) {
+    findings.push_back(finding_of(
+        Severity::kCritical, "virtual_address_unreachable", "",
+        "load balancer " + holder->name + " holds " + address + ", but the others can't connect to it on " +
+            ports_of(list.address_reach),
+        {"check that no other machine has this address, and that the network and the firewall of " +
+         holder->name + " admit it"}));
+  }
+}
+
+// Names the load balancer that lacks the most peers, which is probably where the firewall is.
+void look_at_vrrp(const BalancerList& list, std::vector<Finding>& findings) {
+  const auto worst = std::ranges::max_element(
+      list.items, {}, [](const BalancerView& one) { return one.without_vrrp.size(); });
+  if (worst == list.items.end() || worst->without_vrrp.empty()) return;
+  std::string others;
+  for (const std::string& name : worst->without_vrrp) others += (others.empty() ? "" : ", ") + name;
+  add_about(*worst,
+            finding_of(Severity::kWarning, "vrrp_blocked", "",
+                       "VRRP doesn't pass between load balancer " + worst->name + " and " + others +
+                           ", so two of them can hold the virtual IP address at once",
+                       {"allow IP protocol 112 between their machines, in both directions"}),
+            findings);
+}
+
+}  // namespace
+
+void look_at_reach(const BalancerList& list, std::vector<Finding>& findings) {
+  for (const BalancerView& one : list.items) look_at_reach_of(one, findings);
+  look_at_reach_of_address(list, findings);
+  look_at_vrrp(list, findings);
+  const auto unverified = std::ranges::find(list.items, ReachState::kUnverified,
+                                            [](const BalancerView& one) { return one.reach.state; });
+  if (unverified == list.items.end()) return;
+  findings.push_back(finding_of(
+      Severity::kOk, "balancers_unverified", "",
+      "the load balancers can't test each other on " + ports_of(unverified->reach) +
+          ", probably because a firewall admits only clients",
+      {"allow those connections too, so that a blocked load balancer is noticed. This shows their state",
+       kShowBalancers}));
+}
+
+}  // namespace patronus::findings

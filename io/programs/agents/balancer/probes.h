@@ -1,0 +1,75 @@
+// Connects to the other load balancers and to the virtual IP address as a client would, on a thread of its
+// own.
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "core/base/network.h"
+#include "io/contract/cluster/balancer_probes.h"
+#include "io/programs/agents/balancer/vrrp_probes.h"
+
+namespace patronus::ctl::balancer {
+
+class PeerProbes {
+ public:
+  struct Task {
+    std::string cluster_id;
+    std::vector<contract::ProbeTarget> targets = {};
+    std::optional<Network> vrrp_from = {};  // nullopt: there is no virtual IP address
+  };
+
+  PeerProbes();
+  ~PeerProbes();
+  PeerProbes(const PeerProbes&) = delete;
+  PeerProbes& operator=(const PeerProbes&) = delete;
+
+  // From the next round on.
+  void assign(Task task);
+  // Sets `results` and `sends_vrrp`, by the latest round.
+  void fill(contract::BalancerProbes& report);
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  struct PortHistory {
+    bool was_open = false;
+    std::optional<Clock::time_point> closed_since;
+  };
+  struct TargetHistory {
+    std::map<uint64_t, PortHistory> ports;
+    unsigned foreign_responses = 0;
+    Clock::time_point foreign_at = {};            // the last of them
+    std::optional<Clock::time_point> vrrp_heard;  // or first expected
+    uint64_t round = 0;                           // the last one that had this target
+  };
+
+  void run();
+  std::vector<contract::ProbeResult> probe_all(const Task& task);
+  void exchange_vrrp(const Task& task);
+  static contract::ProbeResult probe(const contract::ProbeTarget& target, const std::string& cluster_id,
+                                     TargetHistory& history);
+
+  // Only the thread uses these three.
+  std::map<std::string, TargetHistory> histories_;  // by address
+  std::optional<VrrpProbes> vrrp_;
+  uint64_t round_ = 0;
+
+  std::mutex mutex_;  // for what follows
+  std::condition_variable ended_;
+  bool has_ended_ = false;
+  Task task_;
+  std::vector<contract::ProbeResult> results_;
+  Clock::time_point results_at_;
+  bool sends_vrrp_ = false;
+  std::thread thread_;
+};
+
+}  // namespace patronus::ctl::balancer
