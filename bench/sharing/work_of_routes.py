@@ -61,7 +61,7 @@ GET cluster/join-tokens; DELETE cluster/join-tokens/{id} refused; GET cluster/ba
 DELETE cluster/balancers/{name} refused; PUT cluster/balancer-certificate refused; DELETE cluster/balancer-certificate refused
 PUT cluster/balancer-certificate/acme refused; POST balancer/enrolment refused; POST balancer/report refused
 POST balancer/renewal refused; POST balancer/shared-certificate refused; POST balancer/acme-lock refused; POST balancer/acme-result refused
-POST cluster/renewal refused; POST cluster/secret/retire refused; POST cluster/secret/switch refused
+POST cluster/join-check refused; POST cluster/renewal refused; POST cluster/secret/retire refused; POST cluster/secret/switch refused
 GET admin/recovery refused; POST admin/recovery refused; POST admin/reinit/{id} refused; POST admin/force-election refused
 GET backup/status; POST backup/now refused; POST backup/verify refused
 GET backup/targets; PUT backup/targets refused; DELETE backup/targets; GET backup/log refused; GET backup/replay; POST backup/replay refused

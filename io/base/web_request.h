@@ -20,7 +20,8 @@ struct WebRequest {
   // Notifications have a queue and threads of their own, and never go to a link-local address. Their answers
   // have no body, and their errors name nothing of the URL.
   bool is_notification = false;
-  std::string user = {};  // of a notification's login
+  bool is_direct = false;  // a notification that ignores the environment's proxy
+  std::string user = {};   // of a notification's login
   std::string password = {};
   // With recipients, `form` is a mail for the smtp or smtps server at `url`.
   std::string sender = {};

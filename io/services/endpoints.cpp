@@ -37,6 +37,7 @@ std::span<const Operation> holder_operations();
 std::span<const Operation> import_operations();
 std::span<const Operation> invitation_operations();
 std::span<const Operation> join_operations();
+std::span<const Operation> join_check_operations();
 std::span<const Operation> join_token_operations();
 std::span<const Operation> key_operations();
 std::span<const Operation> key_survey_operations();
@@ -78,6 +79,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"cluster", member_operations},
                                    {"cluster", join_token_operations},
                                    {"cluster", join_operations},
+                                   {"cluster", join_check_operations},
                                    {"balancers", balancer_operations},
                                    {"balancers", balancer_agent_operations},
                                    {"balancers", shared_certificate_operations},

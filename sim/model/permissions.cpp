@@ -142,7 +142,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/upgrade/hold /api/v1/cluster/upgrade/finish"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/cluster/nodes /api/v1/cluster/join-tokens /api/v1/admin/reinit/{id}"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/cluster/nodes/{id}"},
-    {kNobody,   kNone,      "POST",   "/api/v1/cluster/join /api/v1/cluster/renewal"},
+    {kNobody,   kNone,      "POST",   "/api/v1/cluster/join /api/v1/cluster/join-check /api/v1/cluster/renewal"},
     {kNobody,   kNone,      "GET POST", "/api/v1/admin/recovery"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/join-tokens"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/cluster/join-tokens/{id}"},

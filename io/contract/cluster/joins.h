@@ -126,11 +126,36 @@ struct JoinAnswer {
   }
 };
 
+struct JoinCheck {
+  std::string connect_to = {};
+
+  Object table() {
+    return {{"connect_to", connect_to, optional(text(limits::kAddressBytesMax)),
+             "host:port of the new machine, to which the node sends one HTTP request."}};
+  }
+};
+
+struct RunningNode {
+  NodeId id = {};
+  std::string address = {};
+  std::string peer_address = {};
+
+  Object table() { return {{"id", id}, {"address", address}, {"peer_address", peer_address}}; }
+};
+
+struct JoinCheckResult {
+  Time at = {};
+  std::vector<RunningNode> nodes = {};
+
+  Object table() { return {{"at", at, "The cluster's time."}, {"nodes", nodes, "The healthy members."}}; }
+};
+
 constexpr Route<Invitation, InvitationWanted> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};
 constexpr Route<List<InvitationView>> kListJoinTokens{"/api/v1/cluster/join-tokens"};
 constexpr Route<> kRevokeJoinToken{"/api/v1/cluster/join-tokens/{id}", Method::kDelete};
 constexpr Route<JoinAnswer, JoinRequest> kJoinCluster{"/api/v1/cluster/join", Method::kPost};
 constexpr Route<JoinAnswer, JoinRequest> kRenewOwnCertificate{"/api/v1/cluster/renewal", Method::kPost};
+constexpr Route<JoinCheckResult, JoinCheck> kCheckJoin{"/api/v1/cluster/join-check", Method::kPost};
 constexpr Route<> kGetAuthorities{"/pki/ca.crt"};
 
 }  // namespace patronus::contract

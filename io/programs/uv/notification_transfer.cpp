@@ -70,7 +70,7 @@ WebAnswer send_notification(const WebRequest& request, Duration timeout,
   const bool is_local = Address{host}.is_loopback();
   // libcurl checks the address that it connects to. With a proxy that is the proxy's, so the target's is
   // checked here.
-  const bool may_use_proxy = !is_mail && !is_local && environment_names_proxy();
+  const bool may_use_proxy = !is_mail && !is_local && !request.is_direct && environment_names_proxy();
   if (is_link_local_host(host) || (may_use_proxy && resolves_to_link_local(host)))
     return {.ticket = request.ticket, .error = kLinkLocalTarget};
   curl::Request sent{

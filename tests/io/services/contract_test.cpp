@@ -93,6 +93,8 @@ void Contract::check_cluster() {
   const std::string invitation =
       check("createJoinToken", "POST /api/v1/cluster/join-tokens", 201).text("token");
   const auto secret = auth::parse_join_token(invitation)->secret;
+  check("checkJoin", "POST /api/v1/cluster/join-check", 200, "{}",
+        "Authorization: Join " + json::base64url_encode(secret) + "\r\n");
   check("join", "POST /api/v1/cluster/join", 200, R"({"id":"c","certificate_request":"key"})",
         "Authorization: Join " + json::base64url_encode(secret) + "\r\n");
 

@@ -133,6 +133,7 @@ class Stage {
     if (route.starts_with("POST /api/v1/site-agent/")) return secret_of_site(route);
     if (route.starts_with("POST /api/v1/balancer/"))
       return route.ends_with("/enrolment") ? secret_for("POST /api/v1/cluster/join") : enrol_balancer();
+    if (route == "POST /api/v1/cluster/join-check") return secret_for("POST /api/v1/cluster/join");
     if (route != "POST /api/v1/cluster/join" && route != "POST /api/v1/cluster/renewal") return {};
     EXPECT_TRUE(api.node.write(
         missing_authority(api.services().cluster.joins, (*api.node).store(), api.crypto).value()));
@@ -211,7 +212,8 @@ std::string refusal_for(const Request& request, const TestCaller& caller, bool h
   const bool is_unknown = caller.rights.rank == Rank::kNobody || has_own_credential;
   if (request.route.starts_with("POST /v3/")) return is_unknown ? "401 16" : "403 7";
   if (!is_unknown) return "403 forbidden";
-  if (request.route == "POST /api/v1/cluster/join" || request.route == "POST /api/v1/balancer/enrolment")
+  if (request.route == "POST /api/v1/cluster/join" || request.route == "POST /api/v1/cluster/join-check" ||
+      request.route == "POST /api/v1/balancer/enrolment")
     return "401 invalid_join_token";
   if (request.route.starts_with("POST /api/v1/balancer/")) return "401 unknown_balancer";
   if (request.route.starts_with("POST /api/v1/site-agent/"))

@@ -98,6 +98,7 @@ inline std::map<std::string, Details> details_of_the_rest() {
       {"POST /api/v1/cluster/nodes", {R"({"id":"b","address":"b:7443"})"}},
       {"POST /api/v1/cluster/join",
        {R"({"id":"b","certificate_request":"key"})", "", "Authorization: Join {secret}\r\n"}},
+      {"POST /api/v1/cluster/join-check", {"{}", "", "Authorization: Join {secret}\r\n"}},
       {"POST /api/v1/cluster/renewal",
        {R"({"id":"a","certificate_request":"key"})", "", "Authorization: Renewal {secret}\r\n"}},
       {"POST /api/v1/admin/force-election", {R"({"target":"a"})"}},

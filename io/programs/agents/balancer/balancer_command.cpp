@@ -55,6 +55,7 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
   if (!has_systemd()) throw Stop{kError, "without systemd, a load balancer needs --join and --host"};
   check_programs(!front.virtual_address.empty());
   or_stop(check_ports());
+  check_address_is_free(front, root_in(NodePlace().tls(kCertificateFile)));
   start_node(config_file);
   report(enrol_beside_node(front, config_file, connection.request_timeout()), connection.format);
   leave_redis_port_to_haproxy(config_file);
@@ -78,6 +79,7 @@ int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
   }
   check_programs(!front.virtual_address.empty());
   or_stop(check_ports());
+  check_address_is_free(front, token.pin);
   report(enrol_with_token(front, token, connection.request_timeout()), connection.format);
   return kOk;
 }

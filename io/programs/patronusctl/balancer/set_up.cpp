@@ -3,6 +3,7 @@
 #include <openssl/rand.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <functional>
 #include <thread>
@@ -15,6 +16,7 @@
 #include "io/contract/codec.h"
 #include "io/contract/settings/config.h"
 #include "io/programs/dev/loopback.h"
+#include "io/programs/patronusctl/balancer/address_conflict.h"
 #include "io/programs/patronusctl/balancer/balancer_ports.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/balancer/follow.h"
@@ -48,9 +50,13 @@ constexpr std::chrono::seconds kServeLookPatience{2};
 
 using SendEnrolment = std::function<HttpReply(const contract::BalancerEnrolment&)>;
 
-std::string root_in(const std::string& path) {
-  const auto all = tls::parse_certificates(read_small_file(path).content);
-  return all.ok() ? pin_for(all->front().get()) : "";
+bool has_authority(const Address& server, const std::string& root) {
+  Question question = to(contract::kGetAuthorities);
+  question.trusts_anyone = true;
+  const auto all = tls::parse_certificates(
+      HttpClient("", kServeLookPatience).ask("https://" + server.text(), question).body);
+  return all.ok() &&
+         std::ranges::any_of(*all, [&](const tls::Certificate& one) { return pin_for(one.get()) == root; });
 }
 
 // Key and credential are stored before the request, since a used invitation works only for the same ones.
@@ -180,6 +186,26 @@ void check_front(const Front& front) {
                            "is in no network of this machine; choose an unused one there, or add the "
                            "length of its prefix"};
   }
+}
+
+std::string root_in(const std::string& path) {
+  const auto all = tls::parse_certificates(read_small_file(path).content);
+  return all.ok() ? pin_for(all->front().get()) : "";
+}
+
+void check_address_is_free(const Front& front, const std::string& root) {
+  const std::optional<Network> shared = Network::parse(front.virtual_address);
+  const std::optional<Network> held = Network::parse(stored_configuration().virtual_address);
+  if (!shared || (held && held->bytes == shared->bytes && root == root_in(kAuthoritiesFile))) return;
+  const std::vector<Interface> here = interfaces_here();
+  const Interface* beside = interface_beside(here, *shared);
+  const std::optional<std::string> owner =
+      beside == nullptr ? std::nullopt : machine_with(*shared, beside->name);
+  if (!owner || has_authority({shared->address_text(), https_listener(text_of(kHaproxyDefaults)).port}, root))
+    return;
+  throw Stop{kConflict, "--virtual-address " + shared->address_text() + " is in use by another machine" +
+                            (owner->empty() ? "" : " (" + *owner + ")") +
+                            ", whose clients this cluster would take; choose an unused address"};
 }
 
 void check_programs(bool with_keepalived) {

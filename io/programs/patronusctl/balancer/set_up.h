@@ -29,6 +29,11 @@ struct Front {
 
 // These change nothing.
 void check_front(const Front& front);
+// Fails if another machine has the virtual IP address, unless that is a load balancer of the cluster whose
+// authority has this fingerprint. `root` may be empty.
+void check_address_is_free(const Front& front, const std::string& root);
+// The fingerprint of the first certificate in a file; empty if there is none.
+[[nodiscard]] std::string root_in(const std::string& path);
 void check_programs(bool with_keepalived);
 // Fails if a port that HAProxy needs is in use.
 Result<> check_ports();

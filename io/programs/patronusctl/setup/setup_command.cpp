@@ -31,6 +31,7 @@
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/renew.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
+#include "io/programs/patronusctl/setup/network_check.h"
 #include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/tokens/join_token.h"
@@ -185,6 +186,9 @@ void check_services(const SetupGiven& given, Duration timeout) {
   or_stop(balancer::check_ports());
   if (given.spot.api_port == 443 || given.spot.api_port == 80)
     throw Stop{kUsage, "--port can't be " + std::to_string(given.spot.api_port) + ", which HAProxy needs"};
+  balancer::check_address_is_free(
+      given.front, given.token.empty() ? balancer::root_in(below(given.authority, kCertificateFile))
+                                       : token_of(given).pin);
   if (given.token.empty()) return;
   if (const std::optional<std::string> why = balancer::too_old(token_of(given), timeout))
     throw Stop{kConflict, *why + "; use --start instead of --balancer, and later patronusctl balancer setup"};
@@ -291,6 +295,7 @@ void print_next_steps(const SetupGiven& given) {
             ? "  patronusctl node invite --count 2   prints the command for two more machines; add --balancer"
             : "  patronusctl node invite             prints the command for the next machine";
   }
+  print_line("\n" + firewall_rules(given.spot, given.has_balancer));
   if (!steps.empty()) print_line("\nNext:" + steps);
 }
 
@@ -309,6 +314,8 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
   given.front.names = given.names;
   check(given);
   check_services(given, connection.request_timeout());
+  if (!given.token.empty())
+    check_network(token_of(given), given.spot, given.starts, connection.request_timeout());
   Rows written =
       given.token.empty() ? set_up_first(given) : set_up_joining(given, connection.request_timeout());
   if (given.starts) start_services(given, connection, written);
