@@ -186,6 +186,24 @@ groups:
           description: >-
             Traffic may stay on a bad line. `patronusctl alarm list` names the cause, and the agent's log on the site's machine has the details.
 
+  # Everything else that `patronusctl doctor` finds. The codes that are left out have alerts of their own, which also work with
+  # nodes of release 0.3.0. A node without a leader has only its own view, so it doesn't count.
+  - name: patronus-findings
+    rules:
+      - alert: Finding
+        expr: |
+          max by (code, severity) (
+            patronus_finding{
+              code!~"no_quorum|disks_full|no_spare|silent|drains|not_ready|impaired|clock|state_.*|disk_full|disk_fills|quota_full",
+              code!~"certificate_expire[sd]|shared_certificate_expire[sd]|revocations_expire|backup|export_lags",
+              code!~"balancer_down|balancer_without_haproxy|namespace_fills|application_fills"
+            } and on (job, instance) patronus_has_leader == 1)
+        for: 2m
+        annotations:
+          summary: "The cluster has a problem: {{ $labels.code }}"
+          description: >-
+            `patronusctl doctor` names the machine and the command that helps.
+
   - name: patronus-nodes
     rules:
       # Like an alarm, a failure that keeps coming back counts as one.

@@ -129,6 +129,25 @@ tests:
       # Then it has happened, which is another alert.
       - {eval_time: 21m, expr: 'ALERTS{alertname="ClusterNoSpare"}'}
 
+  - name: a finding alerts once, unless it has an alert of its own or its node has no leader
+    interval: 1m
+    input_series:
+      - {series: 'patronus_has_leader{instance="a"}', values: 1x19}
+      - {series: 'patronus_has_leader{instance="b"}', values: 1x19}
+      - {series: 'patronus_has_leader{instance="c"}', values: 0x19}
+      - {series: 'patronus_finding{instance="a",code="notification_failing",severity="warning"}', values: 1x9 stale}
+      - {series: 'patronus_finding{instance="b",code="notification_failing",severity="warning"}', values: 1x9 stale}
+      - {series: 'patronus_finding{instance="a",code="virtual_address_unheld",severity="critical"}', values: 1x9 stale}
+      - {series: 'patronus_finding{instance="a",code="disk_full",severity="warning"}', values: 1x19}
+      - {series: 'patronus_finding{instance="c",code="no_balancer",severity="critical"}', values: 1x19}
+    promql_expr_test:
+      - eval_time: 7m
+        expr: ALERTS{alertname="Finding",alertstate="firing"}
+        exp_samples:
+          - {labels: 'ALERTS{alertname="Finding",alertstate="firing",code="notification_failing",severity="warning"}', value: 1}
+          - {labels: 'ALERTS{alertname="Finding",alertstate="firing",code="virtual_address_unheld",severity="critical"}', value: 1}
+      - {eval_time: 15m, expr: 'ALERTS{alertname="Finding"}'}
+
   - name: one of two HAProxies refuses all nodes, then it is down
     interval: 1m
     input_series:

@@ -183,9 +183,10 @@ class Alerts(SharedClusterCase):
         self.assert_status(second.post("/api/v1/admin/drain"), 200)
         balancer.close()
         expected = ["NodeImpaired dashboard1", "CertificateExpires dashboard2", "BackupFails dashboard2", "NodeNotReady dashboard2",
-                    "BalancerHasNoNode", *(f"RevocationListExpires {node}" for node in self.cluster.nodes)]
+                    "BalancerHasNoNode", "Finding", *(f"RevocationListExpires {node}" for node in self.cluster.nodes)]
         self.prometheus.wait_firing(*expected)
-        self.agree("clock dashboard1", "certificate_expires dashboard2", "backup dashboard2", "drains dashboard2", "revocations_expire")
+        self.agree("clock dashboard1", "certificate_expires dashboard2", "backup dashboard2", "drains dashboard2", "revocations_expire",
+                   "no_balancer")
         self.clock.set("+0")
         authority.renew(second.name)
         authority.sign_list()
