@@ -16,6 +16,7 @@ import uuid
 from pathlib import Path
 from typing import Iterator, Mapping, Optional, Sequence
 
+from long_cable import long_cable
 from processes import end_with_parent
 from programs import require_program
 from waiting import wait_for
@@ -235,6 +236,18 @@ class Machine:
         _run("ip", "link", "set", self._port, "nomaster")
         yield
         _run("ip", "link", "set", self._port, "master", "lan")
+
+    @contextlib.contextmanager
+    def far_away(self, seconds: float) -> Iterator[None]:
+        """Its frames take this long to the switch, and as long back."""
+        cable = f"cable{self._number}"
+        _run("ip", "link", "add", cable, "up", "type", "veth", "peer", "name", f"far{self._number}")
+        try:
+            _run("ip", "link", "set", f"far{self._number}", "master", "lan", "up")
+            with long_cable(self._port, cable, seconds), self.cut_off():
+                yield
+        finally:
+            _run("ip", "link", "delete", cable)
 
     def remove(self) -> None:
         self.switch_off()

@@ -55,6 +55,7 @@ class Outside(contextlib.ExitStack):
         super().__init__()
         self.directory = directory / "outside"
         self.notifications: list[Any] = []
+        self.refuses_notifications = threading.Event()
         self._addresses: dict[str, Sequence[str]] = {}
 
     def start(self) -> None:
@@ -116,12 +117,16 @@ class Outside(contextlib.ExitStack):
         self.trusts_acme = ssl.create_default_context(cadata=self.acme_root)
 
     def _start_receiver(self) -> None:
-        received = self.notifications
+        received, refuses = self.notifications, self.refuses_notifications
 
         class Receiver(BaseHTTPRequestHandler):
             def do_POST(self) -> None:
-                received.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
-                self.send_response(204)
+                request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+                if refuses.is_set():
+                    self.send_response(503)
+                else:
+                    received.append(request)
+                    self.send_response(204)
                 self.end_headers()
 
             def log_message(self, *_arguments: Any) -> None:
