@@ -27,7 +27,7 @@ Step join_check_response(const ClusterService& node, Now now) {
   return respond_with(result);
 }
 
-// The response says nothing about the connection, so the route is no port scanner.
+// The response omits the result of the connection, so that it doesn't reveal which ports are open.
 Step check_join(ClusterService& node, Call& call, Now now) {
   const std::optional<std::string> secret = invitation_in(node, call.request, now);
   if (!call.remote.secure || !secret) return invalid_join_token();
