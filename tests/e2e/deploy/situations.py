@@ -167,13 +167,15 @@ def full_disk(truth: Truth, roles: Roles) -> Iterator[None]:
     truth.sh(roles.leader, f"""systemctl stop patronusd; mv {DATA} {DATA}.kept; mkdir {DATA}; mount -t tmpfs -o size=400m tmpfs {DATA}
         cp -a {DATA}.kept/. {DATA}; rm -r {DATA}.kept; systemctl start patronusd""")
     truth.site.make_leader(roles.leader)
-    truth.sh(roles.leader, f"cat /dev/zero > {DATA}/filler 2> /dev/null || true")
+    # The node frees space by shortening its log, so the other program goes on writing.
+    fill = f"while :; do cat /dev/zero >> {DATA}/filler; sleep 0.1; done 2> /dev/null"
+    truth.sh(roles.leader, f"systemd-run --quiet --unit=filler sh -c '{fill}'")
     try:
         with writes(500_000, 1, "third")(truth, roles):
             yield
     finally:
-        truth.sh(roles.leader, f"""rm {DATA}/filler; systemctl stop patronusd; cp -a {DATA} {DATA}.kept; umount {DATA}; rmdir {DATA}
-            mv {DATA}.kept {DATA}; systemctl start patronusd""")
+        truth.sh(roles.leader, f"""systemctl stop filler patronusd; rm {DATA}/filler; cp -a {DATA} {DATA}.kept; umount {DATA}
+            rmdir {DATA}; mv {DATA}.kept {DATA}; systemctl start patronusd""")
 
 
 def leader_has_moved(truth: Truth, roles: Roles) -> None:
@@ -271,8 +273,8 @@ FAULTS = [
               "slow_network", ("{leader}",), alerts=finding("slow_network"), may_alert=LATE_SCRAPES, open_items="nodes"),
     Situation("a node's syncs take half a second", together(slow_syncs, writes(100, 1)), "slow_disk", ("{holder}",),
               alerts=finding("slow_disk"), open_items="nodes"),
-    Situation("the leader's disk is full", full_disk, "disk_full", ("{leader}",), also={"no_spare", "backup"},
-              alerts={"DiskFull", *NO_SPARE}, open_items="nodes"),
+    Situation("the leader's disk is full", full_disk, "disk_full", ("{leader}",), also={"no_spare", "not_ready"},
+              alerts={"DiskFull", *NO_SPARE}, may_alert={"NodeLags", "NodeNotReady"}, open_items="nodes"),
     Situation("the node of the operator's login dies", together(logged_in_at("leader"), power_lost), "silent", ("{leader}",),
               also={"no_spare", "balancer_down"}, alerts={"BalancerDown", *NODE_DOWN}, open_items="nodes balancers"),
     Situation("the local node is stopped", together(logged_in_at("third"), stop("third", "patronusd")), "silent", ("{third}",),
