@@ -55,7 +55,7 @@ patronus_library(storage storage/* storage/checkpoint/* storage/database/* stora
 # The names of off-site targets, which nodes know too; then the objects there.
 patronus_library(targets storage/archive/target PUBLIC patronus_io_base)
 # The archive's format and its tasks do no I/O, so the simulator has them too.
-set(ARCHIVE archive changes coverage log_reader names replay sealing tasks upkeep)
+set(ARCHIVE archive changes coverage inspection log_reader merging names replay sealing tasks upkeep)
 list(JOIN ARCHIVE "|" ARCHIVE_FILES)
 list(TRANSFORM ARCHIVE PREPEND storage/archive/)
 patronus_library(archive ${ARCHIVE} PRIVATE lib::zstd OpenSSL::Crypto PUBLIC patronus_auth patronus_snapshot patronus_targets)
@@ -88,8 +88,15 @@ set(EACH_TURN backups/duties cluster/duties cluster/node_status notifications/no
 list(JOIN EACH_TURN "|" EACH_TURN_FILES)
 list(TRANSFORM EACH_TURN PREPEND services/)
 patronus_library(hot_services services/keys/* services/etcd/* services/etcd/rpc/* ${EACH_TURN} PUBLIC patronus_services)
-patronus_library(services services/* services/*/* WITHOUT "(etcd|keys|redis)/[a-z_]+|${EACH_TURN_FILES}" PRIVATE lib::prometheus-cpp lib::qrencode
-  PUBLIC patronus_hot_services patronus_archive patronus_io_node patronus_offsite patronus_redis patronus_sdwan patronus_xlsx)
+# The records of services that a restore reads and changes without a node.
+set(RECORDS backups/archive_targets cluster/balancer_records cluster/join_change cluster/join_records notifications/records
+  settings/wrapped_secrets)
+list(JOIN RECORDS "|" RECORD_FILES)
+list(TRANSFORM RECORDS PREPEND services/)
+patronus_library(records ${RECORDS} PUBLIC patronus_contract patronus_targets)
+patronus_library(services services/* services/*/* WITHOUT "(etcd|keys|redis)/[a-z_]+|${EACH_TURN_FILES}|${RECORD_FILES}"
+  PRIVATE lib::prometheus-cpp lib::qrencode
+  PUBLIC patronus_hot_services patronus_archive patronus_io_node patronus_records patronus_offsite patronus_redis patronus_sdwan patronus_xlsx)
 # The two libraries call each other.
 set_target_properties(patronus_services PROPERTIES LINK_INTERFACE_MULTIPLICITY 4)
 target_sources(patronus_services PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc)
@@ -102,6 +109,8 @@ patronus_library(offsite ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start
   PRIVATE patronus_storage PUBLIC patronus_contract patronus_targets)
 patronus_library(backup ${OFFSITE}/* WITHOUT "mailbox|restore_at_start"
   PRIVATE OpenSSL::Crypto PUBLIC patronus_objects patronus_offsite patronus_peer patronus_tls)
+# Recovery kits, and what a restore does about credentials.
+patronus_library(recovery services/backups/recovery/* PUBLIC patronus_objects patronus_records patronus_secrets)
 
 # ---- programs
 patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_services)
@@ -120,7 +129,7 @@ patronus_library(dev programs/dev/*
 # patronusctl without its main(), so that tests can use it.
 patronus_library(ctl programs/patronusctl/* programs/patronusctl/*/* programs/agents/*/* WITHOUT main
   PRIVATE patronus_process patronus_curl patronus_redis lib::libpq ${CMAKE_DL_LIBS}
-  PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_secrets patronus_sheets)
+  PUBLIC lib::cli11 patronus_backup patronus_dev patronus_grpc patronus_node_settings patronus_recovery patronus_sheets)
 
 # patronus_program(name main libraries...). With PATRONUS_ARCHIVES, the target NAME-static links the same objects to static/NAME.
 function(patronus_program NAME MAIN)
@@ -150,5 +159,6 @@ patronus_precompile(service_headers patronus_io_node patronus_hot_services patro
 patronus_prefer(patronus_io_base patronus_json patronus_http patronus_auth patronus_storage patronus_archive patronus_contract patronus_scripts
   patronus_peer patronus_io_node patronus_sdwan patronus_hot_services patronus_redis_server patronus_driver patronus_uv)
 
-patronus_precompile(cold_service_headers patronus_services patronus_backup patronus_dev patronus_node_settings patronus_objects patronus_offsite patronusd_main)
+patronus_precompile(cold_service_headers patronus_services patronus_backup patronus_dev patronus_node_settings patronus_objects patronus_offsite
+  patronus_records patronus_recovery patronusd_main)
 patronus_precompile(cold_ctl_headers patronus_ctl patronusctl_main)

@@ -208,8 +208,15 @@ enum class Mutant {
   kFoldDropsDeletions,         // a fold forgets deletions although an older run may have their rows
   kFoldErasesUnread,           // a fold erases the block that it has read only in part
   kKeepAbandonedRuns,          // the runs of a checkpoint that was never published keep their space
-  kIgnoreBrokenLinks,  // the failure tolerance counts healthy nodes, whether or not they reach each other
-  kStayWithSlowLinks,  // a leader with slow links never hands over
+  kIgnoreBrokenLinks,      // the failure tolerance counts healthy nodes, whether or not they reach each other
+  kStayWithSlowLinks,      // a leader with slow links never hands over
+  kRemoveOriginalsAtOnce,  // segments of the archive are removed as soon as a merged one has their entries
+  kTrustMergedSegment,     // a merged segment is never read back
+  kRemoveOverlapped,       // a segment is removed although a merged one has only its first entries
+  kPruneYoungBases,        // retention keeps only the newest base
+  kPruneLogAfterBase,      // retention removes the segment that continues the oldest base
+  kNoBaseAfterSwitch,      // no base follows a switch of the cluster secret
+  kReplayWholeSegments,    // a replay to a time applies the rest of the segment too
 };
 
 #ifdef PATRONUS_MUTANTS

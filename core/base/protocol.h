@@ -64,5 +64,6 @@ inline constexpr Version kReservedQuota =
     4;  // a long write reserves quota; audit records and revocations need none
 inline constexpr Version kOwnQuotaRestores = 4;  // a snapshot fits the quota under which it was taken
 inline constexpr Version kLinkProbes = 4;        // members probe their links to each other
+inline constexpr Version kMergedSegments = 4;    // the archive merges the small segments of each hour
 
 }  // namespace patronus::protocol

@@ -50,6 +50,8 @@ inline constexpr auto kSystemData = [] {
   return std::to_array<SystemData>({
       // Applications.
       {"_apps", 3, kNoSecrets, kFromDatabase, kNotForked, kAudited},
+      // What each backup target should hold, and the fingerprint of the recovery kit.
+      {"_archives", 4, kNoSecrets, kFromSnapshot, kNotForked, kNotAudited},
       // The address at which the load balancer serves Redis clients.
       {"_balancer", 3, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // The cluster's settings, its secret's record, its identity provider and its backup targets.
@@ -117,6 +119,7 @@ inline constexpr auto kSystemData = [] {
 consteval std::string_view listed_namespace(std::string_view ns) { return system_data(ns)->name; }
 
 inline constexpr std::string_view kApplicationNamespace = listed_namespace("_apps");
+inline constexpr std::string_view kArchiveNamespace = listed_namespace("_archives");
 inline constexpr std::string_view kBalancerNamespace = listed_namespace("_balancer");
 inline constexpr std::string_view kConfigNamespace = listed_namespace("_config");
 inline constexpr std::string_view kContradictionNamespace = listed_namespace("_contradictions");

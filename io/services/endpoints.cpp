@@ -15,6 +15,8 @@ std::span<const Operation> application_login_operations();
 std::span<const Operation> application_logout_operations();
 std::span<const Operation> application_operations();
 std::span<const Operation> archive_operations();
+std::span<const Operation> backup_target_operations();
+std::span<const Operation> kit_operations();
 std::span<const Operation> audit_operations();
 std::span<const Operation> backup_operations();
 std::span<const Operation> balancer_agent_operations();
@@ -88,7 +90,9 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"admin", snapshot_operations},
                                    {"admin", restore_operations},
                                    {"admin", backup_operations},
+                                   {"admin", backup_target_operations},
                                    {"admin", archive_operations},
+                                   {"admin", kit_operations},
                                    {"state", key_operations},
                                    {"state", batch_operations},
                                    {"state", watch_operations},

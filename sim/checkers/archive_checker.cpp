@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/archive.h"
+#include "io/services/backups/archive_record.h"
 #include "sim/world/sim_crypto.h"
 #include "sim/world/violation.h"
 
@@ -23,6 +25,17 @@ Index base_of_object(std::string_view name) {
     return Index{archive::leading_number(last_piece(name.substr(0, name.rfind('/')))).value()};
   const bool is_base = name.find("/bases/") != std::string_view::npos;
   return is_base ? archive::BaseName::parse(last_piece(name)).value().index : Index{};
+}
+
+std::vector<archive::SegmentName> segments_in(archive::Archive& archive) {
+  std::vector<archive::SegmentName> all;
+  const auto folders = archive.log_folders();
+  for (const uint64_t folder : *folders) {
+    const auto segments = archive.segments(folder);
+    all.insert(all.end(), segments->begin(), segments->end());
+  }
+  std::ranges::sort(all);
+  return all;
 }
 
 }  // namespace
@@ -73,6 +86,9 @@ void ArchiveChecker::after_job(const archive::Job& job,
   Cluster& cluster = clusters_.at(job.cluster.hex());
   if (const auto* prune = std::get_if<archive::Prune>(&job.task))
     return check_removals(cluster, job, prune->now, operations);
+  if (const auto* merge = std::get_if<archive::Merge>(&job.task)) return check_merge(job, *merge, operations);
+  if (std::holds_alternative<archive::SetMarker>(job.task))
+    throw Violation("archive", job.node + " takes its own cluster for another writer");
   if (const auto* append = std::get_if<archive::Append>(&job.task)) {
     const Index last = append->segment.entries.back().index;
     check_need(job, last > cluster.uploaded);
@@ -99,7 +115,7 @@ void ArchiveChecker::check_need(const archive::Job& job, bool is_new) {
 // The oldest promised second needs the newest base that is older than the retention, and all after it.
 void ArchiveChecker::check_removals(Cluster& cluster, const archive::Job& job, const Stamp& now,
                                     const std::vector<ArchiveTarget::Operation>& operations) {
-  const int64_t retention_ms = in_ms(profile_.archive.retention);
+  const int64_t retention_ms = in_ms(profile_.archive.pace.retention.value());
   Index needed;
   for (const archive::BaseName& base : bases_of(cluster)) {
     if (base.stamp.lease_ms + retention_ms <= now.lease_ms &&
@@ -117,6 +133,42 @@ void ArchiveChecker::check_removals(Cluster& cluster, const archive::Job& job, c
   }
 }
 
+// An original goes only when a sound merged segment has had its entries for a while, so that a restore that
+// has listed it still finds it. A merged segment goes only if it is damaged.
+void ArchiveChecker::check_merge(const archive::Job& job, const archive::Merge& step,
+                                 const std::vector<ArchiveTarget::Operation>& operations) {
+  archive::Archive archive(target_.objects(), job.cluster, keys_);
+  const std::vector<archive::SegmentName> all = segments_in(archive);
+  std::map<archive::SegmentName, bool> is_sound;
+  const auto can_be_read = [&](const archive::SegmentName& one) {
+    return (is_sound.contains(one) ? is_sound.at(one) : is_sound[one] = archive.load(one).ok());
+  };
+  for (const ArchiveTarget::Operation& operation : operations) {
+    ++counts_[operation.bytes ? "archive segments merged" : "archive segment removed after a merge"];
+    const auto removed =
+        std::ranges::find_if(all, [&](const auto& one) { return operation.name.ends_with(one.path()); });
+    if (operation.bytes || removed == all.end()) continue;
+    const auto replaces_it = [&](const archive::SegmentName& one) {
+      return one.merged_ms() && one.first <= removed->first && one.last >= removed->last &&
+             step.now.lease_ms - *one.merged_ms() >= in_ms(step.rules.originals_kept) && can_be_read(one);
+    };
+    if (removed->merged_ms() ? can_be_read(*removed) : std::ranges::none_of(all, replaces_it))
+      throw Violation("archive", job.node + " removes " + operation.name +
+                                     ", which nothing has replaced for long enough");
+  }
+}
+
+// Nothing is deleted behind the nodes' backs here.
+void ArchiveChecker::demand_no_alarm(const Host& host) const {
+  const std::string end = end_of_prefix(api::kArchiveRecordPrefix);
+  host.node().store().kv().for_each(
+      kArchiveNamespace, {api::kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& one) {
+        const std::string alarm = deserialized<api::ArchiveRecord>(one.value).value().alarm;
+        if (!alarm.empty()) throw Violation("archive", "a false alarm says that the archive " + alarm);
+        return true;
+      });
+}
+
 std::vector<archive::BaseName> ArchiveChecker::bases_of(const Cluster& cluster) {
   return *archive::Archive(target_.objects(), cluster.id).bases();
 }
@@ -128,14 +180,7 @@ bool ArchiveChecker::is_covered(const Cluster& cluster, Index revision) {
   }
   if (!reached || reached < cluster.promised_from) return false;
   archive::Archive archive(target_.objects(), cluster.id);
-  std::vector<archive::SegmentName> all;
-  const auto folders = archive.log_folders();
-  for (const uint64_t folder : *folders) {
-    const auto segments = archive.segments(folder);
-    all.insert(all.end(), segments->begin(), segments->end());
-  }
-  std::ranges::sort(all);
-  for (const archive::SegmentName& one : all) {
+  for (const archive::SegmentName& one : segments_in(archive)) {
     if (one.first <= reached.next()) reached = std::max(reached, one.last);
   }
   return reached >= revision;
@@ -251,6 +296,8 @@ void ArchiveChecker::demand_no_gap(const Cluster& cluster) {
 }
 
 void ArchiveChecker::at_end() {
+  if (leader() != nullptr && profile_.archive.list_delay_max <= profile_.archive.pace.list_delay_max)
+    demand_no_alarm(*leader());
   for (const auto& [id, cluster] : clusters_) {
     for (int i = 0; i < kReplaysAtEnd; ++i) replay_somewhere(cluster);
     if (!may_have_gaps_ && !profile_.uncapped) demand_no_gap(cluster);

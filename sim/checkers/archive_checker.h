@@ -45,6 +45,9 @@ class ArchiveChecker {
   void after_job(const archive::Job& job, const std::vector<ArchiveTarget::Operation>& operations);
   void check_removals(Cluster& cluster, const archive::Job& job, const Stamp& now,
                       const std::vector<ArchiveTarget::Operation>& operations);
+  void check_merge(const archive::Job& job, const archive::Merge& step,
+                   const std::vector<ArchiveTarget::Operation>& operations);
+  void demand_no_alarm(const Host& host) const;
   void check_need(const archive::Job& job, bool is_new);
   void replay_soon();
   void replay_somewhere(const Cluster& cluster);

@@ -1,4 +1,5 @@
-// The backup target that the nodes of a world share. It fails, is away, is slow and lists late.
+// The backup target that the nodes of a world share. It fails, is away, is slow, lists late, and damages
+// merged segments.
 //
 // A job runs at once, on the objects that are there when it begins. Its writes and removals then reach the
 // target one after the other, as the time of each operation passes, and only while its process lives.

@@ -45,8 +45,6 @@ class Host::ArchiveMachine final : public archive::Machine {
 void Host::run_archive_job(archive::Job&& job) {
   if (job.cluster != node().raft().hard_state().cluster_id)
     throw Violation("archive", name_ + " works in the archive of another cluster, " + job.cluster.hex());
-  // URLs can't name so short a time.
-  job.target.retention = profile_.archive.retention;
   events_.after(kTurn, [this, process = process_, moved = std::move(job)] {
     const auto lives = [this, process] { return process == process_; };
     if (!lives()) return;

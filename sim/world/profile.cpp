@@ -167,7 +167,7 @@ void draw_features(Track& tape, Profile& p) {
   if (tape.chance(400)) p.zones = 1 + tape.choose(3);
 }
 
-// The pace is so quick that a short world has many bases, parts and prunings.
+// The pace is so quick that a short world has many bases, parts, merges and prunings.
 ArchiveProfile draw_archive(Track& tape) {
   ArchiveProfile archive;
   archive.is_on = tape.chance(250);
@@ -186,12 +186,19 @@ ArchiveProfile draw_archive(Track& tape) {
   pace.base_retry_min = 50ms;
   pace.prune_interval = tape.pause(500ms, 3s);
   archive.sync_interval = 100ms * (10 - tape.choose(10));
-  archive.retention = tape.pause(200ms, 10s);
+  pace.retention = tape.pause(200ms, 10s);
   if (tape.chance(400)) archive.latency_max = tape.between(1ms, 200ms);
   // Some targets are later than the nodes expect.
   if (tape.chance(400)) archive.list_delay_max = tape.between(0ms, 2s);
   if (tape.chance(400)) archive.failure_permille = tape.choose(100);
   if (tape.chance(400)) archive.outage_permille = tape.choose(100);
+  pace.reported_survey_interval = 5 * pace.survey_interval;
+  pace.inspection_interval = tape.pause(2s, 20s);
+  pace.merging = {.span = tape.pause(500ms, 4s),
+                  .originals_kept = tape.pause(500ms, 4s),
+                  .settled = tape.pause(100ms, 1s),
+                  .bytes_max = 16 * (1'000 + tape.choose(50'000))};
+  if (tape.chance(400)) archive.damage_permille = tape.choose(500);
   return archive;
 }
 

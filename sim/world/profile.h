@@ -23,11 +23,11 @@ struct ArchiveProfile {
   bool is_on = false;
   ArchivePace pace;
   Duration sync_interval{};
-  Duration retention{};
   Duration latency_max = std::chrono::milliseconds(1);  // of one operation
   Duration list_delay_max{};
   uint32_t failure_permille = 0;  // of operations
   uint32_t outage_permille = 0;   // of jobs
+  uint32_t damage_permille = 0;   // of merged segments, which are stored with a wrong byte
 };
 
 struct Profile {

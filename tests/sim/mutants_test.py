@@ -170,6 +170,13 @@ CAUGHT = [
     ("checkpoint-keeps-replaced", "after a restore, a restart finds the keys from before it"),
     ("ignore-broken-links", "the cluster says that a node may fail, although the others could not elect a leader"),
     ("stay-with-slow-links", "all writes wait for the leader's congested link"),
+    ("remove-originals-at-once", "a restore fails because the segments that it has listed are merged meanwhile"),
+    ("trust-merged-segment", "a damaged merged segment replaces an hour of the archive"),
+    ("remove-overlapped", "merging tears a gap where two nodes have uploaded"),
+    ("prune-young-bases", "the archive doesn't reach as far back as its retention"),
+    ("prune-log-after-base", "the oldest base of the archive has no log"),
+    ("no-base-after-switch", "the active cluster secret doesn't restore the archive"),
+    ("replay-whole-segments", "a restore to a time has later changes"),
 ]
 
 

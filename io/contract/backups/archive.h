@@ -13,40 +13,57 @@ struct WantedTarget {
   std::string url = {};
   std::string key = {};
   std::string secret = {};
+  bool keeps_credentials = false;
 
   Object table() {
     return {
-        {"url", url, text(1, limits::kBackupTargetBytesMax / 2)},
+        {"url", url, text(1, limits::kBackupTargetBytesMax / 2),
+         "Without retention=, a target that is stored already keeps its retention."},
         {"key", key, optional(text(kBackupCredentialBytesMax)), "The id of the access key; not for Azure."},
         {"secret", secret, optional(text(kBackupCredentialBytesMax)),
-         "It is stored encrypted. Without it, each node uses its environment or its machine's role."}};
+         "It is stored encrypted. Without it, each node uses its environment or its machine's role."},
+        {"keeps_credentials", keeps_credentials, kOptional, "Instead of these two: those that are stored."}};
   }
 };
 
 struct WantedTargets {
   std::vector<WantedTarget> targets = {};
+  bool prunes_now = false;
 
-  Object table() { return {{"targets", targets, at_most(limits::kBackupTargetsMax)}}; }
+  Object table() {
+    return {
+        {"targets", targets, at_most(limits::kBackupTargetsMax)},
+        {"prunes_now", prunes_now, kOptional, "A shorter retention deletes at once, and not after an hour."}};
+  }
 };
 
 struct StoredTargetView {
   std::string name = {};
   std::string url = {};
   bool has_credentials = false;
+  uint64_t retention_seconds = 0;
 
-  Object table() { return {{"name", name}, {"url", url}, {"has_credentials", has_credentials}}; }
+  Object table() {
+    return {{"name", name},
+            {"url", url},
+            {"has_credentials", has_credentials},
+            {"retention_seconds", retention_seconds, kLater}};
+  }
 };
 
 struct StoredTargets {
   std::vector<StoredTargetView> targets = {};
   std::string cluster_id = {};
   std::string secret = {};
+  std::vector<std::string> warnings = {};
 
   Object table() {
     return {"BackupTargets",
             {{"targets", targets},
              {"cluster_id", cluster_id, "The folder of the archive at each target."},
-             {"secret", secret, "The fingerprint of the cluster secret that encrypts the archive."}}};
+             {"secret", secret, "The fingerprint of the cluster secret that encrypts the archive."},
+             {"warnings", warnings, kOptional,
+              "After a change: what its tests have found, and what it deletes."}}};
   }
 };
 

@@ -57,6 +57,23 @@ struct SecretSpan {
 // patronusctl backup set; the node's PATRONUS_BACKUP_TARGETS; those of patronusctl backup run beside it.
 enum class ArchiveSource : uint8_t { kCluster, kNode, kCopies };
 
+struct ArchiveCost {
+  uint64_t writes = 0;
+  uint64_t lists = 0;
+  uint64_t reads = 0;
+  uint64_t bytes = 0;
+  uint64_t measured_seconds = 0;
+
+  Object table() {
+    return {"ArchiveCost",
+            {{"writes", writes, "PUT requests in 30 days, at the measured rate."},
+             {"lists", lists},
+             {"reads", reads},
+             {"bytes", bytes, "That are uploaded in 30 days."},
+             {"measured_seconds", measured_seconds}}};
+  }
+};
+
 struct ArchiveStatus {
   std::string name = {};
   std::string url = {};
@@ -74,6 +91,9 @@ struct ArchiveStatus {
   std::string advice = {};
   std::string progress = {};
   std::optional<TestRestore> verified = {};
+  std::string alarm = {};
+  std::vector<std::string> warnings = {};
+  std::optional<ArchiveCost> cost = {};
 
   Object table() {
     return {"Archive",
@@ -81,9 +101,9 @@ struct ArchiveStatus {
              {"url", url},
              {"source", source, one_of("cluster node copies", ArchiveSource::kCluster),
               "Who names the target: `backup set`, the node's setting, or `backup run` beside the node."},
-             {"uploads", uploads, "This node does. The others list the target every five seconds."},
+             {"uploads", uploads, "This node does."},
              {"revision", revision, kOrNull, "The last one that can be restored. null: there is no base."},
-             {"restorable_from", restorable_from, kOrNull},
+             {"restorable_from", restorable_from, kOrNull, "With the secrets that this node accepts."},
              {"restorable_until", restorable_until, kOrNull},
              {"last_gap_before", last_gap_before, kOrNull, "Some time before this one can't be restored."},
              {"lag_ms", lag_ms, "The age of the oldest change that this node has not seen in the archive."},
@@ -93,7 +113,10 @@ struct ArchiveStatus {
              {"problem", problem, kOrNull},
              {"advice", advice, kOrNull, "Why a target of `backup run` gets whole copies instead."},
              {"progress", progress, kOptional, "Of a verification that is under way."},
-             {"verified", verified, "This node's last verification; `rows` counts objects."}}};
+             {"verified", verified, "This node's last verification; `rows` counts objects."},
+             {"alarm", alarm, kOptional, "What the archive has lost, or that another cluster writes there."},
+             {"warnings", warnings, kOptional, "About retention and cost."},
+             {"cost", cost, kOptional, "Of this node's requests. Missing during its first ten seconds."}}};
   }
 };
 
@@ -142,6 +165,7 @@ struct BackupStatus {
 
 constexpr Route<BackupStatus> kGetBackupStatus{"/api/v1/backup/status"};
 constexpr Route<BackupRequest> kBackUpNow{"/api/v1/backup/now", Method::kPost};
+constexpr Route<> kResumeBackup{"/api/v1/backup/resume", Method::kPost};
 constexpr Route<BackupRequest> kVerifyBackup{"/api/v1/backup/verify", Method::kPost};
 
 }  // namespace patronus::contract

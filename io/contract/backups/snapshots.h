@@ -43,7 +43,7 @@ struct RestoreRequest {
          optional(list_of(text(limits::kNamespaceBytesMax), limits::kRestoredNamespacesMax)),
          "Restores only the keys of these. Sites, policies and sessions stay."},
         {"app", app, optional(text(limits::kNamespaceBytesMax)),
-         "The same for an application: its 16 Redis databases, and its tokens' etcd namespaces."},
+         "The same for an application: the Redis databases and etcd namespaces that it had then."},
         {"as", as, optional(text(limits::kNamespaceBytesMax)),
          "Restores the one namespace, or the application, under this name, and leaves the original alone."}};
   }
@@ -95,30 +95,35 @@ struct RestorePlan {
   bool restores_settings = false;
   uint64_t sessions_end = 0;
   std::optional<std::vector<ReplacedNamespace>> namespaces = {};
+  uint64_t returning_sites = 0;
+  std::vector<std::string> returning_site_names = {};
 
   Object table() {
-    return {{"id", id},
-            {"dry_run", dry_run},
-            {"cluster_id", cluster_id},
-            {"same_cluster", same_cluster},
-            {"revision", revision},
-            {"keys", keys},
-            {"sites", sites},
-            {"policies", policies},
-            {"keys_left_out", keys_left_out, kLater, kAboutLeftOut},
-            {"left_out", left_out, kLater, "Their first 32 namespaces."},
-            {"left_out_text", left_out_text, kOptional, "The same as a sentence, with the reasons."},
-            {"taken_at", taken_at},
-            {"age_ms", age_ms},
-            {"keys_now", keys_now},
-            {"sites_now", sites_now},
-            {"policies_now", policies_now},
-            {"replaces_tables", replaces_tables, kLater, "False if only some namespaces are restored."},
-            {"restores_settings", restores_settings, kLater,
-             "Of namespaces that have none. False until an upgrade is finished."},
-            {"sessions_end", sessions_end},
-            {"namespaces", namespaces, kOptional,
-             "If only these are restored. The other counts are then of these."}};
+    return {
+        {"id", id},
+        {"dry_run", dry_run},
+        {"cluster_id", cluster_id},
+        {"same_cluster", same_cluster},
+        {"revision", revision},
+        {"keys", keys},
+        {"sites", sites},
+        {"policies", policies},
+        {"keys_left_out", keys_left_out, kLater, kAboutLeftOut},
+        {"left_out", left_out, kLater, "Their first 32 namespaces."},
+        {"left_out_text", left_out_text, kOptional, "The same as a sentence, with the reasons."},
+        {"taken_at", taken_at},
+        {"age_ms", age_ms},
+        {"keys_now", keys_now},
+        {"sites_now", sites_now},
+        {"policies_now", policies_now},
+        {"replaces_tables", replaces_tables, kLater, "False if only some namespaces are restored."},
+        {"restores_settings", restores_settings, kLater,
+         "Of namespaces that have none. False until an upgrade is finished."},
+        {"sessions_end", sessions_end},
+        {"namespaces", namespaces, kOptional,
+         "If only these are restored. The other counts are then of these."},
+        {"returning_sites", returning_sites, kOptional, "Deleted sites that return, with their probe keys."},
+        {"returning_site_names", returning_site_names, kOptional, "Of the first 32."}};
   }
 };
 

@@ -63,6 +63,21 @@ struct MemoryUse {
   }
 };
 
+// What the uploading node has stored at a backup target. It spares the other nodes their lists.
+struct UploadReport {
+  std::string target = {};
+  Index through = {};
+  Index first_base = {};
+  Index last_base = {};
+
+  Object table() {
+    return {{"target", target, "A hash of its place."},
+            {"through", through},
+            {"first_base", first_base},
+            {"last_base", last_base}};
+  }
+};
+
 // The part of a replica's report that the leader passes on, since replicas have no links to each other.
 struct ShortReport {
   std::string zone = {};
@@ -108,6 +123,9 @@ struct NodeReport : ShortReport {
   std::string backup_problem = {};
   std::string backup_advice = {};
   std::string archive_gap = {};
+  std::string archive_alarm = {};
+  std::string outdated_kit = {};
+  std::vector<UploadReport> uploads = {};
   std::optional<BalancerList> balancers = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
@@ -148,6 +166,9 @@ struct NodeReport : ShortReport {
          {"backup_advice", backup_advice, kOptional, "Why a target of its copies has no archive."},
          {"archive_gap", archive_gap, kOptional,
           "Which archive has lost entries of the log within the last hour."},
+         {"archive_alarm", archive_alarm, kOptional, "What an archive has lost, or who else writes there."},
+         {"outdated_kit", outdated_kit, kOptional, "Why the recovery kit isn't enough for a restore."},
+         {"uploads", uploads, kOptional, "For each archive to which it uploads."},
          {"balancers", balancers, kOptional, "What it has heard itself. Missing if it knows of none."}},
         &table_of<ShortReport>()};
   }

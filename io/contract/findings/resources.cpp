@@ -46,6 +46,20 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
                             "may be minutes old, because " + one.report.backup_advice,
                         "give the node access to the target, or run `patronusctl backup set TARGET`", ""});
   }
+  const auto has_alarm = [](const Examined& one) { return !one.report.archive_alarm.empty(); };
+  if (const auto one = std::ranges::find_if(examined, has_alarm); one != examined.end()) {
+    findings.push_back(finding_of(
+        Severity::kWarning, "archive_alarm", "", one->report.archive_alarm,
+        {"find out what else uses the target: a lifecycle rule, a person, or a copy of this cluster. If this "
+         "cluster is the copy, run `patronusctl backup unset`. Otherwise remove the cause, and then",
+         "patronusctl backup resume", true}));
+  }
+  const auto has_old_kit = [](const Examined& one) { return !one.report.outdated_kit.empty(); };
+  if (const auto one = std::ranges::find_if(examined, has_old_kit); one != examined.end()) {
+    findings.push_back(finding_of(
+        Severity::kOk, "kit_outdated", "", "the recovery kit is outdated: " + one->report.outdated_kit,
+        {"run `patronusctl backup kit FILE` with the kit's file, and store it again"}));
+  }
   const auto has_gap = [](const Examined& one) { return !one.report.archive_gap.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_gap); one != examined.end()) {
     findings.push_back(finding_of(

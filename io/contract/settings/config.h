@@ -296,6 +296,8 @@ struct LoadedConfig {
 // Decodes cluster secrets from hex or base64url, separated by white space or commas. Empty if one is invalid,
 // or if there are too many.
 [[nodiscard]] std::vector<std::string> parse_cluster_secrets(std::string_view text);
+// For a restore, which may need more secrets than a node takes.
+[[nodiscard]] std::vector<std::string> parse_cluster_secrets(std::string_view text, size_t count_max);
 // The last of them, which is the newest if it was appended. Nullopt if the text is invalid.
 [[nodiscard]] std::optional<std::string> parse_cluster_secret(std::string_view text);
 // Encodes a cluster secret in hex.

@@ -44,7 +44,7 @@ std::optional<std::string> parse_one_secret(std::string_view text) {
 
 }  // namespace
 
-std::vector<std::string> parse_cluster_secrets(std::string_view text) {
+std::vector<std::string> parse_cluster_secrets(std::string_view text, size_t count_max) {
   std::string line(text);
   std::ranges::replace_if(line, [](char c) { return c == '\n' || c == '\r'; }, ' ');
   std::vector<std::string> secrets;
@@ -54,8 +54,12 @@ std::vector<std::string> parse_cluster_secrets(std::string_view text) {
     std::erase(secrets, *secret);
     secrets.push_back(std::move(*secret));
   }
-  if (secrets.size() > limits::kClusterSecretsMax) return {};
+  if (secrets.size() > count_max) return {};
   return secrets;
+}
+
+std::vector<std::string> parse_cluster_secrets(std::string_view text) {
+  return parse_cluster_secrets(text, limits::kClusterSecretsMax);
 }
 
 std::optional<std::string> parse_cluster_secret(std::string_view text) {

@@ -22,8 +22,8 @@ bool is_setting(std::string_view name) {
 
 // Variables of patronusctl, which often runs in the same environment as a node.
 bool is_of_patronusctl(std::string_view name) {
-  static constexpr std::string_view kNames[] = {"LITESTREAM", "ENDPOINTS", "CA",           "CRL",
-                                                "TOKEN",      "PASSWORD",  "CLIENT_SECRET"};
+  static constexpr std::string_view kNames[] = {
+      "LITESTREAM", "ENDPOINTS", "CA", "CRL", "TOKEN", "PASSWORD", "CLIENT_SECRET", "KIT_PASSPHRASE"};
   return name.starts_with("BACKUP_") ||
          std::find(std::begin(kNames), std::end(kNames), name) != std::end(kNames);
 }

@@ -92,7 +92,9 @@ void Driver::on_peer_message(const PeerIdentity& from, Message&& message) {
       if (id != from.id) links_.send(id, message);
     }
   } else if (const auto* report = std::get_if<NodeReport>(&message.body)) {
-    if (takes_part(from)) services_.cluster.reports.heard(from.id, report->json, now_.mono);
+    if (!takes_part(from)) return;
+    services_.cluster.reports.heard(from.id, report->json, now_.mono);
+    services_.backups.archiver.hear(report->json);
   } else {
     step(PeerMessage{from.id, from.incarnation, std::move(message), from.is_replica});
   }

@@ -171,13 +171,16 @@ class ArchiveWorkers::Lane {
   archive::JobResult execute(const archive::Job& job) {
     // The archiver repeats these itself. They are the only ones of their lane, and someone waits for them.
     const bool is_of_log = std::holds_alternative<archive::Survey>(job.task) ||
-                           std::holds_alternative<archive::Append>(job.task);
+                           std::holds_alternative<archive::Append>(job.task) ||
+                           std::holds_alternative<archive::SetMarker>(job.task);
     if (!is_of_log) (void)::setpriority(PRIO_PROCESS, 0, kBulkNiceness);
-    const backup::Access access{job.credentials, &stop_,
-                                !is_of_log && !std::holds_alternative<archive::Probe>(job.task)};
+    const backup::Access access{.credentials = job.credentials,
+                                .stop = &stop_,
+                                .repeats = !is_of_log && !std::holds_alternative<archive::Probe>(job.task),
+                                .outlasts_outages = std::holds_alternative<archive::Replay>(job.task)};
     const bool is_known = objects_ && target_ == job.target && access_.repeats == access.repeats &&
-                          access_.credentials.key == job.credentials.key &&
-                          access_.credentials.secret == job.credentials.secret;
+                          access_.outlasts_outages == access.outlasts_outages &&
+                          access_.credentials == job.credentials;
     if (!is_known) {
       target_ = job.target;
       access_ = access;

@@ -8,12 +8,11 @@
 #include "io/base/json/fields.h"
 #include "io/node/operations/settings_keys.h"
 #include "io/protocols/oidc/limits.h"
+#include "io/services/accounts/provider_secret.h"
 #include "io/services/accounts/service.h"
 
 namespace patronus::api {
 namespace {
-
-constexpr std::string_view kClientSecretPlace = "sso-client-secret";
 
 struct Discovery {
   ProviderCall call;
@@ -75,15 +74,6 @@ std::string wrap_client_secret(std::string_view secret, auth::Crypto& crypto) {
 std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypto& crypto) {
   return setup.wrapped_secret.empty() ? std::string()
                                       : crypto.unwrap(setup.wrapped_secret, kClientSecretPlace);
-}
-
-std::optional<BatchOp> rewrapped_client_secret(const StateView& store, auth::ClusterSecrets& secrets) {
-  std::optional<ProviderSetup> setup = provider_setup(store);
-  if (!setup || client_secret(*setup, secrets.active())) return std::nullopt;
-  const std::optional<std::string> secret = client_secret(*setup, secrets);
-  if (!secret) return std::nullopt;
-  setup->wrapped_secret = wrap_client_secret(*secret, secrets);
-  return provider_batch(*setup, "encrypted with the new cluster secret");
 }
 
 Checked<ProviderCall> begin_provider_call(const AccountService& node, Now now) {

@@ -35,9 +35,6 @@ struct ProviderSetup {
 [[nodiscard]] std::string wrap_client_secret(std::string_view secret, auth::Crypto& crypto);
 // nullopt if this node can't decrypt it.
 [[nodiscard]] std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypto& crypto);
-// The write that encrypts it with the active cluster secret; nullopt if none is needed.
-[[nodiscard]] std::optional<BatchOp> rewrapped_client_secret(const StateView& store,
-                                                             auth::ClusterSecrets& secrets);
 
 struct KnownProvider {
   Index revision;  // of the settings

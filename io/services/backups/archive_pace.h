@@ -1,11 +1,14 @@
 // When a node uploads to its archive. The simulator uses smaller values.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
 #include "core/base/limits.h"
 #include "io/storage/archive/archive_limits.h"
+#include "io/storage/archive/merging.h"
 
 namespace patronus {
 
@@ -16,16 +19,27 @@ struct ArchivePace {
   Duration base_interval_max = std::chrono::hours(24);  // unless nothing has changed
   size_t segment_bytes = limits::kArchiveSegmentBytes;
   size_t part_bytes = limits::kArchivePartBytes;
-  // A node that doesn't upload lists the target this often while the state changes.
+  // A node that doesn't upload lists the target this often while the state changes, and nobody reports
+  // uploads.
   Duration survey_interval = std::chrono::seconds(5);
-  Duration leader_survey_interval = std::chrono::seconds(30);
+  Duration reported_survey_interval = std::chrono::minutes(15);
+  Duration leader_survey_interval = std::chrono::minutes(1);
   Duration idle_survey_interval = std::chrono::minutes(5);
   // A target may list an object this much later than it has stored it.
   Duration list_delay_max = std::chrono::seconds(30);
   Duration base_patience = std::chrono::minutes(30);  // for another node's base
   Duration base_retry_min = std::chrono::seconds(5);  // doubled after each failure
   Duration prune_interval = std::chrono::minutes(10);
+  Duration shortening_delay = std::chrono::hours(1);  // until a shorter retention deletes
+  Duration inspection_interval = std::chrono::hours(24);
+  archive::MergeRules merging;
+  std::optional<Duration> retention;  // replaces that of each target, since a URL can't name a short one
 };
+
+// The pause after another failure.
+[[nodiscard]] inline Duration doubled(Duration pause, Duration least, Duration most) {
+  return std::clamp(2 * pause, least, most);
+}
 
 namespace limits {
 
@@ -36,6 +50,12 @@ inline constexpr Duration kArchiveRetryMax = 5s;
 inline constexpr Duration kArchiveUnseenRetryMax = 1min;  // for a target that only `backup run` may reach
 inline constexpr Duration kArchiveBaseRetryMax = 30min;
 inline constexpr Duration kArchiveFailureGrace = 30s;  // a target may fail so long before that is reported
+inline constexpr Duration kArchiveAlarmShown = 24h;    // unless an operator ends it
+inline constexpr Duration kArchiveRecordRetry = 1s;
+// The lease clock of the node that has pruned may be ahead of the clock of the node that checks.
+inline constexpr Duration kArchiveClockSlack = 1min;
+// Empty entries at each tick, until the log has passed what another cluster has written to the archive.
+inline constexpr uint64_t kArchivePaddingEntries = 20;
 inline constexpr Duration kArchiveVerifyInterval = 24h;
 // A verification that nobody has asked for replays only if it needs less memory.
 inline constexpr uint64_t kArchiveOwnVerifyBytes = 512 * kMiB;

@@ -1,7 +1,5 @@
-// The routes that set the archive's targets, list its changes, and replay it to a snapshot.
+// The routes that list the archive's changes, and replay it to a snapshot.
 #include <algorithm>
-#include <functional>
-#include <memory>
 #include <utility>
 
 #include "core/base/number_text.h"
@@ -13,117 +11,20 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
-#include "io/node/operations/settings_keys.h"
+#include "io/services/backups/archive_queries.h"
 #include "io/services/backups/service.h"
 
 namespace patronus::api {
 namespace {
 
-constexpr Duration kAnswerPoll = std::chrono::milliseconds(20);
 constexpr Duration kUploadPatience = std::chrono::seconds(8);
 constexpr Duration kChangesByDefault = std::chrono::minutes(10);
-constexpr BodyLimits kTargetsBody{limits::kBackupTargetsMax * 5 * limits::kKiB};
-
-Problem archive_busy() {
-  return Problem::unavailable("archive_busy", "this node can't ask the archive at the moment; try again");
-}
 
 Checked<StoredTarget> target_named(const BackupService& node, const std::string& name) {
   if (const StoredTarget* found = node.archiver.find_target(name)) return *found;
   return Problem::not_found(
       "no_archive", name.empty() ? "this node has no archive; set one with patronusctl backup set"
                                  : "there is no target " + name + "; patronusctl backup status lists them");
-}
-
-using TakeResult = std::function<Step(const archive::JobResult&, Now)>;
-
-Step await_result(BackupService& node, uint64_t ticket, Instant until, TakeResult then, Now now) {
-  return Pause{now.mono + kAnswerPoll,
-               [&node, ticket, until, then = std::move(then)](Pause::Reason reason, Now later) -> Step {
-                 const archive::JobResult* result = node.archiver.answer(ticket);
-                 if (result == nullptr && reason == Pause::Reason::kProgress && later.mono < until)
-                   return await_result(node, ticket, until, then, later);
-                 const archive::JobResult taken =
-                     result != nullptr
-                         ? *result
-                         : archive::JobResult{ticket, Error::temporary("it did not respond in time")};
-                 node.archiver.forget(ticket);
-                 if (result == nullptr && reason != Pause::Reason::kProgress) return archive_busy();
-                 return then(taken, later);
-               }};
-}
-
-// For a task that reports no progress.
-Step ask_target(BackupService& node, const StoredTarget& target, archive::Task&& task, Now now,
-                TakeResult then) {
-  const std::optional<uint64_t> ticket = node.archiver.ask(target, std::move(task));
-  if (!ticket) return archive_busy();
-  return await_result(node, *ticket, now.mono + limits::kArchiveQueryPatience, std::move(then), now);
-}
-
-http::Response targets_response(BackupService& node) {
-  contract::StoredTargets body{.cluster_id = node.state.members().configuration().cluster_id.hex(),
-                               .secret = node.crypto.record().active};
-  for (const auto& [target, credentials] : stored_targets(node.state, node.crypto))
-    body.targets.push_back({target.name, target.url(), !credentials || !credentials->secret.empty()});
-  return respond_with(body);
-}
-
-Step store_targets(BackupService& node, const Call& call, std::optional<std::string>&& record) {
-  return write_settings_key(node.state, call, kConfigNamespace, std::string(kBackupKey), std::move(record),
-                            [&node](const Record&) -> Step { return targets_response(node); });
-}
-
-struct TargetChange {
-  Call call;
-  std::vector<StoredTarget> targets;
-};
-
-// Tests the targets from `next` on, and then stores all.
-Step test_targets(BackupService& node, const std::shared_ptr<TargetChange>& change, size_t next, Now now) {
-  if (next == change->targets.size()) {
-    std::string urls;
-    for (const StoredTarget& one : change->targets) urls += (urls.empty() ? "" : ", ") + one.target.url();
-    return store_targets(node, change->call, targets_record(change->targets, urls, node.crypto));
-  }
-  return ask_target(node, change->targets[next], archive::Probe{}, now,
-                    [&node, change, next](const archive::JobResult& result, Now later) -> Step {
-                      const auto* failure = std::get_if<Error>(&result.value);
-                      if (failure == nullptr) return test_targets(node, change, next + 1, later);
-                      return Problem::invalid(
-                          "target_failed", "nothing was changed, since node " + node.self + " can't use " +
-                                               change->targets[next].target.url() + ": " + failure->message);
-                    });
-}
-
-Step set_targets(BackupService& node, Call& call, Now now) {
-  contract::WantedTargets body;
-  if (auto problem = read_into(body, call, nullptr, kTargetsBody)) return *problem;
-  // Each is parsed alone first, since a list would read a blank in a URL as a separator.
-  std::vector<backup::Target> each;
-  for (const contract::WantedTarget& wanted : body.targets) {
-    Result<backup::Target> parsed = backup::parse_target(wanted.url);
-    if (!parsed.ok()) return Problem::invalid("bad_target", parsed.message());
-    each.push_back(std::move(*parsed));
-    const bool needs_key = each.back().kind != backup::TargetKind::kAzure;
-    if (wanted.secret.empty() ? !wanted.key.empty() : needs_key && wanted.key.empty())
-      return Problem::invalid("bad_target",
-                              "the credentials for " + each.back().url() + " need both key and secret");
-  }
-  Result<std::vector<backup::Target>> named = backup::parse_targets(backup::joined_urls(each));
-  if (!named.ok()) return Problem::invalid("bad_target", named.message());
-  auto change = std::make_shared<TargetChange>(TargetChange{call, {}});
-  for (size_t i = 0; i < body.targets.size(); ++i)
-    change->targets.push_back(
-        {(*named)[i], backup::Credentials{body.targets[i].key, body.targets[i].secret}});
-  return test_targets(node, change, 0, now);
-}
-
-Step get_targets(BackupService& node, Call&, Now) { return targets_response(node); }
-
-Step unset_targets(BackupService& node, Call& call, Now) {
-  if (!node.state.get(kConfigNamespace, kBackupKey)) return targets_response(node);
-  return store_targets(node, call, std::nullopt);
 }
 
 std::string caller_name(const StateView& state, const std::string& id) {
@@ -267,34 +168,6 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
 }
 
 const Operation kArchiveOperations[] = {
-    {.route = contract::kGetBackupTargets,
-     .id = "backupTargets",
-     .summary = "The targets that the cluster stores, without their credentials",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .results = {{200, "They."}},
-     .handler = get_targets},
-    {.route = contract::kSetBackupTargets,
-     .id = "setBackupTargets",
-     .summary = "Tests the targets, and makes them those to which all nodes archive",
-     .description = "They replace the stored ones. 422 target_failed: this node can't use one of them.",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .since = protocol::kBackupTargets,
-     .writes = true,
-     .headers = {kIdempotencyKey},
-     .results = {{200, "They are stored."}},
-     .handler = set_targets},
-    {.route = contract::kUnsetBackupTargets,
-     .id = "unsetBackupTargets",
-     .summary = "Stops archiving to the stored targets; nothing is deleted there",
-     .need = Need::kAdmin,
-     .freshness = Freshness::kCaughtUp,
-     .since = protocol::kBackupTargets,
-     .writes = true,
-     .headers = {kIdempotencyKey},
-     .results = {{200, "No target is stored."}},
-     .handler = unset_targets},
     {.route = contract::kListArchivedChanges,
      .id = "backupLog",
      .summary = "The changes in the archive by time, caller and namespace, the oldest first",

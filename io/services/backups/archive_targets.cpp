@@ -4,9 +4,10 @@
 #include <utility>
 
 #include "core/base/archive.h"
+#include "core/base/hash.h"
 #include "core/base/result.h"
 #include "core/state/rights/cluster_settings.h"
-#include "io/node/operations/settings_keys.h"
+#include "io/services/settings/rewrap.h"
 
 namespace patronus::api {
 namespace {
@@ -29,6 +30,8 @@ std::optional<backup::Credentials> credentials_in(const BackupRecord::Target& st
 bool is_open(const StoredTarget& one) { return one.credentials.has_value(); }
 
 }  // namespace
+
+std::string id_of(const backup::Target& target) { return to_hex(hash64(target.place())); }
 
 std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& crypto) {
   const std::optional<KeyView> key = state.get(kConfigNamespace, kBackupKey);
@@ -62,9 +65,7 @@ std::optional<BatchOp> rewrapped_backup_credentials(const StateView& state, auth
   if (std::ranges::all_of(stored_targets(state, secrets.active()), is_open)) return std::nullopt;
   const std::vector<StoredTarget> targets = stored_targets(state, secrets);
   if (!std::ranges::all_of(targets, is_open)) return std::nullopt;
-  return settings_batch(kConfigNamespace, std::string(kBackupKey),
-                        targets_record(targets, "encrypted with the new cluster secret", secrets),
-                        revision_of_key(state, kConfigNamespace, kBackupKey));
+  return replacement_of(state, kConfigNamespace, kBackupKey, targets_record(targets, kRewrapChange, secrets));
 }
 
 }  // namespace patronus::api

@@ -18,6 +18,9 @@ struct StoredTarget {
   std::optional<backup::Credentials> credentials;
 };
 
+// A hash of its place.
+[[nodiscard]] std::string id_of(const backup::Target& target);
+
 // Targets that this release can't read are left out.
 [[nodiscard]] std::vector<StoredTarget> stored_targets(const StateView& state, auth::Crypto& crypto);
 // The value of the key kBackupKey. `change` is for the audit log.

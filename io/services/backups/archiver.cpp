@@ -4,7 +4,11 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/archive.h"
 #include "core/base/result.h"
+#include "io/contract/codec.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/services/backups/kit_record.h"
 #include "io/services/backups/offsite/limits.h"
 
 namespace patronus::api {
@@ -16,15 +20,12 @@ using contract::ArchiveSource;
 // Lanes for queries come first. Then each target has two.
 constexpr uint32_t kFirstTargetLane = limits::kArchiveQueriesMax;
 
-bool is_same_place(const backup::Target& a, const backup::Target& b) {
-  return a.kind == b.kind && a.account == b.account && a.endpoint == b.endpoint && a.bucket == b.bucket &&
-         a.path == b.path;
-}
+// The part of a node's report that an archiver reads.
+struct ReportedUploads {
+  std::vector<contract::UploadReport> uploads = {};
 
-bool has_same_credentials(const StoredTarget& a, const StoredTarget& b) {
-  if (!a.credentials || !b.credentials) return !a.credentials && !b.credentials;
-  return a.credentials->key == b.credentials->key && a.credentials->secret == b.credentials->secret;
-}
+  contract::Object table() { return {{"uploads", uploads}}; }
+};
 
 }  // namespace
 
@@ -45,11 +46,11 @@ void Archiver::set_copied_targets(std::vector<std::string> urls) {
 }
 
 // Those of the cluster, then those of the node's setting, then those that only `backup run` knows.
-std::vector<Archiver::Destination> Archiver::wanted_destinations() {
+std::vector<Archiver::Destination> Archiver::wanted_destinations() const {
   std::vector<Destination> all;
   const auto add = [&](StoredTarget one, ArchiveSource source) -> Destination& {
     const auto known = std::ranges::find_if(
-        all, [&](const Destination& other) { return is_same_place(other.stored.target, one.target); });
+        all, [&](const Destination& other) { return other.stored.target.place() == one.target.place(); });
     if (known != all.end()) return *known;
     const std::string name = one.target.name;
     const auto is_taken = [&](const Destination& other) {
@@ -82,7 +83,7 @@ void Archiver::follow_targets(const ArchivedNode& node) {
   std::vector<Destination> wanted = wanted_destinations();
   for (Destination& one : wanted) {
     const auto known = std::ranges::find_if(destinations_, [&](const Destination& old) {
-      return old.stored.target == one.stored.target && has_same_credentials(old.stored, one.stored) &&
+      return old.stored.target == one.stored.target && old.stored.credentials == one.stored.credentials &&
              old.source == one.source;
     });
     if (known == destinations_.end() || !is_same_cluster) continue;
@@ -98,6 +99,7 @@ void Archiver::follow_targets(const ArchivedNode& node) {
     };
     for (one.first_lane = kFirstTargetLane; std::ranges::any_of(wanted, is_taken);) one.first_lane += 2;
     one.archiver.emplace(one.stored.target, one.source == ArchiveSource::kCopies, pace_, node);
+    one.id = id_of(one.stored.target);
     if (upload_) one.archiver->hurry(upload_->through);
   }
   for (const Destination& old : destinations_) {
@@ -116,9 +118,12 @@ void Archiver::step(const ArchivedNode& node) {
   for (archive::JobResult& result : std::exchange(results_, {})) take_result(std::move(result), node);
   if (std::exchange(is_stale_, false) || cluster_ != node.cluster) follow_targets(node);
   is_replica_ = node.is_replica;
+  now_ = node.now;
   next_step_ = destinations_.empty() || is_replica_ ? Instant::never() : node.now + limits::kArchiveTick;
   for (Destination& destination : destinations_) {
-    if (!is_replica_) start_tasks(destination, node);
+    if (is_replica_) continue;
+    follow_record(destination, node);
+    start_tasks(destination, node);
   }
   follow_upload(node.now);
 }
@@ -132,8 +137,10 @@ void Archiver::take_result(archive::JobResult&& result, const ArchivedNode& node
   }
   for (Destination& one : destinations_) {
     for (const Lane lane : {Lane::kLog, Lane::kBulk}) {
-      if (one.tickets.at(static_cast<size_t>(lane)) == result.ticket)
-        return one.archiver->finish(lane, std::move(result), node);
+      if (one.tickets.at(static_cast<size_t>(lane)) != result.ticket) continue;
+      // The first base would distort the monthly figures.
+      if (one.archiver->head()) one.usage.add(result.traffic, node.now);
+      return one.archiver->finish(lane, std::move(result), node);
     }
   }
 }
@@ -150,11 +157,68 @@ uint64_t Archiver::submit(const StoredTarget& target, uint32_t lane, archive::Ta
 }
 
 void Archiver::log_problem(Destination& destination) {
-  const std::string problem = destination.is_in_use() ? destination.archiver->problem() : "";
+  std::string problem = destination.is_in_use() ? destination.archiver->problem() : "";
+  if (problem.empty()) problem = destination.archiver->alarm();
   if (std::exchange(destination.has_problem, !problem.empty()) == !problem.empty()) return;
   view_.ports.log(
       {NoticeKind::kOperator,
        problem.empty() ? "the archive at " + destination.stored.target.name + " works again" : problem});
+}
+
+void Archiver::follow_record(Destination& destination, const ArchivedNode& node) {
+  const bool is_stored = destination.source == ArchiveSource::kCluster;
+  const bool is_own = !is_stored && destination.stored.target.kind == backup::TargetKind::kFile;
+  const std::string key =
+      std::string(kArchiveRecordPrefix) + destination.id + (is_own ? "." + view_.self : "");
+  const std::optional<KeyView> stored = view_.state.get(kArchiveNamespace, key);
+  std::optional<ArchiveRecord> record = stored ? deserialized<ArchiveRecord>(stored->value) : std::nullopt;
+  // A later release has written a record that can't be decoded.
+  const bool is_writable = record || !stored;
+  if (!record || record->cluster != cluster_.hex())
+    record = {.cluster = cluster_.hex(), .is_stored = is_stored};
+  TargetArchiver& archiver = *destination.archiver;
+  archiver.remember(std::move(*record));
+  for (uint64_t i = 0; i < std::min(archiver.missing_entries(node), limits::kArchivePaddingEntries); ++i)
+    writes_.push_back(settings_batch(kArchiveNamespace, "padding", std::nullopt, {}));
+  if (node.now < destination.next_record || !is_writable) return;
+  if (const std::optional<ArchiveRecord> wanted = archiver.wanted_record(node, is_own)) {
+    writes_.push_back(
+        settings_batch(kArchiveNamespace, key, serialized(*wanted), stored ? stored->mod_revision : Index{}));
+    destination.next_record = node.now + limits::kArchiveRecordRetry;
+  }
+}
+
+std::vector<contract::UploadReport> Archiver::upload_reports() const {
+  std::vector<contract::UploadReport> all;
+  for (const Destination& one : destinations_) {
+    if (std::optional<contract::UploadReport> report = one.archiver->upload_report()) {
+      report->target = one.id;
+      all.push_back(std::move(*report));
+    }
+  }
+  return all;
+}
+
+void Archiver::hear(const std::string& report) {
+  if (destinations_.empty() || report.find("\"uploads\"") == std::string::npos) return;
+  for (const contract::UploadReport& upload : contract::from_json<ReportedUploads>(report).uploads) {
+    const auto one = std::ranges::find(destinations_, upload.target, &Destination::id);
+    if (one != destinations_.end()) one->archiver->hear(upload);
+  }
+}
+
+std::vector<StoredTarget> Archiver::kit_targets() const {
+  const std::vector<Destination> all = wanted_destinations();
+  std::vector<StoredTarget> targets;
+  for (const Destination& one : all) {
+    if (one.source == all.front().source) targets.push_back(one.stored);
+  }
+  return targets;
+}
+
+std::string Archiver::outdated_kit() const {
+  const std::optional<KitRecord> kit = kit_record(view_.state, kKitKey);
+  return kit ? why_outdated(*kit, kit_targets(), view_) : "";
 }
 
 void Archiver::start_tasks(Destination& destination, const ArchivedNode& node) {
@@ -195,8 +259,12 @@ std::vector<contract::ArchiveStatus> Archiver::status() const {
   std::vector<contract::ArchiveStatus> all;
   if (is_replica_) return all;
   for (const Destination& one : destinations_) {
-    contract::ArchiveStatus& status = all.emplace_back(one.archiver->status());
+    contract::ArchiveStatus& status = all.emplace_back(one.archiver->status(keys_));
     status.source = one.source;
+    status.cost = one.usage.cost(now_);
+    if (one.usage.keeps_versions()) status.warnings.push_back(versions_warning(status.name));
+    if (std::string warning = one.usage.cache_warning(view_.state.registry(), now_); !warning.empty())
+      status.warnings.push_back(std::move(warning));
     // The whole copies go on without the archive, so an installation that has them is as safe as it was.
     const bool is_failed_test = status.verified && !status.verified->ok && status.revision;
     if (one.is_copied && !is_failed_test) status.advice = std::exchange(status.problem, "");
@@ -226,6 +294,7 @@ void Archiver::follow_upload(Instant now) {
   } else if (now - upload_->asked.mono > limits::kBackupNowPatience) {
     last_upload_.request = upload_->number;
     last_upload_.problem = behind->archiver->problem();
+    if (last_upload_.problem.empty()) last_upload_.problem = behind->archiver->alarm();
     if (last_upload_.problem.empty())
       last_upload_.problem = "the archive at " + behind->stored.target.name + " has not caught up";
     behind->archiver->hurry({});

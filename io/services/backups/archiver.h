@@ -7,10 +7,12 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "io/node/operations/view.h"
 #include "io/services/backups/archive_targets.h"
+#include "io/services/backups/archive_usage.h"
 #include "io/services/backups/target_archiver.h"
 
 namespace patronus::api {
@@ -39,11 +41,20 @@ class Archiver {
   [[nodiscard]] std::optional<Index> needs_log_after(const Log& log) const;
   [[nodiscard]] std::vector<Index> stored_needs(const Log& log) const;
   [[nodiscard]] bool take_checkpoint_wish();
+  // What the node should write to kArchiveNamespace after the last step.
+  [[nodiscard]] std::vector<BatchOp> take_writes() { return std::exchange(writes_, {}); }
+  // For this node's report, and from that of another one.
+  [[nodiscard]] std::vector<contract::UploadReport> upload_reports() const;
+  void hear(const std::string& report);
   // Entries were read back.
   void look_soon() { next_step_ = {}; }
 
   const ClusterId& cluster() const { return cluster_; }
   [[nodiscard]] std::vector<contract::ArchiveStatus> status() const;
+  // For a recovery kit: the stored targets, or without any those of this node.
+  [[nodiscard]] std::vector<StoredTarget> kit_targets() const;
+  // Why the recovery kit isn't enough; empty if it is, or if there is none.
+  [[nodiscard]] std::string outdated_kit() const;
   // True if a target relies on the archive: it has a base, or no other process copies there.
   [[nodiscard]] bool is_in_use() const;
 
@@ -72,6 +83,9 @@ class Archiver {
     uint32_t first_lane = 0;
     std::array<uint64_t, 2> tickets = {};  // of its running tasks, by lane
     bool has_problem = false;
+    std::string id = {};  // id_of() its target
+    ArchiveUsage usage = {};
+    Instant next_record = {};
 
     bool is_in_use() const { return archiver && (!is_copied || archiver->head()); }
   };
@@ -86,13 +100,14 @@ class Archiver {
     Now asked;
   };
 
-  std::vector<Destination> wanted_destinations();
+  std::vector<Destination> wanted_destinations() const;
   void follow_targets(const ArchivedNode& node);
   void take_result(archive::JobResult&& result, const ArchivedNode& node);
   uint64_t submit(const StoredTarget& target, uint32_t lane, archive::Task&& task);
   // When it begins, and when it ends.
   void log_problem(Destination& destination);
   void start_tasks(Destination& destination, const ArchivedNode& node);
+  void follow_record(Destination& destination, const ArchivedNode& node);
   void follow_upload(Instant now);
 
   const View& view_;
@@ -108,6 +123,8 @@ class Archiver {
   Instant next_step_ = Instant::never();
   uint64_t next_ticket_ = 1;
   std::vector<archive::JobResult> results_;
+  std::vector<BatchOp> writes_;
+  Instant now_;
   std::map<uint64_t, Query> queries_;
   std::optional<Upload> upload_;
   contract::LastCopy last_upload_;

@@ -75,10 +75,14 @@ std::string target_problem(const BackupView& view, int64_t now_ms) {
   for (const contract::ArchiveStatus& archive : archives) {
     if (!archive.problem.empty()) return archive.problem;
   }
-  if (!view.report || !expects_copies(view, now_ms)) return "";
-  for (const backup::TargetReport& target : view.report->targets) {
-    if (std::string problem = problem_of(target, *view.report, archives, now_ms); !problem.empty())
-      return problem;
+  if (view.report && expects_copies(view, now_ms)) {
+    for (const backup::TargetReport& target : view.report->targets) {
+      if (std::string problem = problem_of(target, *view.report, archives, now_ms); !problem.empty())
+        return problem;
+    }
+  }
+  for (const contract::ArchiveStatus& archive : archives) {
+    if (!archive.alarm.empty()) return archive.alarm;
   }
   return "";
 }
@@ -115,21 +119,25 @@ std::string backup_problem(const BackupView& view, int64_t now_ms) {
 
 bool has_backups(const BackupView& view) { return view.report || uses_archive(view); }
 
-std::string backup_advice(const BackupView& view) {
+void add_backups(contract::NodeReport& report, const BackupView& view, int64_t now_ms, int64_t cluster_ms) {
+  constexpr int64_t kGapShownMs = 3'600'000;
+  const auto first = [](std::string& text, const std::string& found) { text = text.empty() ? found : text; };
   for (const contract::ArchiveStatus& archive : archives_of(view)) {
-    if (!archive.advice.empty()) return archive.advice;
+    first(report.backup_advice, archive.advice);
+    first(report.archive_alarm, archive.alarm);
+    if (const int64_t end_ms = archive.last_gap_before.unix_ms;
+        end_ms != 0 && cluster_ms - end_ms < kGapShownMs)
+      first(report.archive_gap,
+            "the archive at " + archive.name + " has a gap that ends at " + rfc3339(end_ms));
   }
-  return "";
-}
-
-std::string recent_archive_gap(const BackupView& view, int64_t now_ms) {
-  constexpr int64_t kShownMs = 3'600'000;
-  for (const contract::ArchiveStatus& archive : archives_of(view)) {
-    const int64_t end_ms = archive.last_gap_before.unix_ms;
-    if (end_ms != 0 && now_ms - end_ms < kShownMs)
-      return "the archive at " + archive.name + " has a gap that ends at " + rfc3339(end_ms);
-  }
-  return "";
+  report.has_backups = has_backups(view);
+  // A cluster without off-site copies may want none.
+  if (!has_backups(view)) return;
+  report.backup_problem = backup_problem(view, now_ms);
+  if (report.backup_problem == report.archive_alarm) report.backup_problem.clear();
+  if (view.archiver == nullptr) return;
+  report.uploads = view.archiver->upload_reports();
+  report.outdated_kit = view.archiver->outdated_kit();
 }
 
 BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "io/contract/cluster/report.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/operations/problem.h"
 #include "io/services/backups/offsite/mailbox.h"
@@ -22,11 +23,8 @@ struct BackupView {
 
 // True if an archive or a process that copies the database is set up.
 [[nodiscard]] bool has_backups(const BackupView& view);
-// Why a target of the copies has no archive; empty if all have one.
-[[nodiscard]] std::string backup_advice(const BackupView& view);
-
-// Which archive has begun again after a gap within the last hour, and when; empty if none has.
-[[nodiscard]] std::string recent_archive_gap(const BackupView& view, int64_t now_ms);
+// Fills in all that the report says about backups. `cluster_ms` is the cluster's wall time.
+void add_backups(contract::NodeReport& report, const BackupView& view, int64_t now_ms, int64_t cluster_ms);
 
 // Why there are no copies, or what is wrong with them; empty if all is well.
 [[nodiscard]] std::string backup_problem(const BackupView& view, int64_t now_ms);

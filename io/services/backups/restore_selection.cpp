@@ -1,7 +1,6 @@
 #include "io/services/backups/restore_selection.h"
 
 #include <algorithm>
-#include <set>
 #include <string>
 #include <utility>
 
@@ -11,32 +10,18 @@
 namespace patronus::api {
 namespace {
 
-// An application is its Redis databases, and the etcd namespaces of its tokens. A name that only tokens of
-// etcd have is one namespace. A name without a token may be that of a Redis application that was removed.
-RestoreSelection selection_of_application(const std::string& name, const std::string& copy,
-                                          const StateView& store) {
-  std::set<std::string> of_etcd;
-  bool has_redis = false;
-  store.meter().add(store.registry().tokens().size() * limits::kLookedKeyWork);
-  for (const auto& [id, token] : store.registry().tokens()) {
-    if (store.registry().application_of(id) != name) continue;
-    has_redis = has_redis || !token.redis_namespace.empty();
-    if (!token.etcd_namespace.empty()) of_etcd.insert(token.etcd_namespace);
-  }
-  const Application* stored = store.registry().application(name);
-  if (stored != nullptr) has_redis = has_redis || stored->has_redis;
-  if (stored != nullptr && !stored->etcd_namespace.empty()) of_etcd.insert(stored->etcd_namespace);
-  RestoreSelection selection;
-  const int64_t databases = has_redis || (of_etcd.empty() && stored == nullptr) ? limits::kRedisDatabases : 1;
-  for (int64_t number = 0; number < databases; ++number) {
-    selection.push_back({redis_database(name, number), redis_database(copy, number)});
-    of_etcd.erase(selection.back().from);
-  }
-  for (const std::string& ns : of_etcd) {
-    const std::string suffix = ns.starts_with(name) ? ns.substr(name.size()) : "-" + ns;
-    selection.push_back({ns, copy == name ? ns : copy + suffix});
-  }
-  return selection;
+// The namespace that takes the place of one of the application's.
+std::string copy_of(const std::string& ns, const contract::RestoreRequest& request) {
+  const std::string& name = *request.app;
+  if (request.as.value_or(name) == name) return ns;
+  return *request.as + (ns.starts_with(name) ? ns.substr(name.size()) : "-" + ns);
+}
+
+// Empty unless another application than the restored one has the namespace.
+std::string_view other_owner(const std::string& ns, const contract::RestoreRequest& request,
+                             const StateView& store) {
+  const std::string_view owner = store.registry().owner_of(ns);
+  return owner == request.as.value_or(*request.app) ? std::string_view() : owner;
 }
 
 uint64_t saved_keys(const SnapshotContent& content, const std::string& ns) {
@@ -61,8 +46,7 @@ Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, 
   if (request.as && !request.app && (!request.namespaces || request.namespaces->size() != 1))
     return invalid("another name (as) needs exactly one namespace, or an app");
   RestoreSelection selection;
-  if (request.app)
-    selection = selection_of_application(*request.app, request.as.value_or(*request.app), store);
+  if (request.app) selection.push_back({*request.app, copy_of(*request.app, request)});
   for (const std::string& ns : request.namespaces.value_or(std::vector<std::string>{}))
     selection.push_back({ns, request.as.value_or(ns)});
   if (auto fault = selection_fault(selection)) return invalid(std::move(*fault));
@@ -71,6 +55,26 @@ Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, 
                            "a restore of some namespaces needs cluster version " +
                                std::to_string(protocol::kPartialRestores) + ", and this cluster has " +
                                std::to_string(store.version()) + "; finish the upgrade of all nodes first");
+}
+
+Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
+                                       const SnapshotContent& content, bool are_counted,
+                                       const StateView& store) {
+  RestoreSelection selection;
+  for (const std::string& ns : content.application_namespaces) {
+    const std::string to = copy_of(ns, request);
+    const std::string_view owner = other_owner(to, request, store);
+    if (owner.empty() || !are_counted) {
+      selection.push_back({ns, to});
+    } else if (saved_keys(content, ns) > 0) {
+      return Problem::conflict("namespace_taken",
+                               "the namespace " + to + " belongs to the application " + std::string(owner) +
+                                   ", so nothing is changed; restore under another name (as)");
+    }
+  }
+  if (selection.empty()) return not_in_snapshot("the application " + *request.app);
+  if (auto fault = selection_fault(selection)) return Problem::invalid("bad_selection", std::move(*fault));
+  return selection;
 }
 
 std::optional<Problem> check_selection(const contract::RestoreRequest& request,

@@ -13,8 +13,13 @@
 
 namespace patronus::api {
 
-// Empty if the request is for everything.
+// Empty if the request is for everything. Of an application it has only the first namespace.
 Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, const StateView& store);
+// The namespaces that the application had in the snapshot. If their keys `are_counted`, it leaves out the
+// empty ones that another application has now, and refuses the others.
+Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
+                                       const SnapshotContent& content, bool are_counted,
+                                       const StateView& store);
 
 // Refuses a name for which the snapshot has no keys, and a copy that would be more open than its original.
 [[nodiscard]] std::optional<Problem> check_selection(const contract::RestoreRequest& request,

@@ -74,7 +74,12 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
   asked_ = Asked{call.id, call.origin, *call.caller, std::move(wish)};
   target_ = {node_.store().version(),
              std::make_shared<const std::vector<LeaseId>>(node_.store().leases().all()),
-             node_.store().quota(), std::move(selection)};
+             node_.store().quota(), std::move(selection), asked_->wish.app.value_or("")};
+  auto sites = std::make_shared<std::vector<std::string>>();
+  for (const auto& [id, site] : node_.store().tables().sites()) sites->push_back(id);
+  node_.store().meter().add(sites->size() * limits::kLookedKeyWork);
+  target_.sites = std::move(sites);
+  readings_ = 0;
   check_begun_ = false;
   next_query_ = now.mono;
   return std::nullopt;
@@ -162,6 +167,15 @@ void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
         origin));
   }
   if (!looked.at_end || !looked.content) return;
+  // The first reading finds an application's namespaces, and the second counts their keys.
+  if (asked_->wish.app && readings_ < 2) {
+    Checked<RestoreSelection> found =
+        selection_in(asked_->wish, *looked.content, readings_++ > 0, node_.store());
+    if (!found.ok()) return answer(problem_response(found.error(), origin));
+    check_begun_ = *found == target_.selection && readings_ == 2;
+    target_.selection = std::move(*found);
+    if (!check_begun_) return;
+  }
   if (const auto problem = misfit(*looked.content)) return answer(problem_response(*problem, origin));
   if (const auto problem = lack_of_memory(*looked.content, now))
     return answer(problem_response(*problem, origin));
@@ -225,6 +239,8 @@ http::Response RestoreHandler::dry_run(const SnapshotContent& content, Now now) 
       // The caller's own session is kept.
       .sessions_end = asked_->wish.keep_sessions || sessions == 0 ? 0 : sessions - 1};
   put_left_out(plan, content.left_out);
+  plan.returning_sites = content.returning_sites;
+  plan.returning_site_names = content.returning_site_names;
   if (!target_.selection.empty()) {
     plan.namespaces = replaced_namespaces(target_.selection, content, node_.store());
     plan.keys_now = plan.sites_now = plan.policies_now = plan.sessions_end = 0;

@@ -90,6 +90,7 @@ class RestoreHandler final : public Job {
   RestoreTarget target_;        // as it was when the restore was asked for
   std::optional<RestoreRun> run_;
   bool check_begun_ = false;
+  int readings_ = 0;  // that have ended
   bool reading_begun_ = false;
   std::optional<uint64_t> ticket_;  // of the pending query
   Instant next_query_;

@@ -1,9 +1,10 @@
 #include "io/services/backups/target_archiver.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
+#include "io/base/time_text.h"
+#include "io/services/backups/archive_usage.h"
 #include "io/services/backups/offsite/limits.h"
 
 namespace patronus::api {
@@ -12,8 +13,6 @@ namespace {
 // The log has all entries after this one.
 bool can_continue_after(Index index, const Log& log) { return index && index >= log.stored_base(); }
 
-Duration doubled(Duration pause, Duration least, Duration most) { return std::clamp(2 * pause, least, most); }
-
 }  // namespace
 
 TargetArchiver::TargetArchiver(backup::Target target, bool needs_copies, const ArchivePace& pace,
@@ -21,9 +20,32 @@ TargetArchiver::TargetArchiver(backup::Target target, bool needs_copies, const A
     : target_(std::move(target)),
       needs_copies_(needs_copies),
       pace_(pace),
+      watch_(pace.retention.value_or(target_.retention), pace),
       started_(node.now),
       released_through_(node.log.stored_base()),
+      next_merge_(node.now + pace.prune_interval),
+      merge_pass_{.wait = pace.merging.span},
+      next_inspection_(node.now + pace.inspection_interval / 24),
       now_(node.now) {}
+
+// A node that has just started may not have applied the record yet.
+bool TargetArchiver::uploads(const ArchivedNode& node) const {
+  const bool may_write = watch_.may_write() && !is_unmounted() && (node.is_fresh || !is_empty_directory_);
+  return may_write && node.is_trusted && (node.leads || stands_in_after_);
+}
+
+std::optional<ArchiveRecord> TargetArchiver::wanted_record(const ArchivedNode& node, bool is_own) const {
+  if (!node.is_fresh || !(is_own || node.leads || uploads_ || watch_.has_findings())) return std::nullopt;
+  const bool has_base = head_ && !bases_.empty() && !doubt_ && !is_empty_directory_;
+  ArchiveRecord record = watch_.wanted(has_base ? &bases_.front() : nullptr, node.cluster_time);
+  return record == watch_.record() ? std::nullopt : std::optional(std::move(record));
+}
+
+std::optional<contract::UploadReport> TargetArchiver::upload_report() const {
+  if (!uploads_ || !sent_ || has_gap() || doubt_ || bases_.empty()) return std::nullopt;
+  return contract::UploadReport{
+      .through = *sent_, .first_base = bases_.front().index, .last_base = bases_.back().index};
+}
 
 std::optional<archive::Task> TargetArchiver::next(Lane lane, const ArchivedNode& node) {
   follow(node);
@@ -32,14 +54,18 @@ std::optional<archive::Task> TargetArchiver::next(Lane lane, const ArchivedNode&
 
 void TargetArchiver::follow(const ArchivedNode& node) {
   now_ = node.now;
+  cluster_time_ = node.cluster_time;
+  if (!node.is_fresh) stale_at_ = node.now;
+  follow_reports(node);
   released_through_ = std::max(released_through_, end_of_segments());
   if (std::exchange(has_led_, node.leads) != node.leads) {
     stands_in_after_.reset();
     must_survey_ = must_survey_ || node.leads;
   }
+  check_history(node);
+  follow_resumption(node);
   uploads_ = uploads(node);
   if (!uploads_ && !log_task_since_) sent_.reset();
-  check_history(node);
   if (node.applied <= std::max(head_, tip())) {
     stalled_since_.reset();
   } else if (!stalled_since_) {
@@ -51,7 +77,7 @@ void TargetArchiver::follow(const ArchivedNode& node) {
     return;
   }
   // The archive has everything from before the first entry that it lacks.
-  if (has(node.applied)) {
+  if (has(node.applied) || (head_ >= node.applied && !node.is_fresh)) {
     covered_ms_ = node.cluster_time.wall_ms;
   } else if (head_ < node.applied && node.log.is_loaded(head_.next())) {
     covered_ms_ = node.log.at(head_.next()).stamp.wall_ms;
@@ -61,48 +87,42 @@ void TargetArchiver::follow(const ArchivedNode& node) {
   lag_ms_ = std::max<int64_t>(0, node.cluster_time.wall_ms - covered_ms_);
 }
 
-// If all disks were rolled back, the cluster has its old id and uses indexes again. Its archive then
-// continues after a gap, beyond the entries that are there.
-void TargetArchiver::check_history(const ArchivedNode& node) {
-  const Index latest = std::max(tip(), listed_.index);
-  if (latest <= node.applied) {
-    ahead_since_.reset();
-  } else if (!ahead_since_ && node.is_fresh) {
-    ahead_since_ = node.now;
-  }
-  // Both ends count: another node may have continued the log after the gap, and not yet stored a base.
-  to_compare_.reset();
-  for (const auto& [end, wall_ms, compared] :
-       {std::tuple(listed_.index, listed_.wall_ms, &compared_.front()),
-        std::tuple(tip(), tip_ ? tip_->wall_ms : 0, &compared_.back())}) {
-    if (end <= foreign_through_ || end <= node.log.stored_base() || end > node.applied) continue;
-    if (!node.log.is_loaded(end)) {
-      if (end != *compared) to_compare_ = end;
-      continue;
-    }
-    *compared = end;
-    if (node.log.at(end).stamp.wall_ms == wall_ms) continue;
-    foreign_through_ = end;
-    head_ = {};
-    sent_.reset();
-    doubt_.reset();
-  }
+void TargetArchiver::follow_reports(const ArchivedNode& node) {
+  if (!believes_reports_ || !head_ || doubt_ || uploads_ || reported_.through <= heard_through_) return;
+  heard_through_ = reported_.through;
+  head_ = std::max(head_, heard_through_);
+  if (stalled_since_) stalled_since_ = node.now;
 }
 
 Instant TargetArchiver::next_survey(const ArchivedNode& node) const {
   if (must_survey_ || !surveyed_) return Instant{};
   const bool is_behind = head_ < node.applied;
-  if (doubt_ || stands_in_after_) return *surveyed_ + pace_.survey_interval;
+  if (!watch_.may_write()) return *surveyed_ + pace_.idle_survey_interval;
+  if (doubt_ || stands_in_after_ || has_pruned_ || is_unmounted() || watch_.is_suspicious())
+    return *surveyed_ + pace_.survey_interval;
   // The leader knows its own uploads. It lists to count their bytes, and to notice what was deleted.
   if (node.leads)
     return *surveyed_ +
            (listed_.index < node.applied ? pace_.leader_survey_interval : pace_.idle_survey_interval);
+  if (believes_reports_ && !bases_.empty() && head_ >= hurried_through_) {
+    const bool has_same_bases =
+        reported_.first_base <= bases_.front().index && reported_.last_base <= bases_.back().index;
+    const bool is_stalled =
+        stalled_since_ && node.now - *stalled_since_ > pace_.survey_interval + target_.sync_interval;
+    return *surveyed_ +
+           (has_same_bases && !is_stalled ? pace_.reported_survey_interval : pace_.survey_interval);
+  }
   if (!is_behind) return *surveyed_ + pace_.idle_survey_interval;
   return *surveyed_ + (head_ < hurried_through_ ? limits::kArchiveHurriedSurvey : pace_.survey_interval);
 }
 
 std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& node) {
   if (log_task_since_ || node.now < log_retry_at_) return std::nullopt;
+  if (!marker_.empty()) {
+    log_task_since_ = node.now;
+    is_marking_ = true;
+    return archive::SetMarker{marker_};
+  }
   // A survey can wait for the append that is due, unless it must say where that begins.
   const bool may_append = uploads(node) && !must_survey_ && !ahead_since_ && !to_compare_;
   if (may_append) choose_start(node);
@@ -113,7 +133,9 @@ std::optional<archive::Task> TargetArchiver::next_of_log(const ArchivedNode& nod
   if (node.now >= (is_due ? survey_at + pace_.survey_interval : survey_at)) {
     log_task_since_ = node.now;
     head_at_survey_ = head_;
-    return archive::Survey{listed_, needs_copies_ && !surveyed_};
+    reported_at_survey_ = reported_.through;
+    return archive::Survey{listed_, needs_copies_ && !surveyed_,
+                           uploads_ ? std::optional(pace_.part_bytes) : std::nullopt};
   }
   if (!is_due || !node.log.is_loaded(sent_->next())) return std::nullopt;
   archive::Segment segment;
@@ -157,6 +179,7 @@ void TargetArchiver::finish(Lane lane, archive::JobResult&& result, const Archiv
 void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode& node) {
   const Instant began = *std::exchange(log_task_since_, std::nullopt);
   const std::optional<archive::Mark> appended = std::exchange(appending_, std::nullopt);
+  const bool has_marked = std::exchange(is_marking_, false);
   if (auto* failure = std::get_if<Error>(&result.value)) {
     if (log_failure_.empty()) log_fails_since_ = began;
     log_failure_ = std::move(failure->message);
@@ -169,6 +192,7 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
     next_append_ = {};
     return;
   }
+  if (has_marked) return finish_marker();
   // A target that lists but refuses objects has not recovered.
   if (appended || !sent_ || *sent_ >= node.applied || head_ >= node.applied) {
     log_failure_.clear();
@@ -176,7 +200,7 @@ void TargetArchiver::finish_log(archive::JobResult&& result, const ArchivedNode&
   }
   if (auto* found = std::get_if<archive::Coverage>(&result.value)) {
     surveyed_ = began;
-    must_survey_ = false;
+    must_survey_ = has_pruned_ = false;
     return take_survey(std::move(*found), node);
   }
   if (!appended || !sent_) return;
@@ -192,13 +216,22 @@ void TargetArchiver::take_survey(archive::Coverage&& found, const ArchivedNode& 
   if (is_new && found.head.base >= listed_.base) note_new_base(node);
   tip_ = found.tip;
   listed_ = found.head;
-  take_head(std::move(found));
+  recent_ = std::move(found.recent);
+  disputed_after_ = found.disputed_after;
+  is_empty_directory_ = target_.kind == backup::TargetKind::kFile && !needs_copies_ && found.bases.empty();
+  believes_reports_ = by_others && reported_at_survey_ && listed_.index >= reported_at_survey_;
+  // Only the uploader judges: the lists of another node may be those of a directory on its own disk.
+  if (watch_.take_survey(uploads_ ? found : archive::Coverage{}, *surveyed_, node.cluster_time))
+    is_damaged_ = true;
+  take_head(std::move(found), node);
   check_history(node);
+  if (watch_.may_write() && std::max(tip(), listed_.index) <= node.applied && !to_compare_)
+    agreed_through_ = listed_.index;
   judge_uploader(by_others, tip() > tip_before, node);
 }
 
 // The lists may lack what was stored a moment ago. What they lack for longer was deleted.
-void TargetArchiver::take_head(archive::Coverage&& found) {
+void TargetArchiver::take_head(archive::Coverage&& found, const ArchivedNode& node) {
   const Index listed = listed_.base > foreign_through_ ? listed_.index : Index{};
   const Index newest_base = bases_.empty() ? Index{} : bases_.back().index;
   const bool lacks_base = listed_.base < newest_base;
@@ -207,7 +240,12 @@ void TargetArchiver::take_head(archive::Coverage&& found) {
   } else if (!doubt_ || (listed >= doubt_->index && listed_.base >= doubt_->base)) {
     doubt_ = Doubt{*surveyed_, head_at_survey_, newest_base};
   } else if (*surveyed_ - doubt_->since > pace_.list_delay_max) {
+    if (uploads_ && !is_empty_directory_)
+      watch_.note_loss(found.bases.empty() ? "no base is left, so no earlier time can be restored"
+                                           : "its latest objects were deleted, and are uploaded again",
+                       node.cluster_time);
     doubt_.reset();
+    heard_through_ = {};
     head_ = listed;
     sent_.reset();
     bases_.clear();
@@ -235,96 +273,10 @@ void TargetArchiver::judge_uploader(Index by_others, bool has_advanced, const Ar
   }
 }
 
-std::optional<Index> TargetArchiver::base_due(const ArchivedNode& node) const {
-  if (!bases_.empty() && bases_.back().index > node.applied) return std::nullopt;
-  if (has_gap() || bases_.empty() || bases_.back().secret != node.secret) return node.applied;
-  const archive::BaseName& base = bases_.back();
-  const int64_t age_ms = node.cluster_time.lease_ms - base.stamp.lease_ms;
-  const bool is_long = listed_.base == base.index && age_ms >= in_ms(pace_.base_interval_min) &&
-                       listed_.log_bytes >= std::max(base.bytes, pace_.log_bytes_min);
-  const bool is_due = (is_long || age_ms >= in_ms(pace_.base_interval_max)) && node.checkpoint > base.index;
-  return is_due ? std::optional(node.checkpoint) : std::nullopt;
-}
-
-std::optional<archive::Task> TargetArchiver::next_of_bulk(const ArchivedNode& node) {
-  if (bulk_ != Bulk::kNone) return std::nullopt;
-  if (is_verification_pending()) {
-    bulk_ = Bulk::kVerify;
-    verify_running_ = verify_wanted_;
-    return archive::Verify{};
-  }
-  if (node.now >= verify_at_ && log_failure_.empty() && !has_gap()) {
-    bulk_ = Bulk::kVerify;
-    return archive::Verify{2, limits::kArchiveOwnVerifyBytes};
-  }
-  if (!uploads(node) || !sent_ || *sent_ > node.applied || !log_failure_.empty()) return std::nullopt;
-  const std::optional<Index> due = base_due(node);
-  if (!due) {
-    base_from_.reset();
-    base_failure_.clear();
-  } else if (node.now >= base_retry_at_) {
-    if (std::exchange(base_secret_, node.secret) != node.secret || !base_from_) {
-      base_from_ = due;
-      wishes_checkpoint_ = node.checkpoint < *due;
-    }
-    if (node.checkpoint < *base_from_) return std::nullopt;
-    bulk_ = Bulk::kBase;
-    return archive::StoreBase{has_gap() && !bases_.empty(), pace_.part_bytes};
-  }
-  // The target may have refused the base for lack of space, so pruning goes on.
-  if (!head_ || node.now < next_prune_) return std::nullopt;
-  bulk_ = Bulk::kPrune;
-  return archive::Prune{node.cluster_time};
-}
-
-bool TargetArchiver::take_checkpoint_wish() { return std::exchange(wishes_checkpoint_, false); }
-
-void TargetArchiver::finish_bulk(archive::JobResult&& result, const ArchivedNode& node) {
-  const Bulk task = std::exchange(bulk_, Bulk::kNone);
-  const auto* failure = std::get_if<Error>(&result.value);
-  if (task == Bulk::kBase) {
-    base_from_.reset();
-    if (failure == nullptr) return take_base(std::get<archive::BaseName>(std::move(result.value)), node);
-    base_failure_ = failure->message;
-    base_retry_ = doubled(base_retry_, pace_.base_retry_min, limits::kArchiveBaseRetryMax);
-    base_retry_at_ = node.now + base_retry_;
-  } else if (task == Bulk::kPrune) {
-    prune_failure_ = failure != nullptr ? failure->message : "";
-    const bool has_more = failure == nullptr && std::get<archive::Pruned>(result.value).has_more;
-    next_prune_ = has_more ? node.now : node.now + pace_.prune_interval;
-  } else {
-    const archive::Verification found =
-        failure != nullptr ? archive::Verification{.was_unreachable = true, .detail = failure->message}
-                           : std::get<archive::Verification>(result.value);
-    verify_at_ = found.was_unreachable ? node.now + pace_.list_delay_max : Instant::never();
-    if (found.was_unreachable && verify_running_ == verify_done_) return;
-    verified_ = {found.ok, {node.cluster_time.wall_ms}, found.revision.value, found.objects, found.detail};
-    verified_at_ = node.now;
-    verify_done_ = verify_running_;
-    is_damaged_ = found.needs_base;
-  }
-}
-
-void TargetArchiver::take_base(archive::BaseName&& base, const ArchivedNode& node) {
-  head_ = std::max(head_, sent_ && base.index >= run_start_ ? std::max(*sent_, base.index) : base.index);
-  if (bases_.empty() || base.index >= bases_.back().index) bases_.push_back(std::move(base));
-  base_failure_.clear();
-  base_retry_ = {};
-  note_new_base(node);
-  if (!verified_at_ || node.now - *verified_at_ >= limits::kArchiveVerifyInterval)
-    verify_at_ = std::min(verify_at_, node.now + pace_.list_delay_max);
-}
-
-// A new base mends what a verification has found, and the next verification shows that.
-void TargetArchiver::note_new_base(const ArchivedNode& node) {
-  is_damaged_ = false;
-  if (verified_ && !verified_->ok) verify_at_ = node.now + pace_.list_delay_max;
-}
-
 std::optional<Index> TargetArchiver::needs_log_after(const Log& log) const {
   const Index through = end_of_segments();
   // A target that only another container can reach must not keep the log for good.
-  if (needs_copies_ && !through) return std::nullopt;
+  if ((needs_copies_ && !through) || !watch_.may_write()) return std::nullopt;
   // The log has lost entries that were to be kept. The archive has a gap, which later entries can't close.
   if (log.stored_base() > std::max(released_through_, through)) return std::nullopt;
   // One entry more, to compare it with the archive's last one.
@@ -342,9 +294,16 @@ std::string TargetArchiver::problem() const {
   const Duration lag_max = limits::kBackupLagMax + target_.sync_interval;
   if (!log_failure_.empty() && (!head_ || now_ - log_fails_since_ > limits::kArchiveFailureGrace))
     return archive + " can't be reached: " + log_failure_;
-  if (ahead_since_ && now_ - *ahead_since_ > lag_max)
-    return archive + " has later entries than this cluster, whose disks were probably rolled back, so " +
-           "nothing is archived; name another path with patronusctl backup set";
+  if (watch_.record().writer == ArchiveRecord::Writer::kResumed) return archive + " is being resumed";
+  if (!watch_.may_write()) return "";  // the alarm says why
+  if (is_unmounted() && cluster_time_.lease_ms - *watch_.record().since_ms > in_ms(pace_.list_delay_max))
+    return archive + " is missing from " + target_.path +
+           ", so this node writes nothing there. Mount the share; if the archive was deleted, begin a new "
+           "one "
+           "with patronusctl backup resume";
+  // A node that lags behind its cluster lags behind the archive too.
+  if (ahead_since_ && now_ - std::max(*ahead_since_, stale_at_) > lag_max)
+    return archive + " has later entries than this node";
   if (!base_failure_.empty() && uploads_) return archive + " has not taken a base: " + base_failure_;
   if (!head_ && now_ - started_ > lag_max)
     return archive + " has no base yet, so nothing can be restored from it";
@@ -356,7 +315,12 @@ std::string TargetArchiver::problem() const {
   return "";
 }
 
-contract::ArchiveStatus TargetArchiver::status() const {
+std::string TargetArchiver::alarm() const {
+  const std::string text = watch_.alarm(cluster_time_);
+  return text.empty() ? "" : "the archive at " + target_.name + " " + text;
+}
+
+contract::ArchiveStatus TargetArchiver::status(const archive::KeyRing& keys) const {
   contract::ArchiveStatus status{.name = target_.name,
                                  .url = target_.url(),
                                  .uploads = uploads_,
@@ -364,9 +328,28 @@ contract::ArchiveStatus TargetArchiver::status() const {
                                  .problem = problem(),
                                  .progress = progress_,
                                  .verified = verified_};
-  if (!head_ || bases_.empty()) return status;
+  const ArchiveRecord& record = watch_.record();
+  status.alarm = alarm();
+  const bool is_outdated = !watch_.may_write() || is_unmounted() || record.alarm_at_ms >= verified_lease_ms_;
+  if (verified_ && verified_->ok && is_outdated) status.verified.reset();
+  if (!removal_refusal_.empty())
+    status.warnings.push_back(append_only_warning(target_.name, removal_refusal_));
+  if (!merge_failure_.empty())
+    status.warnings.push_back("small objects at " + target_.name + " can't be merged: " + merge_failure_);
+  if (record.shorter_ms != 0) {
+    const int64_t left_ms = record.shortened_at_ms + in_ms(pace_.shortening_delay) - cluster_time_.lease_ms;
+    status.warnings.push_back("the shorter retention of " + target_.name +
+                              " deletes older backups at about " +
+                              rfc3339_seconds((cluster_time_.wall_ms + left_ms) / 1000));
+  }
+  if (!head_ || bases_.empty() || is_unmounted()) return status;
+  const auto is_usable = [&](const archive::BaseName& base) {
+    return (keys.empty() || std::ranges::count(keys, base.secret, &archive::Key::secret) > 0) &&
+           std::ranges::count(record.damaged, base.index) == 0;
+  };
   status.revision = head_;
-  status.restorable_from = {bases_.front().stamp.wall_ms};
+  if (const auto first = std::ranges::find_if(bases_, is_usable); first != bases_.end())
+    status.restorable_from = {first->stamp.wall_ms};
   status.restorable_until = {covered_ms_};
   status.base_revision = bases_.back().index;
   status.base_at = {bases_.back().stamp.wall_ms};

@@ -6,11 +6,11 @@
 #include "core/base/archive.h"
 #include "io/base/json/base64.h"
 #include "io/protocols/auth/remote.h"
+#include "io/services/settings/rewrap.h"
 
 namespace patronus::api {
 namespace {
 
-constexpr std::string_view kRevokedBalancerPrefix = "removed-balancer.";
 constexpr std::string_view kCredentialHashKey = "the credential of load balancers";
 static_assert(kCredentialHashKey.size() == auth::kMacBytes);
 constexpr size_t kRevocationsForgottenAtOnce = 16;
@@ -100,6 +100,14 @@ void StoredAcme::start_afresh(int64_t renewal_ms) {
 
 FrontCertificate front_certificate(const StateView& state) {
   return front_record<FrontCertificate>(state, kFrontCertificateKey);
+}
+
+std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state, auth::ClusterSecrets& secrets) {
+  FrontCertificate shared = front_certificate(state);
+  bool has_changed = !shared.chain.empty() && rewrap(shared.wrapped_key, kSharedKeyPlace, secrets);
+  if (shared.acme && rewrap(shared.acme->wrapped_account_key, kAccountKeyPlace, secrets)) has_changed = true;
+  if (!has_changed) return std::nullopt;
+  return replacement_of(state, kJoinNamespace, kFrontCertificateKey, serialized(shared));
 }
 
 }  // namespace patronus::api

@@ -10,7 +10,7 @@
 
 #include "core/state/state_view.h"
 #include "io/contract/cluster/balancer_limits.h"
-#include "io/protocols/auth/crypto.h"
+#include "io/protocols/auth/cluster_secrets.h"
 #include "io/protocols/tls/served.h"
 #include "io/services/cluster/join_writes.h"
 
@@ -20,6 +20,10 @@ inline constexpr std::string_view kBalancerPrefix = "balancer.";
 // Every enrolment and removal writes it too, so its revision stands for all of them.
 inline constexpr std::string_view kFrontSettingsKey = "front.settings";
 inline constexpr std::string_view kFrontCertificateKey = "front.certificate";
+inline constexpr std::string_view kRevokedBalancerPrefix = "removed-balancer.";
+// These bind each encrypted key to its purpose.
+inline constexpr std::string_view kSharedKeyPlace = "balancer-certificate";
+inline constexpr std::string_view kAccountKeyPlace = "balancer-acme-account";
 
 struct StoredBalancer {
   std::string address;
@@ -128,5 +132,8 @@ struct FrontCertificate {
   }
 };
 [[nodiscard]] FrontCertificate front_certificate(const StateView& state);
+// The record with its keys encrypted by the active secret, if the state has them under another one.
+[[nodiscard]] std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state,
+                                                                  auth::ClusterSecrets& secrets);
 
 }  // namespace patronus::api

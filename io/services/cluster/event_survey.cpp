@@ -15,7 +15,7 @@ namespace {
 // afterwards.
 constexpr std::array<std::string_view, 3> kFindingsWithoutEvent{"no_spare", "reduced_weight", "no_quorum"};
 // The cluster works, so these are only advice. But somebody must learn of them.
-constexpr std::array<std::string_view, 2> kAdviceWithEvent{"archive_gap", "memory_full"};
+constexpr std::array<std::string_view, 3> kAdviceWithEvent{"archive_gap", "kit_outdated", "memory_full"};
 
 contract::EventSubject subject_of_finding(const findings::Finding& finding) {
   contract::EventSubject subject = finding.subject;

@@ -2,6 +2,7 @@
 
 #include "core/base/bytes.h"
 #include "io/contract/cluster/balancer_limits.h"
+#include "io/services/settings/rewrap.h"
 
 namespace patronus::api {
 namespace {
@@ -57,6 +58,12 @@ std::optional<StoredAuthority> stored_authority(const StateView& store) {
   authority.pin = in.text(limits::kJoinRecordBytesMax);
   authority.not_after = in.i64();
   return known && in.done() ? std::optional(authority) : std::nullopt;
+}
+
+std::optional<BatchOp> rewrapped_authority(const StateView& store, auth::ClusterSecrets& secrets) {
+  std::optional<StoredAuthority> stored = stored_authority(store);
+  if (!stored || !rewrap(stored->wrapped_key, kAuthorityKeyPlace, secrets)) return std::nullopt;
+  return replacement_of(store, kJoinNamespace, kAuthorityKey, encode(*stored));
 }
 
 std::string encode(const StoredToken& token) {

@@ -29,12 +29,6 @@ Problem no_node_authority() {
 
 namespace {
 
-constexpr const char* kKeyPlace = "node-authority";  // binds the encrypted key to its purpose
-
-Compare equals(std::string key, std::string value) {
-  return {std::move(key), CompareTarget::kValue, CompareRelation::kEqual, 0, Blob(std::move(value))};
-}
-
 BatchStep put(std::string key, std::string value) {
   return {StepKind::kPut, std::move(key), Blob(std::move(value)), ""};
 }
@@ -226,7 +220,7 @@ Checked<auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node, a
                                                    Now now) {
   const std::optional<StoredAuthority> authority = stored_authority(node.state);
   if (!authority || node.gateway.configuration().empty() || !node.joins.issuer) return no_node_authority();
-  std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kKeyPlace);
+  std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kAuthorityKeyPlace);
   if (!key) {
     return Problem::unavailable(
         "node_authority_locked",
@@ -271,25 +265,10 @@ std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView
     op.compare.push_back({std::string(kAuthorityKey), CompareTarget::kModRevision, CompareRelation::kEqual,
                           record->mod_revision.value, Blob()});
   }
-  op.then.push_back(
-      put(std::string(kAuthorityKey), encode(StoredAuthority{own.certificate, crypto.wrap(own.key, kKeyPlace),
-                                                             own.roots, own.pin, own.not_after})));
+  op.then.push_back(put(std::string(kAuthorityKey),
+                        encode(StoredAuthority{own.certificate, crypto.wrap(own.key, kAuthorityKeyPlace),
+                                               own.roots, own.pin, own.not_after})));
   return op;
-}
-
-std::optional<BatchOp> rewrapped_authority(const StateView& store, auth::ClusterSecrets& secrets) {
-  std::optional<StoredAuthority> stored = stored_authority(store);
-  std::optional<std::string> key = stored ? secrets.unwrap(stored->wrapped_key, kKeyPlace) : std::nullopt;
-  if (!key) return std::nullopt;
-  std::optional<std::string> by_active = secrets.active().unwrap(stored->wrapped_key, kKeyPlace);
-  BatchOp op = batch();
-  op.compare.push_back(equals(std::string(kAuthorityKey), encode(*stored)));
-  stored->wrapped_key = secrets.wrap(*key, kKeyPlace);
-  op.then.push_back(put(std::string(kAuthorityKey), encode(*stored)));
-  auth::wipe(*key);
-  if (!by_active) return op;
-  auth::wipe(*by_active);
-  return std::nullopt;
 }
 
 std::span<const Operation> join_operations() { return kJoinOperations; }

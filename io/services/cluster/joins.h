@@ -31,10 +31,6 @@ void add_nodes_for_balancer(const ClusterService& node, contract::JoinAnswer& an
 [[nodiscard]] std::optional<BatchOp> missing_authority(JoinSettings& settings, const StateView& store,
                                                        auth::Crypto& crypto);
 
-// The authority with its key encrypted by the active secret, if the state has it under another one.
-[[nodiscard]] std::optional<BatchOp> rewrapped_authority(const StateView& store,
-                                                         auth::ClusterSecrets& secrets);
-
 // The error if the state has no authority.
 [[nodiscard]] Problem no_node_authority();
 

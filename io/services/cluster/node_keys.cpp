@@ -13,9 +13,8 @@
 namespace patronus::api {
 namespace {
 
-// Both are in kJoinNamespace, so that backups of the dashboard's database have them.
+// In kJoinNamespace, so that backups of the dashboard's database have it.
 constexpr std::string_view kUsedPrefix = "key.";
-constexpr std::string_view kRevokedPrefix = "revoked.";
 
 struct UsedKey {
   NodeId node;
@@ -39,7 +38,7 @@ struct RevokedKey {
 // Certificates that were made by hand may share a key.
 std::string key_of_node(const NodeId& id, const std::string& key) { return id + "/" + key; }
 std::string used_name(const std::string& key) { return std::string(kUsedPrefix) + key; }
-std::string revoked_name(const std::string& key) { return std::string(kRevokedPrefix) + key; }
+std::string revoked_name(const std::string& key) { return std::string(kRevokedNodeKeyPrefix) + key; }
 
 std::vector<std::pair<std::string, UsedKey>> used_keys(const StateView& store) {
   std::vector<std::pair<std::string, UsedKey>> keys;

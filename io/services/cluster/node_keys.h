@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/base/types.h"
@@ -17,6 +18,9 @@ struct Configuration;
 }  // namespace patronus
 
 namespace patronus::api {
+
+// Of the deny list, in kJoinNamespace. The node's id, a slash and the key follow.
+inline constexpr std::string_view kRevokedNodeKeyPrefix = "revoked.";
 
 // A write that records this key of the node, and forgets expired ones; nullopt if it is recorded. Times are
 // in Unix seconds.

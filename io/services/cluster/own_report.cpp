@@ -67,11 +67,7 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   for (ComponentView& one : components_of(node.core, now)) report.components.push_back({std::move(one)});
   add_machine(report, figures);
   if (figures.memory_bytes > 0) report.memory = use_of(node.core.memory());
-  report.has_backups = has_backups(node.backup);
-  // A cluster without off-site copies may want none.
-  if (has_backups(node.backup)) report.backup_problem = backup_problem(node.backup, now.wall.unix_ms);
-  report.backup_advice = backup_advice(node.backup);
-  report.archive_gap = recent_archive_gap(node.backup, node.cluster_stamp(now).wall_ms);
+  add_backups(report, node.backup, now.wall.unix_ms, node.cluster_stamp(now).wall_ms);
   report.zone = node.zone;
   report.replica = node.core.context().boot.is_replica;
   report.draining = node.core.is_draining();

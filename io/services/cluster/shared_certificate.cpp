@@ -24,9 +24,6 @@
 namespace patronus::api {
 namespace {
 
-// These bind each encrypted key to its purpose.
-constexpr const char* kSharedKeyPlace = "balancer-certificate";
-constexpr const char* kAccountKeyPlace = "balancer-acme-account";
 static_assert(limits::kSharedKeyBytesMax <= limits::kWrappedPlainBytesMax);
 
 using CertificatePlan = Checked<JoinResponder>;
@@ -338,17 +335,6 @@ const Operation kSharedCertificateOperations[] = {
      .handler = finish_acme},
 };
 
-// Returns true if `wrapped` was under another secret than the active one.
-bool rewrap_front_key(std::string& wrapped, const char* place, auth::ClusterSecrets& secrets) {
-  std::optional<std::string> key = secrets.active().unwrap(wrapped, place);
-  const bool is_under_active = key.has_value();
-  if (!key) key = secrets.unwrap(wrapped, place);
-  if (!key) return false;
-  if (!is_under_active) wrapped = secrets.wrap(*key, place);
-  auth::wipe(*key);
-  return !is_under_active;
-}
-
 }  // namespace
 
 std::optional<Problem> follow_front_names(const StateView& state, const FrontSettings& wanted,
@@ -373,17 +359,6 @@ std::optional<Problem> replace_acme_keys(const ClusterService& node, JoinChange&
   shared.acme->start_afresh(0);
   change.put(kFrontCertificateKey, serialized(shared));
   return std::nullopt;
-}
-
-std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state, auth::ClusterSecrets& secrets) {
-  FrontCertificate shared = front_certificate(state);
-  bool has_changed = !shared.chain.empty() && rewrap_front_key(shared.wrapped_key, kSharedKeyPlace, secrets);
-  if (shared.acme && rewrap_front_key(shared.acme->wrapped_account_key, kAccountKeyPlace, secrets))
-    has_changed = true;
-  if (!has_changed) return std::nullopt;
-  JoinChange change(state);
-  store_front_certificate(shared, change);
-  return change.batch();
 }
 
 std::span<const Operation> shared_certificate_operations() { return kSharedCertificateOperations; }

@@ -19,8 +19,4 @@ struct ClusterService;
 // balancers answer every challenge for the account's key, so a removed one could get certificates with it.
 [[nodiscard]] std::optional<Problem> replace_acme_keys(const ClusterService& node, JoinChange& change);
 
-// The record with its keys encrypted by the active secret, if the state has them under another one.
-[[nodiscard]] std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state,
-                                                                  auth::ClusterSecrets& secrets);
-
 }  // namespace patronus::api

@@ -7,9 +7,12 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/node.h"
+#include "io/base/limits.h"
 #include "io/contract/limits.h"
 #include "io/contract/settings/secrets.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/duties.h"
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
@@ -176,6 +179,14 @@ const Operation kSecretOperations[] = {
 };
 
 }  // namespace
+
+void add_duties(SettingsService& node, Duties& duties) {
+  duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) {
+    if (node.crypto.record().previous.empty() || !host.node().knows_as_leader()) return;
+    if (node.logins.keys_are_locked() || node.crypto.lacks_active()) return;
+    for (BatchOp& write : rewrapped_secrets(node.state, node.crypto)) host.write_own(std::move(write));
+  });
+}
 
 std::span<const Operation> secret_operations() { return kSecretOperations; }
 

@@ -6,16 +6,12 @@
 #include <string_view>
 #include <utility>
 
-#include "core/node/node.h"
 #include "core/state/system_data.h"
-#include "io/base/limits.h"
-#include "io/node/operations/duties.h"
-#include "io/services/accounts/provider.h"
+#include "io/services/accounts/provider_secret.h"
 #include "io/services/backups/archive_targets.h"
-#include "io/services/cluster/joins.h"
-#include "io/services/cluster/shared_certificate.h"
+#include "io/services/cluster/balancer_records.h"
+#include "io/services/cluster/join_records.h"
 #include "io/services/notifications/records.h"
-#include "io/services/settings/service.h"
 
 namespace patronus::api {
 namespace {
@@ -49,14 +45,6 @@ std::vector<BatchOp> rewrapped_secrets(const StateView& state, auth::ClusterSecr
     if (std::optional<BatchOp> write = secret.rewrapped(state, secrets)) writes.push_back(std::move(*write));
   }
   return writes;
-}
-
-void add_duties(SettingsService& node, Duties& duties) {
-  duties.every(limits::kKeyCheckInterval, [&node](DutyHost& host, Now) {
-    if (node.crypto.record().previous.empty() || !host.node().knows_as_leader()) return;
-    if (node.logins.keys_are_locked() || node.crypto.lacks_active()) return;
-    for (BatchOp& write : rewrapped_secrets(node.state, node.crypto)) host.write_own(std::move(write));
-  });
 }
 
 }  // namespace patronus::api

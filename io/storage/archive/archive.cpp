@@ -1,6 +1,7 @@
 #include "io/storage/archive/archive.h"
 
 #include <algorithm>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -17,6 +18,24 @@ bool is_consecutive(const Segment& segment) {
     if (entry.index != next) return false;
   }
   return !segment.entries.empty();
+}
+
+std::vector<Dispute> disputes_in(const backup::Listing& listed) {
+  const auto marked = [&](std::string_view marker) {
+    std::set<Index> all;
+    for (const backup::Object& object : listed.objects) {
+      if (!object.name.starts_with(marker)) continue;
+      if (const auto number = leading_number(object.name.substr(marker.size()))) all.insert(Index{*number});
+    }
+    return all;
+  };
+  const std::set<Index> ends = marked(kResumedMarker);
+  std::vector<Dispute> disputes;
+  for (const Index after : marked(kDisputedMarker)) {
+    const auto end = ends.upper_bound(after);
+    disputes.push_back({after, end == ends.end() ? std::nullopt : std::optional(*end)});
+  }
+  return disputes;
 }
 
 }  // namespace
@@ -43,6 +62,7 @@ Result<backup::Listing> Archive::list(std::string_view folder) {
 
 Result<std::vector<BaseName>> Archive::bases() {
   backup::Listing listed = TRY(list(kBasesFolder));
+  disputes_ = disputes_in(listed);
   std::vector<BaseName> all;
   for (const backup::Object& object : listed.objects) {
     if (std::optional<BaseName> base = BaseName::parse(object.name)) all.push_back(std::move(*base));
@@ -75,10 +95,15 @@ Result<std::vector<SegmentName>> Archive::segments(uint64_t folder) {
   return all;
 }
 
-Result<> Archive::store(const std::string& path, std::string_view plain) {
-  PATRONUS_ASSERT(!keys_.empty(), "a writer has the cluster secret");
+bool Archive::has_key(const std::string& secret) const {
+  return std::ranges::count(keys_, secret, &Key::secret) > 0;
+}
+
+Result<> Archive::store(const std::string& path, std::string_view plain, std::string_view secret) {
+  const auto key = secret.empty() ? keys_.begin() : std::ranges::find(keys_, secret, &Key::secret);
+  PATRONUS_ASSERT(key != keys_.end(), "a writer has the cluster secret");
   const std::string name = full_name(path);
-  return objects_.write(name, seal(keys_.front(), name, plain));
+  return objects_.write(name, seal(*key, name, plain));
 }
 
 Result<> Archive::load(const std::string& path, std::string& plain) {
@@ -87,6 +112,7 @@ Result<> Archive::load(const std::string& path, std::string& plain) {
   was_unreachable_ = !read.ok();
   if (was_unreachable_) return read.error();
   if (!*read) return Error::not_found("the object " + name + " is missing");
+  last_secret_ = secret_of(**read);
   return unseal(keys_, name, **read, plain).prefixed("the object " + name + " ");
 }
 

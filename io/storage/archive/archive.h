@@ -78,17 +78,23 @@ class Archive {
   // All are in ascending order. Objects with other names are ignored. Of two bases of one state, the
   // one with the first key's secret counts as the newer.
   Result<std::vector<BaseName>> bases();
+  // As of the last call of bases().
+  const std::vector<Dispute>& disputes() const { return disputes_; }
   Result<std::vector<uint64_t>> log_folders();
   Result<std::vector<SegmentName>> segments(uint64_t folder);
   Result<backup::Listing> list(std::string_view folder);
 
-  Result<> store(const std::string& path, std::string_view plain);
+  // Encrypts it with the key that has this fingerprint, by default with the first.
+  Result<> store(const std::string& path, std::string_view plain, std::string_view secret = {});
   Result<> load(const std::string& path, std::string& plain);
   Result<> remove(const std::string& path) { return objects_.remove(full_name(path)); }
   Result<Segment> load(const SegmentName& name);
   Result<Manifest> load(const BaseName& name);
   // True if the last load failed because of the target, so that the object may be intact.
   bool was_unreachable() const { return was_unreachable_; }
+  // The fingerprint of the secret of the last object that was loaded.
+  const std::string& last_secret() const { return last_secret_; }
+  [[nodiscard]] bool has_key(const std::string& secret) const;
 
   // Says which objects are loaded next, in this order; some may be skipped.
   void expect(std::vector<std::string> paths) const;
@@ -99,6 +105,8 @@ class Archive {
   ClusterId cluster_;
   KeyRing keys_;
   bool was_unreachable_ = false;
+  std::string last_secret_;
+  std::vector<Dispute> disputes_;
 };
 
 }  // namespace patronus::archive

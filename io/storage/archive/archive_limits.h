@@ -14,6 +14,9 @@ inline constexpr size_t kArchivePartsMax = 65'536;
 inline constexpr size_t kArchivePlainBytesMax = 12 * kMiB;  // of any object
 inline constexpr size_t kArchiveObjectBytesMax = kArchivePlainBytesMax + kMiB;
 inline constexpr size_t kArchiveRemovalsMax = 1'000;  // of one task
+inline constexpr size_t kArchiveRecentMax = 1'024;    // segments that a survey compares with the log
+inline constexpr size_t kArchiveInspectedBases = 64;  // whose parts an inspection counts
+inline constexpr size_t kArchiveDamagesMax = 32;      // that an inspection reports
 // One page of changes reads so much at most, and has about so many rows.
 inline constexpr size_t kArchivePageObjects = 100;
 inline constexpr size_t kArchivePageBytes = 64 * kMiB;

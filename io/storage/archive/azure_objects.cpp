@@ -97,6 +97,8 @@ class AzureObjects : public Objects {
     return requests_.perform(signed_request(request_of("DELETE", path_of(name))), answer);
   }
 
+  bool keeps_versions() const override { return requests_.keeps_versions(); }
+
  private:
   Result<> store(const std::string& name, const Upload& upload) {
     AzureRequest wanted = request_of("PUT", path_of(name));

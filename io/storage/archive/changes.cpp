@@ -14,6 +14,7 @@ namespace patronus::archive {
 namespace {
 
 constexpr size_t kCommandNameBytesMax = 32;
+constexpr uint64_t kSamplesOfSegment = 8;
 
 using NoteChange = std::function<void(const std::string& ns, const std::string& operation)>;
 
@@ -149,6 +150,26 @@ Result<std::optional<SegmentName>> first_segment(Archive& archive, const ChangeQ
 }
 
 }  // namespace
+
+std::map<std::string, uint64_t> sample_namespaces(const Segment& segment) {
+  const uint64_t share = segment.name("").bytes / kSamplesOfSegment + 1;
+  std::map<std::string, uint64_t> bytes;
+  uint64_t passed = share / 2;
+  for (const Entry& entry : segment.entries) {
+    passed += entry.encoded_bytes();
+    if (passed < share) continue;
+    const std::optional<Command> command =
+        entry.kind == EntryKind::kCommand ? decode_command(entry.payload.view()) : std::nullopt;
+    const auto* redis = command ? std::get_if<RedisOp>(&command->op) : nullptr;
+    const std::string* ns = command ? namespace_of(command->op) : nullptr;
+    const bool is_redis = redis != nullptr && !redis->units.empty();
+    bytes[is_redis        ? redis_database(redis->application, redis->units.front().database)
+          : ns != nullptr ? *ns
+                          : ""] += passed - passed % share;
+    passed %= share;
+  }
+  return bytes;
+}
 
 Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query) {
   const std::optional<SegmentName> first = TRY(first_segment(archive, query));

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,5 +37,9 @@ struct ChangePage {
 inline constexpr const char* kGapOperation = "missing entries";
 
 Result<ChangePage> list_changes(Archive& archive, const ChangeQuery& query);
+
+// Divides the segment's bytes among the namespaces of a few entries, which are evenly spaced by bytes. Redis
+// commands count for the database of their first one.
+[[nodiscard]] std::map<std::string, uint64_t> sample_namespaces(const Segment& segment);
 
 }  // namespace patronus::archive

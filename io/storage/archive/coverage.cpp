@@ -8,6 +8,9 @@ namespace patronus::archive {
 Result<Coverage> survey(Archive& archive, const Head& known, const NodeId& self) {
   Coverage found;
   found.bases = TRY(archive.bases());
+  for (const Dispute& dispute : archive.disputes()) {
+    if (!dispute.through) found.disputed_after = dispute.after;
+  }
   Head& head = found.head;
   if (!found.bases.empty()) {
     const BaseName& base = found.bases.back();
@@ -24,14 +27,19 @@ Result<Coverage> survey(Archive& archive, const Head& known, const NodeId& self)
     for (SegmentName& one : segments) {
       if (!found.tip || one.last > found.tip->last) found.tip = one;
       has_known_end = has_known_end || one.last == known.index;
-      if (one.writer != self) found.by_others = std::max(found.by_others, one.last);
+      if (one.writer != self && !one.merged_ms()) found.by_others = std::max(found.by_others, one.last);
+      if (one.last > std::max(head.base, known.index) && found.recent.size() < limits::kArchiveRecentMax)
+        found.recent.push_back(one);
       if (head.base && one.last > head.index) beyond.push_back(std::move(one));
     }
     std::ranges::sort(beyond);
     auto next = beyond.begin();
     for (; next != beyond.end() && next->first <= head.index.next(); ++next) {
       if (next->last <= head.index) continue;
-      head = {head.base, next->last, next->wall_ms, next->folder, head.log_bytes + next->bytes};
+      // Only its share of new entries counts: a merged segment repeats those of its originals.
+      const uint64_t bytes = next->bytes / (next->last.value - next->first.value + 1);
+      head = {head.base, next->last, next->wall_ms, next->folder,
+              head.log_bytes + bytes * (next->last.value - head.index.value)};
     }
     beyond.erase(beyond.begin(), next);
   }

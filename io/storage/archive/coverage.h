@@ -22,9 +22,12 @@ struct Head {
 
 struct Coverage {
   std::vector<BaseName> bases;
-  Head head;                       // after the newest base
-  std::optional<SegmentName> tip;  // with the latest entry, even if a gap is before it
-  Index by_others;                 // the latest entry in a segment of another node
+  Head head;                            // after the newest base
+  std::optional<SegmentName> tip;       // with the latest entry, even if a gap is before it
+  Index by_others;                      // the latest entry in a segment of another node
+  std::vector<SegmentName> recent;      // the first ones after the base and the known head
+  std::optional<Index> disputed_after;  // of a dispute that nobody has resumed
+  bool lacks_parts = false;             // the newest base does; only if the caller has looked
 };
 
 // Lists the log from `known` on, if that is a head after the newest base and its segment is still there. So

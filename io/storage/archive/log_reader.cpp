@@ -27,10 +27,11 @@ Result<> LogReader::list_next_folder(Index next) {
   return {};
 }
 
-// A directory that is listed while a node writes there may show an object without the one before it.
+// A directory that is listed while a node writes there may show an object without the one before it. And a
+// listed segment may be gone, since a merged one has replaced it.
 Result<std::optional<Segment>> LogReader::read(Index next) {
   Result<std::optional<Segment>> found = read_listed(next);
-  if (!resumes_at_) return found;
+  if (!found.is(ErrorKind::kNotFound) || archive_.was_unreachable()) return found;
   folders_.reset();
   return read_listed(next);
 }

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 #include <system_error>
+#include <utility>
 
 #include "core/base/limits.h"
 
@@ -14,6 +15,7 @@ constexpr int64_t kFolderMs = 600'000;
 constexpr size_t kIndexDigits = 20;
 constexpr size_t kFolderDigits = 10;
 constexpr size_t kPartDigits = 6;
+constexpr std::string_view kMergerPrefix = "merged.";
 
 // So that names sort like their numbers.
 std::string padded(uint64_t number, size_t digits) {
@@ -79,6 +81,19 @@ std::optional<SegmentName> SegmentName::parse(uint64_t folder, std::string_view 
       first > 0 && first <= last && segment.wall_ms <= limits::kStampMax && is_node_id(segment.writer);
   if (!is_valid || segment.path() != log_folder_path(folder) + "/" + std::string(name)) return std::nullopt;
   return segment;
+}
+
+std::optional<int64_t> SegmentName::merged_ms() const {
+  if (!writer.starts_with(kMergerPrefix)) return std::nullopt;
+  const std::optional<uint64_t> time = leading_number(writer.substr(kMergerPrefix.size()));
+  if (!time || std::cmp_greater(*time, limits::kStampMax)) return std::nullopt;
+  return static_cast<int64_t>(*time);
+}
+
+NodeId merger_at(int64_t lease_ms) { return std::string(kMergerPrefix) + std::to_string(lease_ms); }
+
+std::string marker_path(std::string_view marker, Index index) {
+  return std::string(kBasesFolder) + "/" + std::string(marker) + std::to_string(index.value);
 }
 
 uint64_t folder_at(const Stamp& stamp) { return static_cast<uint64_t>(stamp.lease_ms / kFolderMs); }

@@ -3,6 +3,10 @@
 //   bases/<index>-<lease ms>-<wall ms>-<bytes>-<1 after a gap, else 0>-<secret>   a base is complete
 //   parts/<index>-<secret>/<number>                                               a piece of its snapshot
 //   log/<folder>/<first>-<last>-<wall ms>-<bytes>-<node>                          entries of the log
+//   log/<folder>/<first>-<last>-<wall ms>-<bytes>-merged.<lease ms>               several of those, merged
+//   then bases/disputed-<index>                                two clusters have written the entries after
+//   this one bases/resumed-<index>                                 the entries after this one are of one
+//   cluster again
 //
 // Names say all that the rules for uploads and retention need, so those rules only list. A folder of the log
 // has ten minutes of lease time, by the last entry of each segment. Lease time never goes back.
@@ -49,10 +53,26 @@ struct SegmentName {
   NodeId writer;
 
   [[nodiscard]] std::string path() const;
+  // The lease time at which it was merged from other segments; nullopt if a node has uploaded it.
+  [[nodiscard]] std::optional<int64_t> merged_ms() const;
   [[nodiscard]] static std::optional<SegmentName> parse(uint64_t folder, std::string_view name);
 
   friend auto operator<=>(const SegmentName&, const SegmentName&) = default;
 };
+
+// The `writer` of a segment that is merged at this lease time.
+[[nodiscard]] NodeId merger_at(int64_t lease_ms);
+
+// Entries of which the archive may have two versions, since a copy of the cluster has written there too.
+struct Dispute {
+  Index after;
+  std::optional<Index> through;  // nullopt until an operator has resumed the archive
+
+  [[nodiscard]] bool covers(Index index) const { return index > after && index <= through.value_or(index); }
+};
+inline constexpr std::string_view kDisputedMarker = "disputed-";
+inline constexpr std::string_view kResumedMarker = "resumed-";
+[[nodiscard]] std::string marker_path(std::string_view marker, Index index);
 
 // The folder of a segment whose last entry has this stamp.
 [[nodiscard]] uint64_t folder_at(const Stamp& stamp);

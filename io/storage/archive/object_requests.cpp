@@ -16,8 +16,10 @@
 #include <thread>
 
 #include "core/base/limits.h"
+#include "io/base/random_word.h"
 #include "io/base/small_file.h"
 #include "io/base/text.h"
+#include "io/base/values/url.h"
 #include "io/storage/archive/limits.h"
 #include "io/storage/file.h"
 
@@ -28,9 +30,11 @@ constexpr size_t kReasonBytesMax = 200;
 constexpr size_t kErrorBytesMax = 16 * limits::kKiB;
 constexpr std::chrono::seconds kConnectTimeout{10};
 constexpr std::chrono::seconds kNearbyTimeout{2};
-// Between attempts.
-constexpr std::chrono::seconds kFirstPause{1};
-constexpr std::chrono::seconds kLastPause{4};
+// Between attempts. Each pause is twice as long as the one before, less a random part of up to a quarter.
+constexpr Duration kFirstPause = std::chrono::seconds(1);
+constexpr Duration kLongestPause = std::chrono::seconds(16);
+constexpr Duration kUsualPauses = std::chrono::seconds(7);  // together
+constexpr int kRedirectsMax = 3;
 constexpr std::chrono::milliseconds kStopPoll{50};
 
 struct FreeDigest {
@@ -63,6 +67,7 @@ Result<Upload> with_digest(Upload upload, const std::string& name, const EVP_MD*
     if (std::ferror(upload.file.get()) != 0) return file_error("read", name);
     return Error::failed("OpenSSL can't make the digest of " + name + " that the target wants");
   }
+  upload.md5 = kind == EVP_md5() ? upload.digest : digest_of(upload.file.get(), EVP_md5());
   return upload;
 }
 
@@ -98,9 +103,12 @@ curl::Tls authorities_in_environment() {
   return {.authorities_file = file, .authorities_pem = std::move(all)};
 }
 
-ErrorKind kind_of_reply(const curl::Reply& reply, bool is_cancelled) {
+ErrorKind kind_of_reply(const curl::Reply& reply, const std::string& code, bool is_cancelled) {
   const int status = reply.head_status;
   if (is_cancelled) return ErrorKind::kCancelled;
+  // S3 sends these with the statuses 400 and 409, and Azure the next with 409.
+  if (code == "RequestTimeout" || code == "OperationAborted") return ErrorKind::kTemporary;
+  if (code.starts_with("BlobImmutable")) return ErrorKind::kDenied;
   if (status == 408 || status == 429 || status >= 500 || reply.failure == curl::Failure::kUnreachable ||
       reply.failure == curl::Failure::kBroken || reply.failure == curl::Failure::kTimedOut)
     return ErrorKind::kTemporary;
@@ -136,7 +144,6 @@ curl::Request http_request_of(const ObjectRequest& request) {
 Result<> ObjectRequests::perform(const ObjectRequest& request, std::string& answer) {
   return try_again(request, [&] {
     answer.clear();
-    if (request.upload != nullptr) std::rewind(request.upload->file.get());
     return run(request, limits::kBackupResponseBytesMax, [&](std::string_view part) {
       answer += part;
       return true;
@@ -145,11 +152,33 @@ Result<> ObjectRequests::perform(const ObjectRequest& request, std::string& answ
 }
 
 Result<> ObjectRequests::try_again(const ObjectRequest& request, const std::function<Result<>()>& attempt) {
-  for (std::chrono::seconds pause = kFirstPause;; pause *= 2) {
+  Duration paused{};
+  for (Duration pause = kFirstPause;; pause = std::min(2 * pause, kLongestPause)) {
     Result<> done = attempt();
-    if (!done.is(ErrorKind::kTemporary) || request.is_nearby || !repeats_ || pause > kLastPause) return done;
-    const auto end = std::chrono::steady_clock::now() + pause;
+    const bool is_elsewhere =
+        !request.guessed_region.empty() && !region_hint_.empty() && region_hint_ != request.guessed_region;
+    if (!done.is(ErrorKind::kTemporary) || request.is_nearby || !access_.repeats || is_elsewhere) return done;
+    paused += pause;
+    if (paused > (access_.outlasts_outages && has_responded_ ? limits::kBackupOutageMax : kUsualPauses))
+      return done;
+    if (access_.on_repeat) access_.on_repeat(done.message());
+    const auto end =
+        std::chrono::steady_clock::now() + pause - pause * static_cast<int64_t>(random_word() % 256) / 1024;
     while (!is_stopped() && std::chrono::steady_clock::now() < end) std::this_thread::sleep_for(kStopPoll);
+  }
+}
+
+// S3 redirects requests for a new bucket until DNS knows it. libcurl signs each URL anew; a request that is
+// signed already is valid for one URL only. A redirect never leads from HTTPS to HTTP.
+curl::Reply ObjectRequests::follow(curl::Request& sent, const ObjectRequest& request) {
+  for (int redirects = 0;; ++redirects) {
+    if (request.upload != nullptr) std::rewind(request.upload->file.get());
+    curl::Reply reply = client_.ask(sent);
+    const std::string scheme = Url(reply.redirect_url).scheme;
+    if (reply.status != 307 || request.aws_signature.empty() || redirects == kRedirectsMax ||
+        (scheme != "https" && scheme != Url(sent.url).scheme))
+      return reply;
+    sent.url = reply.redirect_url;
   }
 }
 
@@ -189,8 +218,8 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
     return Error::cancelled(request.method + " " + request.url + ": the request was cancelled");
   uint64_t bytes = 0;
   curl::Request sent = http_request_of(request);
-  sent.is_cancelled = stop_;
-  sent.abandons_look_up = stop_ != nullptr;
+  sent.is_cancelled = access_.stop;
+  sent.abandons_look_up = access_.stop != nullptr;
   if (request.authorities.empty()) {
     if (!authorities_) authorities_ = authorities_in_environment();
     sent.tls = *authorities_;
@@ -199,13 +228,18 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
     bytes += part.size();
     return bytes <= bytes_max && take(part);
   };
-  const curl::Reply reply = client_.ask(sent);
+  const curl::Reply reply = follow(sent, request);
   if (reply.failure == curl::Failure::kNoLibrary) return Error::failed(reply.error);
   if (reply.failure == curl::Failure::kUnverified) authorities_.reset();
   const int status = reply.head_status;
+  has_responded_ = has_responded_ || status != 0;
 
-  // Redirects are errors, since a signature is valid for one URL only. libcurl reports success for them.
-  if (reply.status >= 200 && reply.status <= 299) return {};
+  if (reply.status >= 200 && reply.status <= 299) {
+    const std::string_view version = reply.header("x-amz-version-id");
+    if (request.upload != nullptr)
+      keeps_versions_ = (!version.empty() && version != "null") || !reply.header("x-ms-version-id").empty();
+    return {};
+  }
   if (status == 404 && request.method == "DELETE") return {};
   std::string fault = reply.error;
   if (reply.status != 0 || status >= 300) fault = "the answer's status is " + std::to_string(status);
@@ -216,7 +250,8 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   error_code_ = said(reply.header("x-ms-error-code"), body, "Code");
   if (!error_code_.empty()) fault += ", " + error_code_;
   if (const std::string message = said("", body, "Message"); !message.empty()) fault += ": " + message;
-  return Error{kind_of_reply(reply, is_stopped()), request.method + " " + request.url + ": " + fault};
+  return Error{kind_of_reply(reply, error_code_, is_stopped()),
+               request.method + " " + request.url + ": " + fault};
 }
 
 std::string from_environment(const char* first, const char* second) {
@@ -236,14 +271,14 @@ Result<Upload> open_upload(const std::string& path, const EVP_MD* kind) {
   FilePointer file(std::fopen(path.c_str(), "rbe"));
   struct stat about{};
   if (!file || ::fstat(::fileno(file.get()), &about) != 0) return file_error("read", path);
-  return with_digest({std::move(file), static_cast<uint64_t>(about.st_size), {}}, path, kind);
+  return with_digest({std::move(file), static_cast<uint64_t>(about.st_size), {}, {}}, path, kind);
 }
 
 Result<Upload> upload_of(const std::string& name, std::string_view bytes, const EVP_MD* kind) {
   // In this mode, fmemopen() doesn't write to the buffer.
   FilePointer file(::fmemopen(const_cast<char*>(bytes.empty() ? "" : bytes.data()), bytes.size(), "r"));
   if (!file) return file_error("upload", name);
-  return with_digest({std::move(file), bytes.size(), {}}, name, kind);
+  return with_digest({std::move(file), bytes.size(), {}, {}}, name, kind);
 }
 
 Result<Listing> list_pages(const Target& target, const std::string& folder, const ReadPage& page) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -35,6 +36,7 @@ struct Upload {
   FilePointer file;
   uint64_t bytes = 0;
   std::string digest;
+  std::string md5;  // empty if OpenSSL's configuration forbids it
 };
 Result<Upload> open_upload(const std::string& path, const EVP_MD* kind);
 // The bytes must outlive the upload. `name` is for errors.
@@ -46,6 +48,7 @@ struct ObjectRequest {
   std::vector<std::string> headers;  // "name: value"
   std::string aws_signature;  // libcurl signs with this and aws_user; empty if the request is signed already
   std::string aws_user;
+  std::string guessed_region;  // the request isn't repeated if the service names another one
   const Upload* upload = nullptr;
   std::string form;         // the body of a POST
   std::string authorities;  // a file with the only ones to trust; empty: those of the system
@@ -54,7 +57,7 @@ struct ObjectRequest {
 
 class ObjectRequests {
  public:
-  explicit ObjectRequests(const Access& access) : stop_(access.stop), repeats_(access.repeats) {}
+  explicit ObjectRequests(Access access) : access_(std::move(access)) {}
 
   // With Access::repeats, these repeat a request after a temporary error. DELETE succeeds if the object
   // doesn't exist.
@@ -65,16 +68,20 @@ class ObjectRequests {
   Result<> download(const ObjectRequest& request, const std::string& to_file);
   // The bucket's region, if the last response has named it.
   [[nodiscard]] const std::string& region_hint() const { return region_hint_; }
+  // As in Objects.
+  [[nodiscard]] bool keeps_versions() const { return keeps_versions_; }
 
  private:
   // `take` gets the body of a success in parts, and returns false if it can't store one.
   Result<> run(const ObjectRequest& request, uint64_t bytes_max,
                const std::function<bool(std::string_view)>& take);
+  curl::Reply follow(curl::Request& sent, const ObjectRequest& request);
   Result<> try_again(const ObjectRequest& request, const std::function<Result<>()>& attempt);
-  bool is_stopped() const { return stop_ != nullptr && stop_->load(); }
+  bool is_stopped() const { return access_.stop != nullptr && access_.stop->load(); }
 
-  const std::atomic<bool>* stop_;
-  bool repeats_;
+  Access access_;
+  bool has_responded_ = false;
+  bool keeps_versions_ = false;
   // The authorities of the environment. They are read again after a certificate was refused.
   std::optional<curl::Tls> authorities_;
   std::string region_hint_;

@@ -8,9 +8,10 @@ namespace patronus::backup {
 
 std::unique_ptr<Objects> open_objects(const Target& target, const Access& access) {
   if (target.kind == TargetKind::kFile) return open_file_objects(target.path, access);
-  if (target.kind == TargetKind::kS3) return open_s3_objects(target, access);
   Access with_keys = access;
   Credentials& keys = with_keys.credentials;
+  if (keys.key.empty() && keys.secret.empty()) keys = own_credentials(target);
+  if (target.kind == TargetKind::kS3) return open_s3_objects(target, with_keys);
   if (keys.key.empty() && keys.secret.empty()) keys = credentials_in_environment(target.kind);
   if (target.kind == TargetKind::kAzure) return open_azure_objects(target, with_keys);
   return keys.key.empty() && keys.secret.empty() ? nullptr : open_s3_objects(target, with_keys);
@@ -29,6 +30,18 @@ Credentials credentials_in_environment(TargetKind kind) {
                                                   trimmed_variable("PATRONUS_GCS_SECRET_ACCESS_KEY"), ""};
   if (found.key.empty() || found.secret.empty() || !found.token.empty()) return {};
   return {found.key, found.secret};
+}
+
+std::string variable_of(const Target& target) {
+  std::string name = target.name;
+  for (char& c : name) c = c == '-' ? '_' : c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
+  return "PATRONUS_BACKUP_" + name + "_";
+}
+
+Credentials own_credentials(const Target& target) {
+  if (target.kind == TargetKind::kFile) return {};
+  return {trimmed_variable((variable_of(target) + "ACCESS_KEY_ID").c_str()),
+          trimmed_variable((variable_of(target) + "SECRET_ACCESS_KEY").c_str())};
 }
 
 }  // namespace patronus::backup

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,6 +34,8 @@ struct Listing {
 struct Credentials {
   std::string key;     // empty for Azure
   std::string secret;  // for Azure the account's key, in base64
+
+  friend bool operator==(const Credentials&, const Credentials&) = default;
 };
 
 struct Access {
@@ -41,6 +44,10 @@ struct Access {
   const std::atomic<bool>* stop = nullptr;
   // False: one attempt for each request and no pauses; the caller repeats.
   bool repeats = true;
+  // For long work: once the target has responded, repeat for limits::kBackupOutageMax instead of seconds.
+  bool outlasts_outages = false;
+  // Gets the error before each pause. It may be empty.
+  std::function<void(const std::string&)> on_repeat = {};
 };
 
 // Names are relative to the target's path, with slashes between folders. Errors are one line for the
@@ -59,6 +66,9 @@ class Objects {
   virtual Result<std::optional<std::string>> read(const std::string& name, size_t bytes_max) = 0;
   // Succeeds if the object doesn't exist.
   virtual Result<> remove(const std::string& name) = 0;
+
+  // True if the last write has shown that the target keeps removed objects as earlier versions.
+  virtual bool keeps_versions() const { return false; }
 
   // Like write() and read(), for objects that are too large for memory. Every result of open_objects() has
   // them; a simulated target has no local files. get() replaces an existing file.
@@ -82,6 +92,11 @@ class Objects {
 //   Azure  LITESTREAM_AZURE_ACCOUNT_KEY
 //   GCS    an HMAC key in PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY
 [[nodiscard]] Credentials credentials_in_environment(TargetKind kind);
+// The keys for this target alone, which come before those above. Their variables are variable_of(target)
+// followed by ACCESS_KEY_ID and SECRET_ACCESS_KEY; Azure has only the second.
+[[nodiscard]] Credentials own_credentials(const Target& target);
+// PATRONUS_BACKUP_OFF_SITE_ for the name off-site.
+[[nodiscard]] std::string variable_of(const Target& target);
 
 // One page of a list.
 struct ListPage {

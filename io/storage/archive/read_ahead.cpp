@@ -76,7 +76,8 @@ ReadAhead::Read ReadAhead::read(const std::string& name, size_t bytes_max) {
   Read result = found->result.get();
   fetches_.erase(fetches_.begin(), found + 1);
   start_fetches();
-  return result;
+  // A thread's connection may be new, and so give up sooner than the caller's.
+  return result.is(ErrorKind::kTemporary) ? direct_.read(name, bytes_max) : result;
 }
 
 }  // namespace patronus::archive

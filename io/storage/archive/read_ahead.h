@@ -1,5 +1,5 @@
-// Fetches the next objects on other threads while the caller works on one. A day of the log has 86,400
-// objects, so a restore would otherwise spend its time on round trips.
+// Fetches the next objects on other threads while the caller works on one. An hour of the log has 3,600
+// objects until they are merged, so a restore would otherwise spend its time on round trips.
 #pragma once
 
 #include <deque>
@@ -33,6 +33,7 @@ class ReadAhead final : public backup::Objects {
     return direct_.write(name, bytes);
   }
   Result<> remove(const std::string& name) override { return direct_.remove(name); }
+  bool keeps_versions() const override { return direct_.keeps_versions(); }
 
  private:
   using Read = Result<std::optional<std::string>>;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutant.h"
 #include "core/base/protocol.h"
 #include "core/state/store.h"
 #include "io/base/time_text.h"
@@ -96,6 +97,7 @@ class Follower {
   Result<> read_parts(const BaseName& base, const Manifest& manifest, bool builds_state) {
     std::optional<StoreLoader> loader;
     snapshot::Decoder decoder([&](std::string_view key, std::string_view value) -> Result<> {
+      if (hooks_.row) hooks_.row(key, value);
       if (!builds_state) return {};
       if (!loader) loader.emplace(decoder.end()->base);
       return loader->add(key, value);
@@ -137,7 +139,9 @@ class Follower {
     if (!agrees_with(before)) return broken_chain();
     for (size_t i = skipped; i < segment.entries.size(); ++i) {
       const Entry& entry = segment.entries[i];
-      if (at_.index == point.revision || (point.at_ms && entry.stamp.wall_ms > *point.at_ms)) return {};
+      const bool is_later = point.at_ms && entry.stamp.wall_ms > *point.at_ms;
+      if (at_.index == point.revision || (is_later && (i == skipped || !MUTANT(kReplayWholeSegments))))
+        return {};
       TRY(apply(entry));
     }
     if (!agrees_with({at_.index, at_.term, segment.state_hash})) return broken_chain();
@@ -213,8 +217,17 @@ bool is_up_to(const BaseName& base, const Point& point) {
          base.stamp.wall_ms <= point.at_ms.value_or(base.stamp.wall_ms);
 }
 
-bool has_key_for(const Archive& archive, const BaseName& base) {
-  return std::ranges::count(archive.keys(), base.secret, &Key::secret) > 0;
+Result<> check_undisputed(const Archive& archive, Index index) {
+  for (const Dispute& dispute : archive.disputes()) {
+    if (!dispute.covers(index)) continue;
+    return Error::failed(
+        "two clusters, one a copy of the other, have written to the archive after revision " +
+        std::to_string(dispute.after.value) +
+        ", so later data may be the copy's. Restore that revision, or accept either's data "
+        "by deleting the object " +
+        archive.full_name(marker_path(kDisputedMarker, dispute.after)));
+  }
+  return {};
 }
 
 // Retention removes a base before its parts and its log.
@@ -230,6 +243,10 @@ Error missing_log(const Archive& archive, Index after, const BaseName& base) {
 }
 
 }  // namespace
+
+Result<> read_base(Archive& archive, const BaseName& base, const ReplayHooks& hooks) {
+  return Follower(archive, hooks).take_base(base, false);
+}
 
 Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
                         const std::function<Result<>(std::string_view)>& write) {
@@ -248,9 +265,17 @@ Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks&
   size_t begun = TRY(take_newest_base(archive, starts, hooks, follower, passed_over));
   Result<> done = follower.follow(point);
   const bool is_reached = follower.index() == point.revision;
+  if (!point.stops_at_damage)
+    TRY(check_undisputed(archive, done.ok() ? follower.index() : follower.index().next()));
   if (done.ok() && !is_reached && follower.is_at_end() && follower.index() < bases.back().index) {
     const auto later = std::ranges::upper_bound(bases, follower.index(), {}, &BaseName::index);
     done = missing_log(archive, follower.index(), *later);
+  }
+  if (!done.ok() && point.stops_at_damage && !archive.was_unreachable()) {
+    if (hooks.warn)
+      hooks.warn("changes after " + moment_text(follower.index(), follower.wall_ms()) +
+                 " are unknown: " + done.message());
+    done = {};
   }
   // The time that an error names as the last one must be restorable.
   if (!done.ok() && !follower.is_at_last_good(point))
@@ -261,8 +286,11 @@ Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks&
   if (!passed_over.empty() && hooks.warn) hooks.warn(passed_over + "; an earlier base was used instead");
 
   follower.finish_long_writes();
-  Snapshot written = TRY(write_snapshot(*follower.store(), write));
-  return Replayed{written, follower.store()->hash(), follower.wall_ms(), starts[begun].index};
+  if (hooks.finish) hooks.finish(*follower.store());
+  Snapshot written{.index = follower.index()};
+  if (write) written = TRY(write_snapshot(*follower.store(), write));
+  return Replayed{written, follower.store()->hash(), follower.wall_ms(), starts[begun].index,
+                  follower.is_at_end()};
 }
 
 Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks) {
@@ -270,8 +298,10 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
   if (!listed.ok()) return {.was_unreachable = true, .detail = listed.message()};
   std::vector<BaseName>& bases = *listed;
   if (bases.empty()) return {.detail = "the archive has no base"};
+  if (const auto dispute = check_undisputed(archive, Index{UINT64_MAX}).failure())
+    return {.detail = dispute->message};
   size_t first = bases.size() - 1;
-  while (first > 0 && bases.size() - first < bases_max && has_key_for(archive, bases[first - 1])) --first;
+  while (first > 0 && bases.size() - first < bases_max && archive.has_key(bases[first - 1].secret)) --first;
   const bool replays = std::all_of(bases.begin() + static_cast<ptrdiff_t>(first), bases.end(),
                                    [&](const BaseName& base) { return has_memory_for(base, hooks); });
   Follower follower(archive, hooks);
@@ -290,12 +320,12 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
     }
     // A base that was made because of this gap has mended what can be mended.
     if (next == nullptr || !next->follows_gap || archive.was_unreachable())
-      return {false,
-              archive.was_unreachable(),
-              next == nullptr && !archive.was_unreachable(),
-              follower.index(),
-              follower.objects(),
-              follower.with_last_good(done.error()).message};
+      return {.was_unreachable = archive.was_unreachable(),
+              .needs_base = next == nullptr && !archive.was_unreachable(),
+              .revision = follower.index(),
+              .objects = follower.objects(),
+              .detail = follower.with_last_good(done.error()).message,
+              .is_corrupt = done.is(ErrorKind::kCorrupt)};
     gap = "; it has a known gap before " + rfc3339(next->stamp.wall_ms);
     follower.forget();
   }

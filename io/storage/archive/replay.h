@@ -20,6 +20,7 @@ namespace patronus::archive {
 struct Point {
   std::optional<int64_t> at_ms = {};  // no entry that is later, by the cluster's clock
   std::optional<Index> revision = {};
+  bool stops_at_damage = false;  // gives whatever state it can reach, and warns
 };
 
 // All may be empty.
@@ -32,17 +33,26 @@ struct ReplayHooks {
   std::function<bool(uint64_t bytes)> has_memory = {};
   // Gets the state of a base before the first entry is applied.
   std::function<void(Store&)> prepare = {};
+  // Gets the state that a replay has reached.
+  std::function<void(const Store&)> finish = {};
+  // Gets each row of a base.
+  std::function<void(std::string_view key, std::string_view value)> row = {};
 };
 
 struct Replayed {
   Snapshot snapshot;
   uint64_t state_hash = 0;
-  int64_t wall_ms = 0;  // of its last entry
-  Index base;           // from which it was replayed
+  int64_t wall_ms = 0;   // of its last entry
+  Index base;            // from which it was replayed
+  bool is_last = false;  // the archive has no later entry
 };
 
-// Passes the state to `write` in pieces, as an ordinary snapshot. It never gives an earlier state than the
-// one that was asked for: after damage, the error names the object and the last time that can be restored.
+// Reads all rows of the base, without building a state.
+Result<> read_base(Archive& archive, const BaseName& base, const ReplayHooks& hooks);
+
+// Passes the state to `write`, if that is set, in pieces of an ordinary snapshot. It never gives an earlier
+// state than the one that was asked for: after damage, the error names the object and the last time that can
+// be restored.
 Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks& hooks,
                         const std::function<Result<>(std::string_view)>& write);
 
@@ -52,7 +62,8 @@ struct Verification {
   bool needs_base = false;       // the newest base, or the log after it, is damaged
   Index revision = {};           // up to which it was read
   uint64_t objects = 0;
-  std::string detail;  // what was compared, or what is wrong
+  std::string detail;       // what was compared, or what is wrong
+  bool is_corrupt = false;  // an object is there, and has the wrong content
 };
 
 // Replays from each of the newest `bases_max` bases to the next one, and then to the end of the log. The

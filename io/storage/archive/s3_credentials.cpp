@@ -56,18 +56,19 @@ S3Credentials keys_of(Profile profile) {
 
 bool are_complete(const S3Credentials& keys) { return !keys.key.empty() && !keys.secret.empty(); }
 
-// Asks STS for the keys of a role. The SDK looks for it at the target's endpoint, if that has one.
+// Asks STS for the keys of a role.
 FoundKeys assume_role(ObjectRequests& requests, const Target& target, const std::string& action,
                       const std::string& role, const std::string& more, const S3Credentials* signer) {
   ObjectRequest request;
   request.method = "POST";
-  request.url = (target.endpoint.empty() ? "https://sts.amazonaws.com" : target.endpoint) + "/";
+  const TokenService service = token_service_for(target);
+  request.url = service.url + "/";
   request.headers = {"Content-Type: application/x-www-form-urlencoded"};
   request.form =
       "Action=" + action + "&Version=2011-06-15&RoleArn=" + percent_encoded(role) +
       "&RoleSessionName=" + percent_encoded(trimmed_variable("AWS_ROLE_SESSION_NAME", "patronus")) + more;
   request.authorities = trimmed_variable("AWS_CA_BUNDLE");
-  if (signer != nullptr) signer->sign(request, "us-east-1", "sts");
+  if (signer != nullptr) signer->sign(request, service.region, "sts");
   std::string answer;
   TRY(requests.perform(request, answer).prefixed("the role " + role + " is refused: "));
   const std::optional<XmlElement> root = parse_xml(answer);
@@ -137,6 +138,19 @@ void S3Credentials::sign(ObjectRequest& request, const std::string& region,
   if (!token.empty()) request.headers.push_back("x-amz-security-token: " + token);
   request.aws_signature = "aws:amz:" + region + ":" + service;
   request.aws_user = key + ":" + secret;
+}
+
+TokenService token_service_for(const Target& target) {
+  const std::string region = target.region.empty()
+                                 ? trimmed_variable("AWS_REGION", trimmed_variable("AWS_DEFAULT_REGION"))
+                                 : target.region;
+  std::string url = trimmed_variable("AWS_ENDPOINT_URL_STS");
+  while (url.ends_with('/')) url.pop_back();
+  if (!url.empty()) return {url, region.empty() ? "us-east-1" : region};
+  if (!target.endpoint.empty()) return {target.endpoint, "us-east-1"};
+  if (region.empty() || ascii_lower(trimmed_variable("AWS_STS_REGIONAL_ENDPOINTS")) == "legacy")
+    return {"https://sts.amazonaws.com", "us-east-1"};
+  return {"https://sts." + region + ".amazonaws.com" + (region.starts_with("cn-") ? ".cn" : ""), region};
 }
 
 S3Credentials s3_keys_in_environment() {

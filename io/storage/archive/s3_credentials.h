@@ -21,6 +21,14 @@ struct S3Credentials {
   void sign(ObjectRequest& request, const std::string& region, const std::string& service) const;
 };
 
+// Where roles are assumed: at AWS_ENDPOINT_URL_STS, at the target's own endpoint, or at the STS of its
+// region. The global STS is for an unknown region, and for AWS_STS_REGIONAL_ENDPOINTS=legacy.
+struct TokenService {
+  std::string url;
+  std::string region;  // of the signature
+};
+[[nodiscard]] TokenService token_service_for(const Target& target);
+
 // The keys of step 1. They may be incomplete.
 [[nodiscard]] S3Credentials s3_keys_in_environment();
 // Keys that are given in `access` come before all steps. The error is one line that says where it has looked.

@@ -5,6 +5,7 @@
 #include <chrono>
 
 #include "core/base/result.h"
+#include "io/base/json/base64.h"
 #include "io/base/percent.h"
 #include "io/base/values/url.h"
 #include "io/storage/archive/file_objects.h"
@@ -79,6 +80,8 @@ class S3Objects : public Objects {
                 [&](const ObjectRequest& request) { return requests_.perform(request, answer); });
   }
 
+  bool keeps_versions() const override { return requests_.keeps_versions(); }
+
  private:
   Result<> store(const std::string& name, const Upload& upload) {
     std::string answer;
@@ -131,12 +134,19 @@ class S3Objects : public Objects {
       request.url = bucket_url() + "/" + below;
       request.headers.push_back("x-amz-content-sha256: " +
                                 (upload == nullptr ? kEmptySha256 : hex_of(upload->digest)));
+      // A bucket with Object Lock refuses an upload without a checksum, and this is the one that every
+      // compatible service knows.
+      if (upload != nullptr && !upload->md5.empty())
+        request.headers.push_back("Content-MD5: " + json::base64_encode(upload->md5));
+      if (target_.region.empty()) request.guessed_region = region_;
       request.upload = upload;
       request.authorities = from_environment("AWS_CA_BUNDLE", "AWS_CA_BUNDLE");
       keys_->sign(request, region_, "s3");
       return perform(request);
     };
     Result<> done = attempt();
+    if (!done.ok() && !target_.endpoint.empty() && target_.force_path_style == false)
+      done = done.error().suffixed("; MinIO and most other compatible services need force-path-style=true");
     const std::string hint = requests_.region_hint();
     const bool is_region =
         !hint.empty() && hint.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") == std::string::npos;

@@ -125,6 +125,13 @@ std::string seal(const Key& key, std::string_view place, std::string_view plain)
   return sealed;
 }
 
+std::string secret_of(std::string_view sealed) {
+  Reader in(sealed);
+  (void)in.raw(kSealMagic.size());
+  (void)in.u32();
+  return std::string(in.bytes(auth::kFingerprintChars));
+}
+
 Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed, std::string& plain) {
   constexpr const char* kDamaged = "is damaged";
   Reader in(sealed);

@@ -186,6 +186,20 @@ std::string Target::url() const {
   return text + query;
 }
 
+std::string Target::place() const {
+  return std::string(word_of(kind)) + " " + account + " " + endpoint + " " + bucket + " " + path;
+}
+
+std::optional<std::string> parameter_in(std::string_view url, std::string_view key) {
+  const size_t mark = url.find('?');
+  if (mark == std::string_view::npos) return std::nullopt;
+  const std::string query = "&" + std::string(url.substr(mark + 1));
+  const size_t at = query.find("&" + std::string(key) + "=");
+  if (at == std::string::npos) return std::nullopt;
+  const size_t begin = at + key.size() + 2;
+  return query.substr(begin, query.find('&', begin) - begin);
+}
+
 Result<Target> parse_target(std::string_view url) {
   // Errors don't show the whole URL, since it may contain a secret.
   const Url parts(url);
@@ -227,9 +241,7 @@ Result<std::vector<Target>> parse_targets(std::string_view text) {
     }
     if (!names.insert(target.name).second)
       return Error::invalid("two targets of backups have the name " + target.name);
-    const std::string place = std::string(word_of(target.kind)) + " " + target.account + " " +
-                              target.endpoint + " " + target.bucket + " " + target.path;
-    if (!places.insert(place).second)
+    if (!places.insert(target.place()).second)
       return Error::invalid("two targets of backups lead to the same place: " + target.url());
     targets.push_back(std::move(target));
   }

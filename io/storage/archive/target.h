@@ -42,6 +42,9 @@ struct Target {
   // The URL, without parameters that have their default value.
   std::string url() const;
 
+  // The same for all URLs that lead to the same objects.
+  std::string place() const;
+
   friend bool operator==(const Target&, const Target&) = default;
 };
 
@@ -52,6 +55,9 @@ struct Target {
 Result<Target> parse_target(std::string_view url);
 // Parses a list of 1 to limits::kBackupTargetsMax URLs.
 Result<std::vector<Target>> parse_targets(std::string_view text);
+
+// The value of a parameter as it was typed; nullopt if the URL doesn't have it.
+[[nodiscard]] std::optional<std::string> parameter_in(std::string_view url, std::string_view key);
 
 // Their URLs, as parse_targets() reads them.
 [[nodiscard]] std::string joined_urls(const std::vector<Target>& targets);

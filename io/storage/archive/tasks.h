@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <variant>
@@ -11,6 +13,8 @@
 #include "core/base/result.h"
 #include "io/storage/archive/changes.h"
 #include "io/storage/archive/coverage.h"
+#include "io/storage/archive/inspection.h"
+#include "io/storage/archive/merging.h"
 #include "io/storage/archive/replay.h"
 #include "io/storage/archive/upkeep.h"
 
@@ -21,6 +25,7 @@ struct Survey {
   // The target must have this node's copies of the database. A path that another container names may lead to
   // another disk here.
   bool needs_copies = false;
+  std::optional<size_t> part_bytes = {};  // if it is set, the parts of the newest base are counted
 };
 struct Append {
   Segment segment;
@@ -31,6 +36,14 @@ struct StoreBase {
 };
 struct Prune {
   Stamp now;
+  Duration retention{};
+  size_t part_bytes = limits::kArchivePartBytes;
+};
+struct Inspect {
+  size_t part_bytes = limits::kArchivePartBytes;
+};
+struct SetMarker {
+  std::string path;  // marker_path()
 };
 struct Verify {
   size_t bases_max = SIZE_MAX;
@@ -41,9 +54,12 @@ struct Replay {
   Point point;
 };
 // Writes, lists, reads and removes a small object.
-struct Probe {};
+struct Probe {
+  uint64_t number = 0;  // differs each time, for targets that replace no object
+};
 
-using Task = std::variant<Survey, Append, StoreBase, Prune, Verify, Replay, ChangeQuery, Probe>;
+using Task = std::variant<Survey, Append, StoreBase, Prune, Merge, Inspect, SetMarker, Verify, Replay,
+                          ChangeQuery, Probe>;
 
 struct Job {
   uint64_t ticket = 0;
@@ -56,20 +72,32 @@ struct Job {
   Task task;
 };
 
-struct Pruned {
-  bool has_more = false;
+struct Probed {
+  std::string refusal;  // as in Pruned
 };
 // The job goes on.
 struct Progress {
   std::string text;
 };
 
+// What a job has asked of the target. Removals are left out: providers don't charge for them.
+struct Traffic {
+  uint64_t writes = 0;
+  uint64_t lists = 0;
+  uint64_t reads = 0;
+  uint64_t written_bytes = 0;
+  std::optional<bool> keeps_versions = {};  // known after a write
+  // Of appended entries, before compression. It is an estimate from a sample.
+  std::map<std::string, uint64_t> bytes_by_namespace = {};
+};
+
 struct JobResult {
   uint64_t ticket = 0;
-  // Append and Probe have no value.
-  std::variant<std::monostate, Error, Progress, Coverage, BaseName, Pruned, Verification, Replayed,
-               ChangePage>
+  // Append and SetMarker have no value.
+  std::variant<std::monostate, Error, Progress, Coverage, BaseName, Pruned, Merged, Inspection, Probed,
+               Verification, Replayed, ChangePage>
       value;
+  Traffic traffic = {};
 };
 
 // What jobs need of the node's machine. It is called on the job's thread.

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "core/base/archive.h"
+#include "core/base/mutant.h"
+#include "io/storage/archive/inspection.h"
 #include "io/storage/snapshot/format.h"
 
 namespace patronus::archive {
@@ -43,10 +45,25 @@ Result<> add_old_segments(Archive& archive, const BaseName& kept, std::vector<st
     std::vector<SegmentName> segments = TRY(archive.segments(folder));
     for (const SegmentName& one : segments) {
       // The segment that ends at the base stays, so that the log of an idle cluster has a tip.
-      if (one.last < kept.index) paths.push_back(one.path());
+      if ((MUTANT(kPruneLogAfterBase) ? one.first.prev().prev() : one.last) < kept.index)
+        paths.push_back(one.path());
     }
   }
   return {};
+}
+
+// A base under a retired secret can only be counted.
+Result<bool> is_intact(Archive& archive, const BaseName& base, size_t part_bytes) {
+  if (!archive.has_key(base.secret)) return has_all_parts(archive, base, part_bytes);
+  const auto read_all = [&]() -> Result<> {
+    const Manifest manifest = TRY(archive.load(base));
+    std::string part;
+    for (uint64_t i = 0; i < manifest.parts; ++i) TRY(archive.load(base.part_path(i), part));
+    return {};
+  };
+  const Result<> read = read_all();
+  if (archive.was_unreachable()) return read.error();
+  return read.ok();
 }
 
 }  // namespace
@@ -72,15 +89,17 @@ Result<BaseName> store_base(Archive& archive, const BaseSource& source, bool fol
   return name;
 }
 
-Result<bool> prune(Archive& archive, const Stamp& now, Duration retention) {
+Result<Pruned> prune(Archive& archive, const Stamp& now, Duration retention, size_t part_bytes) {
   const std::vector<BaseName> bases = TRY(archive.bases());
-  std::optional<BaseName> kept;
-  for (const BaseName& base : bases) {
-    if (std::min(now.lease_ms - base.stamp.lease_ms, now.wall_ms - base.stamp.wall_ms) < in_ms(retention))
-      break;
-    kept = base;
+  auto kept = std::ranges::find_if(bases, [&](const BaseName& base) {
+    return std::min(now.lease_ms - base.stamp.lease_ms, now.wall_ms - base.stamp.wall_ms) <
+               in_ms(retention) &&
+           !MUTANT(kPruneYoungBases);
+  });
+  if (kept == bases.begin()) return Pruned{};
+  for (--kept; kept->index != bases.front().index; --kept) {
+    if (TRY(is_intact(archive, *kept, part_bytes))) break;
   }
-  if (!kept) return false;
   // Bases go first, so that no listed base lacks a part or its log.
   std::vector<std::string> paths;
   for (const BaseName& base : bases) {
@@ -88,9 +107,12 @@ Result<bool> prune(Archive& archive, const Stamp& now, Duration retention) {
   }
   TRY(add_old_parts(archive, *kept, paths));
   TRY(add_old_segments(archive, *kept, paths));
-  for (size_t i = 0; i < std::min(paths.size(), limits::kArchiveRemovalsMax); ++i)
-    TRY(archive.remove(paths[i]));
-  return paths.size() > limits::kArchiveRemovalsMax;
+  for (size_t i = 0; i < std::min(paths.size(), limits::kArchiveRemovalsMax); ++i) {
+    const Result<> removed = archive.remove(paths[i]);
+    if (removed.is(ErrorKind::kDenied)) return Pruned{.refusal = removed.message()};
+    TRY(removed);
+  }
+  return Pruned{.has_removed = !paths.empty(), .has_more = paths.size() > limits::kArchiveRemovalsMax};
 }
 
 }  // namespace patronus::archive

@@ -23,9 +23,16 @@ struct BaseSource {
 // archive is a verified one. All nodes of a cluster must use the same `part_bytes`.
 Result<BaseName> store_base(Archive& archive, const BaseSource& source, bool follows_gap, size_t part_bytes);
 
-// Keeps the newest base that is older than `retention` at the time `now`, and everything after it. Its age
-// must show in lease time too, so a clock that jumps ahead removes nothing. Returns true if more is left to
-// remove.
-Result<bool> prune(Archive& archive, const Stamp& now, Duration retention);
+struct Pruned {
+  bool has_removed = false;
+  bool has_more = false;     // is left to remove
+  std::string refusal = {};  // why the target permits no removal; empty if it does
+};
+
+// Keeps the newest intact base that is older than `retention` at the time `now`, and everything after it. Its
+// age must show in lease time too, so a clock that jumps ahead removes nothing. That base is read back before
+// an earlier one is removed.
+Result<Pruned> prune(Archive& archive, const Stamp& now, Duration retention,
+                     size_t part_bytes = limits::kArchivePartBytes);
 
 }  // namespace patronus::archive

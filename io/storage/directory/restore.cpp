@@ -93,7 +93,7 @@ Result<Content> read_first_release(const std::string& path) {
 }
 
 // Keeps the rows only if `keep_rows`: they take as much memory as the state.
-Result<Content> read_all(const std::string& path, bool keep_rows) {
+Result<Content> read_all(const std::string& path, bool keep_rows, const StateLook& look = {}) {
   Content content;
   std::optional<StoreLoader> loader;
   Result<> done;
@@ -117,6 +117,7 @@ Result<Content> read_all(const std::string& path, bool keep_rows) {
       TRY(std::move(*loader).finish(content.end.state_hash).prefixed(path + " is no sound snapshot: "));
   content.summary = summary_of(content.end.base, store);
   content.summary.snapshot = decoder.snapshot();
+  if (look) look(store);
   return content;
 }
 
@@ -127,12 +128,12 @@ void remove_rows(Content& content, RowKind kind) {
 
 // Clients may have seen revisions of the lost cluster that its backup doesn't have. So the new cluster's
 // revisions begin above those, and no watch can resume from before the restore.
-Result<> begin_above(Content& content) {
+Result<> begin_above(Content& content, Index seen) {
   remove_rows(content, RowKind::kCompacted);
   remove_rows(content, RowKind::kChange);
   remove_rows(content, RowKind::kHistory);
   Index& index = content.end.base.index;
-  index = Index{index.value + kRevisionsSkipped};
+  index = Index{std::max(index, seen).value + kRevisionsSkipped};
   std::string compacted;
   Writer(compacted).u64(index.value);
   const StateRows::value_type row(row_key(RowKind::kCompacted), std::move(compacted));
@@ -213,7 +214,9 @@ Result<> drop_interrupted_restore(const std::string& directory) {
   return remove_restore_note(directory);
 }
 
-Result<SnapshotSummary> check_snapshot(const std::string& file) { return TRY(read_all(file, false)).summary; }
+Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook& look) {
+  return TRY(read_all(file, false, look)).summary;
+}
 
 Result<SnapshotContent> restorable_content(const std::string& file, const RestoreTarget& target) {
   RestoreSource source(false, limits::kStagedPieceRowsMax, target);
@@ -224,7 +227,8 @@ Result<SnapshotContent> restorable_content(const std::string& file, const Restor
 Result<SnapshotSummary> restore_snapshot(const RestoreOptions& options) {
   Content content = TRY(read_all(options.file, true));
   if (!options.keep_sessions) remove_rows(content, RowKind::kSession);
-  TRY(begin_above(content).prefixed(options.file + " can't be restored: "));
+  if (options.edit) options.edit(content.rows);
+  TRY(begin_above(content, options.seen_revision).prefixed(options.file + " can't be restored: "));
   return found(content, options);
 }
 
@@ -244,7 +248,7 @@ Result<SnapshotSummary> restore_database(DatabaseContent&& database, const NodeI
 Result<SnapshotSummary> restore_state(StateContent&& state, const RestoreOptions& options) {
   Content content;
   static_cast<StateContent&>(content) = std::move(state);
-  TRY(begin_above(content).prefixed("the backup can't be restored: "));
+  TRY(begin_above(content, options.seen_revision).prefixed("the backup can't be restored: "));
   return found(content, options);
 }
 

@@ -12,6 +12,8 @@
 
 namespace patronus {
 
+class Store;
+
 struct SnapshotSummary {
   Snapshot snapshot;
   ClusterId cluster;
@@ -25,8 +27,9 @@ struct SnapshotSummary {
 };
 
 // Reads the whole file and builds the state from it, as a restore does. The error is one line for the
-// operator.
-Result<SnapshotSummary> check_snapshot(const std::string& file);
+// operator. `look` may be empty; it gets the state, unless that is of the first release.
+using StateLook = std::function<void(const Store&)>;
+Result<SnapshotSummary> check_snapshot(const std::string& file, const StateLook& look = {});
 
 // What a restore into a running cluster takes from the file.
 Result<SnapshotContent> restorable_content(const std::string& file, const RestoreTarget& target = {});
@@ -43,6 +46,9 @@ struct RestoreOptions {
   // Called before the data directory is written, when it is locked and empty. An error ends the restore. May
   // be empty. If it is set, the note stays after an error too, so that the node tries again.
   std::function<Result<>()> before_writing;
+  // Changes the rows of a snapshot, and keeps their order. May be empty.
+  std::function<void(StateRows&)> edit = {};
+  Index seen_revision = {};  // that clients have seen, if it is later than the snapshot's
 };
 // Creates the data directory. If this is interrupted, a note stays there (bootstrap_note.h): the node doesn't
 // start, and the restore can be repeated.

@@ -35,6 +35,30 @@ bool needs_third_version(const Tables& tables) {
          tables.paths().size() > limits::kPathsMax;
 }
 
+// An application is its Redis databases and its etcd namespaces. A name that only tokens of etcd have is one
+// namespace. An unknown name may be that of Redis databases whose token was revoked.
+std::vector<std::string> namespaces_in(const Registry& registry, const std::string& name) {
+  std::set<std::string> of_etcd;
+  const Application* stored = registry.application(name);
+  bool has_redis = stored != nullptr && stored->has_redis;
+  if (stored != nullptr && !stored->etcd_namespace.empty()) of_etcd.insert(stored->etcd_namespace);
+  for (const std::string& id : registry.tokens_of(name)) {
+    const ApiToken& token = *registry.token(id);
+    has_redis = has_redis || !token.redis_namespace.empty();
+    if (!token.etcd_namespace.empty()) of_etcd.insert(token.etcd_namespace);
+  }
+  const bool is_unknown = stored == nullptr && !has_redis && of_etcd.empty();
+  std::vector<std::string> all;
+  for (int64_t number = 0; number < (has_redis || is_unknown ? limits::kRedisDatabases : 1); ++number) {
+    std::string ns = redis_database(name, number);
+    of_etcd.erase(ns);
+    if (!is_unknown || (registry.owner_of(ns).empty() && registry.tokens_of(ns).empty()))
+      all.push_back(std::move(ns));
+  }
+  all.insert(all.end(), of_etcd.begin(), of_etcd.end());
+  return all;
+}
+
 }  // namespace
 
 RestoreSource::RestoreSource(bool keep_pieces, size_t piece_rows_max, RestoreTarget target)
@@ -111,6 +135,10 @@ Result<> RestoreSource::add_application(std::string_view key, std::string_view v
 
 Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   const KeyName name = key_name(key);
+  if (!target_.application.empty() && (name.ns == kApplicationNamespace || name.ns == kApiTokenNamespace)) {
+    if (const std::optional<KeyView> row = decode_key_row(key, value))
+      registry_.note(name.ns, row->key, row->value);
+  }
   if (name.ns == kSettingsNamespace && target_.version >= protocol::kRestoredSettings)
     return add_settings(key, value);
   if (name.ns == kApplicationNamespace) return add_application(key, value);
@@ -207,6 +235,13 @@ SnapshotContent RestoreSource::content() const {
   content.staged_bytes = staged_bytes_;
   content.cost = sum_.cost;
   content.quota = own_quota();
+  if (!target_.application.empty())
+    content.application_namespaces = namespaces_in(registry_, target_.application);
+  for (const auto& [id, site] : tables_.sites()) {
+    if (!target_.sites || std::ranges::binary_search(*target_.sites, id)) continue;
+    if (++content.returning_sites <= limits::kLeftOutNamespacesMax)
+      content.returning_site_names.push_back(site.fields.name);
+  }
   return content;
 }
 

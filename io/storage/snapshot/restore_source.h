@@ -17,6 +17,7 @@
 #include "core/base/result.h"
 #include "core/state/kv/key_rows.h"
 #include "core/state/restore/staged_rows.h"
+#include "core/state/rights/registry.h"
 #include "core/state/tables/tables.h"
 #include "io/storage/snapshot/format.h"
 #include "io/storage/snapshot/snapshot_file.h"
@@ -75,7 +76,8 @@ class RestoreSource {
   decltype(SnapshotContent::selected_settings) selected_settings_;
   std::map<std::string, Index, std::less<>> cleared_;  // namespaces whose keys are deleted up to a revision
   std::set<uint64_t> collections_;                     // whose keys are staged
-  Tables tables_;                                      // checks that the staged rows of tables fit together
+  Registry registry_;  // its applications and tokens, if the target names an application
+  Tables tables_;      // checks that the staged rows of tables fit together
 };
 
 }  // namespace patronus

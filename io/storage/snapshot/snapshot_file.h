@@ -57,6 +57,8 @@ struct RestoreTarget {
   std::shared_ptr<const std::vector<LeaseId>> leases{};  // that live, in ascending order; null: unknown
   size_t quota = limits::kQuotaBytesMax;
   RestoreSelection selection = {};
+  std::string application = {};                             // whose namespaces SnapshotContent names
+  std::shared_ptr<const std::vector<std::string>> sites{};  // the ids, in ascending order; null: unknown
 };
 
 // What a restore into a running cluster must know about a snapshot.
@@ -77,6 +79,10 @@ struct SnapshotContent {
   uint64_t staged_bytes = 0;
   uint64_t cost = 0;   // of the staged rows, in the quota
   uint64_t quota = 0;  // of its cluster
+  std::vector<std::string> application_namespaces = {};
+  // Sites that the running cluster lacks. Their probe keys work again after a whole restore.
+  uint64_t returning_sites = 0;
+  std::vector<std::string> returning_site_names = {};  // the first kLeftOutNamespacesMax
 
   friend bool operator==(const SnapshotContent&, const SnapshotContent&) = default;
 };

@@ -86,7 +86,7 @@ void NotificationTrials::notify_of(NotifiedProblem problem) {
   profile.probes = problem == NotifiedProblem::kFlappingSite;
   profile.segment_bytes = std::max<size_t>(profile.segment_bytes, 64 * limits::kKiB);
   // The small world's own archive stays off, since its checker knows no target that fails for long.
-  profile.archive = {.pace = {}, .sync_interval = 1s, .retention = 1h};
+  profile.archive = {.pace = {}, .sync_interval = 1s};
   ArchiveProfile faults;
   faults.failure_permille = 1'000;
   Tape tape = Tape::from_seed(tape_.word());

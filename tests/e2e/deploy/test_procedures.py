@@ -49,7 +49,7 @@ class Procedures(Case):
         checklist, = self.manual.section("start/three-machines.md", "Check the result")
         self.manual.check(checklist, codes=(DEGRADED,))
         left = [one["item"] for one in self.site.ctl("doctor --production")["items"] if not one["done"]]
-        self.assertEqual(left, ["zones", "second_factor"])
+        self.assertEqual(left, ["zones", "recovery", "second_factor"])
 
     def open_ports(self) -> None:
         def access_points() -> Any:

@@ -20,7 +20,7 @@ from cluster import ROOT, clean_environment
 ARGUMENTS = {
     "api": "GET /api/v1/cluster/status", "app add": "shop --redis", "app rule add": "shop --path /a --role admin",
     "app rule remove": "shop --path /a", "app set": "shop --quota 1MiB", "audit show": "7", "backup set": "file:///backups",
-    "backup restore": "--into-cluster", "balancer certificate acme": "--email a@example.org --agree-terms",
+    "backup kit": "kit.txt", "backup restore": "--into-cluster", "balancer certificate acme": "--email a@example.org --agree-terms",
     "balancer unset": "--host", "balancer set": "--host example.org", "config set": "quota_bytes 1GiB",
     "config unset": "quota_bytes", "config rollback": "1", "event acknowledge": "7", "event show": "7", "group add": "staff",
     "group remove": "staff a@example.org", "init-admin": "--email a@example.org --setup-token a",
@@ -38,7 +38,7 @@ ARGUMENTS = {
 FILES = {"text": "correct horse battery staple\n", "batch": '{"then": [{"op": "get", "key": "k"}]}',
          "keys": '{"items": [{"key": "k", "value": "v"}]}', "secret": bytes(range(32)).hex()}
 # These work on the machine itself, run as services, or first need something else, such as another server or a snapshot.
-OTHERS = ("backup run", "balancer certificate set",
+OTHERS = ("backup drill", "backup run", "balancer certificate set",
           "balancer renew", "balancer run", "balancer setup", "bench", "completion", "config validate", "etcd", "export",
           "logout", "node fork", "node renew", "probe-responder", "redis", "render litestream", "secret new", "setup", "site agent ",
           "site join", "site leave", "snapshot restore", "snapshot status", "tls")

@@ -199,6 +199,7 @@ class ApiNode : private Dispatcher::Listener, private Gateway::Core {
   // Runs what an operator asks of an archive. The node itself uploads nothing, like a replica.
   std::function<archive::JobResult(const archive::Job&)> archive_target = [](const archive::Job& job) {
     archive::JobResult result{job.ticket, {}};
+    if (std::holds_alternative<archive::Probe>(job.task)) result.value = archive::Probed{};
     if (std::holds_alternative<archive::ChangeQuery>(job.task))
       result.value = archive::ChangePage{{{Index{7}, 1'000, "u", "app", "put", 2}}, {}};
     if (std::holds_alternative<archive::Replay>(job.task))

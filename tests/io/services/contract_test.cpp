@@ -133,6 +133,10 @@ void Contract::check_copies() {
   check("replay", "POST /api/v1/backup/replay", 202, R"({"revision":7})");
   check("replayStatus", "GET /api/v1/backup/replay", 200);
   check("unsetBackupTargets", "DELETE /api/v1/backup/targets", 200);
+  check("recordRecoveryKit", "PUT /api/v1/backup/kit", 200, R"({"fingerprint":"1.2","secrets":[]})");
+  check("recordDrill", "POST /api/v1/backup/drill", 200, R"({"fingerprint":"1.2","secrets":[]})");
+  check("recoveryKit", "GET /api/v1/backup/kit", 200);
+  check("resumeBackup", "POST /api/v1/backup/resume", 204);
   check("addNotificationTarget", "POST /api/v1/notifications/targets", 201,
         R"({"name":"ops","url":"https://hooks.example.org/"})");
   check("testNotificationTarget", "POST /api/v1/notifications/targets/ops/test", 200);

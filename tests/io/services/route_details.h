@@ -68,6 +68,8 @@ inline std::map<std::string, Details> details_of_the_rest() {
       {"POST /api/v1/notifications/targets", {R"({"name":"ops","url":"https://hooks.example.org/"})"}},
       {"PUT /api/v1/notifications/pause", {R"({"seconds":60})"}},
       {"POST /api/v1/backup/replay", {"{}"}},
+      {"PUT /api/v1/backup/kit", {R"({"fingerprint":"1.2","secrets":[]})"}},
+      {"POST /api/v1/backup/drill", {R"({"fingerprint":"1.2","secrets":[]})"}},
       {"POST /api/v1/applications", {R"({"name":"added"})"}},
       {"PUT /api/v1/applications/{name}", {"{}"}},
       {"PUT /api/v1/namespaces/{namespace}", {"{}"}},

@@ -2,14 +2,18 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
+#include <set>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/base/values/duration.h"
 #include "io/contract/backups/archive.h"
 #include "io/contract/backups/backups.h"
+#include "io/contract/backups/kit.h"
 #include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/scratch.h"
@@ -61,45 +65,78 @@ std::string await_archives(Cluster& cluster, const contract::NodeView& node,
   }
 }
 
-void print_what_to_keep(const contract::StoredTargets& stored) {
-  print_line("");
-  print_line(
-      "Keep these outside the cluster. Without them, nothing can be restored when all nodes are lost:");
-  Rows rows;
-  for (const contract::StoredTargetView& target : stored.targets) {
-    rows.emplace_back("target", target.url);
-    if (!target.url.starts_with("file:"))
-      rows.emplace_back("credentials", "keys that can read " + target.name);
-  }
-  rows.emplace_back("cluster secret",
-                    "the nodes' file cluster-secret, whose fingerprint is " + stored.secret);
-  print_rows(rows);
-  print_line("");
-  print_line("To restore a lost cluster:");
-  print_line("patronusctl backup restore --from " + shell_quoted(stored.targets.front().url) + " --cluster " +
-             stored.cluster_id + " --cluster-secret-file FILE --data-dir DIRECTORY");
+// The earlier target at the same place, if the nodes' release can keep its settings.
+const contract::StoredTargetView* former_of(const backup::Target& target,
+                                            const contract::StoredTargets& before) {
+  const auto found = std::ranges::find_if(before.targets, [&](const contract::StoredTargetView& one) {
+    const Result<backup::Target> parsed = backup::parse_target(one.url);
+    return parsed.ok() && parsed->place() == target.place();
+  });
+  return found == before.targets.end() ? nullptr : &*found;
 }
 
-int set_targets(Cluster& cluster, const SetGiven& given) {
+// The URL of a target leaves out a retention that is the default, and an omitted one would keep the stored
+// value.
+std::string url_to_send(backup::Target target, const std::optional<std::string>& retention,
+                        const contract::StoredTargetView* former) {
+  if (!retention && former != nullptr)
+    target.retention = or_stop(backup::parse_target(former->url)).retention;
+  std::string url = target.url();
+  if (!retention) return url;
+  if (retention->find_first_not_of("0123456789.") == std::string::npos) {
+    print_warning("retention=" + *retention + " has no unit, so it means " +
+                  spell_duration(target.retention) + "; for days, write retention=" + *retention + "d");
+  }
+  if (backup::parameter_in(url, "retention")) return url;
+  return url + (url.find('?') == std::string::npos ? "?" : "&") +
+         "retention=" + format_duration(target.retention);
+}
+
+contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) {
   std::string list;
   for (const std::string& url : given.targets) list += url + " ";
+  const std::vector<backup::Target> targets = or_stop(backup::parse_targets(list), "", kUsage);
+  const std::vector<std::string> typed = list_items(list);
+  const contract::StoredTargets before = *call(cluster, to(contract::kGetBackupTargets));
   contract::WantedTargets body;
-  for (const backup::Target& target : or_stop(backup::parse_targets(list), "", kUsage)) {
-    const backup::Credentials keys =
-        given.uses_role ? backup::Credentials{} : backup::credentials_in_environment(target.kind);
+  std::set<backup::TargetKind> kinds_with_shared_keys;
+  for (const backup::Target& target : targets) {
+    const contract::StoredTargetView* former = former_of(target, before);
+    const bool can_keep = former != nullptr && former->retention_seconds > 0;
+    backup::Credentials keys = given.uses_role ? backup::Credentials{} : backup::own_credentials(target);
+    const std::string variable = backup::variable_of(target);
+    if (keys.secret.empty() && !keys.key.empty())
+      throw Stop{kUsage, variable + "SECRET_ACCESS_KEY is not set"};
+    if (keys.secret.empty() && !given.uses_role) {
+      keys = backup::credentials_in_environment(target.kind);
+      if (!keys.secret.empty() && !kinds_with_shared_keys.insert(target.kind).second)
+        print_warning(target.name + " gets the same keys as an earlier target; for keys of its own, set " +
+                      variable + "ACCESS_KEY_ID and " + variable + "SECRET_ACCESS_KEY");
+    }
+    const bool lacks_keys = keys.secret.empty() && !given.uses_role;
+    const bool keeps_keys = lacks_keys && can_keep && former->has_credentials;
     if (target.kind == backup::TargetKind::kFile) {
       print_warning(target.path +
                     " is a path on the nodes; it must lead to the same storage on all, outside their disks");
-    } else if (keys.secret.empty() && !given.uses_role) {
+    } else if (lacks_keys && !keeps_keys) {
       print_warning("this environment has no lasting keys for " + target.name +
                     ", so each node uses its own environment or its machine's role; see backup set --help");
     }
-    body.targets.push_back({target.url(), keys.key, keys.secret});
+    const std::optional<std::string> retention =
+        backup::parameter_in(typed[body.targets.size()], "retention");
+    body.targets.push_back({url_to_send(target, retention, former), keys.key, keys.secret, keeps_keys});
+    body.prunes_now = body.prunes_now || (can_keep && cluster.yes());
   }
+  return body;
+}
+
+int set_targets(Cluster& cluster, const SetGiven& given) {
+  const contract::WantedTargets body = wanted_targets(cluster, given);
   Question question = to(contract::kSetBackupTargets).with(body).repeatable();
   question.patience = limits::kArchiveQueryPatience * static_cast<int64_t>(body.targets.size()) +
                       limits::kRequestTimeoutDefault;
   const Answer<contract::StoredTargets> stored(successful(cluster.ask(question)));
+  std::ranges::for_each(stored->warnings, print_warning);
   const auto until = std::chrono::steady_clock::now() + kFirstBasePatience;
   bool is_seen = true;
   const auto listed = call(cluster, to(contract::kListNodes));
@@ -108,10 +145,23 @@ int set_targets(Cluster& cluster, const SetGiven& given) {
     if (!lacks.empty()) print_warning("node " + node.id + ": " + lacks);
     is_seen = is_seen && lacks.empty();
   }
+  warn_of_outdated_kit(cluster);
   if (cluster.format() == Format::kJson) return tell(cluster, stored, "");
   print_line(is_seen ? "The cluster archives every change, and all nodes see the archive."
                      : "The targets are set. patronusctl backup status shows when the archive is complete.");
-  print_what_to_keep(*stored);
+  for (const contract::StoredTargetView& target : stored->targets) {
+    print_line("  " + target.url + " keeps " +
+               spell_duration(or_stop(backup::parse_target(target.url)).retention));
+  }
+  const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
+  if (kit->made_at.unix_ms != 0) return kOk;
+  print_line("");
+  print_line("When all nodes are lost, a restore of cluster " + stored->cluster_id +
+             " needs the targets, their keys and the cluster secret.");
+  print_line(
+      is_success(kit)
+          ? "Put all of that into one file, and keep it outside the cluster: patronusctl backup kit FILE"
+          : "Keep those outside the cluster, with the directory of the certificate authority.");
   return kOk;
 }
 
@@ -179,7 +229,19 @@ contract::ReplayStatus replay_on_node(Cluster& cluster, const std::string& targe
   }
 }
 
+int resume_archives(Cluster& cluster) {
+  call(cluster, to(contract::kResumeBackup).repeatable());
+  return print_done(cluster, "resumed",
+                    "the alarms have ended, and the cluster continues its archives as they are");
+}
+
 }  // namespace
+
+void warn_of_outdated_kit(Cluster& cluster) {
+  const std::string reason = attempt(cluster, to(contract::kGetKit))->outdated;
+  if (!reason.empty())
+    print_warning("the recovery kit is OUTDATED: " + reason + ". Renew it now: patronusctl backup kit FILE");
+}
 
 int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, const std::string& target,
                                  const archive::Point& point, RestoreIntoCluster restore) {
@@ -192,7 +254,7 @@ int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, co
   const ClusterId running = backup::parse_cluster_id(status_of(cluster)->cluster_id).value_or(ClusterId{});
   const Scratch scratch;
   restore.file = scratch.path() + "/state.snapshot";
-  (void)ArchiveSource(read_source(source), source.secret_file, running).replay_to(restore.file, point);
+  (void)ArchiveSource(read_source(source), {source.secret_file}, running).replay_to(restore.file, point);
   return restore_into_cluster(cluster, restore);
 }
 
@@ -203,7 +265,11 @@ void add_archive_commands(const Verb& backup) {
       "Turns on continuous, encrypted backups to these targets, after testing them. They replace the earlier "
       "targets. The cluster also stores, encrypted, the access keys from these environment variables: "
       "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; PATRONUS_GCS_ACCESS_KEY_ID "
-      "and PATRONUS_GCS_SECRET_ACCESS_KEY.",
+      "and PATRONUS_GCS_SECRET_ACCESS_KEY; or, for the target with name=NAME alone, "
+      "PATRONUS_BACKUP_NAME_ACCESS_KEY_ID "
+      "and PATRONUS_BACKUP_NAME_SECRET_ACCESS_KEY. A target that is stored already keeps its keys and its "
+      "retention, "
+      "unless new ones are given. A shorter retention deletes after an hour, or at once with --yes.",
       {set_targets, set},
       {{"TARGET", set.targets,
         "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or gcs://bucket/prefix; "
@@ -212,6 +278,11 @@ void add_archive_commands(const Verb& backup) {
         "stores no access keys: each node uses its environment or its machine's role"}});
   backup.add("unset", "Stops archiving to the targets of backup set. Nothing is deleted there.",
              unset_targets);
+  backup.add("resume",
+             "Ends the alarms about the archives, and accepts them as they are. If a copy of this cluster "
+             "has written "
+             "there, stop that first: this cluster takes the archive over.",
+             resume_archives);
   auto& log = backup.keep<LogGiven>();
   backup.add("log",
              "Lists the archived changes by time, caller and namespace. To undo one, restore to the revision "

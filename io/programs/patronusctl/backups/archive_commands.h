@@ -11,6 +11,9 @@ namespace patronus::ctl {
 
 void add_archive_commands(const Verb& backup);
 
+// For a command that may have changed what a kit needs.
+void warn_of_outdated_kit(Cluster& cluster);
+
 // Without `source.from`, a node replays its archive at the target with this name, or at the best one.
 // `restore` has no snapshot yet. Returns the exit code.
 [[nodiscard]] int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source,

@@ -15,16 +15,16 @@
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
-#include "io/protocols/auth/openssl_crypto.h"
 #include "io/services/backups/offsite/restore_at_start.h"
 #include "io/services/backups/offsite/states.h"
+#include "io/services/backups/recovery/restored_access.h"
 #include "io/storage/archive/coverage.h"
 #include "io/storage/file.h"
 
 namespace patronus::ctl {
 namespace {
 
-archive::KeyRing read_archive_keys(const std::string& file) {
+recovery::Secrets read_archive_secrets(const std::string& file) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* of_node = std::getenv(backup::kRestoreSecretsVariable);
   if (of_node == nullptr && file.empty() && !has_cluster_secret())
@@ -32,13 +32,13 @@ archive::KeyRing read_archive_keys(const std::string& file) {
         kUsage,
         "the archive is encrypted with the cluster secret; name its file with --cluster-secret-file, or "
         "set PATRONUS_CLUSTER_SECRET"};
-  archive::KeyRing keys;
-  for (const std::string& secret :
-       of_node != nullptr ? parse_cluster_secrets(of_node) : read_cluster_secrets(file)) {
-    auth::OpensslCrypto crypto(secret);
-    keys.push_back(archive::key_of(crypto));
-  }
-  return keys;
+  return of_node != nullptr ? parse_cluster_secrets(of_node) : read_cluster_secrets(file);
+}
+
+std::unique_ptr<backup::Objects> open_patiently(const backup::Target& target,
+                                                const backup::Credentials& keys) {
+  const auto tell = [](const std::string& error) { print_warning(error + "; trying again"); };
+  return backup::open_objects(target, {.credentials = keys, .outlasts_outages = true, .on_repeat = tell});
 }
 
 archive::ReplayHooks printing_hooks(ProgressTimer& timer) {
@@ -61,12 +61,15 @@ Option secret_file_option(SourceGiven& given) {
           "[PATRONUS_CLUSTER_SECRET, or that of this machine's node]"};
 }
 
+ClusterId read_cluster_id(const std::string& text) {
+  const std::optional<ClusterId> id = backup::parse_cluster_id(text);
+  if (!id) throw Stop{kUsage, "--cluster " + text + " is no cluster's id: 32 hexadecimal digits"};
+  return *id;
+}
+
 backup::Source read_source(const SourceGiven& given) {
   backup::Source source = or_stop(backup::parse_source(given.from), "--from: ", kUsage);
-  if (given.cluster.empty()) return source;
-  source.cluster = backup::parse_cluster_id(given.cluster);
-  if (!source.cluster)
-    throw Stop{kUsage, "--cluster " + given.cluster + " is no cluster's id: 32 hexadecimal digits"};
+  if (!given.cluster.empty()) source.cluster = read_cluster_id(given.cluster);
   return source;
 }
 
@@ -80,14 +83,16 @@ archive::Point read_point(const std::string& at, std::optional<uint64_t> revisio
   return {.at_ms = at_ms};
 }
 
-ArchiveSource::ArchiveSource(const backup::Source& source, std::string secret_file, const ClusterId& running)
-    : target_(source.target), secret_file_(std::move(secret_file)), objects_(backup::open_objects(target_)) {
+ArchiveSource::ArchiveSource(const backup::Source& source, SourceAccess access, const ClusterId& running)
+    : target_(source.target),
+      access_(std::move(access)),
+      objects_(open_patiently(target_, access_.credentials)) {
   if (!objects_)
     throw Stop{kUsage,
                "an archive at Google Cloud needs an HMAC key in PATRONUS_GCS_ACCESS_KEY_ID and "
                "PATRONUS_GCS_SECRET_ACCESS_KEY"};
   read_ahead_ = std::make_unique<archive::ReadAhead>(
-      *objects_, [target = target_] { return backup::open_objects(target); });
+      *objects_, [target = target_, keys = access_.credentials] { return open_patiently(target, keys); });
   cluster_ = source.cluster ? *source.cluster : find_cluster(running);
 }
 
@@ -128,29 +133,87 @@ bool ArchiveSource::is_best_for(const archive::Point& point) {
   });
 }
 
+const recovery::Secrets& ArchiveSource::secrets() {
+  if (access_.secrets.empty()) access_.secrets = read_archive_secrets(access_.secret_file);
+  return access_.secrets;
+}
+
 archive::Archive ArchiveSource::with_keys() {
-  archive::Archive archive(*read_ahead_, cluster_, read_archive_keys(secret_file_));
+  archive::Archive archive(*read_ahead_, cluster_, recovery::archive_keys(secrets()));
   archive.on_expect = [this](std::vector<std::string> names) { read_ahead_->expect(std::move(names)); };
   return archive;
 }
 
-archive::Replayed ArchiveSource::replay_to(const std::string& file, const archive::Point& point) {
+Result<std::optional<recovery::Generation>> ArchiveSource::generation() {
+  return recovery::generation_at(*objects_, cluster_);
+}
+
+Result<std::vector<recovery::Generation>> ArchiveSource::generations() {
+  ProgressTimer timer;
+  return recovery::generations_from(*objects_, recovery::archive_keys(secrets()), cluster_,
+                                    printing_hooks(timer));
+}
+
+Result<ReplayedState> ArchiveSource::replay(const archive::Point& point,
+                                            const std::function<Result<>(std::string_view)>& write) {
   archive::Archive archive = with_keys();
+  ProgressTimer timer;
+  archive::ReplayHooks hooks = printing_hooks(timer);
+  std::optional<recovery::AccessRows> access;
+  hooks.finish = [&](const Store& store) { access.emplace(store); };
+  const archive::Replayed replayed = TRY(archive::replay(archive, point, hooks, write));
+  if (!access) return Error::corrupt("the archive has no state");
+  return ReplayedState{replayed, std::move(*access)};
+}
+
+Result<ReplayedState> ArchiveSource::replay_to_end() { return replay({.stops_at_damage = true}, nullptr); }
+
+ReplayedState ArchiveSource::replay_to(const std::string& file, const archive::Point& point) {
+  (void)secrets();
   const std::string unfinished = file + ".part";
   File out = or_stop(File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC));
   uint64_t written = 0;
   ProgressTimer timer;
-  Result<archive::Replayed> replayed =
-      archive::replay(archive, point, printing_hooks(timer), [&](std::string_view bytes) {
-        if (timer.is_due()) print_warning("has written " + rounded_size(written) + " of the snapshot");
-        return out.write_at(std::exchange(written, written + bytes.size()), bytes);
-      });
+  Result<ReplayedState> replayed = replay(point, [&](std::string_view bytes) {
+    if (timer.is_due()) print_warning("has written " + rounded_size(written) + " of the snapshot");
+    return out.write_at(std::exchange(written, written + bytes.size()), bytes);
+  });
   Result<> done = out.sync_data();
   if (!replayed.ok()) done = replayed.error().prefixed("nothing was restored: ");
   if (done.ok()) done = rename_file(unfinished, file);
   if (!done.ok()) (void)remove_file(unfinished);
   or_stop(done);
-  return *replayed;
+  if (replayed->is_last && point.at_ms > replayed->wall_ms) {
+    print_warning("the archive ends at " + rfc3339(replayed->wall_ms) + ", before " +
+                  rfc3339(point.at_ms.value_or(0)) +
+                  ", so this is its latest state; any later change is missing");
+  }
+  return *std::move(replayed);
+}
+
+void ArchiveSource::warn_of_later_changes(const ReplayedState& state) {
+  const Result<std::vector<recovery::Generation>> all = generations();
+  if (!all.ok()) print_warning("it is not known whether the target has a later cluster: " + all.message());
+  for (const recovery::Generation& one : all.ok() ? *all : std::vector<recovery::Generation>()) {
+    const bool descends = std::ranges::count(one.ancestors, cluster_) > 0;
+    if (!descends && (one.is_readable || one.from_ms < state.wall_ms)) continue;
+    print_warning("the target has a LATER cluster, which " +
+                  std::string(descends ? "was restored from this one" : "has another secret") + ": " +
+                  one.text() + ". For its data, restore with --cluster " + one.id.hex());
+  }
+  if (state.is_last) return;
+  const Result<ReplayedState> latest = replay_to_end();
+  const Result<recovery::RestoredAccess> kept =
+      latest.ok() ? recovery::restored_access(state.access, latest->access, secrets(),
+                                              recovery::CredentialPolicy::kKeep)
+                  : latest.error();
+  if (!kept.ok())
+    return print_warning("later revocations are undone, and can't be listed: " + kept.message());
+  if (kept->revocations.empty()) return;
+  print_warning(
+      "this state is from before the following revocations, so those credentials work again; setup --restore "
+      "would apply them");
+  for (const std::string& line : kept->revocations) print_warning("  " + line);
 }
 
 archive::Verification ArchiveSource::verify() {

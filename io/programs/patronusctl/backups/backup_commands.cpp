@@ -3,8 +3,12 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <optional>
+#include <set>
 #include <thread>
 
+#include "io/base/values/duration.h"
 #include "io/contract/backups/backups.h"
 #include "io/contract/cluster/nodes.h"
 #include "io/programs/patronusctl/backups/archive_commands.h"
@@ -71,8 +75,11 @@ bool add_archive_rows(const std::string& node, const contract::BackupStatus& sta
     if (one.last_gap_before.unix_ms != 0)
       remark += (remark.empty() ? "" : "; ") + ("a gap ends at " + shown(one.last_gap_before));
     if (!one.problem.empty() || !one.advice.empty()) remark = one.problem + one.advice;
+    if (!one.alarm.empty())
+      remark =
+          "ALARM: " + one.alarm + (one.problem.empty() || one.problem == one.alarm ? "" : "; " + one.problem);
     const bool is_copied = std::ranges::count(status.targets, one.url, &contract::BackupTarget::url) > 0;
-    is_well = is_well && (one.revision || is_copied);
+    is_well = is_well && (one.revision || is_copied) && one.alarm.empty();
     rows.push_back({node, one.name, shown(one.uploads), shown(one.restorable_from),
                     shown(one.restorable_until), shown(one.revision), shown(one.lag_ms), remark});
   }
@@ -97,7 +104,35 @@ bool add_rows(const std::string& node, const BackupAnswer& reply, Table& rows) {
   return is_well;
 }
 
+// What all nodes report of one target.
+struct TargetSummary {
+  std::optional<contract::ArchiveCost> cost;
+  std::set<std::string> notes;
+
+  void add(const contract::ArchiveStatus& one) {
+    notes.insert(one.warnings.begin(), one.warnings.end());
+    if (!one.alarm.empty())
+      notes.insert("when you have dealt with the cause, end the alarm: patronusctl backup resume");
+    if (!one.cost) return;
+    contract::ArchiveCost& sum = cost ? *cost : cost.emplace();
+    sum = {sum.writes + one.cost->writes, sum.lists + one.cost->lists, sum.reads + one.cost->reads,
+           sum.bytes + one.cost->bytes, std::max(sum.measured_seconds, one.cost->measured_seconds)};
+  }
+
+  void print(const std::string& name) const {
+    if (cost || !notes.empty()) print_line("");
+    if (cost) {
+      print_line(name + ", per month at the rate of the last " +
+                 spell_duration(std::chrono::seconds(cost->measured_seconds)) + ": " + shown(cost->writes) +
+                 " writes, " + shown(cost->lists) + " lists, " + shown(cost->reads) + " reads, " +
+                 rounded_size(cost->bytes) + " uploaded");
+    }
+    for (const std::string& note : notes) print_line(note);
+  }
+};
+
 int status(Cluster& cluster, const BackupGiven& given) {
+  std::map<std::string, TargetSummary> summaries;
   Table archives;
   Table rows;
   bool is_well = true;
@@ -107,6 +142,7 @@ int status(Cluster& cluster, const BackupGiven& given) {
     if (reply.status == 401 || reply.status == 403) return explain(reply);
     is_well = add_archive_rows(node.id, *reply, archives) && is_well;
     is_well = add_rows(node.id, reply, rows) && is_well;
+    for (const contract::ArchiveStatus& one : reply->archives) summaries[one.name].add(one);
     all.items.push_back({reply.status == 200 ? json_of(reply).serialize()
                                              : contract::to_json(UnknownBackup{node.id, fault_of(reply)})});
   }
@@ -121,7 +157,9 @@ int status(Cluster& cluster, const BackupGiven& given) {
       print_table(
           {"NODE", "TARGET", "GENERATION", "POSITION", "LAG MS", "LAST SUCCESS", "STATE", "KEYS AS OF", ""},
           rows);
+    for (const auto& [name, summary] : summaries) summary.print(name);
   }
+  warn_of_outdated_kit(cluster);
   return is_well ? kOk : kDegraded;
 }
 
@@ -212,7 +250,7 @@ int back_up_now(Cluster& cluster, const BackupGiven& given) {
 }
 
 int verify_archive_here(Format format, const SourceGiven& given) {
-  const archive::Verification found = ArchiveSource(read_source(given), given.secret_file).verify();
+  const archive::Verification found = ArchiveSource(read_source(given), {given.secret_file}).verify();
   contract::TestRestore body{found.ok, {wall_now_ms()}, found.revision.value, found.objects, found.detail};
   print_line(format == Format::kJson ? contract::to_json(body)
                                      : (found.ok ? "ok, " : "NOT OK: ") + found.detail);
@@ -276,6 +314,7 @@ void add_backup_commands(const Verb& top) {
               secret_file_option(given.source),
               targets_option(given),
               litestream_option(given)});
+  add_kit_commands(backup);
   add_local_backup_commands(backup);
 }
 

@@ -170,11 +170,17 @@ class Restoring {
   void look_ahead() {
     const HttpReply reply = ask(post(true));
     if (reply.status != 200) throw Stop{explain(reply)};
+    const auto body = contract::from_json<contract::RestorePlan>(reply.body);
+    if (body.returning_sites > 0) {
+      print_warning(
+          "deleted sites return, and their probe keys work again: " + shown(body.returning_site_names) +
+          (body.returning_sites > body.returning_site_names.size() ? " and others" : "") +
+          "; to replace a key, update its site with the next key_generation");
+    }
     if (!for_people()) {
       if (given_.dry_run) print_line(reply.body);
       return;
     }
-    const auto body = contract::from_json<contract::RestorePlan>(reply.body);
     print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
                (body.same_cluster ? "" : ": another cluster than this"));
     body.namespaces ? tell_selection(body) : tell_everything(body);

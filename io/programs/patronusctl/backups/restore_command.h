@@ -9,12 +9,16 @@
 #include "io/base/limits.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/client/verb.h"
+#include "io/storage/directory/restore.h"
 #include "io/storage/snapshot/limits.h"
 
 namespace patronus::ctl {
 
 // How long a node may take to answer a request that needs a snapshot.
 inline constexpr Duration kSnapshotAnswer = limits::kSnapshotPatience + limits::kRequestTimeoutDefault;
+
+// Has a node make a snapshot, and fetches and checks it. Throws Stop.
+SnapshotSummary download_snapshot(Cluster& cluster, const std::string& path, const StateLook& look = {});
 
 // Without namespaces and an application, everything is restored.
 struct SelectionGiven {

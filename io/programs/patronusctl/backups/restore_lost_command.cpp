@@ -163,7 +163,8 @@ Result<backup::RestoredLost> restore_from_archive(ArchiveSource& source, const a
     return Error::invalid(wanted.directory + " is not empty (" + name +
                           "); restore into an empty data directory");
   const std::string file = wanted.scratch + "/state.snapshot";
-  const archive::Replayed replayed = source.replay_to(file, point);
+  const ReplayedState replayed = source.replay_to(file, point);
+  source.warn_of_later_changes(replayed);
   SnapshotSummary restored = TRY(restore_snapshot(
       {file, wanted.directory, false, wanted.incarnation, wanted.cluster, wanted.before_writing}));
   const Index index = replayed.snapshot.index;
@@ -172,8 +173,9 @@ Result<backup::RestoredLost> restore_from_archive(ArchiveSource& source, const a
 }
 
 int restore_to_file(const RestoreLostGiven& given, Format format) {
-  ArchiveSource source(read_source(given.source), given.source.secret_file);
-  const archive::Replayed replayed = source.replay_to(given.snapshot, read_point(given.at, given.revision));
+  ArchiveSource source(read_source(given.source), {given.source.secret_file});
+  const ReplayedState replayed = source.replay_to(given.snapshot, read_point(given.at, given.revision));
+  source.warn_of_later_changes(replayed);
   const std::string at = rfc3339(replayed.wall_ms);
   if (format != Format::kJson) {
     print_line(given.snapshot + " has the state of revision " +
@@ -237,7 +239,7 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   }
   std::optional<ArchiveSource> archive;
   if (point.revision || (objects && given.nodes.empty()))
-    archive.emplace(wanted.source, given.source.secret_file);
+    archive.emplace(wanted.source, SourceAccess{given.source.secret_file});
   const Result<backup::RestoredLost> restored = archive && archive->is_best_for(point)
                                                     ? restore_from_archive(*archive, point, wanted)
                                                     : backup::restore_lost(wanted);

@@ -80,25 +80,13 @@ void fetch(Cluster& cluster, const std::string& node, const std::string& address
   or_stop(file.sync_data());
 }
 
-// Has a node make a snapshot, and fetches and checks it.
-SnapshotSummary download(Cluster& cluster, const std::string& path) {
-  auto request = to(contract::kMakeSnapshot).repeatable();
-  request.patience = kSnapshotAnswer;
-  const auto made = call(cluster, request);
-  const std::string node(made.header("x-patronus-node"));
-  const std::string address = call(cluster, to(contract::kGetNode, node))->address;
-  File file = or_stop(File::open(path, O_RDWR | O_CREAT | O_TRUNC));
-  fetch(cluster, node, address, made->id, made->bytes, file);
-  return or_stop(check_snapshot(path));
-}
-
 // By way of a file, so that nothing is written unless the snapshot is whole and sound.
 int save_to_output(Cluster& cluster) {
   if (::isatty(STDOUT_FILENO) == 1)
     throw Stop{kUsage, "a snapshot is binary data; redirect the output, or name a file"};
   const Scratch scratch;
   const std::string path = scratch.path() + "/snapshot";
-  download(cluster, path);
+  download_snapshot(cluster, path);
   std::cout << std::ifstream(path, std::ios::binary).rdbuf();
   return kOk;
 }
@@ -108,7 +96,7 @@ int save(Cluster& cluster, const SnapshotGiven& given) {
   if (is_there(given.file)) throw Stop{kUsage, given.file + " is there already; name another file"};
   const std::string unfinished = given.file + ".part";
   try {
-    const SnapshotSummary saved = download(cluster, unfinished);
+    const SnapshotSummary saved = download_snapshot(cluster, unfinished);
     if (std::rename(unfinished.c_str(), given.file.c_str()) != 0)
       throw Stop{kError, file_error("create", given.file).message};
     print_summary(cluster.format(), saved, given.file);
@@ -158,6 +146,8 @@ int restore(Format format, const SnapshotGiven& given) {
   const SnapshotSummary summary = or_stop(restore_snapshot(options));
   or_stop(give_with_parent(given.directory));
   print_summary(format, summary, given.name);
+  print_warning("credentials that were revoked after " + rfc3339(summary.wall_ms) +
+                " work again in the restored cluster; revoke them once more");
   if (format == Format::kJson) return kOk;
   print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory + ": it founds cluster " +
              options.cluster.hex() +
@@ -182,6 +172,17 @@ int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
 }
 
 }  // namespace
+
+SnapshotSummary download_snapshot(Cluster& cluster, const std::string& path, const StateLook& look) {
+  auto request = to(contract::kMakeSnapshot).repeatable();
+  request.patience = kSnapshotAnswer;
+  const auto made = call(cluster, request);
+  const std::string node(made.header("x-patronus-node"));
+  const std::string address = call(cluster, to(contract::kGetNode, node))->address;
+  File file = or_stop(File::open(path, O_RDWR | O_CREAT | O_TRUNC));
+  fetch(cluster, node, address, made->id, made->bytes, file);
+  return or_stop(check_snapshot(path, look));
+}
 
 void add_snapshot_commands(const Verb& top) {
   auto& given = top.keep<SnapshotGiven>();

@@ -13,10 +13,10 @@
 #include "io/base/time_text.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/certificates/list_url.h"
 #include "io/programs/patronusctl/certificates/revocation.h"
 #include "io/programs/patronusctl/certificates/validity.h"
-#include "io/protocols/auth/limits.h"
 #include "io/protocols/tls/issue.h"
 
 namespace patronus::ctl {
@@ -165,14 +165,15 @@ struct MadeFile {
 
 // Writes several files. The last one shows that all are complete. Overwrites files only if an earlier attempt
 // was interrupted, since keys may have been moved to a safer place.
-MadeFiles write_together(const std::string& directory, const std::vector<MadeFile>& files) {
+MadeFiles write_together(const std::string& directory, const std::vector<MadeFile>& files,
+                         const std::string& option) {
   or_stop(make_directory(directory));
   const std::string mark = below(directory, ".unfinished");
   const bool was_cut_off = is_there(mark) && !is_there(files.back().path);
   for (const MadeFile& file : files) {
     if (is_there(file.path) && !was_cut_off) {
       throw Stop{kError,
-                 "'" + file.path + "' exists and is not overwritten; name another directory with --dir"};
+                 "'" + file.path + "' exists and is not overwritten; name another directory with " + option};
     }
   }
   or_stop(write_file(mark, "", kPrivate, IfThere::kReplace));
@@ -185,13 +186,13 @@ MadeFiles write_together(const std::string& directory, const std::vector<MadeFil
   return made;
 }
 
-MadeFiles make_authority_directory(const InitOptions& options) {
+// An empty `secret` leaves that file alone. `option` names the directory.
+MadeFiles make_authority_directory(const InitOptions& options, const std::string& secret,
+                                   const std::string& option) {
   check_list_url(options.list_url);
   const tls::Validity validity = validity_of(options.lifetime, now());
   // Random names distinguish the certificates of different authorities.
   const std::string name = options.name.empty() ? "Patronus CA " + random_hex(4) : options.name;
-  const std::string secret = random_hex(limits::kClusterSecretBytesMin);
-  if (secret.empty()) throw Stop{kError, "the system gives no random bytes"};
   const auto pem = or_stop(tls::make_authority(name, validity), "OpenSSL made no authority: ");
   const std::string failure = "OpenSSL made no authority for nodes: ";
   const auto root = or_stop(tls::parse_authority(pem.key, pem.certificate), failure);
@@ -212,23 +213,31 @@ MadeFiles make_authority_directory(const InitOptions& options) {
     files.insert(files.begin(), {below(options.directory, kListUrlFile), options.list_url + "\n", kPublic,
                                  "where certificates say that ca.crl is found"});
   }
-  return write_together(options.directory, files);
+  if (secret.empty())
+    std::erase_if(files, [](const MadeFile& file) { return file.path.ends_with(kSecretFile); });
+  return write_together(options.directory, files, option);
 }
 
 }  // namespace
 
-MadeFiles provide_authority(const std::string& directory) {
+MadeFiles provide_authority(const std::string& directory, const std::string& option,
+                            const std::string& secret) {
   if (is_there(below(directory, kKeyFile))) return {};
-  return make_authority_directory({directory, "", "", {kAuthorityDays, "", ""}});
+  const bool has_secret = is_there(below(directory, kSecretFile));
+  return make_authority_directory({directory, "", "", {kAuthorityDays, "", ""}},
+                                  has_secret       ? ""
+                                  : secret.empty() ? new_cluster_secret()
+                                                   : secret,
+                                  option);
 }
 
 int init_authority(const InitOptions& options, Format format) {
-  report(make_authority_directory(options), format);
+  report(make_authority_directory(options, new_cluster_secret(), "--dir"), format);
   return kOk;
 }
 
 int provision(const ProvisionOptions& options, Format format) {
-  MadeFiles all = provide_authority(options.directory);
+  MadeFiles all = provide_authority(options.directory, "--dir");
   if (!options.out.empty()) publish(options, all);
   const auto provide = [&](IssueOptions one) {
     one.directory = options.directory;

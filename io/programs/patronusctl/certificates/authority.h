@@ -54,8 +54,10 @@ inline constexpr int64_t kLeafDays = 365;
 
 // Paths with descriptions.
 using MadeFiles = std::vector<std::pair<std::string, std::string>>;
-// Creates an authority with the defaults, unless the directory has one. Throws Stop.
-MadeFiles provide_authority(const std::string& directory);
+// Creates an authority with the defaults, unless the directory has one. A cluster secret that is there stays;
+// otherwise it gets `secret`, or a new one. `option` is how the user names the directory. Throws Stop.
+MadeFiles provide_authority(const std::string& directory, const std::string& option,
+                            const std::string& secret = "");
 
 // These functions print the result and return the exit code, or throw Stop.
 [[nodiscard]] int init_authority(const InitOptions& options, Format format);

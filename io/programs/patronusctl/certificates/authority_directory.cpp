@@ -2,6 +2,7 @@
 
 #include <openssl/crypto.h>
 
+#include <cstdlib>
 #include <ctime>
 #include <utility>
 
@@ -14,6 +15,12 @@
 namespace patronus::ctl {
 
 std::string below(const std::string& directory, const std::string& name) { return directory + "/" + name; }
+
+std::string default_authority() {
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+  const char* home = std::getenv("HOME");
+  return below(home == nullptr || *home == '\0' ? "/root" : home, "patronus-authority");
+}
 
 int64_t now() { return std::time(nullptr); }
 

@@ -21,6 +21,8 @@ inline constexpr const char* kSecretFile = "cluster-secret";
 inline constexpr const char* kNodeAuthorityFile = "node-ca.pem";
 
 [[nodiscard]] std::string below(const std::string& directory, const std::string& name);
+// Where setup creates the authority.
+[[nodiscard]] std::string default_authority();
 // Unix seconds.
 [[nodiscard]] int64_t now();
 

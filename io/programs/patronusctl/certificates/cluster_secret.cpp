@@ -41,7 +41,7 @@ std::vector<std::string> read_cluster_secrets(const std::string& named) {
         kUsage,
         "this needs the cluster secret: --cluster-secret-file FILE, which patronusctl tls init creates"};
   }
-  std::vector<std::string> secrets = parse_cluster_secrets(text);
+  std::vector<std::string> secrets = parse_cluster_secrets(text, SIZE_MAX);
   if (secrets.empty())
     throw Stop{kUsage, (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
                            " has no valid cluster secret; patronusctl tls init and setup create one"};

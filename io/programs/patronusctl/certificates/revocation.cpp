@@ -130,7 +130,7 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   or_stop(write_file(path, pem, kPublic, IfThere::kReplace));
   report(
       {{path, "list " + std::to_string(request.number) + ", until " + rfc3339_seconds(request.next_update) +
-                  ", " + what + "; copy it to every node (PATRONUS_TLS_CRL)"}},
+                  ", " + what + "; copy it to every node (PATRONUS_TLS_CRL), and renew the recovery kit"}},
       format);
   return kOk;
 }

@@ -19,10 +19,10 @@ constexpr char kLiteralMark = '\0';
 constexpr std::array<std::string_view, 6> kMayBeEmpty{"--tags",   "VALUE",  "COMMAND",
                                                       "--prefix", "--body", "--known-keys"};
 constexpr std::array<std::string_view, 3> kTokenOptions{"--token", "--join", "--setup-token"};
-constexpr std::array<std::string_view, 15> kPathOptions{
-    "FILE",     "DIRECTORY",    "--authority", "--ca",       "--cluster-secret-file",
-    "--config", "--config-dir", "--crl",       "--data",     "--data-dir",
-    "--db",     "--dir",        "--file",      "--key-file", "--out"};
+constexpr std::array<std::string_view, 17> kPathOptions{
+    "FILE",     "KIT",          "--unpack", "DIRECTORY", "--authority", "--ca", "--cluster-secret-file",
+    "--config", "--config-dir", "--crl",    "--data",    "--data-dir",  "--db", "--dir",
+    "--file",   "--key-file",   "--out"};
 
 // CLI11 splits [a,b] into a list, and has uses of its own for the other words.
 bool is_parser_syntax(const std::string& word) {

@@ -78,6 +78,8 @@ void add_site_commands(const Verb& top);
 void add_agent_admin_commands(const Verb& top);
 // backup run and its child processes
 void add_local_backup_commands(const Verb& backup);
+// backup kit, drill
+void add_kit_commands(const Verb& backup);
 // backup restore
 void add_restore_lost_command(const Verb& backup);
 

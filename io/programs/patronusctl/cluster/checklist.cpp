@@ -1,6 +1,7 @@
 #include "io/programs/patronusctl/cluster/checklist.h"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <map>
 #include <utility>
@@ -16,6 +17,7 @@ namespace {
 constexpr size_t kProductionVoters = 3;
 constexpr size_t kProductionBalancers = 2;
 constexpr size_t kNamedUsersMax = 3;
+constexpr std::chrono::days kDrillInterval{90};
 
 ChecklistItem done_item(std::string text) { return {"", true, std::move(text), ""}; }
 ChecklistItem open_item(std::string text, std::string command) {
@@ -144,6 +146,28 @@ ChecklistItem backups_item(const Installation& all) {
   return done_item("verified at " + shown(urls));
 }
 
+ChecklistItem kit_item(const Installation& all) {
+  const contract::KitStatus& kit = all.kit;
+  const char* write = "patronusctl backup kit FILE";
+  const char* drill = "patronusctl backup drill FILE";
+  if (kit.cluster_id.empty()) return {"", std::nullopt, "the nodes' release knows no recovery kit", ""};
+  if (kit.made_at.unix_ms == 0) return open_item("there is no recovery kit", write);
+  if (!kit.outdated.empty()) return open_item("the recovery kit is outdated: " + kit.outdated, write);
+  if (kit.drilled_at.unix_ms == 0) return open_item("no drill has restored the cluster from its kit", drill);
+  const std::string when = rfc3339_seconds(kit.drilled_at.unix_ms / 1000);
+  if (all.now_ms - kit.drilled_at.unix_ms > in_ms(kDrillInterval))
+    return open_item(
+        "the last drill was at " + when + ", more than " + shown(kDrillInterval.count()) + " days ago",
+        drill);
+  return done_item("a drill at " + when + " restored the cluster from its kit");
+}
+
+ChecklistItem recovery_item(const Installation& all) {
+  ChecklistItem item = kit_item(all);
+  item.is_advice = true;
+  return item;
+}
+
 ChecklistItem notifications_item(const Installation& all) {
   if (all.notifications.needs_confirmation)
     return open_item("this cluster was restored or forked, and sends nothing", "patronusctl notify resume");
@@ -207,6 +231,7 @@ std::vector<ChecklistItem> checklist(const Installation& installation) {
                                     {"balancers", &balancers_item},
                                     {"certificate", &certificate_item},
                                     {"backups", &backups_item},
+                                    {"recovery", &recovery_item},
                                     {"notifications", &notifications_item},
                                     {"second_factor", &second_factor_item},
                                     {"authority", &authority_item}}) {

@@ -8,6 +8,7 @@
 
 #include "io/contract/accounts/users.h"
 #include "io/contract/backups/backups.h"
+#include "io/contract/backups/kit.h"
 #include "io/contract/cluster/balancer_views.h"
 #include "io/contract/cluster/cluster_status.h"
 #include "io/contract/cluster/notifications.h"
@@ -29,6 +30,7 @@ struct Installation {
   contract::Notifications notifications = {};
   std::vector<contract::User> users = {};
   std::string factor_roles = {};
+  contract::KitStatus kit = {};
   ThisMachine machine = {};
   int64_t now_ms = 0;
 };
@@ -38,6 +40,7 @@ struct ChecklistItem {
   std::optional<bool> done = {};  // nullopt: this machine can't tell
   std::string text = {};
   std::string command = {};  // that does it; words in capitals are for the operator to replace
+  bool is_advice = false;    // it doesn't change the exit code
 
   contract::Object table() {
     return {{"item", item}, {"done", done}, {"text", text}, {"command", command, contract::kOrNull}};

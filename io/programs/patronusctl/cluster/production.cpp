@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -33,10 +32,7 @@ ThisMachine look_at_machine() {
   ThisMachine here{.is_node = is_there(place.config_file()), .name = uv::host_name()};
   // Other users can't look into root's home directory.
   here.is_first_node = ::geteuid() == 0 && is_there(place.tls(kNodeAuthorityFile));
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
-  const char* home = std::getenv("HOME");
-  for (const std::string& directory : {below(home == nullptr ? "/root" : home, "patronus-authority"),
-                                       std::string("/root/patronus-authority"),
+  for (const std::string& directory : {default_authority(), std::string("/root/patronus-authority"),
                                        std::string("patronus-authority"), place.configuration + "/tls"}) {
     if (here.authority.empty() && is_there(below(directory, kKeyFile)))
       here.authority = std::filesystem::absolute(directory).string();
@@ -65,6 +61,7 @@ Installation gather_installation(Cluster& cluster) {
         cluster.ask_node(node.address, to(contract::kGetBackupStatus)));
     if (is_success(answer)) all.backups.push_back(*answer);
   }
+  all.kit = if_offered(cluster, contract::kGetKit);
   all.machine = look_at_machine();
   all.now_ms = now() * 1000;
   return all;
@@ -93,7 +90,8 @@ int check_production(Cluster& cluster, const std::function<std::string(const std
     print_line(contract::to_json(report));
   else
     print_checklist(report.items);
-  return std::ranges::count(report.items, false, &ChecklistItem::done) == 0 ? kOk : kDegraded;
+  const auto is_open = [](const ChecklistItem& item) { return item.done == false && !item.is_advice; };
+  return std::ranges::none_of(report.items, is_open) ? kOk : kDegraded;
 }
 
 }  // namespace patronus::ctl

@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "io/contract/accounts/users.h"
+#include "io/contract/backups/kit.h"
 #include "io/contract/settings/config.h"
 #include "io/contract/settings/secrets.h"
+#include "io/programs/patronusctl/backups/archive_commands.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
@@ -109,7 +111,14 @@ int switch_to_new_secret(Cluster& cluster, const SecretGiven& given) {
                        "all nodes the same one, or name its fingerprint"};
     wanted = *names.begin();
   }
-  return post_patiently(cluster, to(contract::kSwitchSecret).with({wanted}).repeatable());
+  const int code = post_patiently(cluster, to(contract::kSwitchSecret).with({wanted}).repeatable());
+  const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
+  if (!kit->targets.empty() && kit->made_at.unix_ms == 0)
+    print_warning(
+        "from now on, only the NEW secret restores the backups; keep it outside the cluster: patronusctl "
+        "backup kit FILE");
+  warn_of_outdated_kit(cluster);
+  return code;
 }
 
 int retire_previous_secret(Cluster& cluster, const SecretGiven& given) {
@@ -123,6 +132,7 @@ int retire_previous_secret(Cluster& cluster, const SecretGiven& given) {
   for (const contract::NodeSecrets& node : status->nodes) {
     if (!node.secrets) step += "; node " + node.id + " is down, and can return only with the new secret";
   }
+  warn_of_outdated_kit(cluster);
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   return post_patiently(cluster, to(contract::kRetireSecret).with({}).repeatable());

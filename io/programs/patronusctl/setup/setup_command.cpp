@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <iostream>
+#include <iterator>
 #include <optional>
 #include <system_error>
 
@@ -32,6 +33,7 @@
 #include "io/programs/patronusctl/cluster/renew.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
 #include "io/programs/patronusctl/setup/network_check.h"
+#include "io/programs/patronusctl/setup/restore.h"
 #include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/tokens/join_token.h"
@@ -47,7 +49,8 @@ constexpr const char* kAboutSetup =
     "beside it.\n\n"
     "  patronusctl setup                   on the first machine\n"
     "  patronusctl node invite             there, once the node runs: prints a token\n"
-    "  patronusctl setup --join TOKEN      on the next machine";
+    "  patronusctl setup --join TOKEN      on the next machine\n"
+    "  patronusctl setup --restore KIT     on the first machine, after all nodes were lost";
 
 struct SetupGiven {
   std::string token;
@@ -60,6 +63,10 @@ struct SetupGiven {
   bool starts = false;
   bool has_balancer = false;
   balancer::Front front;
+  RestoreWish restore;
+
+  // Otherwise the cluster has its settings already.
+  bool is_new_cluster() const { return token.empty() && restore.from.empty(); }
 };
 
 // The address where other machines most likely reach this one. An IP address is better than a name, which
@@ -116,7 +123,7 @@ std::string usual_host(const SetupGiven& given) {
 }
 
 void ask_about_front(SetupGiven& given, bool may_ask) {
-  if (!given.has_balancer || !given.token.empty()) return;
+  if (!given.has_balancer || !given.is_new_cluster()) return;
   balancer::Front& front = given.front;
   if (front.host.empty())
     front.host = ask("Name that clients use, such as dashboard.example.org", "", may_ask);
@@ -128,7 +135,7 @@ void ask_about_front(SetupGiven& given, bool may_ask) {
 
 void ask_for_rest(SetupGiven& given, bool may_ask) {
   const bool knows_nothing =
-      given.token.empty() && given.spot.id.empty() && given.spot.host.empty() && given.host.empty();
+      given.is_new_cluster() && given.spot.id.empty() && given.spot.host.empty() && given.host.empty();
   if (knows_nothing)
     given.token = ask("Join token of a cluster, from patronusctl node invite; nothing begins a new cluster",
                       "", may_ask);
@@ -148,6 +155,8 @@ void ask_for_rest(SetupGiven& given, bool may_ask) {
   // Joining nodes get this from the cluster, which also knows its enrolled load balancers.
   if (given.token.empty() && given.spot.proxies.empty() && !given.has_balancer)
     given.spot.proxies = ask("Addresses of load balancers in front, with commas; nothing: none", "", may_ask);
+  if (!given.restore.from.empty() && given.program.empty() && has_service_for(given.place))
+    given.starts = true;
   given.starts = given.starts || given.has_balancer || agrees_to("Start the node now", may_offer);
 }
 
@@ -204,10 +213,17 @@ std::vector<std::string> all_names(const SetupGiven& given) {
   return names;
 }
 
+tls::Request first_request(const SetupGiven& given) {
+  tls::Request request{given.spot.id, given.spot.id, all_names(given),
+                       validity_of({kLeafDays, "", ""}, now())};
+  request.names.insert(request.names.begin(), given.spot.host);
+  return request;
+}
+
 // Creates the authority if necessary. The root signs the first node's certificate, since its key is available
 // here.
 NodeFiles found_cluster(const SetupGiven& given) {
-  provide_authority(given.authority);
+  provide_authority(given.authority, "--authority");
   const tls::Authority authority = open_authority(given.authority);
   NodeFiles files;
   files.authorities = content_of(read_small_file(below(given.authority, kCertificateFile)));
@@ -215,13 +231,7 @@ NodeFiles found_cluster(const SetupGiven& given) {
   files.node_authority = content_of(read_small_file(below(given.authority, kNodeAuthorityFile)));
   files.cluster_secret = content_of(read_small_file(below(given.authority, kSecretFile)));
   while (files.cluster_secret.ends_with('\n')) files.cluster_secret.pop_back();
-  tls::Request request;
-  request.common_name = given.spot.id;
-  request.node = given.spot.id;
-  request.names = all_names(given);
-  request.names.insert(request.names.begin(), given.spot.host);
-  request.validity = validity_of({kLeafDays, "", ""}, now());
-  auto issued = or_stop(tls::issue(authority, request), "OpenSSL made no certificate: ");
+  auto issued = or_stop(tls::issue(authority, first_request(given)), "OpenSSL made no certificate: ");
   files.certificate = std::move(issued.certificate);
   files.key = std::move(issued.key);
   return files;
@@ -269,15 +279,14 @@ Rows set_up_joining(SetupGiven& given, Duration timeout) {
                                           (joined.peers.size() == 1 ? " other" : " others")}};
 }
 
-void start_services(const SetupGiven& given, const Connection& connection, Rows& written) {
+// Returns the load balancer's files. After a failure it reports `written`, if that is set.
+Rows start_services(const SetupGiven& given, const Connection& connection, const Rows* written) {
   try {
     start_node(given.place.config_file());
-    if (!given.has_balancer) return;
-    const Rows more =
-        balancer::enrol_beside_node(given.front, given.place.config_file(), connection.request_timeout());
-    written.insert(written.end(), more.begin(), more.end());
+    if (!given.has_balancer) return {};
+    return balancer::enrol_beside_node(given.front, given.place.config_file(), connection.request_timeout());
   } catch (const Stop& stop) {
-    report(written, connection.format);
+    if (written != nullptr) report(*written, connection.format);
     flush_output();
     throw Stop{stop.code,
                stop.message +
@@ -307,6 +316,26 @@ int become_node(const SetupGiven& given) {
   throw Stop{kError, "'" + given.program + "' can't be started: " + std::generic_category().message(errno)};
 }
 
+void set_up_restored(const Connection& connection, const SetupGiven& given) {
+  const recovery::Kit kit = kit_for(given.restore);
+  RestoreReport done;
+  write_files(given,
+              restore_cluster(kit, given.restore, given.place, given.authority, first_request(given), done),
+              {});
+  done.files.insert(done.files.begin(), {given.place.config_file(), "settings of node " + given.spot.id});
+  // The revocations are listed even if the node doesn't start.
+  done.print(connection.format);
+  flush_output();
+  if (given.starts) (void)start_services(given, connection, nullptr);
+  if (connection.format != Format::kTable || !given.program.empty()) return;
+  print_line("");
+  print_line(firewall_rules(given.spot, given.has_balancer));
+  print_line("");
+  print_line("Next:");
+  if (!given.starts) print_line("  patronusd --config " + shell_quoted(given.place.config_file()));
+  for (const std::string& step : done.next_steps) print_line("  " + step);
+}
+
 int set_up(const Connection& connection, const SetupGiven& typed) {
   SetupGiven given = typed;
   if (!given.program.empty() && is_there(given.place.config_file())) return become_node(given);
@@ -314,21 +343,20 @@ int set_up(const Connection& connection, const SetupGiven& typed) {
   given.front.names = given.names;
   check(given);
   check_services(given, connection.request_timeout());
+  if (!given.restore.from.empty()) {
+    set_up_restored(connection, given);
+    return given.program.empty() ? kOk : become_node(given);
+  }
   if (!given.token.empty())
     check_network(token_of(given), given.spot, given.starts, connection.request_timeout());
   Rows written =
       given.token.empty() ? set_up_first(given) : set_up_joining(given, connection.request_timeout());
-  if (given.starts) start_services(given, connection, written);
+  if (given.starts)
+    std::ranges::copy(start_services(given, connection, &written), std::back_inserter(written));
   report(written, connection.format);
   // A container continues without the operator.
   if (connection.format == Format::kTable && given.program.empty()) print_next_steps(given);
   return given.program.empty() ? kOk : become_node(given);
-}
-
-std::string default_authority() {
-  const char* home = std::getenv("HOME");
-  return (home == nullptr || *home == '\0' ? std::string("/root") : std::string(home)) +
-         "/patronus-authority";
 }
 
 }  // namespace
@@ -336,7 +364,7 @@ std::string default_authority() {
 void add_setup_commands(const Verb& top) {
   auto& given = top.keep<SetupGiven>();
   given.authority = default_authority();
-  top.add(
+  const Verb setup = top.add(
       "setup", kAboutSetup, {set_up, given},
       {{"--join", given.token, "the token that patronusctl node invite printed"},
        {"--node", given.spot.id, "the node's name in the cluster [the host's name]"},
@@ -371,6 +399,8 @@ void add_setup_commands(const Verb& top) {
            "--authority", given.authority,
            "for a new cluster: the directory of its certificate authority, which is created if it is missing")
            .with_default()});
+
+  add_restore_options(setup, given.restore);
 
   auto& renewed = top.keep<RenewOptions>();
   renewed.config_file = NodePlace().config_file();

@@ -28,6 +28,7 @@ Installation ready() {
   all.balancers.certificate = {.issuer = "Pebble", .not_after = {2'000}};
   all.backups[1].archives[0].verified = {.ok = true, .at = {500}};
   all.notifications.targets = {{.name = "chat", .delivered_at = {500}}};
+  all.kit = {.made_at = {400}, .drilled_at = {500}, .cluster_id = "1"};
   all.machine = {.is_node = true, .is_first_node = true};
   return all;
 }
@@ -45,13 +46,22 @@ std::string left_after(const std::function<void(Installation&)>& change) {
 
 TEST(Checklist, AllIsDoneForAReadyClusterAndNothingForANewOne) {
   EXPECT_EQ(left_after([](Installation&) {}), "");
-  Installation fresh{.machine = {true, true, "/root/patronus-authority", "one"}};
+  Installation fresh{.kit = {.cluster_id = "1"}, .machine = {true, true, "/root/patronus-authority", "one"}};
   fresh.status.nodes = {ready().status.nodes[0]};
   const std::vector<ChecklistItem> items = checklist(fresh);
-  ASSERT_EQ(items.size(), 8U);
+  ASSERT_EQ(items.size(), 9U);
   for (const ChecklistItem& item : items)
     EXPECT_TRUE(item.done == false && !item.command.empty()) << item.item;
   EXPECT_EQ(items.back().command, "scp -r one:/root/patronus-authority .");
+}
+
+TEST(Checklist, AsksForAKitAndARecentDrill) {
+  EXPECT_EQ(left_after([](Installation& all) { all.kit.outdated = "it lacks a secret"; }),
+            "recovery: patronusctl backup kit FILE");
+  EXPECT_EQ(left_after([](Installation& all) { all.kit.drilled_at = {}; }),
+            "recovery: patronusctl backup drill FILE");
+  EXPECT_EQ(left_after([](Installation& all) { all.kit.drilled_at = {-91 * 86'400'000LL}; }),
+            "recovery: patronusctl backup drill FILE");
 }
 
 TEST(Checklist, WhatHasFailedSinceIsOpenAgain) {

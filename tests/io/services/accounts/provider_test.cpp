@@ -8,6 +8,7 @@
 
 #include "io/protocols/oidc/admission.h"
 #include "io/services/accounts/provider.h"
+#include "io/services/accounts/provider_secret.h"
 #include "tests/io/services/accounts/fake_provider.h"
 
 namespace patronus::api::provider_test {

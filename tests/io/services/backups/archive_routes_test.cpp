@@ -33,9 +33,11 @@ class ArchiveRoutes : public ::testing::Test {
 TEST_F(ArchiveRoutes, TestsEachTargetAndStoresItsCredentialsEncrypted) {
   const test::ApiAnswer response = set(kBucket + R"(,{"url":"s3://bucket/b"})");
   ASSERT_EQ(response.status, 200) << response.body;
-  EXPECT_EQ(response.json().get("targets"),
-            test::parsed_json(R"([{"name":"s3","url":"s3://bucket/a","has_credentials":true},)"
-                              R"({"name":"s3-2","url":"s3://bucket/b?name=s3-2","has_credentials":false}])"));
+  EXPECT_EQ(
+      response.json().get("targets"),
+      test::parsed_json(
+          R"([{"name":"s3","url":"s3://bucket/a","has_credentials":true,"retention_seconds":86400},)"
+          R"({"name":"s3-2","url":"s3://bucket/b?name=s3-2","has_credentials":false,"retention_seconds":86400}])"));
   ASSERT_EQ(jobs.size(), 2U);
   EXPECT_TRUE(std::holds_alternative<archive::Probe>(jobs.back().task));
   EXPECT_EQ(stored().find("the key's"), std::string::npos);
@@ -53,6 +55,24 @@ TEST_F(ArchiveRoutes, ATargetThatFailsChangesNothing) {
   EXPECT_EQ(response.outcome(), "422 target_failed");
   EXPECT_TRUE(response.text("detail").ends_with("file:///elsewhere: access denied")) << response.body;
   EXPECT_EQ(stored(), before);
+}
+
+TEST_F(ArchiveRoutes, AKitIsOutdatedByOtherKeysButNotByAnotherRetention) {
+  ASSERT_EQ(set(kBucket).status, 200);
+  const test::ApiAnswer needs = api.ask("GET /api/v1/backup/kit");
+  EXPECT_EQ(needs.body.find("the key's"), std::string::npos);
+  const std::string kit = R"({"fingerprint":")" + needs.text("fingerprint") + R"(","secrets":)" +
+                          needs.json().get("secrets").serialize() + "}";
+  for (const char* route : {"PUT /api/v1/backup/kit", "POST /api/v1/backup/drill"})
+    EXPECT_EQ(api.ask(route, kit).status, 200);
+  ASSERT_EQ(set(R"({"url":"s3://bucket/a?retention=30d","keeps_credentials":true})").status, 200);
+  EXPECT_EQ(api.ask("GET /api/v1/backup/kit").text("outdated"), "null");
+  ASSERT_EQ(set(R"({"url":"s3://bucket/a","key":"another","secret":"key"})").status, 200);
+  const test::ApiAnswer later = api.ask("GET /api/v1/backup/kit");
+  EXPECT_EQ(later.text("outdated"), "the backup targets or their credentials have changed");
+  EXPECT_EQ(later.text("drilled_at"), "null");
+  EXPECT_EQ(later.json().get("targets").get(0).get("url").to_str(), "s3://bucket/a?retention=2592000s");
+  EXPECT_EQ(api.ask("POST /api/v1/backup/drill", kit).outcome(), "409 kit_outdated");
 }
 
 TEST_F(ArchiveRoutes, RefusesMalformedTargetsWithoutATest) {

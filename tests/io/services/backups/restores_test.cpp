@@ -78,6 +78,7 @@ class Restores : public ::testing::Test {
     EXPECT_LT(handler_.deadline(), now_.mono + 1s);
     now_.mono = handler_.deadline();
     read(SnapshotTask::kCheck, false, file);
+    if (options.find(R"("app")") != std::string::npos) read(SnapshotTask::kCheck, true, file);
     const auto [answered, response] = handler_.take_answer().value();
     EXPECT_EQ(answered, id);
     return {response.status, "", response.body};
@@ -174,14 +175,12 @@ TEST_F(Restores, ASelectionNeedsKeysInTheSnapshotAndADestinationThatIsNotMoreOpe
   EXPECT_EQ(ask(R"(,"app":"shpo")", file).outcome(), "422 not_in_snapshot");
 }
 
-TEST_F(Restores, AnApplicationIsItsDatabasesAndItsEtcdNamespace) {
-  for (const char* scope :
-       {R"("redis_namespace":"shop","etcd_namespace":"shop.etcd")", R"("etcd_namespace":"kube")"})
-    EXPECT_EQ(api_.ask("POST /api/v1/tokens", R"({"name":"t","role":"operator",)" + std::string(scope) + "}")
-                  .status,
-              201);
+TEST_F(Restores, AnApplicationHasTheNamespacesOfTheSnapshot) {
   EXPECT_EQ(api_.ask("PUT /api/v1/state/kube/k").status, 201);
   SnapshotAnswer file = intact();
+  for (int64_t number = 0; number < 16; ++number)
+    file.content->application_namespaces.push_back(redis_database("shop", number));
+  file.content->application_namespaces.emplace_back("shop.etcd");
   file.content->selected_keys = {{"shop-15", 41}, {"kube", 41}};
   const picojson::value plan = ask(R"(,"dry_run":true,"app":"shop","as":"old")", file).json();
   const picojson::array all = plan.get("namespaces").get<picojson::array>();
@@ -189,6 +188,7 @@ TEST_F(Restores, AnApplicationIsItsDatabasesAndItsEtcdNamespace) {
   EXPECT_EQ(all[15], parsed_json(R"({"namespace":"shop-15","as":"old-15","keys":41,"keys_now":0})"));
   EXPECT_EQ(all[16].get("as").to_str(), "old.etcd");
   EXPECT_EQ(plan.get("replaces_tables").to_str() + plan.get("sessions_end").to_str(), "false0");
+  file.content->application_namespaces = {"kube"};
   EXPECT_EQ(ask(R"(,"dry_run":true,"app":"kube")", file).json().get("namespaces"),
             parsed_json(R"([{"namespace":"kube","as":"kube","keys":41,"keys_now":1}])"));
 }

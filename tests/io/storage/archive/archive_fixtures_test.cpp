@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "io/protocols/auth/openssl_crypto.h"
+#include "sim/world/memory_objects.h"
 #include "tests/io/storage/archive/archived_history.h"
 
 namespace patronus::archive_fixtures_test {
@@ -12,7 +13,16 @@ namespace {
 
 using namespace archived_history;
 
-TEST(ArchiveFixtures, EachRevisionOfEachReleaseIsRestored) {
+constexpr int64_t kYearMs = 365LL * 86'400'000;
+
+void copy_folder(backup::Objects& from, const std::string& folder, sim::MemoryObjects& to) {
+  const backup::Listing listed = *from.list(folder);
+  for (const std::string& inner : listed.folders) copy_folder(from, folder + "/" + inner, to);
+  for (const backup::Object& one : listed.objects)
+    to.all[folder + "/" + one.name] = from.read(folder + "/" + one.name, SIZE_MAX)->value();
+}
+
+void restore_each_revision(bool is_merged) {
   EXPECT_TRUE(std::filesystem::exists(PATRONUS_FIXTURES "/next/archive"));
   auth::OpensslCrypto secret(kFixtureSecret);
   for (const auto& release : std::filesystem::directory_iterator(PATRONUS_FIXTURES)) {
@@ -21,8 +31,15 @@ TEST(ArchiveFixtures, EachRevisionOfEachReleaseIsRestored) {
     SCOPED_TRACE(folder.string());
     backup::Target target;
     target.path = folder.string();
-    const std::unique_ptr<backup::Objects> objects = backup::open_objects(target);
-    archive::Archive archive(*objects, kCluster, {archive::key_of(secret)});
+    sim::MemoryObjects objects;
+    copy_folder(*backup::open_objects(target), kCluster.hex(), objects);
+    archive::Archive archive(objects, kCluster, {archive::key_of(secret)});
+    if (is_merged) {
+      const size_t before = objects.all.size();
+      for (const int64_t later_ms : {kYearMs, 2 * kYearMs})
+        ASSERT_TRUE(archive::merge(archive, {{later_ms, 2 * kFirstWallMs + later_ms}}).ok());
+      EXPECT_LT(objects.all.size(), before);
+    }
     std::ifstream states(folder / "states.txt");
     uint64_t revision = 0;
     int64_t wall_ms = 0;
@@ -39,6 +56,9 @@ TEST(ArchiveFixtures, EachRevisionOfEachReleaseIsRestored) {
     EXPECT_EQ(found.revision, Index{revision});
   }
 }
+
+TEST(ArchiveFixtures, EachRevisionOfEachReleaseIsRestored) { restore_each_revision(false); }
+TEST(ArchiveFixtures, EachRevisionIsRestoredAfterMerging) { restore_each_revision(true); }
 
 }  // namespace
 }  // namespace patronus::archive_fixtures_test

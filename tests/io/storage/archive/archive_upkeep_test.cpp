@@ -25,7 +25,7 @@ class ArchiveUpkeep : public ::testing::Test {
   }
   // Returns the oldest revision that is left.
   uint64_t prune(const Stamp& now, Duration retention) {
-    EXPECT_FALSE(*archive::prune(archive_, now, retention));
+    EXPECT_FALSE(archive::prune(archive_, now, retention)->has_more);
     const uint64_t oldest = archive_.bases()->front().index.value;
     for (uint64_t revision = oldest; revision <= 40; ++revision)
       EXPECT_TRUE(replay_to(archive_, {.revision = Index{revision}}).ok()) << revision;

@@ -12,6 +12,7 @@
 
 #include "core/base/result.h"
 #include "io/storage/archive/file_objects.h"
+#include "io/storage/archive/s3_credentials.h"
 #include "tests/io/storage/archive/object_service.h"
 
 namespace patronus::backup::objects_test {
@@ -149,6 +150,19 @@ TEST_P(ServiceObjects, AreAskedForOnceWithoutRepeats) {
   EXPECT_EQ(objects->write("x", "1").message(), "");
 }
 
+TEST_P(ServiceObjects, AreWrittenWithAChecksum) {
+  Service service({answer_of("200 OK", "")});
+  EXPECT_EQ(open(service)->write("x", "hello").message(), "");
+  EXPECT_EQ(header_of(service.asked().at(0), "Content-MD5"), "XUFAKrxLKna5cZ2REBfFkg==");
+}
+
+TEST_P(ServiceObjects, AreAskedForAgainAfterATimeout) {
+  Service service({answer_of("408 Request Timeout", ""),
+                   answer_of("400 Bad Request", "<Error><Code>RequestTimeout</Code></Error>"),
+                   answer_of("200 OK", "hello")});
+  EXPECT_EQ(read_text(*open(service), "x"), "hello");
+}
+
 // Returns the error of a write that is stopped while it runs.
 std::string stopped_write(Objects& objects, std::atomic<bool>& stop) {
   std::future<Result<>> write = std::async(std::launch::async, [&] { return objects.write("x", "1"); });
@@ -193,6 +207,29 @@ TEST_F(ObjectCredentials, OfTheEnvironmentCountOnlyIfTheyAreCompleteAndPermanent
   EXPECT_EQ(credentials_in_environment(TargetKind::kGcs).key, "GOOG1");
   EXPECT_NE(open_objects(google), nullptr);
   EXPECT_TRUE(takes_objects(TargetKind::kGcs));
+}
+
+TEST_F(ObjectCredentials, OfOneTargetComeBeforeThoseOfAll) {
+  set("AWS_ACCESS_KEY_ID", "ALL");
+  set("AWS_SECRET_ACCESS_KEY", "secret");
+  set("PATRONUS_BACKUP_OFF_SITE_ACCESS_KEY_ID", "OWN");
+  set("PATRONUS_BACKUP_OFF_SITE_SECRET_ACCESS_KEY", "secret");
+  Service service({answer_of("200 OK", ""), answer_of("200 OK", "")});
+  for (const char* name : {"off-site", "other"}) {
+    const Target target = *parse_target("s3://box?endpoint=" + service.endpoint() + "&name=" + name);
+    EXPECT_EQ(open_objects(target)->write("x", "1").message(), "");
+  }
+  EXPECT_TRUE(has(service.asked().at(0), "Credential=OWN/"));
+  EXPECT_TRUE(has(service.asked().at(1), "Credential=ALL/"));
+}
+
+TEST_F(ObjectCredentials, OfARoleComeFromTheTokenServiceOfTheRegion) {
+  for (const char* name : {"AWS_ENDPOINT_URL_STS", "AWS_ENDPOINT_URL", "AWS_STS_REGIONAL_ENDPOINTS"})
+    set(name, "");
+  EXPECT_EQ(token_service_for(*parse_target("s3://box?region=eu-west-3")).url,
+            "https://sts.eu-west-3.amazonaws.com");
+  EXPECT_EQ(token_service_for(*parse_target("s3://box?region=cn-north-1")).url,
+            "https://sts.cn-north-1.amazonaws.com.cn");
 }
 
 TEST_F(ObjectCredentials, OfARoleAreNotAwaitedAfterAStop) {

@@ -130,6 +130,7 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
         ? `These keys are replaced by those of ${when}. Other namespaces stay. `
         : `Keys, sites and policies become those of ${when}. What was written since is lost. Users, passwords and nodes stay. Other sessions end: ${preview.sessions_end}. `,
       preview.left_out_text && h("b", {}, `Some keys are ${preview.left_out_text}. `),
+      preview.returning_sites && h("b", {}, `Deleted sites return with their probe keys: ${list(preview.returning_site_names)}. `),
       !snapshot.at && "The command needs the downloaded file.",
     ],
     effects: some
@@ -289,6 +290,8 @@ function archive(views) {
       "div",
       { class: "body stack" },
       views.map(({ node, problem, advice }) => (problem || advice) && h("p", {}, state(problem ? "critical" : "advice", `${node}: ${problem ?? advice}`))),
+      one.alarm && h("p", {}, state("critical", one.alarm)),
+      one.warnings?.map((/** @type {string} */ text) => h("p", {}, state("advice", text))),
       facts([
         ["Target", h("code", {}, one.url)],
         ["Restorable", why_not || `${time_of(one.restorable_from)} to ${time_of(one.restorable_until)}`],

@@ -1,0 +1,265 @@
+// patronusctl backup kit and backup drill: write the one file to keep, and prove that it restores the
+// cluster.
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/base/random_word.h"
+#include "io/base/values/duration.h"
+#include "io/contract/backups/kit.h"
+#include "io/contract/settings/secrets.h"
+#include "io/programs/patronusctl/backups/kit_file.h"
+#include "io/programs/patronusctl/backups/kit_sources.h"
+#include "io/programs/patronusctl/backups/recovery.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/scratch.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/client/commands.h"
+#include "io/storage/checkpoint/transfer_files.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct KitGiven {
+  std::string file;
+  std::string authority;
+  std::string secret_file;
+  bool is_plain = false;
+  std::string unpacked;
+  std::string cluster;
+  std::string target;
+};
+
+contract::KitContent content_of_kit(const recovery::Kit& kit) {
+  contract::KitContent content{kit.fingerprint, std::vector<std::string>(kit.secrets.size())};
+  std::ranges::transform(kit.secrets, content.secrets.begin(), &recovery::fingerprint_of);
+  return content;
+}
+
+int unpack_kit(const KitGiven& given, Format format) {
+  const recovery::Kit kit = read_kit(given.file);
+  unpack_authority(given.unpacked, kit.authority, {kit.secrets.back()});
+  Rows files{{below(given.unpacked, kSecretFile), "the cluster secret that was active"}};
+  for (const recovery::KitFile& file : kit.authority)
+    files.emplace_back(below(given.unpacked, file.name), "of the certificate authority");
+  const auto write = [&](const char* name, const std::string& content, const char* what) {
+    files.emplace_back(below(given.unpacked, name), what);
+    or_stop(write_file(files.back().first, content, kPrivate, IfThere::kRefuse));
+  };
+  write("all-secrets", secret_lines(kit.secrets) + "\n",
+        "all secrets, for backup restore --cluster-secret-file");
+  std::string variables;
+  for (const recovery::KitTarget& one : kit.targets) {
+    const std::string prefix = "export " + backup::variable_of(or_stop(backup::parse_target(one.url)));
+    variables += "# " + one.url + "\n";
+    if (!one.credentials.key.empty())
+      variables += prefix + "ACCESS_KEY_ID=" + shell_quoted(one.credentials.key) + "\n";
+    if (!one.credentials.secret.empty())
+      variables += prefix + "SECRET_ACCESS_KEY=" + shell_quoted(one.credentials.secret) + "\n";
+  }
+  write("targets.sh", variables, "the targets and their keys, for a shell");
+  report(files, format);
+  return kOk;
+}
+
+// A kit that is overwritten may have the only copy of earlier secrets, so the new one takes them over.
+void check_earlier_kit(Cluster& cluster, const KitGiven& given, const contract::KitStatus& needs,
+                       const recovery::Kit& earlier) {
+  const contract::SecretStatus known = *call(cluster, to(contract::kGetSecrets));
+  const auto is_known = [&](const std::string& name) {
+    return name == known.active || name == known.previous || std::ranges::count(known.retired, name) > 0;
+  };
+  if (earlier.cluster != needs.cluster_id && std::ranges::none_of(content_of_kit(earlier).secrets, is_known))
+    throw Stop{kConflict, "'" + given.file + "' is the kit of another cluster, " + earlier.cluster +
+                              "; name another file"};
+}
+
+int make_kit(const Connection& connection, const KitGiven& given) {
+  if (!given.unpacked.empty()) return unpack_kit(given, connection.format);
+  if (given.file == "-") throw Stop{kUsage, "name a file for the kit"};
+  Cluster cluster(connection);
+  or_stop(cluster.usable(), "", kUsage);
+  const contract::KitStatus needs = *call(cluster, to(contract::kGetKit));
+  if (needs.targets.empty())
+    throw Stop{kConflict, "the cluster has no backups yet; turn them on with patronusctl backup set TARGET"};
+  KitSources sources{given.authority, given.secret_file, {}};
+  std::string passphrase;
+  // mktemp leaves an empty file.
+  if (is_there(given.file) && !read_input(given.file, 0).error.empty()) {
+    sources.earlier = read_kit(given.file, &passphrase);
+    check_earlier_kit(cluster, given, needs, sources.earlier);
+  }
+  Rows notes{{"file", given.file + (given.is_plain ? ", NOT encrypted" : ", encrypted")},
+             {"cluster", needs.cluster_id}};
+  const recovery::Kit kit = gather_kit(cluster, needs, sources, notes);
+  if (passphrase.empty() && !given.is_plain) passphrase = read_new_passphrase();
+  write_kit(given.file, kit, given.is_plain ? "" : passphrase);
+  const auto recorded = attempt(cluster, to(contract::kRecordKit).with(content_of_kit(kit)).once());
+  if (!is_success(recorded)) {
+    print_warning("'" + given.file +
+                  "' is written, but the cluster has not recorded it; repeat this command");
+    return explain(recorded);
+  }
+  if (cluster.format() == Format::kJson) return tell(cluster, recorded, "");
+  print_rows(notes);
+  print_line("");
+  print_line(std::string("Keep this file") + (given.is_plain ? "" : " and its passphrase") +
+             " outside the cluster. Test it with: patronusctl backup drill " + shell_quoted(given.file));
+  return kOk;
+}
+
+struct DrillResult {
+  std::string target = {};
+  bool ok = false;
+  std::string detail = {};
+  std::string cluster_id = {};
+  Index revision = {};
+  contract::Time at = {};
+  uint64_t age_ms = 0;
+  uint64_t restore_ms = 0;
+  uint64_t keys = 0;
+  uint64_t users = 0;
+
+  contract::Object table() {
+    return {{"target", target},
+            {"ok", ok},
+            {"detail", detail},
+            {"cluster_id", cluster_id, contract::kOrNull},
+            {"revision", revision, contract::kOrNull},
+            {"at", at, contract::kOrNull},
+            {"age_ms", age_ms},
+            {"restore_ms", restore_ms},
+            {"keys", keys},
+            {"users", users}};
+  }
+};
+
+struct DrillReport {
+  std::vector<DrillResult> items;
+  bool recorded = false;
+
+  contract::Object table() { return {{"items", items}, {"recorded", recorded}}; }
+};
+
+void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, const KitGiven& given,
+                  DrillResult& result) {
+  const auto began = std::chrono::steady_clock::now();
+  const int64_t began_ms = wall_now_ms();
+  const Scratch scratch;
+  const std::string directory = scratch.path() + "/data";
+  Recovery recovery(kit, target, given.cluster);
+  const Recovery::State state = recovery.replay({}, scratch.path());
+  const SnapshotSummary written =
+      write_restored(state, state.at.access, directory, {{random_word(), random_word()}});
+  result.restore_ms = static_cast<uint64_t>(in_ms(std::chrono::steady_clock::now() - began));
+  result.cluster_id = state.cluster.hex();
+  result.revision = state.at.snapshot.index;
+  result.at = {state.at.wall_ms};
+  result.age_ms = static_cast<uint64_t>(std::max<int64_t>(0, began_ms - state.at.wall_ms));
+  Result<recovery::Secrets> secrets = recovery::Secrets();
+  const SnapshotSummary read =
+      or_stop(check_snapshot(transfer_paths(directory).arrived, [&](const Store& store) {
+        secrets = recovery::secrets_for(store, kit.secrets);
+      }));
+  (void)or_stop(std::move(secrets), "no node could start with this kit: ");
+  result.keys = read.keys;
+  result.users = read.users;
+  if (read.keys != written.keys || read.users != written.users)
+    throw Stop{kError, "the restored data directory differs from what was written"};
+  const archive::Verification verified = recovery.verify();
+  result.ok = verified.ok;
+  result.detail = verified.detail;
+}
+
+void print_drill(const DrillResult& one) {
+  if (one.cluster_id.empty())
+    return print_rows({{"target", one.target}, {"result", "FAILED: " + one.detail}});
+  const auto spelled = [](uint64_t ms) {
+    return spell_duration(std::chrono::milliseconds(ms < 10'000 ? ms : ms / 1000 * 1000));
+  };
+  print_rows({{"target", one.target},
+              {"cluster", one.cluster_id},
+              {"restored", "revision " + shown(one.revision) + " (keys: " + shown(one.keys) +
+                               ", users: " + shown(one.users) + ") in " + spelled(one.restore_ms)},
+              {"age of the data", spelled(one.age_ms) + ": the last archived change was at " + shown(one.at)},
+              {"result", (one.ok ? "ok, " : "FAILED: ") + one.detail}});
+}
+
+// Only with a login to the cluster that was restored. Returns kDegraded if that finds the kit outdated.
+int record_drill(const Connection& connection, const recovery::Kit& kit, DrillReport& report) {
+  contract::KitContent content = content_of_kit(kit);
+  content.restore_ms = std::ranges::min(report.items, {}, &DrillResult::restore_ms).restore_ms;
+  Cluster cluster(connection);
+  if (cluster.usable().ok() && !cluster.token().empty() &&
+      attempt(cluster, to(contract::kGetKit))->cluster_id == report.items.front().cluster_id) {
+    const auto answer = attempt(cluster, to(contract::kRecordDrill).with(content).once());
+    report.recorded = is_success(answer);
+    if (answer.status == 409) {
+      print_warning(problem_of(answer).detail + "; renew it with patronusctl backup kit FILE");
+      return kDegraded;
+    }
+  }
+  if (!report.recorded) {
+    print_warning("to record this drill for the checklist, run as an administrator: patronusctl api POST " +
+                  std::string(contract::kRecordDrill.path) + " --body " +
+                  shell_quoted(contract::to_json(content)));
+  }
+  return kOk;
+}
+
+int drill(const Connection& connection, const KitGiven& given) {
+  const recovery::Kit kit = read_kit(given.file);
+  DrillReport report;
+  for (const recovery::KitTarget& target : targets_of(kit, given.target)) {
+    DrillResult& result = report.items.emplace_back(DrillResult{target.url});
+    try {
+      drill_target(kit, target, given, result);
+    } catch (const Stop& stop) {
+      if (stop.code == kUsage) throw;
+      result.detail = stop.message;
+    }
+    if (connection.format == Format::kJson) continue;
+    if (report.items.size() > 1) print_line("");
+    print_drill(result);
+    flush_output();
+  }
+  const int code =
+      std::ranges::all_of(report.items, &DrillResult::ok) ? record_drill(connection, kit, report) : kError;
+  if (connection.format == Format::kJson) print_line(contract::to_json(report));
+  return code;
+}
+
+}  // namespace
+
+void add_kit_commands(const Verb& backup) {
+  auto& given = backup.keep<KitGiven>();
+  backup.add(
+      "kit",
+      "Writes the recovery kit: the one file that restores the cluster when all nodes are lost. It has the "
+      "targets and their keys, the cluster secrets and the certificate authority. Run it as root on a node. "
+      "The passphrase is typed, or taken from PATRONUS_KIT_PASSPHRASE.",
+      {make_kit, given},
+      {{"FILE", given.file,
+        "an earlier kit in this file is renewed, and keeps its secrets and its passphrase"},
+       {"--no-passphrase", given.is_plain, "don't encrypt the kit, for a store that encrypts it"},
+       {"--authority", given.authority, "the directory of the certificate authority [~/patronus-authority]"},
+       {"--cluster-secret-file", given.secret_file,
+        "has cluster secrets, a line for each [PATRONUS_CLUSTER_SECRET, or those of this machine's node]"},
+       Option("--unpack", given.unpacked,
+              "don't write a kit, but copy the content of FILE into this directory")
+           .excludes("--no-passphrase --authority --cluster-secret-file")});
+  backup.add(
+      "drill",
+      "Restores the cluster from a recovery kit into a temporary directory, reads everything back, and "
+      "reports the duration and the age of the data. It starts no node, and only reads the targets. Exit "
+      "code 3 if the kit works, but is outdated.",
+      {drill, given},
+      {{"KIT", given.file, "the file that backup kit has written"},
+       {"--target", given.target, "only the target with this name"},
+       {"--cluster", given.cluster, "the cluster's id, if the kit's cluster was restored more than once"}});
+}
+
+}  // namespace patronus::ctl

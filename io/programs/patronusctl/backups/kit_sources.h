@@ -1,0 +1,34 @@
+// Finds the content of a recovery kit on this machine. All functions throw Stop, and warn of what they miss.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "io/contract/backups/kit.h"
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/services/backups/recovery/kit.h"
+
+namespace patronus::ctl {
+
+// What the operator has named. Each may be empty.
+struct KitSources {
+  std::string authority;
+  std::string secret_file;
+  recovery::Kit earlier;
+};
+
+// Returns a kit of which each target was tested. `notes` gets the origin of each part.
+[[nodiscard]] recovery::Kit gather_kit(Cluster& cluster, const contract::KitStatus& needs,
+                                       const KitSources& sources, Rows& notes);
+
+// The files that a kit takes from the directory of a certificate authority, or from a node's.
+[[nodiscard]] std::vector<recovery::KitFile> authority_files_in(const std::string& directory);
+// The SHA-256 of the root certificate; empty if there is none.
+[[nodiscard]] std::string root_of(const std::vector<recovery::KitFile>& authority);
+// Writes the files of the kit's authority, and `secrets` as its cluster secret. It overwrites nothing.
+void unpack_authority(const std::string& directory, const std::vector<recovery::KitFile>& authority,
+                      const std::vector<std::string>& secrets);
+// As in a file: a line for each, without the end of the last.
+[[nodiscard]] std::string secret_lines(const std::vector<std::string>& secrets);
+
+}  // namespace patronus::ctl

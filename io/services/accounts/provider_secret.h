@@ -1,0 +1,24 @@
+// The client secret for single sign-on, as it is stored in the ProviderRecord.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "core/base/archive.h"
+#include "io/services/settings/rewrap.h"
+
+namespace patronus::api {
+
+inline constexpr std::string_view kClientSecretPlace = "sso-client-secret";
+
+// The write that encrypts it with the active cluster secret; nullopt if none is needed.
+[[nodiscard]] inline std::optional<BatchOp> rewrapped_client_secret(const StateView& store,
+                                                                    auth::ClusterSecrets& secrets) {
+  const std::optional<KeyView> stored = store.get(kConfigNamespace, kProviderKey);
+  std::optional<ProviderRecord> record = stored ? deserialized<ProviderRecord>(stored->value) : std::nullopt;
+  if (!record || !rewrap(record->wrapped_secret, kClientSecretPlace, secrets)) return std::nullopt;
+  record->change = kRewrapChange;
+  return replacement_of(store, kConfigNamespace, kProviderKey, serialized(*record));
+}
+
+}  // namespace patronus::api

@@ -1,0 +1,39 @@
+// What the cluster remembers of its recovery kit and of the last drill, in kArchiveNamespace: only
+// fingerprints.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "io/contract/backups/kit.h"
+#include "io/node/operations/view.h"
+#include "io/services/backups/archive_targets.h"
+
+namespace patronus::api {
+
+inline constexpr std::string_view kKitKey = "kit";
+inline constexpr std::string_view kDrillKey = "drill";
+
+struct KitRecord {
+  std::string fingerprint;
+  std::vector<std::string> secrets;
+  int64_t wall_ms = 0;
+  uint64_t restore_ms = 0;
+
+  void serialize(auto& ar) {
+    ar(fingerprint, contract::kKitFingerprintBytesMax);
+    ar(secrets, contract::kKitSecretsMax, 4, contract::kKitFingerprintBytesMax);
+    ar(wall_ms);
+    ar(restore_ms);
+  }
+};
+
+[[nodiscard]] std::optional<KitRecord> kit_record(const StateView& state, std::string_view key);
+// Empty if the kit can restore the present cluster, or if this node can't tell.
+[[nodiscard]] std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets,
+                                       const View& node);
+
+}  // namespace patronus::api

@@ -1,0 +1,130 @@
+// The routes by which patronusctl learns what a recovery kit needs, and reports a new kit or a drill.
+#include <algorithm>
+#include <span>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "core/base/hash.h"
+#include "io/base/json/base64.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/node/operations/settings_keys.h"
+#include "io/services/backups/kit_record.h"
+#include "io/services/backups/service.h"
+#include "io/services/cluster/join_records.h"
+
+namespace patronus::api {
+namespace {
+
+// The key of this label outlives a switch of the cluster secret.
+constexpr std::string_view kCredentialsIdLabel = "join-request";
+
+std::string credentials_id(const StoredTarget& one, auth::Crypto& crypto) {
+  if (!one.credentials || one.credentials->secret.empty()) return "";
+  const std::string code = crypto.mac(
+      kCredentialsIdLabel, "backup-credentials\n" + one.credentials->key + "\n" + one.credentials->secret);
+  return to_hex(hash64(code));
+}
+
+std::string root_pin(const StateView& state) {
+  return stored_authority(state).value_or(StoredAuthority{}).pin;
+}
+
+// A hash of the targets, a dot, and a hash of the certificate authority.
+std::string kit_fingerprint(const std::vector<StoredTarget>& targets, const View& node) {
+  uint64_t sum = 0;
+  for (const StoredTarget& one : targets)
+    sum += hash64(one.target.place() + " " + credentials_id(one, node.crypto));
+  return to_hex(sum) + "." + to_hex(hash64(root_pin(node.state)));
+}
+
+http::Response kit_response(BackupService& node) {
+  const std::vector<StoredTarget> targets = node.archiver.kit_targets();
+  contract::KitStatus body{.cluster_id = node.state.members().configuration().cluster_id.hex(),
+                           .fingerprint = kit_fingerprint(targets, node),
+                           .secrets = {node.crypto.record().active},
+                           .authority = json::base64url_encode(root_pin(node.state))};
+  for (const StoredTarget& one : targets)
+    body.targets.push_back({one.target.name, one.target.url(), credentials_id(one, node.crypto)});
+  for (const contract::ArchiveStatus& archive : node.archiver.status()) {
+    for (const contract::SecretSpan& span : archive.secrets) {
+      if (std::ranges::count(body.secrets, span.fingerprint) == 0) body.secrets.push_back(span.fingerprint);
+    }
+  }
+  if (const std::optional<KitRecord> kit = kit_record(node.state, kKitKey)) {
+    body.made_at = {kit->wall_ms};
+    body.outdated = why_outdated(*kit, targets, node);
+  }
+  const std::optional<KitRecord> drill = kit_record(node.state, kDrillKey);
+  if (drill && why_outdated(*drill, targets, node).empty()) {
+    body.drilled_at = {drill->wall_ms};
+    body.restore_ms = drill->restore_ms;
+  }
+  return respond_with(body);
+}
+
+Step record_kit_as(std::string_view key, BackupService& node, Call& call, Now now) {
+  contract::KitContent body;
+  if (auto problem = read_into(body, call, nullptr, {8 * limits::kKiB})) return *problem;
+  const KitRecord record{body.fingerprint, body.secrets, node.cluster_stamp(now).wall_ms, body.restore_ms};
+  if (const std::string reason = why_outdated(record, node.archiver.kit_targets(), node); !reason.empty())
+    return Problem::conflict("kit_outdated", "this kit is outdated: " + reason);
+  return write_settings_key(node.state, call, kArchiveNamespace, std::string(key), serialized(record),
+                            [&node](const Record&) -> Step { return kit_response(node); });
+}
+
+const Operation kKitOperations[] = {
+    {.route = contract::kGetKit,
+     .id = "recoveryKit",
+     .summary = "Whether the recovery kit is up to date and tested, and what a new one needs",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "Fingerprints, and no secrets."}},
+     .handler = +[](BackupService& node, Call&, Now) -> Step { return kit_response(node); }},
+    {.route = contract::kRecordKit,
+     .id = "recordRecoveryKit",
+     .summary = "Records that `patronusctl backup kit` has written a kit",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{200, "It is recorded."}},
+     .errors = {409},
+     .handler =
+         +[](BackupService& node, Call& call, Now now) { return record_kit_as(kKitKey, node, call, now); }},
+    {.route = contract::kRecordDrill,
+     .id = "recordDrill",
+     .summary = "Records that `patronusctl backup drill` has restored the cluster from a kit",
+     .need = Need::kAdmin,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .headers = {kIdempotencyKey},
+     .results = {{200, "It is recorded."}},
+     .errors = {409},
+     .handler =
+         +[](BackupService& node, Call& call, Now now) { return record_kit_as(kDrillKey, node, call, now); }},
+};
+
+}  // namespace
+
+std::optional<KitRecord> kit_record(const StateView& state, std::string_view key) {
+  const std::optional<KeyView> stored = state.get(kArchiveNamespace, key);
+  return stored ? deserialized<KitRecord>(stored->value) : std::nullopt;
+}
+
+std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets, const View& node) {
+  if (targets.empty() || node.crypto.lacks_active()) return "";
+  if (const std::string& active = node.crypto.record().active; std::ranges::count(kit.secrets, active) == 0)
+    return "it lacks the cluster secret " + active + ", which encrypts the archive";
+  const std::string present = kit_fingerprint(targets, node);
+  if (kit.fingerprint == present) return "";
+  return kit.fingerprint.starts_with(present.substr(0, present.find('.')))
+             ? "the certificate authority has changed"
+             : "the backup targets or their credentials have changed";
+}
+
+std::span<const Operation> kit_operations() { return kKitOperations; }
+
+}  // namespace patronus::api

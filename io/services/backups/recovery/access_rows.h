@@ -1,0 +1,51 @@
+// The rows of a state that decide who has access, or that hold secrets. A restore changes a copy of them,
+// which is small, and then puts that in the place of the snapshot's.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/result.h"
+#include "core/state/store.h"
+#include "io/protocols/auth/cluster_secrets.h"
+#include "io/storage/archive/sealing.h"
+#include "io/storage/directory/restore_merge.h"
+
+namespace patronus::recovery {
+
+class AccessRows {
+ public:
+  explicit AccessRows(const Store& store);
+
+  // A state that has only these rows.
+  Result<Store> state() const;
+  void replace_in(StateRows& rows) const;
+
+  void put_row(const std::string& key, std::string value) { rows_[key] = std::move(value); }
+  void erase_row(const std::string& key) { rows_.erase(key); }
+  // Of all rows whose key begins so.
+  void erase_rows(std::string_view prefix);
+  void put_key(std::string_view ns, std::string_view key, std::string_view value);
+  void erase_key(std::string_view ns, std::string_view key);
+  void erase_keys(std::string_view ns, std::string_view prefix = {});
+
+ private:
+  Base base_;
+  std::map<std::string, std::string, std::less<>> rows_;
+};
+
+// The bytes of cluster secrets.
+using Secrets = std::vector<std::string>;
+
+[[nodiscard]] std::string fingerprint_of(const std::string& secret);
+[[nodiscard]] archive::KeyRing archive_keys(const Secrets& secrets);
+// They accept all secrets, and encrypt with the one that has this fingerprint, or else with the first.
+[[nodiscard]] std::unique_ptr<auth::ClusterSecrets> open_secrets(const Secrets& secrets,
+                                                                 const std::string& active);
+// Encrypts all that the rows hold with the secret that has this fingerprint.
+Result<> rewrap_with(AccessRows& rows, const Secrets& secrets, const std::string& active);
+
+}  // namespace patronus::recovery

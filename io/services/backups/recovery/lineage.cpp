@@ -1,0 +1,113 @@
+#include "io/services/backups/recovery/lineage.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "core/state/members/members.h"
+#include "core/state/rows.h"
+#include "io/base/time_text.h"
+#include "io/storage/archive/coverage.h"
+
+namespace patronus::recovery {
+namespace {
+
+// The clocks of two clusters may differ so much.
+constexpr int64_t kLineageSlackMs = 5'000;
+
+Result<> read_ancestors(backup::Objects& objects, const archive::KeyRing& keys, archive::ReplayHooks hooks,
+                        Generation& generation) {
+  archive::Archive archive(objects, generation.id, keys);
+  std::vector<archive::BaseName> bases = TRY(archive.bases());
+  std::erase_if(bases, [&](const archive::BaseName& base) { return !archive.has_key(base.secret); });
+  std::ranges::sort(bases, {}, &archive::BaseName::bytes);
+  hooks.row = [&](std::string_view key, std::string_view value) {
+    if (key != row_key(RowKind::kFormer)) return;
+    const FormerClusters former = deserialized<FormerClusters>(value).value_or(FormerClusters{});
+    generation.ancestors.assign(former.all.begin(), former.all.end());
+  };
+  for (const archive::BaseName& base : bases) {
+    const Result<> read = archive::read_base(archive, base, hooks);
+    generation.is_readable = read.ok();
+    if (read.ok() || archive.was_unreachable()) return read;
+  }
+  return {};
+}
+
+Error ambiguous(const std::string& reason, const std::vector<Generation>& all) {
+  std::string names;
+  for (const Generation& one : all) names += (names.empty() ? "" : "; ") + one.text();
+  return Error::invalid(reason + ", so choose one with --cluster ID: " + names);
+}
+
+}  // namespace
+
+std::string Generation::text() const {
+  return id.hex() + ", from " + rfc3339_seconds(from_ms / 1000) + " until " +
+         rfc3339_seconds(until_ms / 1000);
+}
+
+Result<std::optional<Generation>> generation_at(backup::Objects& objects, const ClusterId& cluster) {
+  archive::Archive archive(objects, cluster);
+  const archive::Coverage found = TRY(archive::survey(archive));
+  if (found.bases.empty()) return std::optional<Generation>();
+  const bool has_later_tip = found.tip && found.tip->last > found.head.index;
+  return std::optional(Generation{.id = cluster,
+                                  .from_ms = found.bases.front().stamp.wall_ms,
+                                  .until_ms = has_later_tip ? found.tip->wall_ms : found.head.wall_ms,
+                                  .last = has_later_tip ? found.tip->last : found.head.index});
+}
+
+Result<std::vector<Generation>> generations_from(backup::Objects& objects, const archive::KeyRing& keys,
+                                                 const ClusterId& origin, const archive::ReplayHooks& hooks) {
+  std::vector<Generation> all;
+  int64_t origin_from_ms = 0;
+  const backup::Listing listed = TRY(objects.list(""));
+  for (const std::string& folder : listed.folders) {
+    const std::optional<ClusterId> id = backup::parse_cluster_id(folder);
+    if (!id) continue;
+    if (std::optional<Generation> one = TRY(generation_at(objects, *id))) all.push_back(std::move(*one));
+    if (!all.empty() && all.back().id == origin) origin_from_ms = all.back().from_ms;
+  }
+  std::erase_if(all,
+                [&](const Generation& one) { return one.id != origin && one.until_ms < origin_from_ms; });
+  std::ranges::sort(all, {}, &Generation::from_ms);
+  for (Generation& one : all) {
+    one.is_readable = one.id == origin || all.size() == 1;
+    if (one.id != origin && (origin || all.size() > 1)) TRY(read_ancestors(objects, keys, hooks, one));
+  }
+  return all;
+}
+
+Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& all, ClusterId origin) {
+  if (all.empty()) return Error::not_found("no cluster has an archive there");
+  const bool must_have_all = !origin;
+  const auto first = std::ranges::find_if(all, &Generation::is_readable);
+  if (!origin && first != all.end()) origin = first->id;
+  std::vector<Generation> line;
+  std::vector<ClusterId> known{origin};
+  for (const Generation& one : all) {
+    const auto is_ancestor = [&](const ClusterId& id) { return std::ranges::count(one.ancestors, id) > 0; };
+    if (one.id != origin && std::ranges::none_of(known, is_ancestor)) {
+      if (must_have_all && one.is_readable) return ambiguous("several clusters have an archive there", all);
+      continue;
+    }
+    if (!line.empty() && !is_ancestor(line.back().id))
+      return ambiguous("one cluster was restored more than once", all);
+    if (!line.empty() && line.back().until_ms > one.from_ms + kLineageSlackMs)
+      return ambiguous("a cluster went on running after it was restored", all);
+    line.push_back(one);
+    known.push_back(one.id);
+  }
+  if (line.empty())
+    return ambiguous("neither the cluster " + origin.hex() + " nor a descendant has a readable archive there",
+                     all);
+  for (const Generation& one : all) {
+    if (!one.is_readable && one.from_ms + kLineageSlackMs > line.back().until_ms)
+      return ambiguous("the later cluster " + one.id.hex() + " has another secret, and may continue this one",
+                       all);
+  }
+  return line;
+}
+
+}  // namespace patronus::recovery

@@ -1,0 +1,98 @@
+#include "io/services/backups/recovery/new_credentials.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "io/protocols/auth/one_time_codes.h"
+#include "io/protocols/auth/tokens/invitation.h"
+#include "io/services/backups/archive_targets.h"
+#include "io/services/backups/recovery/revocations.h"
+#include "io/services/cluster/balancer_records.h"
+#include "io/services/cluster/join_records.h"
+#include "io/services/notifications/records.h"
+
+namespace patronus::recovery {
+namespace {
+
+void add_count(std::vector<std::string>& lines, size_t count, const std::string& what) {
+  if (count > 0) lines.push_back(what + ": " + std::to_string(count));
+}
+
+std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::Crypto& crypto) {
+  std::vector<std::string> lines{
+      "both certificate authorities, the cluster secret, the signing keys and all sessions"};
+  size_t invitations = api::stored_tokens(state).size() + state.tables().agents().invitations.size();
+  for (const User* one : state.accounts().users_after("", SIZE_MAX)) {
+    if (auth::invitation_end(one->password).value_or(0) == 0) continue;
+    User user = *one;
+    user.password = no_password(user, crypto);
+    rows.put_row(row_key(RowKind::kUser, user.id), serialized(user));
+    ++invitations;
+  }
+  add_count(lines, state.registry().tokens().size(),
+            "API tokens; issue new ones with token add and app rotate");
+  add_count(lines, invitations, "invitations of users, machines and sites");
+  add_count(lines, api::stored_balancers(state).size(), "load balancers; set them up again");
+  add_count(lines, state.tables().sites().size(),
+            "sites, with their agents and probe keys; invite them again");
+  for (const SystemData& data : kSystemData) {
+    if (data.holds == SystemData::Holds::kCredentials) rows.erase_keys(data.name);
+  }
+  state.kv().for_each(kJoinNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+    if (one.key != api::kFrontSettingsKey && one.key != api::kFrontCertificateKey)
+      rows.erase_key(kJoinNamespace, one.key);
+    return true;
+  });
+  for (const RowKind kind : {RowKind::kSigningKeys, RowKind::kSiteAgent, RowKind::kSiteInvitation})
+    rows.erase_rows(row_key(kind));
+  return lines;
+}
+
+std::vector<std::string> left_to_review(const Store& state, auth::Crypto& crypto) {
+  std::vector<std::string> lines;
+  for (const User* user : state.accounts().users_after("", SIZE_MAX)) {
+    if (user->role == UserRole::kAdmin && !user->disabled)
+      lines.push_back("administrator " + user->email +
+                      ": check the account, and replace its password and second factors");
+  }
+  for (const api::StoredTarget& one : api::stored_targets(state, crypto))
+    lines.push_back("backup target " + one.target.url() + ": check it, and replace its keys with backup set");
+  for (const notify::Target& one : notify::targets_in(state))
+    lines.push_back("notification target " + one.name + " at " + one.host +
+                    ": replace its password, token or URL");
+  if (const std::optional<KeyView> stored = state.get(kConfigNamespace, kProviderKey))
+    lines.push_back("identity provider " +
+                    deserialized<ProviderRecord>(stored->value).value_or(ProviderRecord{}).issuer +
+                    ": replace the client secret with sso set");
+  if (const api::FrontCertificate shared = api::front_certificate(state);
+      !shared.chain.empty() || shared.acme)
+    lines.emplace_back(
+        "the load balancers' public certificate: have its issuer revoke it, run balancer certificate unset, "
+        "and set a new one");
+  return lines;
+}
+
+}  // namespace
+
+Result<CredentialReview> replace_credentials(AccessRows& rows, Secrets secrets, const std::string& active,
+                                             const std::string& new_secret) {
+  const Store state = TRY(rows.state());
+  secrets.push_back(new_secret);
+  const std::unique_ptr<auth::ClusterSecrets> crypto = open_secrets(secrets, active);
+  crypto->follow(state);
+  std::optional<SecretRecord> record = crypto->switched_to(fingerprint_of(new_secret), {});
+  if (!record || crypto->lacks_active()) return Error::denied("the cluster secret " + active + " is missing");
+  // Without this key, no user with an authenticator app could log in.
+  std::erase_if(record->kept, [](const KeptKey& key) { return key.label != auth::kTotpLabel; });
+  if (!crypto->record().previous.empty()) record->retired.push_back(crypto->record().previous);
+  record->retired.push_back(std::exchange(record->previous, ""));
+  while (record->retired.size() > limits::kRetiredSecretsKept) record->retired.erase(record->retired.begin());
+  CredentialReview review{revoke_all(rows, state, *crypto), left_to_review(state, *crypto)};
+  rows.put_key(kConfigNamespace, kSecretKey, serialized(*record));
+  TRY(rewrap_with(rows, secrets, record->active));
+  return review;
+}
+
+}  // namespace patronus::recovery

@@ -1,0 +1,23 @@
+// After a break-in: replaces or revokes everything that an intruder could have read from a node.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "io/services/backups/recovery/access_rows.h"
+
+namespace patronus::recovery {
+
+struct CredentialReview {
+  std::vector<std::string> revoked;
+  // What the cluster can't replace by itself: passwords, and the keys of other services.
+  std::vector<std::string> to_review;
+};
+
+// `active` is the fingerprint of the secret of `rows`. Afterwards they need only `new_secret`, and have no
+// certificate authority and no signing key: the first node brings those.
+Result<CredentialReview> replace_credentials(AccessRows& rows, Secrets secrets, const std::string& active,
+                                             const std::string& new_secret);
+
+}  // namespace patronus::recovery

@@ -1,0 +1,33 @@
+// Decides which credentials a restored cluster has.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/result.h"
+#include "io/services/backups/recovery/access_rows.h"
+#include "io/services/backups/recovery/new_credentials.h"
+
+namespace patronus::recovery {
+
+enum class CredentialPolicy : uint8_t { kApplyRevocations, kKeep, kReplace };
+
+struct RestoredAccess {
+  AccessRows rows;
+  Secrets node_secrets = {};  // those that the state accepts, the active one last
+  // Made after the restored time. With kKeep, `rows` are without them.
+  std::vector<std::string> revocations = {};
+  CredentialReview review = {};  // with kReplace
+};
+
+// `later` is the state at the end of the archive, if `rows` are earlier. `new_secret` is for kReplace.
+Result<RestoredAccess> restored_access(AccessRows rows, const std::optional<AccessRows>& later,
+                                       Secrets secrets, CredentialPolicy policy,
+                                       const std::string& new_secret = "");
+
+// Those of `secrets` that a node of this state needs, the active one last.
+Result<Secrets> secrets_for(const Store& state, const Secrets& secrets);
+
+}  // namespace patronus::recovery

@@ -1,0 +1,217 @@
+#include "io/services/backups/recovery/revocations.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "core/base/archive.h"
+#include "core/base/hash.h"
+#include "io/protocols/auth/tokens/invitation.h"
+#include "io/services/cluster/balancer_records.h"
+#include "io/services/cluster/join_records.h"
+#include "io/services/cluster/node_keys.h"
+
+namespace patronus::recovery {
+namespace {
+
+// A deleted site may have had any of the next generations, so it gets a random one far above those.
+constexpr uint64_t kUnusedGenerationsFrom = 100'000'000;
+constexpr uint64_t kUnusedGenerations = 800'000'000;
+
+// Keeps only what `later` has too. Returns true if anything was removed.
+template <typename T, typename Name = std::identity>
+bool keep_common(std::vector<T>& all, const std::vector<T>& later, Name name = {}) {
+  return std::erase_if(all, [&](const T& one) {
+           return std::ranges::count(later, std::invoke(name, one), name) == 0;
+         }) > 0;
+}
+
+std::string value_in(const StateView& state, std::string_view ns, std::string_view key) {
+  const std::optional<KeyView> stored = state.get(ns, key);
+  return stored ? std::string(stored->value) : "";
+}
+
+class Revoker {
+ public:
+  Revoker(AccessRows& rows, const Store& then, const Store& later, auth::Crypto& crypto, bool is_trusted)
+      : rows_(rows), then_(then), later_(later), crypto_(crypto), is_trusted_(is_trusted) {}
+
+  void users() {
+    for (const User* user : then_.accounts().users_after("", SIZE_MAX)) {
+      const std::string row = row_key(RowKind::kUser, user->id);
+      if (const User* later = later_.accounts().user(user->id)) {
+        rows_.put_row(row, serialized(restricted(*user, *later)));
+      } else {
+        rows_.erase_row(row);
+        lines.push_back("user " + user->email + " was removed");
+      }
+    }
+    for (auto [name, group] : then_.registry().groups()) {
+      const Group* later = later_.registry().group(name);
+      if (!keep_common(group.users, later != nullptr ? later->users : std::vector<std::string>())) continue;
+      rows_.put_key(kGroupNamespace, name, serialized(group));
+      lines.push_back("members were removed from group " + name);
+    }
+  }
+
+  void tokens() {
+    for (auto [id, token] : then_.registry().tokens()) {
+      const ApiToken* later = later_.api_token(id);
+      if (later == nullptr) {
+        rows_.erase_key(kApiTokenNamespace, id);
+        if (!has_expired(token, later_.base().stamp))
+          lines.push_back("API token " + token.name + " was revoked");
+        continue;
+      }
+      const bool ends_sooner = later->expires_wall_ms != token.expires_wall_ms &&
+                               later->expires_wall_ms != 0 &&
+                               (token.expires_wall_ms == 0 || later->expires_wall_ms < token.expires_wall_ms);
+      if (ends_sooner) token.expires_wall_ms = later->expires_wall_ms;
+      if (!keep_common(token.keys, later->keys) && !ends_sooner) continue;
+      rows_.put_key(kApiTokenNamespace, id, encode(token));
+      lines.push_back("API token " + token.name + ", or a certificate of it, was replaced");
+    }
+  }
+
+  void machines() {
+    for (const auto& [key, invitation] : api::stored_tokens(then_)) {
+      if (value_in(then_, kJoinNamespace, key) == value_in(later_, kJoinNamespace, key)) continue;
+      rows_.erase_key(kJoinNamespace, key);
+      if (invitation.expires_ms > later_.base().stamp.wall_ms)
+        lines.push_back("node invitation " + key.substr(api::kTokenPrefix.size()) + " was used or revoked");
+    }
+    const auto balancers = api::stored_balancers(later_);
+    for (const auto& [name, balancer] : api::stored_balancers(then_)) {
+      const auto later = balancers.find(name);
+      if (later != balancers.end() && later->second.credential_hash == balancer.credential_hash) continue;
+      rows_.erase_key(kJoinNamespace, std::string(api::kBalancerPrefix) + name);
+      lines.push_back("load balancer " + name + " was removed or replaced");
+    }
+    for (const std::string_view prefix : {api::kRevokedNodeKeyPrefix, api::kRevokedBalancerPrefix}) {
+      const std::string end = end_of_prefix(prefix);
+      later_.kv().for_each(kJoinNamespace, {prefix, end}, SIZE_MAX, [&](const KeyView& one) {
+        if (then_.get(kJoinNamespace, one.key)) return true;
+        rows_.put_key(kJoinNamespace, one.key, one.value);
+        const std::string_view node = one.key.substr(prefix.size(), one.key.find('/') - prefix.size());
+        if (prefix == api::kRevokedNodeKeyPrefix)
+          lines.push_back("a certificate of node " + std::string(node) + " was revoked");
+        return true;
+      });
+    }
+  }
+
+  void sites() {
+    const SiteAgents& agents = then_.tables().agents();
+    const SiteAgents& later_agents = later_.tables().agents();
+    const auto has_other_agent = [&](const std::string& site) {
+      const SiteAgent* first = agents.agents.find(site);
+      const SiteAgent* last = later_agents.agents.find(site);
+      return (first != nullptr ? first->revision : Index{}) != (last != nullptr ? last->revision : Index{});
+    };
+    for (auto [id, site] : then_.tables().sites()) {
+      const Site* later = later_.tables().site(id);
+      if (has_other_agent(id) && agents.active(id) != nullptr) {
+        rows_.erase_row(row_key(RowKind::kSiteAgent, id));
+        lines.push_back("the agent of site " + site.fields.name + " was revoked or replaced");
+      }
+      if (later != nullptr && later->fields.key_generation == site.fields.key_generation) continue;
+      site.fields.key_generation =
+          later != nullptr ? later->fields.key_generation
+                           : static_cast<uint32_t>(kUnusedGenerationsFrom +
+                                                   hash64(crypto_.random(8)) % kUnusedGenerations);
+      rows_.put_row(row_key(RowKind::kSite, id), serialized(site));
+      lines.push_back("the probe key of site " + site.fields.name +
+                      (later != nullptr ? " was replaced" : " ended when the site was deleted"));
+    }
+    for (const auto& [id, invitation] : agents.invitations.rows()) {
+      if (later_agents.invitations.contains(id) && std::ranges::none_of(invitation.sites, has_other_agent))
+        continue;
+      rows_.erase_row(row_key(RowKind::kSiteInvitation, id));
+      if (invitation.expires_wall_ms > later_.base().stamp.wall_ms)
+        lines.push_back("site invitation " + id + " was used or withdrawn");
+    }
+  }
+
+  // Returns the fingerprint of the secret that must encrypt the rows; empty if that stays.
+  std::string cluster_keys() {
+    const SigningKey* key = then_.accounts().active_key();
+    const SigningKey* later_key = later_.accounts().active_key();
+    if (key != nullptr && (later_key == nullptr || later_key->id != key->id)) {
+      rows_.erase_row(row_key(RowKind::kSigningKeys));
+      lines.emplace_back("the signing key was replaced");
+    }
+    const auto adopt = [&](std::string_view name) {
+      const std::string value = value_in(later_, kConfigNamespace, name);
+      if (value.empty() || value == value_in(then_, kConfigNamespace, name)) return false;
+      rows_.put_key(kConfigNamespace, name, value);
+      return true;
+    };
+    // The keys of the targets may have been replaced too.
+    (void)adopt(kBackupKey);
+    if (!adopt(kSecretKey)) return "";
+    rows_.erase_row(row_key(RowKind::kSigningKeys));
+    lines.emplace_back("the cluster secret was replaced");
+    return deserialized<SecretRecord>(value_in(later_, kConfigNamespace, kSecretKey))
+        .value_or(SecretRecord{})
+        .active;
+  }
+
+  std::vector<std::string> lines;
+
+ private:
+  User restricted(User user, const User& later) {
+    const std::string who = "user " + user.email;
+    if (later.disabled && !std::exchange(user.disabled, true)) lines.push_back(who + " was disabled");
+    if (!includes(later.role, user.role)) {
+      user.role = later.role;
+      lines.push_back("the role of " + who + " was lowered to " + std::string(role_text(later.role)));
+    }
+    Factors& factors = user.login.factors;
+    const Factors& later_factors = later.login.factors;
+    const bool has_lost_totp =
+        factors.totp && (!later_factors.totp || later_factors.totp->seed != factors.totp->seed);
+    const bool has_lost_factor =
+        keep_common(factors.passkeys, later_factors.passkeys, &Passkey::id) || has_lost_totp;
+    if (has_lost_totp) factors.totp.reset();
+    (void)keep_common(factors.recovery_codes, later_factors.recovery_codes);
+    if (is_trusted_) factors = later_factors;
+    if (has_lost_factor) lines.push_back("a second factor of " + who + " was removed");
+    const bool has_new_password = later.password != user.password;
+    if (!has_new_password && (is_trusted_ || !has_lost_factor || user.login.provider)) return user;
+    user.password = is_trusted_ ? later.password : no_password(user, crypto_);
+    ++user.password_version;
+    lines.push_back("the password of " + who +
+                    (is_trusted_ ? " was changed" : " may be the intruder's, so the user has none"));
+    return user;
+  }
+
+  AccessRows& rows_;
+  const Store& then_;
+  const Store& later_;
+  auth::Crypto& crypto_;
+  bool is_trusted_;
+};
+
+}  // namespace
+
+std::string no_password(const User& user, auth::Crypto& crypto) {
+  return auth::make_invitation(user.id, 0, crypto).stored;
+}
+
+Result<std::vector<std::string>> apply_revocations(AccessRows& rows, const AccessRows& later,
+                                                   const Secrets& secrets, LaterState trust) {
+  const Store then_state = TRY(rows.state());
+  const Store later_state = TRY(later.state());
+  const std::unique_ptr<auth::ClusterSecrets> crypto = open_secrets(secrets, "");
+  Revoker revoker(rows, then_state, later_state, *crypto, trust == LaterState::kTrusted);
+  revoker.users();
+  revoker.tokens();
+  revoker.machines();
+  revoker.sites();
+  if (trust == LaterState::kSuspect) return std::move(revoker.lines);
+  if (const std::string active = revoker.cluster_keys(); !active.empty())
+    TRY(rewrap_with(rows, secrets, active));
+  return std::move(revoker.lines);
+}
+
+}  // namespace patronus::recovery

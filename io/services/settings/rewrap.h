@@ -1,0 +1,41 @@
+// Helpers for the records that hold a secret encrypted with the cluster secret (wrapped_secrets.h).
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/state/kv/key_ops.h"
+#include "core/state/state_view.h"
+#include "io/protocols/auth/cluster_secrets.h"
+#include "io/protocols/auth/secret.h"
+
+namespace patronus::api {
+
+// For the audit log.
+inline constexpr const char* kRewrapChange = "encrypted with the new cluster secret";
+
+// Encrypts `wrapped` with the active secret. False if it is already, or if no secret decrypts it.
+[[nodiscard]] inline bool rewrap(std::string& wrapped, std::string_view place,
+                                 auth::ClusterSecrets& secrets) {
+  std::optional<std::string> plain = secrets.active().unwrap(wrapped, place);
+  const bool is_under_active = plain.has_value();
+  if (!plain) plain = secrets.unwrap(wrapped, place);
+  if (!plain) return false;
+  if (!is_under_active) wrapped = secrets.wrap(*plain, place);
+  auth::wipe(*plain);
+  return !is_under_active;
+}
+
+// Replaces the value of a key that exists, unless that has changed meanwhile.
+[[nodiscard]] inline BatchOp replacement_of(const StateView& state, std::string_view ns, std::string_view key,
+                                            std::string value) {
+  const uint64_t revision = state.get(ns, key)->mod_revision.value;
+  return {std::string(ns),
+          {{std::string(key), CompareTarget::kModRevision, CompareRelation::kEqual, revision, Blob()}},
+          {{StepKind::kPut, std::string(key), Blob(std::move(value)), ""}},
+          std::nullopt};
+}
+
+}  // namespace patronus::api
