@@ -185,6 +185,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     # It compiles the simulator and the unit tests too, and runs two other scripts.
     containers.e2e("install/newer_debian", "full_install", "newer_debian", inputs=rf"{inputs.CODE}(?!bench/|fuzz/|tests/(suite|lint)/)")
     containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5)
+    containers.e2e("e2e/full_restore", "full_restore", make=["test-package"])
     containers.e2e("e2e/full_containers", "full_containers", make=["build-nodes"])
 
 
@@ -211,7 +212,7 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
 
 def add_conda_tests(conda: Group) -> None:
     for name in ("archive", "autoscaler", "django", "etcd_kubernetes", "etcd_programs", "etcd_seaweedfs", "etcd_traefik", "helm",
-                 "helm_chart", "minio", "providers", "redis_consumers", "redis_programs", "traefik"):
+                 "helm_chart", "minio", "providers", "recovery", "redis_consumers", "redis_programs", "traefik"):
         conda.e2e(f"e2e/full_{name}", f"full_{name}")
     conda.e2e("e2e/full_kubernetes", "full_kubernetes", make=["build-releases"])
 

@@ -81,6 +81,31 @@ class RestoreNamespaces(Case):
             self.assertEqual([int(one.value) for one in blog.ask(b"LRANGE", b"posts", b"0", b"-1").value], list(range(len(lengths))))
             self.saw(f"{len(lengths)} writes of the other application, none refused or lost:\n{told}")
 
+    def test_a_removed_application_returns_whole_and_alone(self) -> None:
+        with tempfile.TemporaryDirectory(prefix="patronus-e2e-") as home, Cluster(size=1).start() as cluster:
+            node = cluster.nodes[0]
+
+            def ctl(*arguments: str) -> str:
+                done = run_at([node], Path(home), *arguments)
+                self.assertEqual(done.returncode, 0, done.stderr)
+                return done.stdout
+
+            ctl("backup", "set", f"file://{home}/backups")
+            for arguments in (("shop", "--redis", "--etcd"), ("pg", "--etcd"), ("pg-2", "--etcd")):
+                ctl("app", "add", *arguments)
+            for namespace in ("shop-3", "shop.etcd", "pg", "pg-2"):
+                self.assert_status(node.put(namespace, "key", b"before"), 201)
+            revision = str(node.applied_index())
+            for name in ("shop", "pg"):
+                ctl("app", "remove", name, "--yes")
+            self.assert_status(node.put("pg-2", "key", b"after"), 200)
+            ctl("backup", "now")
+            self.assertIn("remove application", ctl("backup", "log", "--namespace", "shop.etcd"))
+            for name in ("shop", "pg"):
+                ctl("backup", "restore", "--into-cluster", "--app", name, "--revision", revision, "--yes")
+            self.assertEqual([node.get(namespace, "key").body for namespace in ("shop-3", "shop.etcd", "pg", "pg-2")],
+                             [b"before", b"before", b"before", b"after"])
+
 
 if __name__ == "__main__":
     main()

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import contextlib
+import shutil
 import subprocess
 import threading
 from typing import Any, Callable, ContextManager, Iterator
@@ -178,6 +179,22 @@ def full_disk(truth: Truth, roles: Roles) -> Iterator[None]:
             rmdir {DATA}; mv {DATA}.kept {DATA}; systemctl start patronusd""")
 
 
+def deleted_from_bucket(pattern: str) -> Cause:
+    @contextlib.contextmanager
+    def deleted(truth: Truth, roles: Roles) -> Iterator[None]:
+        truth.sh(roles.third, "patronusctl backup verify")
+        for path in (truth.site.outside.directory / "s3/backups/patronus").glob(pattern):
+            shutil.rmtree(path)
+        wait_for("an alarm", lambda: truth.can_write() and "ALARM" in truth.sh(roles.third, "sleep 1; patronusctl backup status || true"), 240)
+        yield
+        truth.sh(roles.third, "patronusctl backup resume")
+    return deleted
+
+
+def archive_is_whole_again(truth: Truth, roles: Roles) -> None:
+    truth.site.manual.wait(roles.third, "patronusctl backup now && patronusctl backup verify")
+
+
 def leader_has_moved(truth: Truth, roles: Roles) -> None:
     wait_for("the leader to hand over", lambda: truth.leader() != roles.leader, REPORT_SECONDS)
 
@@ -275,6 +292,10 @@ FAULTS = [
               alerts=finding("slow_disk"), open_items="nodes"),
     Situation("the leader's disk is full", full_disk, "disk_full", ("{leader}",), also={"no_spare", "not_ready"},
               alerts={"DiskFull", *NO_SPARE}, may_alert={"NodeLags", "NodeNotReady"}, open_items="nodes"),
+    Situation("the bucket is emptied", deleted_from_bucket("*"), "archive_alarm", ("has lost data",), alerts=finding("archive_alarm"),
+              afterwards=archive_is_whole_again),
+    Situation("a part of the base is deleted", deleted_from_bucket("*/archive/parts"), "archive_alarm", ("has lost data",),
+              alerts=finding("archive_alarm"), afterwards=archive_is_whole_again),
     Situation("the node of the operator's login dies", together(logged_in_at("leader"), power_lost), "silent", ("{leader}",),
               also={"no_spare", "balancer_down"}, alerts={"BalancerDown", *NODE_DOWN}, open_items="nodes balancers"),
     Situation("the local node is stopped", together(logged_in_at("third"), stop("third", "patronusd")), "silent", ("{third}",),
