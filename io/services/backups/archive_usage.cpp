@@ -72,8 +72,7 @@ std::string ArchiveUsage::cache_warning(const Registry& registry, Instant now) c
   return "caches, above all " + largest->first + ", cause " + std::to_string(100 * cached / all) +
          " % of the " + rounded_size(month_bytes) +
          " that are uploaded in a month. Every write is archived, so shorten the retention, or move the "
-         "cache "
-         "to a cluster without an archive";
+         "cache to a cluster without an archive";
 }
 
 std::string versions_warning(const std::string& target) {
@@ -85,8 +84,7 @@ std::string versions_warning(const std::string& target) {
 std::string append_only_warning(const std::string& target, const std::string& refusal) {
   return "the cluster may not delete at " + target +
          ", so retention and merging are off; let the storage expire objects that are two days older than "
-         "the "
-         "retention (" +
+         "the retention (" +
          refusal + ")";
 }
 

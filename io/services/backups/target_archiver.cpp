@@ -299,8 +299,7 @@ std::string TargetArchiver::problem() const {
   if (is_unmounted() && cluster_time_.lease_ms - *watch_.record().since_ms > in_ms(pace_.list_delay_max))
     return archive + " is missing from " + target_.path +
            ", so this node writes nothing there. Mount the share; if the archive was deleted, begin a new "
-           "one "
-           "with patronusctl backup resume";
+           "one with patronusctl backup resume";
   // A node that lags behind its cluster lags behind the archive too.
   if (ahead_since_ && now_ - std::max(*ahead_since_, stale_at_) > lag_max)
     return archive + " has later entries than this node";

@@ -4,9 +4,8 @@
 //   parts/<index>-<secret>/<number>                                               a piece of its snapshot
 //   log/<folder>/<first>-<last>-<wall ms>-<bytes>-<node>                          entries of the log
 //   log/<folder>/<first>-<last>-<wall ms>-<bytes>-merged.<lease ms>               several of those, merged
-//   then bases/disputed-<index>                                two clusters have written the entries after
-//   this one bases/resumed-<index>                                 the entries after this one are of one
-//   cluster again
+//   bases/disputed-<index>                                                        two clusters write after it
+//   bases/resumed-<index>                                                         one cluster writes after it
 //
 // Names say all that the rules for uploads and retention need, so those rules only list. A folder of the log
 // has ten minutes of lease time, by the last entry of each segment. Lease time never goes back.

@@ -266,10 +266,9 @@ void add_archive_commands(const Verb& backup) {
       "targets. The cluster also stores, encrypted, the access keys from these environment variables: "
       "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; PATRONUS_GCS_ACCESS_KEY_ID "
       "and PATRONUS_GCS_SECRET_ACCESS_KEY; or, for the target with name=NAME alone, "
-      "PATRONUS_BACKUP_NAME_ACCESS_KEY_ID "
-      "and PATRONUS_BACKUP_NAME_SECRET_ACCESS_KEY. A target that is stored already keeps its keys and its "
-      "retention, "
-      "unless new ones are given. A shorter retention deletes after an hour, or at once with --yes.",
+      "PATRONUS_BACKUP_NAME_ACCESS_KEY_ID and PATRONUS_BACKUP_NAME_SECRET_ACCESS_KEY. A target that is "
+      "stored already keeps its keys and its retention, unless new ones are given. A shorter retention "
+      "deletes after an hour, or at once with --yes.",
       {set_targets, set},
       {{"TARGET", set.targets,
         "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or gcs://bucket/prefix; "
@@ -280,8 +279,7 @@ void add_archive_commands(const Verb& backup) {
              unset_targets);
   backup.add("resume",
              "Ends the alarms about the archives, and accepts them as they are. If a copy of this cluster "
-             "has written "
-             "there, stop that first: this cluster takes the archive over.",
+             "has written there, stop that first: this cluster takes the archive over.",
              resume_archives);
   auto& log = backup.keep<LogGiven>();
   backup.add("log",

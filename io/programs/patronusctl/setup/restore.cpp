@@ -185,8 +185,7 @@ void add_restore_options(const Verb& setup, RestoreWish& wish) {
   const auto restoring = [](const Option& option) { return option.needs("--restore").under("Restore"); };
   setup.with({Option("--restore", wish.from,
                      "restore a lost cluster, and start its first node: from the file of backup kit, or from "
-                     "a target's URL "
-                     "with --cluster-secret-file")
+                     "a target's URL with --cluster-secret-file")
                   .excludes("--join")
                   .under("Restore"),
               restoring(Option("--at", wish.at,
@@ -202,8 +201,7 @@ void add_restore_options(const Verb& setup, RestoreWish& wish) {
                          "don't apply the revocations after --at, to undo a mistaken removal"}),
               restoring({"--new-credentials", wish.replaces_credentials,
                          "after a break-in: replace the certificate authorities, the cluster secret and the "
-                         "signing keys, and "
-                         "revoke all tokens, invitations, load balancers and site agents"})
+                         "signing keys, and revoke all tokens, invitations, load balancers and site agents"})
                   .excludes("--keep-credentials")});
 }
 
