@@ -90,11 +90,14 @@ ArchiveTarget::Finished ArchiveTarget::run(HostId host, const archive::Job& job,
   Connection connection(*this, host);
   archive::JobResult result = archive::run(job, connection, machine);
   observer_(job, connection.operations());
+  const char* kind = std::holds_alternative<archive::Merge>(job.task)   ? "step of a merge"
+                     : std::holds_alternative<archive::Prune>(job.task) ? "step of a pruning"
+                                                                        : "operation";
   for (Operation& operation : connection.operations()) {
     const Instant begins = operation.begins;
-    events_.at(begins, [this, lives, moved = std::move(operation)] {
+    events_.at(begins, [this, lives, kind, moved = std::move(operation)] {
       if (lives()) return events_.at(moved.takes_effect, [this, moved] { take(moved); });
-      ++counts_["archive operation left out by a crash"];
+      ++counts_[std::string("archive ") + kind + " left out by a crash"];
     });
   }
   // After the last operation has taken effect.

@@ -198,7 +198,15 @@ ArchiveProfile draw_archive(Track& tape) {
                   .originals_kept = tape.pause(500ms, 4s),
                   .settled = tape.pause(100ms, 1s),
                   .bytes_max = 16 * (1'000 + tape.choose(50'000))};
-  if (tape.chance(400)) archive.damage_permille = tape.choose(500);
+  if (tape.chance(500)) archive.damage_permille = tape.choose(700);
+  // So that several merges fall into the few seconds of faults.
+  if (tape.chance(600)) {
+    archive.sync_interval = 100ms;
+    pace.prune_interval = tape.pause(100ms, 500ms);
+    pace.merging.span = tape.pause(200ms, 600ms);
+    pace.merging.originals_kept = tape.pause(100ms, 500ms);
+    pace.merging.settled = tape.pause(20ms, 100ms);
+  }
   return archive;
 }
 

@@ -175,7 +175,6 @@ CAUGHT = [
     ("remove-overlapped", "merging tears a gap where two nodes have uploaded"),
     ("prune-young-bases", "the archive doesn't reach as far back as its retention"),
     ("prune-log-after-base", "the oldest base of the archive has no log"),
-    ("no-base-after-switch", "the active cluster secret doesn't restore the archive"),
     ("replay-whole-segments", "a restore to a time has later changes"),
 ]
 

@@ -65,7 +65,7 @@ class FullRecovery(Recovering):
             leader.put("shop", "a", b"value")
             wait_for("an alarm", lambda: archive_of(leader).get("alarm"), 200)
             wait_archived(leader, leader.applied_index())
-            wait_for("an event", lambda: "has lost data" in self.ctl(cluster, "events").stdout)
+            wait_for("an event", lambda: "has lost data" in self.ctl(cluster, "event", "list").stdout)
             told = self.ctl(cluster, "doctor", code=3).stdout + self.ctl(cluster, "backup", "status", code=3).stdout
             self.ctl(cluster, "backup", "resume")
             wait_for("the alarm to end", lambda: not any(archive_of(node).get("alarm") for node in cluster.nodes))

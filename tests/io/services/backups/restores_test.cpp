@@ -172,6 +172,7 @@ TEST_F(Restores, ASelectionNeedsKeysInTheSnapshotAndADestinationThatIsNotMoreOpe
   EXPECT_EQ(api_.ask("PUT /api/v1/state/open/k").status, 201);
   EXPECT_EQ(ask(R"(,"namespaces":["shop"],"as":"open")", file).outcome(), "409 destination_more_open");
   file.content->keys = 0;
+  file.content->application_namespaces = {"shpo"};
   EXPECT_EQ(ask(R"(,"app":"shpo")", file).outcome(), "422 not_in_snapshot");
 }
 

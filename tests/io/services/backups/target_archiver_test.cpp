@@ -1,6 +1,8 @@
 // The rules by which nodes upload to their archive.
 #include "tests/io/services/backups/target_archivers.h"
 
+#include "tests/mutant_guard.h"
+
 namespace patronus::target_archivers {
 namespace {
 
@@ -209,6 +211,16 @@ TEST_F(TargetArchivers, ABaseFollowsASwitchOfTheSecret) {
   const std::vector<contract::SecretSpan> spans = nodes_[0].archiver->status().secrets;
   ASSERT_EQ(spans.size(), 2U);
   EXPECT_EQ(spans.back().fingerprint, key_named('b').secret);
+  EXPECT_GT(nodes_[0].archiver->status({key_named('b')}).restorable_from.unix_ms, 0);
+}
+
+TEST_F(TargetArchivers, WithoutThatBaseOnlyTheOldSecretRestores) {
+  const test::MutantGuard guard(Mutant::kNoBaseAfterSwitch);
+  run(10s, true);
+  write();
+  keys_.insert(keys_.begin(), key_named('b'));
+  run(2s);
+  EXPECT_EQ(nodes_[0].archiver->status({key_named('b')}).restorable_from.unix_ms, 0);
 }
 
 TEST_F(TargetArchivers, ABaseIsDueWhenTheLogIsAsLargeAsTheState) {
