@@ -31,7 +31,8 @@ void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findi
 
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings) {
   for (const Examined& one : examined) {
-    if (one.backup_problem.empty()) continue;
+    // An alarm concerns the whole cluster, and has a finding of its own.
+    if (one.backup_problem.empty() || one.backup_problem == one.report.archive_alarm) continue;
     findings.push_back({Severity::kWarning, "backup", one.node,
                         "the off-site backups of node " + one.node + " don't work: " + one.backup_problem,
                         "solve this on its machine. `patronusctl backup status` then shows whether each "

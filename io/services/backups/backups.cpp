@@ -134,7 +134,6 @@ void add_backups(contract::NodeReport& report, const BackupView& view, int64_t n
   // A cluster without off-site copies may want none.
   if (!has_backups(view)) return;
   report.backup_problem = backup_problem(view, now_ms);
-  if (report.backup_problem == report.archive_alarm) report.backup_problem.clear();
   if (view.archiver == nullptr) return;
   report.uploads = view.archiver->upload_reports();
   report.outdated_kit = view.archiver->outdated_kit();

@@ -67,6 +67,7 @@ class FullRecovery(Recovering):
             wait_archived(leader, leader.applied_index())
             wait_for("an event", lambda: "has lost data" in self.ctl(cluster, "event", "list").stdout)
             told = self.ctl(cluster, "doctor", code=3).stdout + self.ctl(cluster, "backup", "status", code=3).stdout
+            self.assertNotIn("solve this on its machine", told)
             self.ctl(cluster, "backup", "resume")
             wait_for("the alarm to end", lambda: not any(archive_of(node).get("alarm") for node in cluster.nodes))
             self.saw(told)
