@@ -130,7 +130,7 @@ contract::ProbeResult PeerProbes::probe(const contract::ProbeTarget& target, con
   std::vector<Address> addresses;
   addresses.reserve(target.ports.size());
   for (const uint64_t port : target.ports) addresses.push_back({target.address, static_cast<uint16_t>(port)});
-  const std::vector<bool> open = accept_connections(addresses, kProbeTimeout);
+  const std::vector<bool> open = accept_connections(addresses, kProbeTimeout, /*first_is_tls=*/true);
   const bool is_foreign = !open.empty() && open.front() && is_foreign_server(addresses.front(), cluster_id);
   if (began - history.foreign_at > kForeignRemembered) history.foreign_responses = 0;
   if (is_foreign) {

@@ -18,8 +18,8 @@ namespace patronus::ctl::balancer {
 
 namespace {
 
-// A reset ends it, so that the server forwards nothing and keeps no socket in TIME_WAIT.
-bool accepts_connection(const Address& address, Duration timeout) {
+// A reset ends it, so that a proxy forwards nothing. But HAProxy would log that as a failed TLS handshake.
+bool accepts_connection(const Address& address, Duration timeout, bool is_tls) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
@@ -27,7 +27,7 @@ bool accepts_connection(const Address& address, Duration timeout) {
     return false;
   const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list(first, freeaddrinfo);
   const timeval wait{in_ms(timeout) / 1000, in_ms(timeout) % 1000 * 1000};
-  const linger reset{1, 0};
+  const linger reset{is_tls ? 0 : 1, 0};
   for (const addrinfo* one = first; one != nullptr; one = one->ai_next) {
     const File socket(::socket(one->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0), address.text());
     setsockopt(socket.fd(), SOL_SOCKET, SO_SNDTIMEO, &wait, sizeof(wait));
@@ -39,11 +39,13 @@ bool accepts_connection(const Address& address, Duration timeout) {
 
 }  // namespace
 
-std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout) {
+std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout,
+                                     bool first_is_tls) {
   std::vector<std::future<bool>> under_way;
   under_way.reserve(addresses.size());
   for (const Address& address : addresses)
-    under_way.push_back(std::async(std::launch::async, accepts_connection, std::cref(address), timeout));
+    under_way.push_back(std::async(std::launch::async, accepts_connection, std::cref(address), timeout,
+                                   first_is_tls && under_way.empty()));
   std::vector<bool> open;
   open.reserve(addresses.size());
   for (std::future<bool>& one : under_way) open.push_back(one.get());

@@ -23,7 +23,8 @@ struct Interface {
 
 // For each address, whether a TCP connection to it succeeds in time. All are tried at once, and nothing is
 // sent.
-[[nodiscard]] std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout);
+[[nodiscard]] std::vector<bool> accept_connections(const std::vector<Address>& addresses, Duration timeout,
+                                                   bool first_is_tls = false);
 
 // The address from which this machine connects to host:port; empty if it has no route. Sends nothing there.
 [[nodiscard]] std::string source_towards(const std::string& endpoint);
