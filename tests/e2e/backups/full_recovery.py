@@ -27,7 +27,8 @@ class FullRecovery(Recovering):
     def test_two_losses_with_minio(self) -> None:
         (self.home / "minio" / "backups").mkdir(parents=True)
         port = self.ports.take()
-        server = Program([str(from_conda("minio-server") / "minio"), "server", "--quiet", "--address", f"127.0.0.1:{port}", str(self.home / "minio")],
+        server = Program([str(from_conda("minio-server") / "minio"), "server", "--quiet", "--address", f"127.0.0.1:{port}",
+                          str(self.home / "minio")],
                          {"MINIO_ROOT_USER": "patronus", "MINIO_ROOT_PASSWORD": "a/secret+for:tests", "MINIO_BROWSER": "off",
                           "MINIO_UPDATE": "off", "HOME": str(self.home)}, self.home / "minio.log")
         self.addCleanup(server.kill)

@@ -55,7 +55,8 @@ class Machine:
         return client
 
     def start(self) -> None:
-        self.node = Program([str(binary()), "--config", str(self.root / "etc" / "patronusd.conf")], PACE, self.test.home / f"{self.name}.log")
+        self.node = Program([str(binary()), "--config", str(self.root / "etc" / "patronusd.conf")], PACE,
+                            self.test.home / f"{self.name}.log")
         self.test.addCleanup(self.node.kill)
         wait_for(f"{self.name} to be ready", lambda: self.client().ask("GET", "/health/ready").status == 200)
 
@@ -107,7 +108,8 @@ class Recovering(Archived):
             with (machine.tls / "cluster-secret").open("a") as file:
                 file.write(secret)
             machine.node.process.send_signal(signal.SIGHUP)
-        wait_for("all nodes to have it", lambda: all(len(one["secrets"] or []) == 2 for one in machines[0].json("secret", "status")["nodes"]))
+        wait_for("all nodes to have it",
+                 lambda: all(len(one["secrets"] or []) == 2 for one in machines[0].json("secret", "status")["nodes"]))
         told = machines[0].run("secret", "switch").stderr
         machines[0].run("secret", "retire", "--yes")
         for machine in machines:

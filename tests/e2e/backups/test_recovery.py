@@ -31,16 +31,19 @@ class Recovery(Recovering):
         credential = "c" * 43
         site = machine.json("site", "add", "bergen", "--endpoint", "127.0.0.1:10,fiber")["id"]
         invitation = machine.json("api", "POST", "/api/v1/site-invitations", "--body", f'{{"sites":["{site}"]}}')["secret"]
-        self.assert_status(machine.client().post("/api/v1/site-agent/join", {"credential": credential}, {"Authorization": f"Join {invitation}"}), 200)
+        self.assert_status(machine.client().post("/api/v1/site-agent/join", {"credential": credential},
+                                                 {"Authorization": f"Join {invitation}"}), 200)
         request = subprocess.run("openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout own.key -subj /CN=x".split(),
                                  cwd=self.home, capture_output=True, text=True, check=True).stdout
         invitation = machine.json("node", "invite", "--kind", "balancer")["token"].split(".")[0]
         enrolment = {"name": "front", "address": "192.0.2.5", "credential": credential, "certificate_request": request}
-        self.assert_status(machine.client().post("/api/v1/balancer/enrolment", enrolment, {"Authorization": f"Join {invitation}"}), 200, 201)
+        self.assert_status(machine.client().post("/api/v1/balancer/enrolment", enrolment, {"Authorization": f"Join {invitation}"}), 200,
+                           201)
         report = {"revision": 0, "haproxy_runs": True, "ready_nodes": 1, "holds_address": False}
         return {"agent": lambda at: at.client().post("/api/v1/site-agent/plan", {"wait_seconds": 0},
                                                      {"Authorization": f"Site {site}.{credential}"}).status == 200,
-                "balancer": lambda at: at.client().post("/api/v1/balancer/report", report, {"Authorization": f"Balancer {credential}"}).status == 200}
+                "balancer": lambda at: at.client().post("/api/v1/balancer/report", report,
+                                                        {"Authorization": f"Balancer {credential}"}).status == 200}
 
     def issue_credentials(self, machine: Machine) -> Callable[[Machine], set[str]]:
         """The result tells which of them work."""
@@ -103,7 +106,8 @@ class Recovery(Recovering):
 
         # Only the secret was kept, and the removals were a mistake.
         third = Machine(self)
-        kept = third.restore(self.target, "--cluster", lost, "--at", at, "--keep-credentials", "--cluster-secret-file", secret, **keys_of("READ"))
+        kept = third.restore(self.target, "--cluster", lost, "--at", at, "--keep-credentials", "--cluster-secret-file", secret,
+                             **keys_of("READ"))
         self.assertIn("NEW certificate authority", kept)
         self.assertEqual(len(working(third)), 9)
         third.invite()
@@ -128,7 +132,8 @@ class Recovery(Recovering):
         first.run("state", "put", "shop", "kept", "1")
         first.run("backup", "kit", self.kit)
         first.run("backup", "now")
-        session = first.client().post("/api/v1/auth/login", {"email": ADMIN, "password": "a password for tests alone"}).json()["access_token"]
+        session = first.client().post("/api/v1/auth/login",
+                                      {"email": ADMIN, "password": "a password for tests alone"}).json()["access_token"]
         stolen = shutil.copytree(first.tls, self.home / "stolen")
         first.lose()
 

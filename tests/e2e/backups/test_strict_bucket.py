@@ -137,7 +137,8 @@ class StrictBucket(Archived):
     def test_a_share_that_is_not_mounted_gets_no_archive(self) -> None:
         self.ctl(self.cluster, "backup", "set", self.files)
         self.write("a")
-        wait_for("the cluster to remember the archive", lambda: self.ctl(self.cluster, "backup", "verify") and archive_of(self.node)["verified"])
+        wait_for("the cluster to remember the archive",
+                 lambda: self.ctl(self.cluster, "backup", "verify") and archive_of(self.node)["verified"])
         self.node.terminate()
         self.directory.rename(self.home / "share")
         self.directory.mkdir()

@@ -18,7 +18,8 @@ class RestoreOnMachines(Case):
             first, sh = NODES[0], site.manual.sh
             site.deploy()
             site.wait_until_shown(NODES, site.outside.trusts_acme)
-            sh(first, f"patronusctl state put shop greeting hello; patronusctl backup now; {PASSPHRASE} patronusctl backup kit patronus-kit.txt")
+            sh(first,
+               f"patronusctl state put shop greeting hello; patronusctl backup now; {PASSPHRASE} patronusctl backup kit patronus-kit.txt")
             kit = (site.machines[first].directory / "root/patronus-kit.txt").read_text()
             for name in NODES:
                 site.machines[name].switch_off()

@@ -185,7 +185,8 @@ def deleted_from_bucket(pattern: str) -> Cause:
         truth.sh(roles.third, "patronusctl backup verify")
         for path in (truth.site.outside.directory / "s3/backups/patronus").glob(pattern):
             shutil.rmtree(path)
-        wait_for("an alarm", lambda: truth.can_write() and "ALARM" in truth.sh(roles.third, "sleep 1; patronusctl backup status || true"), 240)
+        wait_for("an alarm", lambda: truth.can_write() and "ALARM" in truth.sh(roles.third, "sleep 1; patronusctl backup status || true"),
+                 240)
         yield
         truth.sh(roles.third, "patronusctl backup resume")
     return deleted
@@ -193,6 +194,11 @@ def deleted_from_bucket(pattern: str) -> Cause:
 
 def archive_is_whole_again(truth: Truth, roles: Roles) -> None:
     truth.site.manual.wait(roles.third, "patronusctl backup now && patronusctl backup verify")
+
+
+def probes_are_no_errors(truth: Truth, roles: Roles) -> None:
+    log = truth.sh(roles.holder, "journalctl --unit haproxy --since -10s")
+    assert "/api/v1/cluster/status" in log and "handshake failure" not in log, log
 
 
 def leader_has_moved(truth: Truth, roles: Roles) -> None:
@@ -240,7 +246,7 @@ HARMLESS = [
     Situation("nothing is wrong", together(), fails_nodes=True),
     Situation("a planned restart of the leader", together(run("leader", "systemctl restart patronusd"), settled)),
     Situation("a rolling upgrade", restarted_in_turn),
-    Situation("a transfer of leadership", run("third", "patronusctl leader transfer --yes")),
+    Situation("a transfer of leadership", run("third", "patronusctl leader transfer --yes"), afterwards=probes_are_no_errors),
     Situation("a busy leader", writes(20_000, 16)),
     Situation("the nodes are 50 to 100 ms apart", together(distant("leader"), distant("third"), writes(1_000, 4))),
     Situation("a link of 100 Mbit/s", together(limited("100mbit"), writes(1_000, 4))),
@@ -292,10 +298,11 @@ FAULTS = [
               alerts=finding("slow_disk"), open_items="nodes"),
     Situation("the leader's disk is full", full_disk, "disk_full", ("{leader}",), also={"no_spare", "not_ready"},
               alerts={"DiskFull", *NO_SPARE}, may_alert={"NodeLags", "NodeNotReady"}, open_items="nodes"),
-    Situation("the bucket is emptied", deleted_from_bucket("*"), "archive_alarm", ("has lost data",), alerts=finding("archive_alarm"),
+    Situation("the bucket is emptied", deleted_from_bucket("*"), "archive_alarm", ("has lost data",),
+              alerts={"BackupFails", *finding("archive_alarm")},
               afterwards=archive_is_whole_again),
     Situation("a part of the base is deleted", deleted_from_bucket("*/archive/parts"), "archive_alarm", ("has lost data",),
-              alerts=finding("archive_alarm"), afterwards=archive_is_whole_again),
+              alerts={"BackupFails", *finding("archive_alarm")}, afterwards=archive_is_whole_again),
     Situation("the node of the operator's login dies", together(logged_in_at("leader"), power_lost), "silent", ("{leader}",),
               also={"no_spare", "balancer_down"}, alerts={"BalancerDown", *NODE_DOWN}, open_items="nodes balancers"),
     Situation("the local node is stopped", together(logged_in_at("third"), stop("third", "patronusd")), "silent", ("{third}",),

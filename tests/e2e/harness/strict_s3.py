@@ -117,7 +117,8 @@ class StrictS3(ThreadingHTTPServer):
         if not {"host", *(name.lower() for name in request.headers if name.lower().startswith("x-amz-"))} <= set(signed.split(";")):
             return error(403, "AccessDenied")
         canonical = "\n".join([
-            request.command, quote(unquote(path)), "&".join(f"{name}={quote(value, safe='')}" for name, value in sorted(parameters.items())),
+            request.command, quote(unquote(path)),
+            "&".join(f"{name}={quote(value, safe='')}" for name, value in sorted(parameters.items())),
             "".join(f"{name}:{request.headers.get(name, '').strip()}\n" for name in signed.split(";")), signed, str(content_hash)])
         code = b"AWS4" + SECRETS[key].encode()
         text = "\n".join(["AWS4-HMAC-SHA256", request.headers["x-amz-date"], scope, hashlib.sha256(canonical.encode()).hexdigest()])
