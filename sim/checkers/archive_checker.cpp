@@ -158,13 +158,23 @@ void ArchiveChecker::check_merge(const archive::Job& job, const archive::Merge& 
   }
 }
 
-// Nothing is deleted behind the nodes' backs here.
-void ArchiveChecker::demand_no_alarm(const Host& host) const {
+// Nothing is deleted behind the nodes' backs here. But they may have had to give up entries before a base,
+// and then no base declares that gap.
+void ArchiveChecker::demand_no_false_alarm(const Host& host) {
+  archive::Archive archive(target_.objects(), host.node().raft().hard_state().cluster_id);
+  const auto is_archived = [&](Index index) {
+    return std::ranges::any_of(segments_in(archive),
+                               [&](const auto& one) { return one.first <= index && index <= one.last; });
+  };
   const std::string end = end_of_prefix(api::kArchiveRecordPrefix);
   host.node().store().kv().for_each(
       kArchiveNamespace, {api::kArchiveRecordPrefix, end}, SIZE_MAX, [&](const KeyView& one) {
-        const std::string alarm = deserialized<api::ArchiveRecord>(one.value).value().alarm;
-        if (!alarm.empty()) throw Violation("archive", "a false alarm says that the archive " + alarm);
+        const api::ArchiveRecord record = deserialized<api::ArchiveRecord>(one.value).value();
+        const bool is_true = (may_have_gaps_ || profile_.uncapped) &&
+                             record.alarm.find("the log after") != std::string::npos &&
+                             !record.damaged.empty() && std::ranges::none_of(record.damaged, is_archived);
+        if (!record.alarm.empty() && !is_true)
+          throw Violation("archive", "a false alarm says that the archive " + record.alarm);
         return true;
       });
 }
@@ -297,7 +307,7 @@ void ArchiveChecker::demand_no_gap(const Cluster& cluster) {
 
 void ArchiveChecker::at_end() {
   if (leader() != nullptr && profile_.archive.list_delay_max <= profile_.archive.pace.list_delay_max)
-    demand_no_alarm(*leader());
+    demand_no_false_alarm(*leader());
   for (const auto& [id, cluster] : clusters_) {
     for (int i = 0; i < kReplaysAtEnd; ++i) replay_somewhere(cluster);
     if (!may_have_gaps_ && !profile_.uncapped) demand_no_gap(cluster);

@@ -47,7 +47,7 @@ class ArchiveChecker {
                       const std::vector<ArchiveTarget::Operation>& operations);
   void check_merge(const archive::Job& job, const archive::Merge& step,
                    const std::vector<ArchiveTarget::Operation>& operations);
-  void demand_no_alarm(const Host& host) const;
+  void demand_no_false_alarm(const Host& host);
   void check_need(const archive::Job& job, bool is_new);
   void replay_soon();
   void replay_somewhere(const Cluster& cluster);
