@@ -180,8 +180,9 @@ void NeighbourTrials::endless_load() {
   const Index slow_from = state.applied();
   wait_under_load(heavy, "a slow follower slows the cluster",
                   [&] { return state.applied().value > slow_from.value + 60; });
-  expect_that(match().value < other.node().store().applied().value + 30,
-              "a slow follower takes entries that it can't apply");
+  // It may have a whole window of appends, but then applies them before it acknowledges more.
+  wait_under_load(heavy, "a slow follower takes entries that it can't apply",
+                  [&] { return match().value < other.node().store().applied().value + 10; });
   other.set_disk_slowness({});
 
   const model::Words light{"INCR", "n"};
