@@ -33,7 +33,7 @@ provide = if [ -e build/CMakeCache.txt ]; then \
 # The package and the benchmarks of real nodes take the node of `make build-optimised`, unless OPTIMISED=0. With OPTIMISED=1, the
 # end-to-end tests take it too.
 WITH_FASTEST := package bench $(addprefix bench-,peers scaling zones profile failover tokens probes sites streams neighbours \
-  applications return archive redis memory)
+  applications return archive redis jobs memory)
 OPTIMISED ?= $(if $(filter $(WITH_FASTEST),$(MAKECMDGOALS)),1,0)
 ifeq ($(OPTIMISED),1)
 export PATRONUSD := $(CURDIR)/$(FASTEST)/patronusd
@@ -352,6 +352,10 @@ bench-redis: ## collections and a script beside Redis, and their memory; COMMAND
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd
 	@bench/redis_commands.py $(COMMANDS)
+
+bench-jobs: build-nodes ## BullMQ and Sidekiq beside one Redis, and beside Redis with Sentinel; QUEUES=--help
+	@deploy/deps.sh jobs
+	@bench/jobs.py $(QUEUES)
 
 # Options in MEMORY, such as MEMORY='--keys 10000000 --writes 0'.
 bench-memory: ## memory of three nodes with a million keys, beside Redis and etcd; MEMORY=--help
