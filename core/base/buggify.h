@@ -35,8 +35,9 @@ enum class RareTurn : uint8_t {
   kInputFull,         // clients' requests use all memory that they may use
   kPasswordsFull,     // the maximum of passwords is being checked
   kNearMember,        // a member seems to be near, however long it took to acknowledge an append
+  kLargeScriptKey,    // a key is too large to be copied for a script's process
 };
-inline constexpr size_t kRareTurns = static_cast<size_t>(RareTurn::kNearMember) + 1;
+inline constexpr size_t kRareTurns = static_cast<size_t>(RareTurn::kLargeScriptKey) + 1;
 
 #ifdef PATRONUS_MUTANTS
 class Rarities {

@@ -11,7 +11,7 @@ constexpr std::array<std::string_view, kRareTurns> kTurnNames{
     "cut-one-entry",    "transfer-times-out", "apply-one-entry", "writes-full",   "reads-full",
     "transfers-full",   "forward-again",      "checkpoint-now",  "one-row-piece", "source-stuck",
     "part-again",       "one-restore-piece",  "one-write-batch", "peers-full",    "peer-clogged",
-    "connections-full", "input-full",         "passwords-full",  "near-member"};
+    "connections-full", "input-full",         "passwords-full",  "near-member",   "large-script-key"};
 static_assert(!kTurnNames.back().empty());
 
 }  // namespace

@@ -83,8 +83,12 @@ inline constexpr const char* kCountScript =
 inline constexpr const char* kSwapScript =
     "if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end "
     "return redis.call('SET', KEYS[1], ARGV[2], 'EX', 1000)";
+// Its writes have lines of their own, so that they can be deferred.
 inline constexpr const char* kRotateScript =
-    "if redis.call('RPUSH', KEYS[1], ARGV[1]) > 2 then redis.call('LPOP', KEYS[1]) end "
+    "redis.call('RPUSH', KEYS[1], ARGV[1])\n"
+    "if redis.call('LLEN', KEYS[1]) > 2 then\n"
+    "  redis.call('LPOP', KEYS[1])\n"
+    "end\n"
     "return redis.call('LRANGE', KEYS[1], 0, -1)";
 
 }  // namespace patronus::sim::model

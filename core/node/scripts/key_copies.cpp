@@ -6,6 +6,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/buggify.h"
 #include "core/base/number_text.h"
 #include "core/base/work.h"
 #include "core/node/scripts/limits.h"
@@ -29,11 +30,29 @@ std::optional<KnownKey> whole_copy(const redis::Overlay& keys, std::string_view 
   const redis::Value value = keys.find(ns, key);
   if (!value) return KnownKey{std::string(key)};
   const KeyView one = value.item.view();
-  if (one.lease || string_size(one) + value.elements.rows.bytes() > limits::kScriptValueBytesMax)
+  if (one.lease || string_size(one) + value.elements.rows.bytes() > limits::kScriptValueBytesMax ||
+      BUGGIFY(kLargeScriptKey))
     return std::nullopt;
   KnownKey copy{std::string(key), one.expires_lease_ms, redis::dump_value(value)};
   keys.state().meter().add(value.elements.size() * limits::kRedisVisitWork + work_of_bytes(copy.dump.size()));
   return copy;
+}
+
+// False if they are too many or too large. Some may be copied all the same.
+bool copy_children(const redis::Overlay& keys, std::string_view parent, Job& job) {
+  const std::string prefix = std::string(parent) + kChildSeparator;
+  size_t seen = 0;
+  bool has_all = true;
+  keys.for_each(job.open_space, prefix, [&](const KeyView& one, bool exists) {
+    keys.state().meter().add(limits::kRedisFindWork);
+    if (!one.key.starts_with(prefix)) return false;
+    has_all = ++seen <= limits::kScriptChildrenMax;
+    if (!has_all || !exists) return has_all;
+    std::optional<KnownKey> copy = whole_copy(keys, job.open_space, one.key);
+    if (copy) job.keys.push_back(std::move(*copy));
+    return has_all = copy.has_value();
+  });
+  return has_all;
 }
 
 }  // namespace
@@ -47,10 +66,13 @@ void copy_declared_keys(const redis::Overlay& keys, const JobUnit& unit, std::se
     const int64_t count = words.size() > 3 ? exact_number(words[2]).value_or(0) : 0;
     if (count <= 0 || count > std::ssize(words) - 3) continue;
     for (const std::string_view key : words.subspan(3, static_cast<size_t>(count))) {
-      if (named.size() == limits::kRedisUnitsMax) return;
+      if (std::max(named.size(), job.keys.size() + limits::kScriptChildrenMax) >= limits::kRedisUnitsMax)
+        return;
       if (key_fault(key) || !named.insert(key).second) continue;
-      if (std::optional<KnownKey> copy = whole_copy(keys, job.open_space, key))
-        job.keys.push_back(std::move(*copy));
+      std::optional<KnownKey> copy = whole_copy(keys, job.open_space, key);
+      if (!copy) continue;
+      copy->brings_children = !copy->dump.empty() && copy_children(keys, key, job);
+      job.keys.push_back(std::move(*copy));
     }
   }
 }
@@ -76,6 +98,14 @@ std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_v
     return ++seen < limits::kScriptKeysAhead && bytes < limits::kScriptBytesAhead;
   });
   return copies;
+}
+
+bool copy_unread_reply(const Question& question, size_t position, std::string_view reply, Answer& answer) {
+  const size_t next = answer.unread.size();
+  if (next == question.unread.size() || question.unread[next] != position) return true;
+  if (reply.starts_with('-') || reply.size() > kUnreadReplyBytesMax) return false;
+  answer.unread.emplace_back(reply);
+  return true;
 }
 
 void drop_replaced(redis::Overlay& keys, redis::Overlay::Mark& since) {

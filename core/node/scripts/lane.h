@@ -124,6 +124,8 @@ class Lane {
   void note_slow(Now now);
   // Makes the current unit ready for its first question.
   void begin_unit(Now now);
+  // Undoes the calls of the current unit, which are little work, and tells the process to run it again.
+  [[nodiscard]] Answer restart_unit();
   // ScriptRun::took_us of the current unit.
   [[nodiscard]] uint32_t time_taken(Now now) const;
   // The current unit as it is in the log.

@@ -44,6 +44,15 @@ void Lane::begin_unit(Now now) {
   looks_ = 0;
 }
 
+Answer Lane::restart_unit() {
+  call_.reset();
+  keys_->roll_back(mark_);
+  tidy_ = mark_;
+  calls_.clear();
+  looks_ = 0;
+  return {.reply = {}, .is_undone = true};
+}
+
 // A reader's script can't be a long write, since that would make writers wait.
 Work Lane::work_max() const {
   const bool may_be_long = node_.store.version() >= protocol::kLongWrites && !requests_.front().is_readers;
@@ -62,8 +71,11 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
   call_->context.who = context->who;  // the last one was valid until the next entry
   // This bounds the turn, whatever the process sends.
   call_->context.work_max = std::min(call_->work() + limits::kRedisWorkMax, work_max());
+  const bool has_unread = !question.unread.empty() && call_->work() <= limits::kRedisWorkMax;
   redis::Unpacker calls(question.calls);
+  Answer answer;
   try {
+    size_t position = 0;
     for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
       const size_t at = calls_.size();
       redis::pack_with_place(calls_, words, commons_.cursors,
@@ -72,8 +84,11 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
       reply_.clear();
       call_->execute(redis::Unpacker(std::string_view(calls_).substr(at)).next());
       if (call_->scanned) commons_.cursors.remember(*std::exchange(call_->scanned, std::nullopt));
+      if (has_unread && !copy_unread_reply(question, position++, reply_, answer)) return restart_unit();
     }
   } catch (const redis::TooMuchWork&) {
+    // The process couldn't count the work of those calls. One at a time, they may fit.
+    if (has_unread) return restart_unit();
     why = call_->context.work_max == limits::kLongWorkMax ? kScriptTooLong : redis::too_much_work();
     return std::nullopt;
   }
@@ -82,7 +97,8 @@ std::optional<Answer> Lane::answer(const Question& question, std::string& why) {
     return std::nullopt;
   }
   drop_replaced(*keys_, tidy_);
-  Answer answer{std::move(reply_)};
+  answer.reply = std::move(reply_);
+  answer.takes_unread = call_->work() <= limits::kRedisWorkMax;
   if (question.wanted != Wanted::kNothing && call_->permits(open_space_, Action::kRead))
     answer.keys = copy_wanted_keys(*keys_, open_space_, question);
   return answer;

@@ -17,6 +17,8 @@ namespace patronus::limits {
 // What one answer brings along of the keys that a script has listed. It ends after either.
 inline constexpr size_t kScriptKeysAhead = 256;
 inline constexpr size_t kScriptBytesAhead = 256 * kKiB;
+// A key that a script declares comes with its children, if it has no more than these.
+inline constexpr size_t kScriptChildrenMax = 4;
 // A process tells the leader of its calls once they have so many bytes, or the work of a turn.
 inline constexpr size_t kScriptUntoldBytes = 256 * kKiB;
 // A script that took so long, and was outdated, runs ahead of time at its next attempt (Lane::time_ahead()).

@@ -4,7 +4,7 @@
 //
 // Jobs and answers bring copies of keys. The process runs the calls that need only those by itself, and tells
 // of them with its next message. That is only a prediction: the leader runs every call again, and compares
-// the replies.
+// the replies. A write whose reply the script doesn't read can wait for the next question too.
 #pragma once
 
 #include <cstdint>
@@ -22,18 +22,25 @@ namespace patronus::scripts {
 // Of an encoded message, in either direction.
 inline constexpr size_t kMessageBytesMax = 80 * limits::kMiB;
 static_assert(kMessageBytesMax > limits::kStagedRequestBytesMax + limits::kMiB);
+// Of the calls in one question whose replies the script hasn't read, and of each such reply.
+inline constexpr size_t kUnreadCallsMax = 64;
+inline constexpr size_t kUnreadReplyBytesMax = 4 * limits::kKiB;
+// Redis users name the children of a key like this: "job:7:lock" is one of "job:7".
+inline constexpr char kChildSeparator = ':';
 
 struct KnownKey {
   std::string key;
   int64_t expires_lease_ms = 0;
-  std::string dump = {};  // redis::dump_value(); empty: there is no such key
-  bool is_head = false;   // the dump has the type, but not the content
+  std::string dump = {};         // redis::dump_value(); empty: there is no such key
+  bool is_head = false;          // the dump has the type, but not the content
+  bool brings_children = false;  // all that it has are among the copies
 
   void serialize(auto& ar) {
     ar(key, limits::kWideKeyBytesMax);
     ar(expires_lease_ms);
     ar(dump, kMessageBytesMax);
     ar(is_head);
+    ar(brings_children);
   }
 };
 
@@ -80,11 +87,19 @@ struct Job {
 struct Answer {
   static constexpr uint8_t kTag = 1;
   std::string reply;
-  std::vector<KnownKey> keys = {};  // as they are after that call, in ascending order
+  std::vector<KnownKey> keys = {};       // as they are after that call, in ascending order
+  std::vector<std::string> unread = {};  // the replies of Question::unread
+  // One of those is an error or too large, or the calls were too much work at once. The leader has undone the
+  // unit's calls, and the unit begins again.
+  bool is_undone = false;
+  bool takes_unread = true;  // false once the unit is too long to be undone in one turn
 
   void serialize(auto& ar) {
     ar(reply, kMessageBytesMax);
     ar(keys, limits::kRedisUnitsMax, 16);
+    ar(unread, kUnreadCallsMax, 4, kUnreadReplyBytesMax);
+    ar(is_undone);
+    ar(takes_unread);
   }
 };
 
@@ -101,11 +116,15 @@ struct Question {
   std::string calls;  // packed: those since the unit's last question
   Wanted wanted = Wanted::kNothing;
   std::string key = {};
+  // The positions of those among the calls that the process has not run, and has assumed to succeed. They
+  // ascend.
+  std::vector<uint32_t> unread = {};
 
   void serialize(auto& ar) {
     ar(calls, kMessageBytesMax);
     ar(wanted, Wanted::kValues);
     ar(key, limits::kWideKeyBytesMax);
+    ar(unread, kUnreadCallsMax, 4);
   }
 };
 

@@ -49,7 +49,17 @@ bool Engine::run(const Job& job) {
   if (job.forgets) loaded_.clear();
   KnownKeys known(job);
   for (const JobUnit& unit : job.units) {
-    Transcript calls(job, unit, known, channel_);
+    std::optional<Done> done = run_unit(job, unit, known);
+    if (!done) return false;
+    channel_.say(serialized(FromProcess{std::move(*done)}));
+    drop_old_interpreters();
+  }
+  return true;
+}
+
+std::optional<Done> Engine::run_unit(const Job& job, const JobUnit& unit, KnownKeys& known) {
+  while (true) {
+    Transcript calls(job, unit, known, channel_, job.now.lease_ms >= defers_from_ms_);
     Task task{job, unit, calls};
     Done done;
     try {
@@ -62,11 +72,10 @@ bool Engine::run(const Job& job) {
       loaded_.clear();
       callers_.remove_if([&](const Caller& one) { return one.id == job.caller; });
     }
-    if (calls.is_cut()) return false;
-    channel_.say(serialized(FromProcess{std::move(done)}));
-    drop_old_interpreters();
+    if (calls.is_cut()) return std::nullopt;
+    if (!calls.is_undone()) return done;
+    defers_from_ms_ = job.now.lease_ms + limits::kLuaCautionMs;
   }
-  return true;
 }
 
 void Engine::run_commands(Task& task) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <list>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -16,6 +17,7 @@
 namespace patronus::scripts {
 
 class Interpreter;
+class KnownKeys;
 class Transcript;
 
 class Engine {
@@ -45,6 +47,8 @@ class Engine {
 
   // False if the channel has ended.
   [[nodiscard]] bool run(const Job& job);
+  // nullopt if the channel has ended.
+  [[nodiscard]] std::optional<Done> run_unit(const Job& job, const JobUnit& unit, KnownKeys& known);
   void run_commands(Task& task);
   void evaluate(Task& task, redis::Words words, std::string_view command);
   void load(Task& task, std::string_view text);
@@ -63,6 +67,7 @@ class Engine {
   Channel& channel_;
   std::list<Caller> callers_;     // the latest first
   std::set<std::string> loaded_;  // digests that were seen to exist, each followed by its application
+  int64_t defers_from_ms_ = 0;    // a lease time
 };
 
 }  // namespace patronus::scripts

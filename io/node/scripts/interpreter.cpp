@@ -143,7 +143,7 @@ std::optional<std::string> Interpreter::compile(std::string_view digest, std::st
   std::optional<std::string> error = read_flags(text, script);
   if (error) return error;
   protect([&](lua_State* lua) {
-    if (!load_source(lua, text, "@user_script")) {
+    if (!load_source(lua, text, kScriptSource)) {
       error = "ERR Error compiling script (new function): " + std::string(text_at(lua, -1));
       return;
     }
@@ -152,8 +152,9 @@ std::optional<std::string> Interpreter::compile(std::string_view digest, std::st
         luaL_unref(lua, LUA_REGISTRYINDEX, old.function);
       text_bytes_ = 0;
     }
+    script.unread = UnreadCalls(lua);
     script.function = luaL_ref(lua, LUA_REGISTRYINDEX);
-    scripts_.emplace(digest, script);
+    scripts_.emplace(digest, std::move(script));
     text_bytes_ += text.size();
   });
   return error;
@@ -179,6 +180,7 @@ void Interpreter::run(const Invocation& invocation, Transcript& calls, std::stri
   if (invocation.is_read_only && script.has_flags && script.writes)
     return out.error("ERR Can not execute a script with write flag using *_ro command.");
   running_.calls = &calls;
+  running_.unread = &script.unread;
   running_.is_read_only = invocation.is_read_only || !script.writes;
   running_.protocol = 2;
   protect([&](lua_State* lua) {

@@ -13,6 +13,7 @@
 #include "core/state/redis/redis_ops.h"
 #include "io/node/scripts/lua.h"
 #include "io/node/scripts/transcript.h"
+#include "io/node/scripts/unread_calls.h"
 
 namespace patronus::scripts {
 
@@ -43,6 +44,7 @@ class Interpreter {
     int function = 0;  // in Lua's registry, as the other numbers here
     bool has_flags = false;
     bool writes = true;
+    UnreadCalls unread;
   };
 
   // Lua's errors are caught only inside this.

@@ -59,6 +59,7 @@ void KnownKeys::put(std::span<const KnownKey> copies) {
     if (!value) continue;
     keys_.put(ns_, copy.key, std::move(*value));
     bytes_ += copy.key.size() + copy.dump.size();
+    if (copy.brings_children) parents_.insert(copy.key);
     if (copy.is_head) {
       partial_.insert_or_assign(copy.key, Part::kHead);
     } else {
@@ -71,13 +72,24 @@ bool KnownKeys::has_whole(std::string_view key) const {
   return keys_.has_change(ns_, key) && !partial_.contains(key);
 }
 
+KnownKeys::Parents::const_iterator KnownKeys::parent_of(std::string_view key) const {
+  const size_t end =
+      key.size() <= limits::kWideKeyBytesMax ? key.rfind(kChildSeparator) : std::string_view::npos;
+  return end == std::string_view::npos ? parents_.end() : parents_.find(key.substr(0, end));
+}
+
 // Any argument may be a key.
-bool KnownKeys::may_predict(redis::Words words, const redis::CommandInfo& command) const {
+bool KnownKeys::may_predict(redis::Words words, const redis::CommandInfo& command) {
   if (is_among(kLeadersCommands, command)) return false;
   // An attempt would cost an exception.
   const std::string_view key = first_key_of(words, command);
-  if (!key.empty() && !keys_.has_change(ns_, key) && (ns_.empty() || !is_among(kBlindCommands, command)))
-    return false;
+  if (!key.empty() && !keys_.has_change(ns_, key)) {
+    if (parent_of(key) != parents_.end()) {
+      keys_.put(ns_, key, {});
+    } else if (ns_.empty() || !is_among(kBlindCommands, command)) {
+      return false;
+    }
+  }
   return partial_.empty() || std::ranges::all_of(words.subspan(1), [&](std::string_view word) {
            const auto at = partial_.find(word);
            return at == partial_.end() || (at->second == Part::kHead && is_among(kHeadCommands, command));
@@ -91,7 +103,11 @@ void KnownKeys::tidy(redis::Words words) {
 }
 
 void KnownKeys::want(redis::Words words, const redis::CommandInfo& command, Question& question) const {
-  const std::string_view key = first_key_of(words, command);
+  std::string_view key = first_key_of(words, command);
+  // A move from a large collection to a small one, which the script is likely to use again.
+  if (command.keys.last == 2 && words.size() > 2 && may_change_keys(command) && !has_whole(key) &&
+      has_whole(words[2]))
+    key = words[2];
   if (key.empty() || (has_whole(key) && !may_change_keys(command))) return;
   const bool needs_head = is_among(kHeadCommands, command);
   const bool is_next =
@@ -104,7 +120,11 @@ void KnownKeys::forget_changed(redis::Words words, const redis::CommandInfo& com
   if (!may_change_keys(command)) return;
   if (command.name.starts_with("flush")) return forget_all();
   for (const std::string_view word : words.subspan(1)) {
-    if (keys_.has_change(ns_, word)) partial_.insert_or_assign(std::string(word), Part::kNothing);
+    if (keys_.has_change(ns_, word)) {
+      partial_.insert_or_assign(std::string(word), Part::kNothing);
+    } else if (const auto parent = parent_of(word); parent != parents_.end()) {
+      parents_.erase(parent);
+    }
   }
 }
 
@@ -136,6 +156,7 @@ void KnownKeys::forget_all() {
   keys_.roll_back({});
   tidy_ = {};
   partial_.clear();
+  parents_.clear();
   bytes_ = 0;
   last_head_ = last_value_ = "";
 }

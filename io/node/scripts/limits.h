@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 
 #include "core/base/limits.h"
 
@@ -13,6 +14,8 @@ inline constexpr size_t kLuaInterpretersMax = 32;       // then the least recent
 inline constexpr size_t kLuaKeptBytesMax = 64 * kMiB;   // of all interpreters, between runs
 inline constexpr size_t kLuaKnownBytesMax = 64 * kMiB;  // of the copies of keys; then they are forgotten
 inline constexpr size_t kLuaDigestsMax = 16'384;        // of scripts that are taken to be loaded
+// After the leader has undone a unit, the process waits for the reply of every call for so long.
+inline constexpr int64_t kLuaCautionMs = 10'000;
 // What the process may map beyond its program. It also bounds cjson, which bypasses Lua's allocator.
 inline constexpr size_t kLuaProcessBytesMax = 1'024 * kMiB;
 

@@ -10,9 +10,12 @@
 namespace patronus::scripts {
 
 class Transcript;
+class UnreadCalls;
 
 inline constexpr std::string_view kTooMuchMemory =
     "ERR the script needs more than 128 MiB of memory, so nothing was done";
+
+inline constexpr const char* kScriptSource = "@user_script";  // the name of a script's chunk
 
 // What all coroutines of an interpreter share.
 struct Running {
@@ -20,6 +23,7 @@ struct Running {
   size_t bytes_max = SIZE_MAX;
   std::string_view stop;  // the error of a run that must end, whatever the script catches
   Transcript* calls = nullptr;
+  const UnreadCalls* unread = nullptr;  // of the script
   bool is_read_only = false;
   int protocol = 2;
   uint64_t random = 0;

@@ -12,6 +12,7 @@
 #include "io/node/scripts/digest.h"
 #include "io/node/scripts/lua.h"
 #include "io/node/scripts/transcript.h"
+#include "io/node/scripts/unread_calls.h"
 
 namespace patronus::scripts {
 namespace {
@@ -80,8 +81,8 @@ std::string_view refusal(redis::Words words, const redis::CommandInfo* command, 
   return {};
 }
 
-// Pushes the reply. False if that is an error.
-bool run_command(lua_State* lua) {
+// Pushes the reply. False if that is an error. A script that `expects_errors` always waits for the reply.
+bool run_command(lua_State* lua, bool expects_errors) {
   pass_stop_on(lua);
   Running& run = running(lua);
   std::vector<std::string_view> words;
@@ -96,10 +97,11 @@ bool run_command(lua_State* lua) {
   // Each step of a scan is a round trip to the leader. A COUNT of the script comes later, and replaces this.
   if (command->name == "scan" && run.calls->version() >= protocol::kScriptTimes)
     words.insert(words.begin() + 2, {"count", kScannedByDefault});
+  const bool is_unread = !expects_errors && command->has(redis::kWrites) && run.unread->has_present_call(lua);
   std::string_view reply;
   try {
     run.calls->use_protocol(run.protocol);
-    reply = run.calls->call(words, command);
+    reply = run.calls->call(words, command, is_unread);
   } catch (const Stop& stop) {
     run.stop = stop.error;
   }
@@ -110,12 +112,12 @@ bool run_command(lua_State* lua) {
 }
 
 int redis_call(lua_State* lua) {
-  if (!run_command(lua)) raise_top(lua);
+  if (!run_command(lua, false)) raise_top(lua);
   return 1;
 }
 
 int redis_pcall(lua_State* lua) {
-  run_command(lua);
+  run_command(lua, true);
   return 1;
 }
 

@@ -25,31 +25,43 @@ redis::Context context_of(const Job& job, const JobUnit& unit) {
 
 }  // namespace
 
-Transcript::Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Channel& channel)
-    : job_(job), known_(known), channel_(channel), call_(known.overlay(), context_of(job, unit), reply_) {}
+Transcript::Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Channel& channel, bool defers)
+    : job_(job),
+      known_(known),
+      channel_(channel),
+      call_(known.overlay(), context_of(job, unit), reply_),
+      defers_(defers) {}
 
-std::string_view Transcript::call(redis::Words words, const redis::CommandInfo* command) {
+std::string_view Transcript::call(redis::Words words, const redis::CommandInfo* command, bool is_unread) {
   note(words);
   if ((command == nullptr || known_.may_predict(words, *command)) && run_here(words)) {
     known_.tidy(words);
     tell_if_due();
+  } else if (command != nullptr && is_unread && defers_ && unread_.size() < kUnreadCallsMax) {
+    unread_.push_back(untold_calls_ - 1);
+    unsettled_.emplace_back();
+    known_.forget_changed(words, *command);
+    tell_if_due();
+    return "+OK\r\n";
   } else if (command != nullptr) {
     run_at_leader(words, *command);
   } else {
     ask_leader();
   }
-  return chain_reply();
+  chain(reply_);
+  return reply_;
 }
 
 std::string_view Transcript::ask(std::initializer_list<std::string_view> words) {
   note({words.begin(), words.size()});
   ask_leader();
-  return chain_reply();
+  chain(reply_);
+  return reply_;
 }
 
 void Transcript::predict(std::initializer_list<std::string_view> words, std::string_view reply) {
   note({words.begin(), words.size()});
-  hash_ = redis::with_reply(hash_, reply);
+  chain(reply);
   tell_if_due();
 }
 
@@ -65,6 +77,7 @@ void Transcript::use_database(int64_t number) {
 }
 
 Done Transcript::finish(std::string&& reply) {
+  if (!unread_.empty()) ask_leader();
   if (reply.size() > room()) throw Stop{too_large()};
   return {std::move(untold_), hash_, std::move(reply)};
 }
@@ -79,6 +92,7 @@ void Transcript::note(redis::Words words) {
   redis::pack(untold_, words);
   if (untold_.size() - start > left) throw Stop{too_large()};
   bytes_ += untold_.size() - start;
+  ++untold_calls_;
 }
 
 bool Transcript::run_here(redis::Words words) {
@@ -114,21 +128,38 @@ void Transcript::ask_leader() { reply_ = ask_leader({}).reply; }
 
 Answer Transcript::ask_leader(const Question& question) {
   told_work_ = call_.work();
-  channel_.say(serialized(FromProcess{Question{std::exchange(untold_, {}), question.wanted, question.key}}));
+  untold_calls_ = 0;
+  const size_t unread = unread_.size();
+  channel_.say(serialized(FromProcess{
+      Question{std::exchange(untold_, {}), question.wanted, question.key, std::exchange(unread_, {})}}));
   const std::optional<std::string> bytes = channel_.hear();
   std::optional<ToProcess> message = bytes ? deserialized<ToProcess>(*bytes) : std::nullopt;
   Answer* answer = message ? std::get_if<Answer>(&message->body) : nullptr;
-  is_cut_ = answer == nullptr;
+  is_undone_ = answer != nullptr && answer->is_undone && unread > 0;
+  if (is_undone_) throw Stop{"ERR the script begins again"};
+  is_cut_ = answer == nullptr || answer->unread.size() != unread;
   if (is_cut_) throw Stop{"ERR the leader doesn't answer, so nothing was done"};
   const std::string_view reply = answer->reply;
   if (reply.starts_with('-') && reply.substr(1).starts_with(redis::too_much_work()))
     throw Stop{redis::too_much_work()};
+  defers_ = defers_ && answer->takes_unread;
+  settle(answer->unread);
   return std::move(*answer);
 }
 
-std::string_view Transcript::chain_reply() {
-  hash_ = redis::with_reply(hash_, reply_);
-  return reply_;
+void Transcript::chain(std::string_view reply) {
+  if (unsettled_.empty()) {
+    hash_ = redis::with_reply(hash_, reply);
+  } else {
+    unsettled_.emplace_back(reply);
+  }
+}
+
+void Transcript::settle(const std::vector<std::string>& unread) {
+  auto next = unread.begin();
+  for (const std::optional<std::string>& reply : unsettled_)
+    hash_ = redis::with_reply(hash_, reply ? *reply : *next++);
+  unsettled_.clear();
 }
 
 }  // namespace patronus::scripts

@@ -4,8 +4,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/base/protocol.h"
 #include "core/node/scripts/limits.h"
@@ -23,10 +25,12 @@ struct Stop {
 
 class Transcript {
  public:
-  Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Channel& channel);
+  // With `defers`, writes whose replies aren't read may wait for the next question.
+  Transcript(const Job& job, const JobUnit& unit, KnownKeys& known, Channel& channel, bool defers);
 
   // These return the reply, which is valid until the next call, or throw Stop.
-  std::string_view call(redis::Words words, const redis::CommandInfo* command);
+  // For a call that `is_unread`, it may only say that the call has succeeded.
+  std::string_view call(redis::Words words, const redis::CommandInfo* command, bool is_unread = false);
   std::string_view ask(std::initializer_list<std::string_view> words);
   // A call whose reply is taken for granted.
   void predict(std::initializer_list<std::string_view> words, std::string_view reply);
@@ -44,6 +48,8 @@ class Transcript {
   [[nodiscard]] std::string_view too_large() const { return scripts::too_large(job_.version); }
   // The leader has gone, or has sent something else than an answer.
   [[nodiscard]] bool is_cut() const { return is_cut_; }
+  // A deferred call has not succeeded. The unit must run again, without deferring any.
+  [[nodiscard]] bool is_undone() const { return is_undone_; }
   [[nodiscard]] Done finish(std::string&& reply);
 
  private:
@@ -55,14 +61,22 @@ class Transcript {
   // Sends the calls that the leader doesn't have yet.
   [[nodiscard]] Answer ask_leader(const Question& question);
   void ask_leader();
-  std::string_view chain_reply();
+  void chain(std::string_view reply);
+  // Chains the replies that have waited for these.
+  void settle(const std::vector<std::string>& unread);
 
   const Job& job_;
   KnownKeys& known_;
   Channel& channel_;
   std::string reply_;
   redis::Call call_;
-  std::string untold_;      // packed
+  std::string untold_;  // packed
+  uint32_t untold_calls_ = 0;
+  std::vector<uint32_t> unread_;  // Question::unread
+  // The replies from the first deferred call on, which the hash lacks so far; nullopt for each deferred one.
+  std::vector<std::optional<std::string>> unsettled_;
+  bool defers_;
+  bool is_undone_ = false;
   uint64_t told_work_ = 0;  // of call_
   size_t bytes_ = 0;
   uint64_t hash_ = 0;

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <initializer_list>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,9 +27,13 @@ class ScriptLeader {
  public:
   // Returns the reply of each unit.
   std::vector<std::string> run_job(std::vector<JobUnit> units) {
-    Job job{caller,      application, {1'000, 2'000},  std::exchange(forgets, false),
+    Job job{caller,      application, {lease_ms, 2'000}, std::exchange(forgets, false),
             application, {},          std::move(units)};
     job.version = version;
+    std::set<std::string_view> named;
+    for (const JobUnit& unit : job.units) {
+      if (copies_declared) copy_declared_keys(keys_, unit, named, job);
+    }
     for (const std::string& key : known) {
       const redis::Value value = keys_.find(application, key);
       job.keys.push_back(
@@ -56,12 +61,15 @@ class ScriptLeader {
   protocol::Version version = protocol::kCollections;
   uint8_t protocol = 2;
   bool forgets = false;
+  bool copies_declared = false;
+  int64_t lease_ms = 1'000;
   std::vector<std::string> known;  // keys that go with a job
   size_t questions = 0;            // of the last job
   size_t heads = 0;                // that its answers have brought
   size_t values = 0;
   uint64_t most_work = 0;  // of the calls in one of its messages
   bool was_void = false;
+  size_t restarts = 0;  // of all units
 
  private:
   void tell(const ToProcess& message) {
@@ -73,7 +81,9 @@ class ScriptLeader {
     std::string reply;
     uint64_t hash = 0;
     redis::Call call(keys_, {application, std::nullopt, unit.protocol, job.now, 0, true}, reply);
-    const auto repeat = [&](std::string_view packed) {
+    const auto repeat = [&](std::string_view packed, const Question& question = {}) {
+      Answer answer;
+      size_t position = 0;
       const uint64_t work_before = call.work();
       redis::Unpacker calls(packed);
       for (redis::Words words = calls.next(); !words.empty(); words = calls.next()) {
@@ -84,16 +94,25 @@ class ScriptLeader {
         call.execute(redis::Unpacker(placed).next());
         if (call.scanned) cursors_.remember(*std::exchange(call.scanned, std::nullopt));
         hash = redis::with_reply(hash, reply);
+        if (!copy_unread_reply(question, position++, reply, answer)) answer.is_undone = true;
       }
       most_work = std::max(most_work, call.work() - work_before);
+      return answer;
     };
     while (true) {
       const FromProcess message = said_.at(0);
       said_.erase(said_.begin());
       if (const auto* question = std::get_if<Question>(&message.body)) {
         ++questions;
-        repeat(question->calls);
-        Answer answer{reply, copy_wanted_keys(keys_, application, *question)};
+        Answer answer = repeat(question->calls, *question);
+        if (answer.is_undone) {
+          ++restarts;
+          keys_.roll_back(mark);
+          tell(ToProcess{std::move(answer)});
+          return follow(job, unit);
+        }
+        answer.reply = reply;
+        answer.keys = copy_wanted_keys(keys_, application, *question);
         for (const KnownKey& one : answer.keys) ++(one.is_head ? heads : values);
         tell(ToProcess{std::move(answer)});
         continue;

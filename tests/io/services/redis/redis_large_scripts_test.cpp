@@ -63,6 +63,14 @@ TEST_F(LargeScripts, MayDoTheWorkOfSeveralEntries) {
   EXPECT_EQ(say("GETRANGE a 149 151"), text("xxv"));
 }
 
+TEST_F(LargeScripts, RunAgainIfTheirDeferredWritesAreTooMuchForOneTurn) {
+  (void)run(eval("for i = 1, 20000 do redis.call('sadd', 'all', i) end"));
+  EXPECT_EQ(
+      run(eval("redis.call('incr', 'n')\nfor i = 1, 8 do\nredis.call('sunionstore', 'copy', 'all')\nend\n"
+               "return redis.call('scard', 'copy') + redis.call('get', 'n')")),
+      number(20'001));
+}
+
 TEST_F(LargeScripts, OtherWritesWaitUntilTheResultIsStagedAndDone) {
   log_in(2);
   log_in(3);

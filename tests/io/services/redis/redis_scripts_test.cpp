@@ -23,6 +23,14 @@ TEST_F(RedisScripts, AScriptRunsAgainIfWhatItReadHasChanged) {
   EXPECT_EQ(say(kDoubles + "\r\nGET k"), number(20) + text("20"));
 }
 
+TEST_F(RedisScripts, ADeferredWriteThatFailsEndsItsScript) {
+  const std::string script = "redis.call('incr', 'a')\nredis.call('lpush', 'a', 1)\nredis.call('incr', 'b')";
+  const size_t before = core_requests_;
+  EXPECT_TRUE(send(array({text("EVAL"), text(script), text("0")})).starts_with("-WRONGTYPE"));
+  EXPECT_EQ(core_requests_ - before, 1U) << "the leader has run it again by itself";
+  EXPECT_EQ(say("GET a\r\nEXISTS b"), text("1") + number(0));
+}
+
 TEST_F(RedisScripts, AScriptSeesEntriesThatAreNotCommitted) {
   log_in(2);
   log_in(3);
