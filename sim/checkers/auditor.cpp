@@ -174,6 +174,9 @@ void Auditor::describe_leases(const Entry& entry, const Applied& applied, const 
     const bool is_revoked =
         revoked != nullptr && revoked->id == id && applied.result.outcome == patronus::Outcome::kOk;
     if (is_revoked || (stored && stored->create_revision < entry.index)) to.overdue_leases.insert(number);
+    const Keys::Attachments& all = state.kv().attachments();
+    for (auto at = all.lower_bound({id, "", ""}); at != all.end() && at->item.lease() == id; ++at)
+      to.cleared_lease_keys[number] += state.kv().space(at->ns).is_cleared(at->item.view()) ? 1 : 0;
   }
 }
 

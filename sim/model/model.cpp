@@ -120,6 +120,7 @@ void check_overdue_leases(const LogEntry& entry, const Execution& run) {
     int64_t count = std::ranges::count(run.state.locks, id, [](const auto& one) { return one.second.lease; });
     for (const auto& [space, keys] : run.state.spaces)
       count += std::ranges::count(keys, id, [](const auto& one) { return one.second.lease; });
+    if (entry.cleared_lease_keys.contains(id)) count += entry.cleared_lease_keys.at(id);
     if (!run.state.is_third || (!entry.follows_long_write && count <= run.rules.deleted_at_once))
       throw Violation("model", "the lease " + lease_text(id) + " lives beyond its time at revision " +
                                    std::to_string(run.revision));

@@ -49,7 +49,9 @@ struct LogEntry {
   std::set<std::string> halfway = {};     // namespaces of large requests that are not complete afterwards
   std::set<std::string> held = {};        // see Execution
   std::set<int64_t> overdue_leases = {};  // their time is over, but they lived when the entry's request began
-  bool follows_long_write = false;        // one was under way before it
+  // By lease: keys of cleared namespaces, which nobody sees but which its end must still remove.
+  std::map<int64_t, int64_t> cleared_lease_keys = {};
+  bool follows_long_write = false;  // one was under way before it
 };
 
 // One attempt of a request.
