@@ -87,6 +87,8 @@ void NotificationTrials::notify_of(NotifiedProblem problem) {
   profile.segment_bytes = std::max<size_t>(profile.segment_bytes, 64 * limits::kKiB);
   // The small world's own archive stays off, since its checker knows no target that fails for long.
   profile.archive = {.pace = {}, .sync_interval = 1s};
+  // A node whose log is cut short reports a gap in the archive, and that event lasts an hour.
+  if (problem == NotifiedProblem::kFailingBackup) profile.log_retention.bytes_max = limits::kLogBytesMax;
   ArchiveProfile faults;
   faults.failure_permille = 1'000;
   Tape tape = Tape::from_seed(tape_.word());
