@@ -190,7 +190,11 @@ class FromLatestRelease(Ctl):
             self.addCleanup(self.clients.stop)
             first, second, third = cluster.nodes
             earlier = version_three.replies_of(second, self.clients.token) if old_version == 2 else None
+            archives = old_version >= 3
+            if archives:
+                self.old_ctl("backup", "set", f"file://{self.home}/archive")
             self.replace(third, None, kills=False)
+            wait_for("unknown links to count as working", lambda: third.status()["failure_tolerance"] == 1)
             # Once the upgrade is held, the node with the other program is a canary, and doesn't lead.
             if earlier:
                 self.check_what_needs_version_three(second, third, earlier)
@@ -225,6 +229,9 @@ class FromLatestRelease(Ctl):
 
             self.clients.stop()
             writes = self.writers.finish()
+            # Both programs have uploaded to this archive.
+            for verb in ("now", "verify", "status") if archives else ():
+                self.ok(run_at(cluster.nodes, self.home, "backup", verb))
             for node in cluster.nodes:
                 check_stored(node, writes)
                 self.clients.check(node)
