@@ -54,8 +54,8 @@ void try_names(std::string_view name) {
 void store_content(archive::Archive& archive, const std::string& path, const std::string& plain) {
   const std::optional<archive::Segment> segment = deserialized<archive::Segment>(plain);
   if (!path.starts_with(archive::kLogFolder) || !segment || segment->entries.empty())
-    return require(!archive.store(path, plain));
-  require(!archive.remove(path));
+    return require(archive.store(path, plain).ok());
+  require(archive.remove(path).ok());
   (void)add_segment(archive, *segment);
 }
 
@@ -81,7 +81,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   } else {
     std::string plain(input);
     if (mode == 3) {
-      require(!archive.load(path, plain));
+      require(archive.load(path, plain).ok());
       edit(plain, input);
     }
     store_content(archive, path, plain);
@@ -91,12 +91,16 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (const archive::Point& point :
        {archive::Point{.revision = Index{revision}}, {.at_ms = original.history.stamp(revision).wall_ms}}) {
     const auto result = replay_to(archive, point);
-    const auto* replayed = std::get_if<archive::Replayed>(&result);
+    const auto* replayed = result.if_ok();
     if (replayed != nullptr && mode <= 2) require(replayed->state_hash == original.history.hash(revision));
   }
   (void)archive::verify(archive, SIZE_MAX, {});
   (void)archive::list_changes(archive, {.namespaces = {"orders", "shop"}});
   (void)archive::survey(archive);
+  (void)archive::inspect(archive, limits::kArchivePartBytes);
+  const Stamp& now = original.history.now;
+  for (const int64_t ms : {3'600'000, 7'200'000})
+    (void)archive::merge(archive, {{now.lease_ms + ms, now.wall_ms + ms}});
   (void)archive::prune(archive, original.history.now, Duration{});
   return 0;
 }

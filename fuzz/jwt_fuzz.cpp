@@ -25,7 +25,7 @@ void require(bool holds) {
 void try_token(std::string_view text, Crypto& crypto) {
   const auto parsed = parse_token(text);
   if (!parsed.ok()) {
-    require(!reason->empty());
+    require(!parsed.message().empty());
     return;
   }
   const auto& token = *parsed;

@@ -93,7 +93,7 @@ void try_commands(const std::vector<OwnedRequest>& requests) {
   for (const OwnedRequest& request : requests) try_command(request, store);
   StoreLoader loader(store.base());
   store.for_each_row(
-      [&](std::string_view key, const RowValue& value) { require(!loader.add(key, value.text())); });
+      [&](std::string_view key, const RowValue& value) { require(loader.add(key, value.text()).ok()); });
   require(std::move(loader).finish(store.hash()).ok());
 }
 

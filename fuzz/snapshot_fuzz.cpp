@@ -38,18 +38,15 @@ CheckpointEnd end_of_state() {
 }
 
 void try_bytes(std::string_view bytes, size_t piece) {
-  std::optional<std::string> whole;
-  std::optional<std::string> in_pieces;
   snapshot::Decoder one([](std::string_view, std::string_view) -> Result<> { return {}; });
-  whole = one.feed(bytes);
-  if (!whole) whole = one.finish();
+  const bool is_whole = one.feed(bytes).ok() && one.finish().ok();
   snapshot::Decoder other([](std::string_view, std::string_view) -> Result<> { return {}; });
-  for (std::string_view rest = bytes; !rest.empty() && !in_pieces;
+  bool is_fed = true;
+  for (std::string_view rest = bytes; !rest.empty() && is_fed;
        rest.remove_prefix(std::min(piece, rest.size())))
-    in_pieces = other.feed(rest.substr(0, piece));
-  if (!in_pieces) in_pieces = other.finish();
-  require(whole.has_value() == in_pieces.has_value());
-  require(one.rows() == other.rows() || whole);
+    is_fed = other.feed(rest.substr(0, piece)).ok();
+  require(is_whole == (is_fed && other.finish().ok()));
+  require(one.rows() == other.rows() || !is_whole);
 }
 
 // The keys of an accepted snapshot can be staged, and the pieces match their description.
@@ -61,7 +58,7 @@ void try_restore(const Rows& rows) {
   }
   encoder.finish(bytes);
   RestoreSource source(true, 3);
-  if (source.feed(bytes) || source.finish()) return;
+  if (!source.feed(bytes).ok() || !source.finish().ok()) return;
   StagedSum sum;
   while (const std::optional<RestoreSource::Piece> piece = source.take()) require(sum.add(piece->rows));
   require(sum.rows == source.content().rows && sum.hash == source.content().rows_hash);
@@ -85,7 +82,7 @@ Rows read_rows(std::string_view bytes) {
 void try_rows(const Rows& rows) {
   StoreLoader loader(end_of_state().base);
   for (const auto& [key, value] : rows) {
-    if (loader.add(key, value)) return;
+    if (!loader.add(key, value).ok()) return;
   }
   Result<Store> built = std::move(loader).finish(std::nullopt);
   const auto* store = built.if_ok();
