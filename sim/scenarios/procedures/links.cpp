@@ -376,8 +376,10 @@ void LinkTrials::the_last_guess_is_told_once() {
     const std::string name = "nobody" + std::to_string(++users_);
     const std::string origin = "X-Forwarded-For: 198.51.100." + std::to_string(30 + i) + "\r\n";
     const std::string body = R"({"email":")" + name + R"(@sim.example","password":"no"})";
+    // A node that has got some news twice refuses a guess early, and that one doesn't count.
+    uint32_t told = 0;
     for (uint32_t guess = 1; guess < limits::kLoginFailuresPerUser; ++guess)
-      (void)log_in(any(), {"", name + "@sim.example", "no"}, origin);
+      told += log_in(any(), {"", name + "@sim.example", "no"}, origin).status == 401 ? 1U : 0U;
     pass_on_the_way();
     const HostId first = any();
     begin(0, {first, "POST", "/api/v1/auth/login", "", body, origin});
@@ -386,7 +388,8 @@ void LinkTrials::the_last_guess_is_told_once() {
     pass(3 * profile_.latency_max + 1ms);
     const bool is_later = is_under_way(0) || is_under_way(1);
     const int statuses[] = {finish(0).status, finish(1).status};
-    told_twice += is_later && statuses[0] == 401 && statuses[1] == 401 ? 1 : 0;
+    told += static_cast<uint32_t>(std::ranges::count(statuses, 401));
+    told_twice += is_later && told > limits::kLoginFailuresPerUser ? 1 : 0;
   }
   if (told_twice > 1) fail("two nodes tell about one guess each, and only one more was allowed");
 }
