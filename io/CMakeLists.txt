@@ -89,12 +89,12 @@ list(JOIN EACH_TURN "|" EACH_TURN_FILES)
 list(TRANSFORM EACH_TURN PREPEND services/)
 patronus_library(hot_services services/keys/* services/etcd/* services/etcd/rpc/* ${EACH_TURN} PUBLIC patronus_services)
 # The records of services that a restore reads and changes without a node.
-set(RECORDS backups/archive_targets cluster/balancer_records cluster/join_change cluster/join_records notifications/records
+set(RECORDS authority/stored_authority backups/archive_targets cluster/balancer_records cluster/join_change cluster/join_records notifications/records
   settings/wrapped_secrets)
 list(JOIN RECORDS "|" RECORD_FILES)
 list(TRANSFORM RECORDS PREPEND services/)
 patronus_library(records ${RECORDS} PUBLIC patronus_contract patronus_targets)
-patronus_library(services services/* services/*/* WITHOUT "(etcd|keys|redis)/[a-z_]+|${EACH_TURN_FILES}|${RECORD_FILES}"
+patronus_library(services services/* services/*/* WITHOUT "(etcd|keys|recovery|redis)/[a-z_]+|${EACH_TURN_FILES}|${RECORD_FILES}"
   PRIVATE lib::prometheus-cpp lib::qrencode
   PUBLIC patronus_hot_services patronus_archive patronus_io_node patronus_records patronus_offsite patronus_redis patronus_sdwan patronus_xlsx)
 # The two libraries call each other.
@@ -110,7 +110,7 @@ patronus_library(offsite ${OFFSITE}/mailbox ${OFFSITE}/restore_at_start
 patronus_library(backup ${OFFSITE}/* WITHOUT "mailbox|restore_at_start"
   PRIVATE OpenSSL::Crypto PUBLIC patronus_objects patronus_offsite patronus_peer patronus_tls)
 # Recovery kits, and what a restore does about credentials.
-patronus_library(recovery services/backups/recovery/* PUBLIC patronus_objects patronus_records patronus_secrets)
+patronus_library(recovery services/recovery/* PUBLIC patronus_objects patronus_records patronus_secrets)
 
 # ---- programs
 patronus_library(driver programs/driver/* PUBLIC patronus_redis_server patronus_services)

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "core/base/archive.h"
-#include "io/services/settings/rewrap.h"
+#include "io/node/operations/rewrap.h"
 
 namespace patronus::api {
 

@@ -7,7 +7,7 @@
 #include "core/base/hash.h"
 #include "core/base/result.h"
 #include "core/state/rights/cluster_settings.h"
-#include "io/services/settings/rewrap.h"
+#include "io/node/operations/rewrap.h"
 
 namespace patronus::api {
 namespace {

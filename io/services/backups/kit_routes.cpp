@@ -11,9 +11,9 @@
 #include "io/node/operations/parameters.h"
 #include "io/node/operations/responses.h"
 #include "io/node/operations/settings_keys.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/backups/kit_record.h"
 #include "io/services/backups/service.h"
-#include "io/services/cluster/join_records.h"
 
 namespace patronus::api {
 namespace {

@@ -5,8 +5,8 @@
 
 #include "core/base/archive.h"
 #include "io/base/json/base64.h"
+#include "io/node/operations/rewrap.h"
 #include "io/protocols/auth/remote.h"
-#include "io/services/settings/rewrap.h"
 
 namespace patronus::api {
 namespace {

@@ -2,7 +2,7 @@
 #include "io/contract/cluster/joins.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/operations.h"
-#include "io/services/cluster/join_records.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/joins.h"
 #include "io/services/cluster/service.h"
 

@@ -10,27 +10,10 @@
 
 #include "core/state/kv/access_keys.h"
 #include "core/state/state_view.h"
-#include "io/protocols/auth/cluster_secrets.h"
 
 namespace patronus::api {
 
-inline constexpr std::string_view kAuthorityKey = "authority";
 inline constexpr std::string_view kTokenPrefix = "token.";
-inline constexpr std::string_view kAuthorityKeyPlace = "node-authority";  // binds the key to its purpose
-
-// Like NodeAuthority, but with the key encrypted.
-struct StoredAuthority {
-  std::string certificate;
-  std::string wrapped_key;
-  std::string roots;
-  std::string pin;
-  int64_t not_after = 0;
-};
-[[nodiscard]] std::string encode(const StoredAuthority& authority);
-[[nodiscard]] std::optional<StoredAuthority> stored_authority(const StateView& store);
-// The authority with its key encrypted by the active secret, if the state has it under another one.
-[[nodiscard]] std::optional<BatchOp> rewrapped_authority(const StateView& store,
-                                                         auth::ClusterSecrets& secrets);
 
 struct TokenUse {
   std::string request;  // a code of the machine's request

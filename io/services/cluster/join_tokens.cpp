@@ -13,6 +13,7 @@
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/join_token.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/balancer_names.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/cluster/joins.h"

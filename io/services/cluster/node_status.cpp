@@ -7,7 +7,7 @@
 #include "core/node/node.h"
 #include "core/raft/quorum.h"
 #include "core/state/members/contradictions.h"
-#include "io/services/cluster/join_records.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/node_keys.h"
 #include "io/services/cluster/placement.h"
 

@@ -8,9 +8,9 @@
 
 #include "core/state/system_data.h"
 #include "io/services/accounts/provider_secret.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/backups/archive_targets.h"
 #include "io/services/cluster/balancer_records.h"
-#include "io/services/cluster/join_records.h"
 #include "io/services/notifications/records.h"
 
 namespace patronus::api {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/join_records.h"
 #include "tests/core/formats/layout.h"
 #include "tests/core/formats/samples.h"

@@ -17,7 +17,7 @@
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/services/backups/offsite/restore_at_start.h"
 #include "io/services/backups/offsite/states.h"
-#include "io/services/backups/recovery/restored_access.h"
+#include "io/services/recovery/restored_access.h"
 #include "io/storage/archive/coverage.h"
 #include "io/storage/file.h"
 

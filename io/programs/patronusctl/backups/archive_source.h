@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "io/programs/patronusctl/client/verb.h"
-#include "io/services/backups/recovery/access_rows.h"
-#include "io/services/backups/recovery/lineage.h"
+#include "io/services/recovery/access_rows.h"
+#include "io/services/recovery/lineage.h"
 #include "io/storage/archive/read_ahead.h"
 #include "io/storage/archive/replay.h"
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "io/services/backups/recovery/kit.h"
+#include "io/services/recovery/kit.h"
 
 namespace patronus::ctl {
 

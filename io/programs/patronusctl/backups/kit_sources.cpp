@@ -21,7 +21,7 @@
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/protocols/tls/revocation.h"
 #include "io/services/backups/archive_targets.h"
-#include "io/services/backups/recovery/access_rows.h"
+#include "io/services/recovery/access_rows.h"
 #include "io/storage/archive/archive.h"
 
 namespace patronus::ctl {

@@ -6,7 +6,7 @@
 
 #include "io/contract/backups/kit.h"
 #include "io/programs/patronusctl/client/cluster.h"
-#include "io/services/backups/recovery/kit.h"
+#include "io/services/recovery/kit.h"
 
 namespace patronus::ctl {
 

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "io/programs/patronusctl/backups/archive_source.h"
-#include "io/services/backups/recovery/kit.h"
-#include "io/services/backups/recovery/restored_access.h"
+#include "io/services/recovery/kit.h"
+#include "io/services/recovery/restored_access.h"
 #include "io/storage/directory/restore.h"
 
 namespace patronus::ctl {

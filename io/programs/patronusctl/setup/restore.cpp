@@ -24,9 +24,9 @@
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/cluster_secret.h"
 #include "io/programs/patronusctl/client/calls.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/backups/archive_targets.h"
 #include "io/services/cluster/balancer_records.h"
-#include "io/services/cluster/join_records.h"
 #include "io/services/notifications/records.h"
 #include "io/storage/directory/bootstrap_note.h"
 

@@ -10,7 +10,7 @@
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/verb.h"
 #include "io/protocols/tls/issue.h"
-#include "io/services/backups/recovery/kit.h"
+#include "io/services/recovery/kit.h"
 
 namespace patronus::ctl {
 

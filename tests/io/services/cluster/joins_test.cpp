@@ -8,6 +8,7 @@
 #include "io/contract/limits.h"
 #include "io/protocols/auth/tokens/join_token.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
+#include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/join_records.h"
 #include "tests/io/services/api_node.h"
 #include "tests/io/services/cluster/fake_issuer.h"

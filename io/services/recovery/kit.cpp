@@ -1,4 +1,4 @@
-#include "io/services/backups/recovery/kit.h"
+#include "io/services/recovery/kit.h"
 
 #include <algorithm>
 #include <optional>

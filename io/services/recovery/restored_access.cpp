@@ -1,10 +1,10 @@
-#include "io/services/backups/recovery/restored_access.h"
+#include "io/services/recovery/restored_access.h"
 
 #include <algorithm>
 #include <iterator>
 #include <utility>
 
-#include "io/services/backups/recovery/revocations.h"
+#include "io/services/recovery/revocations.h"
 
 namespace patronus::recovery {
 

@@ -1,4 +1,5 @@
-// Helpers for the records that hold a secret encrypted with the cluster secret (wrapped_secrets.h).
+// Helpers for the records that hold a secret encrypted with the cluster secret
+// (io/services/settings/wrapped_secrets.h).
 #pragma once
 
 #include <optional>

@@ -1,4 +1,4 @@
-#include "io/services/backups/recovery/revocations.h"
+#include "io/services/recovery/revocations.h"
 
 #include <algorithm>
 #include <optional>

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "io/services/backups/recovery/access_rows.h"
+#include "io/services/recovery/access_rows.h"
 
 namespace patronus::recovery {
 

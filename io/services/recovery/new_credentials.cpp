@@ -1,4 +1,4 @@
-#include "io/services/backups/recovery/new_credentials.h"
+#include "io/services/recovery/new_credentials.h"
 
 #include <algorithm>
 #include <optional>
@@ -8,10 +8,10 @@
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "io/services/backups/archive_targets.h"
-#include "io/services/backups/recovery/revocations.h"
 #include "io/services/cluster/balancer_records.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/notifications/records.h"
+#include "io/services/recovery/revocations.h"
 
 namespace patronus::recovery {
 namespace {

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "core/base/result.h"
-#include "io/services/backups/recovery/access_rows.h"
-#include "io/services/backups/recovery/new_credentials.h"
+#include "io/services/recovery/access_rows.h"
+#include "io/services/recovery/new_credentials.h"
 
 namespace patronus::recovery {
 

@@ -1,4 +1,4 @@
-#include "io/services/backups/recovery/lineage.h"
+#include "io/services/recovery/lineage.h"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "io/services/backups/recovery/access_rows.h"
+#include "io/services/recovery/access_rows.h"
 
 #include <algorithm>
 #include <utility>

@@ -3,8 +3,8 @@
 
 #include <regex>
 
-#include "io/services/backups/recovery/kit.h"
-#include "io/services/backups/recovery/lineage.h"
+#include "io/services/recovery/kit.h"
+#include "io/services/recovery/lineage.h"
 
 namespace patronus::recovery::recovery_test {
 namespace {
