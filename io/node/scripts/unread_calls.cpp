@@ -14,7 +14,7 @@ namespace {
 
 using namespace std::string_view_literals;
 
-// The format is that of Lua 5.1's ldump.c and lopcodes.h.
+// The format is that of Lua 5.1's luaU_dump() and its list of opcodes.
 constexpr std::string_view kBytecodeHeader = "\033Lua\x51\x00\x01\x04\x08\x04\x08\x00"sv;
 constexpr uint32_t kCallOpcode = 28;
 constexpr uint32_t kTailCallOpcode = 29;
