@@ -25,7 +25,7 @@ struct KitRecord {
 
   void serialize(auto& ar) {
     ar(fingerprint, contract::kKitFingerprintBytesMax);
-    ar(secrets, contract::kKitSecretsMax, 4, contract::kKitFingerprintBytesMax);
+    ar(secrets, contract::kKitSecretsMax, 4, size_t{contract::kKitFingerprintBytesMax});
     ar(wall_ms);
     ar(restore_ms);
   }

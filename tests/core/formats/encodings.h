@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "io/services/authority/stored_authority.h"
 #include "io/services/cluster/join_records.h"
 #include "tests/core/formats/layout.h"
 #include "tests/core/formats/samples.h"
@@ -16,6 +15,12 @@
 #include "io/services/cluster/balancer_records.h"
 #include "io/services/events/records.h"
 #include "io/services/notifications/records.h"
+#endif
+#if __has_include("io/services/backups/archive_record.h")
+#define HAS_ARCHIVE_RECORDS
+#include "io/services/authority/stored_authority.h"
+#include "io/services/backups/archive_record.h"
+#include "io/services/backups/kit_record.h"
 #endif
 
 namespace patronus::formats {
@@ -393,6 +398,13 @@ inline void add_records(int version, Lines& lines) {
 #endif
 #ifdef HAS_VERSION_3
   if (version >= 3) add_records_of_version_3(add, lines);
+#endif
+#ifdef HAS_ARCHIVE_RECORDS
+  if (version >= 4) {
+    add("ArchiveRecord",
+        api::ArchiveRecord{.cluster = "cluster", .since_ms = 1, .alarm = "alarm", .damaged = {Index{2}}});
+    add("KitRecord", api::KitRecord{"fingerprint", {"secret"}, 3, 4});
+  }
 #endif
   lines.push_back("record StoredAuthority " +
                   hex(encode(api::StoredAuthority{"certificate", "key", "roots", "pin", 8})));
