@@ -371,7 +371,9 @@ void LinkTrials::guesses_elsewhere_have_their_price() {
 // If two nodes check one password each, and only one more may be guessed, the later one tells nothing, once
 // it has heard of the other.
 void LinkTrials::the_last_guess_is_told_once() {
-  uint32_t told_twice = 0;
+  // The delays of the last step may have broken links, and news is sent only once.
+  pass(limits::kRedialDelayMax);
+  expect_linked(10s, "the network is fast again");
   for (int i = 0; i < 8; ++i) {
     const std::string name = "nobody" + std::to_string(++users_);
     const std::string origin = "X-Forwarded-For: 198.51.100." + std::to_string(30 + i) + "\r\n";
@@ -389,9 +391,9 @@ void LinkTrials::the_last_guess_is_told_once() {
     const bool is_later = is_under_way(0) || is_under_way(1);
     const int statuses[] = {finish(0).status, finish(1).status};
     told += static_cast<uint32_t>(std::ranges::count(statuses, 401));
-    told_twice += is_later && told > limits::kLoginFailuresPerUser ? 1 : 0;
+    if (is_later && told > limits::kLoginFailuresPerUser)
+      fail("two nodes tell about one guess each, and only one more was allowed");
   }
-  if (told_twice > 1) fail("two nodes tell about one guess each, and only one more was allowed");
 }
 
 // What a node says about another one must be what that one says about itself.
