@@ -147,7 +147,7 @@ void TargetArchiver::take_base(archive::BaseName&& base, const ArchivedNode& nod
     verify_at_ = std::min(verify_at_, node.now + pace_.list_delay_max);
 }
 
-// A new base mends what a verification has found, and the next verification shows that.
+// A new base repairs what a verification has found, and the next verification shows that.
 void TargetArchiver::note_new_base(const ArchivedNode& node) {
   is_damaged_ = false;
   if (verified_ && !verified_->ok) verify_at_ = node.now + pace_.list_delay_max;

@@ -22,7 +22,7 @@ struct Inspection {
 Result<bool> has_all_parts(Archive& archive, const BaseName& base, size_t part_bytes);
 [[nodiscard]] Damage damage_of(const BaseName& incomplete);
 
-// Lists the whole log. A gap that the next base declares is no damage.
+// Lists the whole log. A gap that the next base declares doesn't count as damage.
 Result<Inspection> inspect(Archive& archive, size_t part_bytes);
 
 }  // namespace patronus::archive

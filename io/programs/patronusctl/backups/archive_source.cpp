@@ -63,7 +63,7 @@ Option secret_file_option(SourceGiven& given) {
 
 ClusterId read_cluster_id(const std::string& text) {
   const std::optional<ClusterId> id = backup::parse_cluster_id(text);
-  if (!id) throw Stop{kUsage, "--cluster " + text + " is no cluster's id: 32 hexadecimal digits"};
+  if (!id) throw Stop{kUsage, "invalid --cluster '" + text + "': expected 32 hexadecimal digits"};
   return *id;
 }
 
