@@ -89,7 +89,7 @@ class Probes:
         self.result: dict[str, Any] = {}
 
     def run(self) -> None:
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         say("starting three nodes of patronus")
         self.cluster.start()
         self.result["about"] = describe_machine(self.directory) | {
@@ -192,7 +192,7 @@ class Network(Probes):
         self.sites = sites
 
     def run(self) -> None:
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         self.cluster.start()
         leader = self.cluster.leader()
         say(f"importing {self.sites} sites")

@@ -59,7 +59,7 @@ class Return:
         self.result: dict[str, Any] = {"rounds": []}
 
     def run(self) -> None:
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         say("starting three nodes of patronus")
         self.cluster.start()
         self.result["about"] = describe_machine(self.directory) | {

@@ -54,7 +54,7 @@ class Sites:
         self.ids: list[str] = []
 
     def run(self) -> None:
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         say("starting three nodes of patronus")
         self.cluster.start()
         self.node = next(address for address in self.cluster.addresses if address != self.cluster.leader())

@@ -68,7 +68,7 @@ class Streams:
 
     async def load(self) -> None:
         arguments = self.arguments
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         say("starting three nodes of patronus")
         self.cluster.start()
         self.result["about"] = describe_machine(self.directory) | vars(arguments)

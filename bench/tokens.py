@@ -85,7 +85,7 @@ class Tokens:
 
     def run(self) -> None:
         arguments = self.arguments
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         say("starting three nodes of patronus, and nginx")
         self.cluster.start()
         if not self.cluster.token:
