@@ -177,6 +177,15 @@ void Server::offer(const KeyName& name, Now now) {
       break;
     }
   }
+  // This node's clients may have entered the queue in another order than that of their tickets.
+  for (const Waiter& waiter : next ? first : std::vector<Waiter>()) {
+    const auto later = interest->second.blocked.find(waiter.ticket);
+    if (later == interest->second.blocked.end() || waiter.ticket <= conns_.at(*next)->blocked->ticket)
+      continue;
+    const Conn& one = *conns_.at(later->second);
+    if (!one.is_busy && one.blocked->type == key->type && one.blocked->task.unit.waiter == waiter)
+      chosen.push_back(later->second);
+  }
   const bool overtakes = next && is_stalled && stall.mapped().until <= now.mono;
   if (next) {
     const Stall later{now.mono + limits::kRedisOvertaking, first.empty() ? Waiter{} : first.front()};

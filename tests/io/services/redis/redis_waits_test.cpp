@@ -252,5 +252,17 @@ TEST_F(RedisWaits, TheListOfClientsHasTheFieldsOfRedis) {
   EXPECT_EQ(say("CLIENT LIST TYPE pubsub"), text(""));
 }
 
+TEST_F(RedisWaits, TheFirstInTheQueueIsWokenAlthoughItsCommandCameLater) {
+  EXPECT_EQ(say("BLPOP other 0", 3), "");
+  EXPECT_EQ(say("RPUSH other x"), number(1));
+  (void)heard(3);
+  for (const ConnId conn : {2U, 3U}) server_.received(conn, "BLPOP jobs 0\r\n", node_.now());
+  ASSERT_EQ(asked_.size(), 2U);
+  std::swap(asked_[0], asked_[1]);
+  settle();
+  EXPECT_EQ(say("RPUSH jobs a"), number(1));
+  EXPECT_EQ(heard(3), popped("jobs", "a"));
+}
+
 }  // namespace
 }  // namespace patronus::redis::redis_waits_test
