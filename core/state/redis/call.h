@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,6 +54,8 @@ struct Context {
   Work work_max = limits::kRedisWorkMax;
   const FixedRights* fixed_rights = nullptr;  // instead of `who`
   bool notes_reads = false;                   // in Call::reads
+  // A reply that is more work may be left to Call::rest, in steps of about this work. 0: it must be complete.
+  Work step_work = 0;
 };
 
 // A collection that a command has opened. It changes its own copy, and saves it.
@@ -84,6 +87,11 @@ struct ScanPlace {
   uint64_t cursor = 0;
   std::string after;
 };
+
+class Call;
+// Writes the next part of a reply, and returns true if that was the last one. It has its own copy of the
+// value, so later changes of the key don't affect it.
+using ReplyStep = std::function<bool(Call& c)>;
 
 class Call {
  public:
@@ -146,6 +154,10 @@ class Call {
   void spend(uint64_t work, size_t bytes = 0);
   // The command will change so many elements. If that is too much work, it ends at once.
   void expect_changes(size_t elements);
+  // True if the end of the reply, which is about so much work, should be left to `rest`.
+  [[nodiscard]] bool replies_in_steps(Work estimate) const {
+    return context.step_work > 0 && estimate > context.step_work && estimate <= context.work_max;
+  }
   // Replies that count their work.
   void text(std::string_view bytes);
   void text_or_null(const std::optional<std::string_view>& bytes) { bytes ? text(*bytes) : out.null(); }
@@ -166,6 +178,7 @@ class Call {
   ReplyWriter out;
   std::optional<Wait> wait;
   std::optional<ScanPlace> scanned;
+  ReplyStep rest;                // null if the reply is complete
   std::string give_back;         // packed: what undoes a blocking pop
   std::optional<Random> random;  // once a command has drawn a number
   std::vector<KeyRead> reads;    // Footprint::reads

@@ -47,6 +47,28 @@ std::vector<Tree::Entry> entries_of(Call& c, const Tree& tree, Ranks ranks, bool
   return entries;
 }
 
+void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, EntryWriter write) {
+  ranks.end = std::min(ranks.end, tree.size());
+  if (ranks.size() == 0) return;
+  const Work estimate = ranks.size() * (limits::kRedisVisitWork + work_of_bytes(tree.bytes() / tree.size()));
+  if (!c.replies_in_steps(estimate)) {
+    c.spend(ranks.size());
+    return tree.for_each(ranks.first, ranks.end, backwards, [&](const Tree::Entry& entry) {
+      write(c, entry);
+      return true;
+    });
+  }
+  c.rest = [tree, ranks, backwards, write](Call& step) mutable {
+    tree.for_each(ranks.first, ranks.end, backwards, [&](const Tree::Entry& entry) {
+      step.spend(1);
+      write(step, entry);
+      backwards ? --ranks.end : ++ranks.first;
+      return step.work() < step.context.step_work;
+    });
+    return ranks.size() == 0;
+  };
+}
+
 std::vector<Named> all_named(Call& c, const Object& object) {
   c.spend(object.size());
   std::vector<Named> all;

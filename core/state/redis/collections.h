@@ -20,6 +20,9 @@ inline constexpr size_t kSmallCollection = 512;
 // These count their work. Views are valid as long as an unchanged copy of the collection.
 [[nodiscard]] std::vector<Tree::Entry> entries_of(Call& c, const Tree& tree, Ranks ranks,
                                                   bool backwards = false);
+// Ends the command's reply with these entries. That may take several steps (Call::rest).
+using EntryWriter = void (*)(Call& c, const Tree::Entry& entry);
+void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, EntryWriter write);
 [[nodiscard]] std::vector<Named> all_named(Call& c, const Object& object);
 [[nodiscard]] Tree::Value find_named(Call& c, const Object& object, std::string_view name);
 void put_named(Call& c, Object& object, std::string_view name, std::string_view payload);

@@ -20,6 +20,9 @@ class ReplyWriter {
   void error(std::string_view text);
   void number(int64_t value);
   void text(std::string_view bytes);
+  // The same in parts: so many bytes follow with raw(), and then end_text().
+  void begin_text(size_t size) { header('$', size); }
+  void end_text() { raw("\r\n"); }
   // A text for people.
   void prose(std::string_view text);
   void null();

@@ -196,6 +196,7 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
   context.database = unit.database;
   context.waiter = unit.waiter;
   context.may_wait = !unit.is_transaction && !unit.ran;
+  if (unit.is_transaction) context.step_work = 0;
   if (unit.ran) {
     context.now = unit.ran->now;
     context.seed = unit.ran->seed;
@@ -222,6 +223,7 @@ Ran run_unit(Overlay& keys, Context context, const Unit& unit, Index at) {
   ran.result.wait = std::move(call.wait);
   ran.result.footprint.reads = std::move(call.reads);
   ran.scanned = std::move(call.scanned);
+  ran.rest = std::move(call.rest);
   ran.work = call.work();
   ran.result.work.value = ran.work + (unit.ran ? unit.ran->took_us * kWorkPerMicrosecond : 0);
   ran.hits = call.hits();

@@ -14,6 +14,7 @@ namespace patronus::redis {
 struct Ran {
   UnitResult result;
   std::optional<ScanPlace> scanned = {};
+  ReplyStep rest = nullptr;  // Call::rest
   uint64_t work = 0;
   uint32_t hits = 0;
   uint32_t misses = 0;

@@ -7,6 +7,7 @@
 #include "core/base/ceiling.h"
 #include "core/base/limits.h"
 #include "core/base/protocol.h"
+#include "core/base/work.h"
 
 namespace patronus::redis {
 namespace {
@@ -83,6 +84,21 @@ void StoredString::reply() const { exists() ? reply({0, size_}) : c_.out.null();
 void StoredString::reply(Ranks range) const {
   is_long_ ? c_.out.text(read(range.first, range.size()))
            : c_.text(plain().substr(range.first, range.size()));
+}
+
+void StoredString::end_reply() const { exists() ? end_reply({0, size_}) : c_.out.null(); }
+
+void StoredString::end_reply(Ranks range) const {
+  if (!is_long_ || !c_.replies_in_steps(work_of_bytes(range.size()))) return reply(range);
+  c_.out.begin_text(range.size());
+  c_.rest = [parts = value_.elements.rows, range](Call& step) mutable {
+    const size_t count = std::min<size_t>(range.size(), step.context.step_work * limits::kRedisBytesPerWork);
+    step.spend((1 + count / kStringPartBytes) * limits::kRedisFindWork, count);
+    step.out.raw(read_parts(parts, range.first, count));
+    range.first += count;
+    if (range.size() == 0) step.out.end_text();
+    return range.size() == 0;
+  };
 }
 
 void StoredString::grow(size_t size, size_t plain_max) {

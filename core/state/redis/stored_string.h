@@ -32,7 +32,9 @@ class StoredString {
   [[nodiscard]] StoredRun next_run(size_t offset) const;
   // With all bytes, or with null if the key is missing.
   void reply() const;
-  void reply(Ranks range) const;
+  // The same as the end of a command's reply, which may take several steps (Call::rest).
+  void end_reply() const;
+  void end_reply(Ranks range) const;
 
   // Comes before write(): adds zeros up to this size. A plain value becomes a long string if it then has
   // more than `plain_max` bytes.
@@ -43,6 +45,7 @@ class StoredString {
 
  private:
   [[nodiscard]] std::string_view plain() const;
+  void reply(Ranks range) const;
 
   Call& c_;
   std::string_view key_;

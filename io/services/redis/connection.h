@@ -12,7 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/work.h"
 #include "core/state/long_writes/staged_requests.h"
+#include "core/state/redis/call.h"
 #include "io/node/activity/ledger.h"
 #include "io/node/clients/connection_table.h"
 #include "io/protocols/resp/request_reader.h"
@@ -56,6 +58,34 @@ struct Gathering {
   std::shared_ptr<const activity::Gathered> result = nullptr;
 };
 
+// What a command has taken, besides being read.
+struct Cost {
+  Work work = 0;
+  uint32_t hits = 0;
+  uint32_t misses = 0;
+  size_t sent_bytes = 0;  // of a reply that has left the output in steps
+};
+
+// About 256 KiB.
+[[nodiscard]] inline Work reply_step_work() { return 1 + TurnBudget::of_turn() / 8; }
+
+// A reply that is written in steps.
+struct LongReply {
+  ReplyStep next_step;
+  Task task;
+  Cost cost;
+  std::string application;
+};
+
+// Output that takes several turns to send. Whatever is added to Connection::output meanwhile follows it.
+struct LongOutput {
+  std::deque<std::string> pieces = {};
+  size_t sent_of_first = 0;
+  size_t bytes = 0;                     // that the port doesn't have yet
+  std::optional<LongReply> reply = {};  // it adds further pieces
+  bool is_queued = false;
+};
+
 struct Connection {
   Connection(ConnectionTable::Place& own_place, const RequestLimits& limits, Address from, Instant now)
       : place(own_place),
@@ -66,13 +96,15 @@ struct Connection {
   }
 
   // Its next command must wait for another one.
-  [[nodiscard]] bool is_occupied() const { return is_busy || blocked || subscribing || listing || gathering; }
+  [[nodiscard]] bool is_occupied() const {
+    return is_busy || blocked || subscribing || listing || gathering || long_output;
+  }
   [[nodiscard]] bool has_gathered() const { return gathering && gathering->result; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
 
-  ConnectionTable::Place& place;  // its output is what the port has not sent yet
+  ConnectionTable::Place& place;  // its output is `long_output`, and what the port has not sent yet
   RequestReader reader;
   Session session;
   activity::Client client;  // it has a ledger while the session is known
@@ -81,6 +113,7 @@ struct Connection {
   bool needs_no_password = false;
   bool was_served = false;  // the cluster has answered one of its commands
   std::string output;
+  std::unique_ptr<LongOutput> long_output;
   Transaction transaction;
   std::deque<Task> tasks;                    // understood, but not begun
   std::vector<Task> group;                   // the core works on them

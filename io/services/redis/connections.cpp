@@ -78,6 +78,7 @@ void Server::ended(ConnId conn) {
   unwatch(conn, one);
   end_subscriptions(conn, one, ports_.now());
   end_monitor(conn, one);
+  end_long_reply(one);
   tracker_.remove(one);
   table_.remove(one.place);
   conns_.erase(at);
@@ -130,6 +131,7 @@ void Server::flush(Now now) {
     finish(read->request, std::move(read->result), now);
   }
   serve_held(now);
+  serve_long_outputs(now);
   // Clients whose commands were answered at once are touched again. Their turn comes after the other events.
   for (const ConnId conn : std::exchange(touched_, {})) flush_one(conn, now);
   table_.enforce();
@@ -137,7 +139,8 @@ void Server::flush(Now now) {
 }
 
 Instant Server::deadline() const {
-  if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() || !messages_.empty())
+  if (!touched_.empty() || !held_.empty() || !postponed_.empty() || !to_offer_.empty() ||
+      !messages_.empty() || !long_outputs_.empty())
     return Instant{};
   Instant next = std::min(holder_.deadline(), tracker_.deadline());
   if (!failovers_.listeners.empty()) next = std::min(next, failovers_.next_look);
@@ -162,7 +165,7 @@ void Server::flush_one(ConnId conn, Now now) {
   Conn& one = *at->second;
   one.is_touched = false;
   if (one.is_killed) {
-    one.place.output == 0 ? ports_.close(conn) : ports_.reset(conn);
+    one.place.output == 0 && !one.long_output ? ports_.close(conn) : ports_.reset(conn);
     return ended(conn);
   }
   if (one.is_overrun)
@@ -170,6 +173,12 @@ void Server::flush_one(ConnId conn, Now now) {
                              "messages for subscribers are more than they read or the node can pass on");
   if (tracker_.holds_back(one)) return touch(conn, one);
   work(conn, one, now);
+  if (!one.long_output && work_of_bytes(one.output.size()) > reply_step_work())
+    add_piece(one, std::exchange(one.output, {}));
+  if (one.long_output) {
+    queue_long_output(conn, one);
+    return pace_reading(conn, one, now);
+  }
   if (!one.output.empty()) {
     const size_t size = one.output.size();
     const size_t sent = ports_.write(conn, std::exchange(one.output, {}));

@@ -64,7 +64,7 @@ void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cos
   const std::string_view name = info == nullptr       ? kUnknownName
                                 : info->is_internal() ? kConfigName
                                                       : info->name;
-  const bool has_failed = one.output[reply_at] == '-';
+  const bool has_failed = cost.sent_bytes == 0 && one.output[reply_at] == '-';
   if (one.session.replies != Replies::kOn) drop_reply(one, name, reply_at);
   uint64_t*& of_node = command_counts_[name.data()][has_failed ? 1 : 0];
   if (of_node == nullptr) of_node = &metrics_.redis_commands[{name, has_failed}];
@@ -80,7 +80,7 @@ void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cos
       .latency = is_timed ? std::optional(now_.mono - task.began) : std::nullopt,
       .work = cost.work + limits::kRedisParsingWork + work_of_bytes(task.sent_bytes),
       .bytes_in = task.sent_bytes,
-      .bytes_out = one.output.size() - reply_at,
+      .bytes_out = cost.sent_bytes + one.output.size() - reply_at,
       .hits = cost.hits,
       .misses = cost.misses};
   ledger->count(served);

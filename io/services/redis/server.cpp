@@ -301,6 +301,7 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
   const StateView& store = gateway_.store();
   Context context = context_of(one, now);
   context.now.lease_ms = read.lease_ms;
+  if (one.session.replies == Replies::kOn) context.step_work = reply_step_work();
   Overlay keys(&store.kv());
   const TurnBudget::Piece piece(for_reads_);
   gateway_.meter().add(limits::kRequestWork);
@@ -316,6 +317,18 @@ void Server::finish_reads(ConnId conn, Conn& one, std::vector<Task>&& group, con
       context.notes_reads = task.is_tracked;
       Ran ran = run_unit(keys, context, task.unit);
       work += ran.work;
+      if (ran.rest) {
+        const auto under_way = long_replies_.find(one.place.application);
+        if (under_way == long_replies_.end()) {
+          begin_long_reply(one, std::move(group[done++]), std::move(ran), now);
+        } else if (done == 0) {
+          one.group = std::move(group);
+          one.is_busy = true;
+          ++unanswered_;
+          return under_way->second.push_back({RequestId{conn}, read, true, now.mono});
+        }
+        break;
+      }
       if (ran.scanned) cursors_.remember(std::move(*ran.scanned));
       finish_unit(conn, one, std::move(task), ran.result,
                   {ran.work + (done == 0 ? limits::kRequestWork : 0), ran.hits, ran.misses}, now);

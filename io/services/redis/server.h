@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "core/state/news.h"
+#include "core/state/redis/run.h"
 #include "core/state/redis/scans.h"
 #include "core/state/unit_result.h"
 #include "io/node/activity/activity.h"
@@ -126,12 +127,6 @@ class Server final : public ClientServer, private Gateway::Codec {
 
     [[nodiscard]] size_t bytes() const { return sizeof(Message) + std::get<2>(channel).size() + text.size(); }
   };
-  // What a command has taken, besides being read.
-  struct Cost {
-    Work work;
-    uint32_t hits;
-    uint32_t misses;
-  };
   // Those of one application.
   struct Monitors {
     std::map<ConnId, uint64_t> all;  // and the number of the first poll that began after each
@@ -214,6 +209,18 @@ class Server final : public ClientServer, private Gateway::Codec {
   void finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, const Cost& cost, Now now);
   void refuse_all(ConnId conn, Conn& one, const std::vector<Task>& group, std::string_view error);
 
+  // long_output.cpp
+  // To the connection's long output, which this may begin.
+  void add_piece(Conn& one, std::string&& bytes);
+  void begin_long_reply(Conn& one, Task&& task, Ran&& ran, Now now);
+  // Lets the reads go on that wait for this connection's long reply.
+  void end_long_reply(Conn& one);
+  // Queues it for serve_long_outputs(), if there is something to do.
+  void queue_long_output(ConnId conn, Conn& one);
+  void serve_long_outputs(Now now);
+  void write_reply_step(Conn& one, Now now);
+  void send_piece(ConnId conn, Conn& one);
+
   // waits.cpp: WATCH, and blocking commands.
   void watch(ConnId conn, Conn& one, const Task& task);
   void unwatch(ConnId conn, Conn& one);
@@ -288,6 +295,11 @@ class Server final : public ClientServer, private Gateway::Codec {
   RoundRobin<ConnId> held_;
   TurnBudget for_reads_{gateway_.meter()};
   PostponedReads postponed_;  // they count as unanswered
+  TurnBudget for_long_outputs_{gateway_.meter()};
+  RoundRobin<ConnId> long_outputs_;
+  // The applications that have a long reply under way, and their reads that wait to begin one. They count as
+  // unanswered. One at a time, since each keeps an old copy of its value.
+  std::map<std::string, std::vector<PostponedReads::Read>, std::less<>> long_replies_;
   bool is_draining_ = false;
 
   Failovers failovers_;

@@ -94,11 +94,24 @@ void hstrlen(Call& c) {
   c.number(field_value(c, hash, c[2]).value_or("").size());
 }
 
+void reply_row_name(Call& c, const Tree::Entry& row) { c.text(Collection::named(row).name); }
+void reply_row_value(Call& c, const Tree::Entry& row) {
+  reply_field_value(c, Collection::named(row).payload);
+}
+void reply_row(Call& c, const Tree::Entry& row) {
+  reply_row_name(c, row);
+  reply_row_value(c, row);
+}
+
 void hgetall(Call& c) {
   const Object hash = open_hash(c);
   const bool with_names = c.name() != "hvals";
   const bool with_values = c.name() != "hkeys";
   with_names&& with_values ? c.out.map(hash.size()) : c.out.array(hash.size());
+  if (hash.size() > kSmallCollection) {
+    const EntryWriter write = !with_values ? reply_row_name : !with_names ? reply_row_value : reply_row;
+    return end_reply_with(c, hash.elements.rows, {0, hash.size()}, false, write);
+  }
   for (const Named& field : fields_in_order(c, hash)) {
     if (with_names) c.text(field.name);
     if (with_values) reply_field_value(c, field.payload);

@@ -134,7 +134,10 @@ void lrange(Call& c) {
   const int64_t first = c.integer(2);
   const int64_t last = c.integer(3);
   const Object list = open_list(c, c[1]);
-  reply_elements(c, entries_of(c, list.elements.rows, Ranks::between(first, last, list.size())));
+  const Ranks ranks = Ranks::between(first, last, list.size());
+  c.out.array(ranks.size());
+  end_reply_with(c, list.elements.rows, ranks, false,
+                 [](Call& to, const Tree::Entry& entry) { to.text(entry.value); });
 }
 
 void ltrim(Call& c) {

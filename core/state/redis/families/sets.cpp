@@ -63,7 +63,10 @@ void sismember(Call& c) {
 
 void smembers(Call& c) {
   const Object set = open_set(c, c[1]);
-  reply_members(c, members_in_order(c, set));
+  if (set.size() <= kSmallCollection) return reply_members(c, members_in_order(c, set));
+  c.out.set(set.size());
+  end_reply_with(c, set.elements.rows, {0, set.size()}, false,
+                 [](Call& to, const Tree::Entry& row) { to.text(Collection::named(row).name); });
 }
 
 void smove(Call& c) {

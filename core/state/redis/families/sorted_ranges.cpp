@@ -114,9 +114,9 @@ void zrange(Call& c) {
   const size_t key_at = stores ? 2 : 1;
   const RangeOptions is = read_range_options(c, key_at + 3);
   const OpenRange range = open_range(c, key_at, is.by, is.is_reversed && is.by != RangeBy::kRank);
-  const std::vector<Named> members =
-      scored_members(c, range.set, limited(range.ranks, is, range.set.size()), is.is_reversed);
-  if (!stores) return reply_scored(c, members, is.with_scores);
+  const Ranks ranks = limited(range.ranks, is, range.set.size());
+  if (!stores) return reply_score_range(c, range.set, ranks, is.is_reversed, is.with_scores);
+  const std::vector<Named> members = scored_members(c, range.set, ranks, is.is_reversed);
   c.expect_changes(members.size());
   Object made{c[1], ValueType::kSortedSet};
   for (const Named& member : members) add_scored(c, made, member.name, score_in(member.payload));

@@ -228,4 +228,17 @@ void reply_scored(Call& c, const std::vector<Named>& members, bool with_scores) 
   }
 }
 
+void reply_score_range(Call& c, const Object& set, Ranks ranks, bool backwards, bool with_scores) {
+  const EntryWriter member = [](Call& to, const Tree::Entry& entry) {
+    to.text(entry.key.substr(kScoreBytes));
+  };
+  const EntryWriter member_and_score = [](Call& to, const Tree::Entry& entry) {
+    to.spend(limits::kRedisVisitWork);
+    to.out.pair();
+    reply_member_and_score(to, {entry.key.substr(kScoreBytes), entry.key.substr(0, kScoreBytes)});
+  };
+  with_scores ? c.out.pairs(ranks.size()) : c.out.array(ranks.size());
+  end_reply_with(c, set.elements.by_score, ranks, backwards, with_scores ? member_and_score : member);
+}
+
 }  // namespace patronus::redis

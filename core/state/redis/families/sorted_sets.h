@@ -17,5 +17,7 @@ void add_scored(Call& c, Object& set, std::string_view member, double score);
 [[nodiscard]] std::vector<Named> scored_members(Call& c, const Object& set, Ranks ranks,
                                                 bool backwards = false);
 void reply_scored(Call& c, const std::vector<Named>& members, bool with_scores);
+// Like both of these together, as the end of a command's reply.
+void reply_score_range(Call& c, const Object& set, Ranks ranks, bool backwards, bool with_scores);
 
 }  // namespace patronus::redis

@@ -109,12 +109,15 @@ void reply_entry(Call& c, const Tree::Entry& entry) {
 
 namespace {
 
-void reply_entries(Call& c, const Object& stream, Ranks ranks, size_t count_max, bool backwards = false) {
-  const size_t count = std::min(count_max, ranks.size());
-  ranks = backwards ? Ranks{ranks.end - count, ranks.end} : Ranks{ranks.first, ranks.first + count};
-  c.out.array(count);
-  for (const Tree::Entry& entry : entries_of(c, stream.elements.rows, ranks, backwards))
-    reply_entry(c, entry);
+Ranks first_ranks(Ranks all, size_t count_max, bool backwards) {
+  const size_t count = std::min(count_max, all.size());
+  return backwards ? Ranks{all.end - count, all.end} : Ranks{all.first, all.first + count};
+}
+
+void reply_entries(Call& c, const Object& stream, Ranks all, size_t count_max) {
+  const Ranks ranks = first_ranks(all, count_max, false);
+  c.out.array(ranks.size());
+  for (const Tree::Entry& entry : entries_of(c, stream.elements.rows, ranks)) reply_entry(c, entry);
 }
 
 // The options of XADD and XTRIM.
@@ -252,9 +255,10 @@ void xrange(Call& c) {
   }
   const Object stream = open_stream(c, c[1]);
   if (stream.exists && count == 0) return c.out.null_array();
-  reply_entries(c, stream,
-                {rank_of_id(stream, low.id, low.is_open), rank_of_id(stream, high.id, !high.is_open)}, count,
-                backwards);
+  const Ranks all{rank_of_id(stream, low.id, low.is_open), rank_of_id(stream, high.id, !high.is_open)};
+  const Ranks ranks = first_ranks(all, count, backwards);
+  c.out.array(ranks.size());
+  end_reply_with(c, stream.elements.rows, ranks, backwards, reply_entry);
 }
 
 struct ReadOptions {

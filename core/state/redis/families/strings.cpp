@@ -187,7 +187,7 @@ void getrange(Call& c) {
   const StoredString stored(c, c[1]);
   const Ranks range =
       Ranks::between(first, std::max(last, -static_cast<int64_t>(stored.size())), stored.size());
-  stored.reply(last < 0 && first < 0 && first > last ? Ranks{} : range);
+  stored.end_reply(last < 0 && first < 0 && first > last ? Ranks{} : range);
 }
 
 // The longest common subsequence of two texts, and its runs from the last to the first.
@@ -274,7 +274,8 @@ constexpr CommandInfo kStringCommands[] = {
     {"append", append, 3, kAdds, kOneKey, "Appends to a value", kSince2},
     {"decr", add_to_string, 2, kAdds, kOneKey, "Subtracts one from a number", kSince2},
     {"decrby", add_to_string, 3, kAdds, kOneKey, "Subtracts from a number", kSince2},
-    {"get", [](Call& c) { StoredString(c, c[1]).reply(); }, 2, kReads, kOneKey, "Returns a value", kSince2},
+    {"get", [](Call& c) { StoredString(c, c[1]).end_reply(); }, 2, kReads, kOneKey, "Returns a value",
+     kSince2},
     {"getdel", getdel, 2, kWrites, kOneKey, "Returns a value and deletes the key", kSince2},
     {"getex", getex, -2, kWrites, kOneKey, "Returns a value and changes when the key expires", kSince2,
      "ex px exat pxat persist"},

@@ -85,12 +85,15 @@ class RedisFixture : public ::testing::Test, private Gateway::Core, private test
     settle();
     return std::exchange(output_[conn], {});
   }
+  void turn() {
+    for (CoreRequest& request : std::exchange(asked_, {})) answer(std::move(request));
+    for (; !effects_.empty(); effects_.pop_front()) perform(effects_.front());
+    activity_.serve(node_.now());
+    server_.flush(node_.now());
+  }
   void settle() {
     do {
-      for (CoreRequest& request : std::exchange(asked_, {})) answer(std::move(request));
-      for (; !effects_.empty(); effects_.pop_front()) perform(effects_.front());
-      activity_.serve(node_.now());
-      server_.flush(node_.now());
+      turn();
     } while (!asked_.empty() || server_.deadline() <= node_.now().mono);
   }
 

@@ -1,0 +1,110 @@
+// Large replies, which are written and sent in steps, so that other clients are served in between.
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/base/work.h"
+#include "io/base/limits.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+size_t piece_bytes() { return reply_step_work() * limits::kRedisBytesPerWork; }
+
+bool port_takes_piece(const Connection& one) {
+  return one.long_output->bytes > 0 && one.place.output - one.long_output->bytes < piece_bytes();
+}
+
+}  // namespace
+
+void Server::add_piece(Conn& one, std::string&& bytes) {
+  if (!one.long_output) one.long_output = std::make_unique<LongOutput>();
+  one.long_output->bytes += bytes.size();
+  table_.set_output(one.place, one.place.output + bytes.size());
+  one.long_output->pieces.push_back(std::move(bytes));
+}
+
+void Server::begin_long_reply(Conn& one, Task&& task, Ran&& ran, Now now) {
+  one.out().raw(ran.result.reply);
+  add_piece(one, std::exchange(one.output, {}));
+  if (one.session.tracking.is_on()) tracker_.note_reply(one, task, ran.result.footprint, now);
+  const Cost cost{ran.work + limits::kRequestWork, ran.hits, ran.misses, ran.result.reply.size()};
+  const std::string application(one.place.application);
+  one.long_output->reply = LongReply{std::move(ran.rest), std::move(task), cost, application};
+  long_replies_.try_emplace(application);
+}
+
+void Server::end_long_reply(Conn& one) {
+  if (!one.long_output || !one.long_output->reply) return;
+  auto waiting = long_replies_.extract(one.long_output->reply->application);
+  for (PostponedReads::Read& read : waiting.mapped()) postponed_.add(waiting.key(), std::move(read));
+  one.long_output->reply.reset();
+}
+
+void Server::queue_long_output(ConnId conn, Conn& one) {
+  LongOutput& output = *one.long_output;
+  if ((output.reply || port_takes_piece(one)) && !std::exchange(output.is_queued, true))
+    long_outputs_.add(one.place.application, conn);
+}
+
+void Server::serve_long_outputs(Now now) {
+  for_long_outputs_.renew();
+  const TurnBudget::Piece piece(for_long_outputs_);
+  while (!long_outputs_.empty() && !for_long_outputs_.is_spent()) {
+    const ConnId conn = long_outputs_.take();
+    const auto at = conns_.find(conn);
+    if (at == conns_.end()) continue;
+    Conn& one = *at->second;
+    LongOutput& output = *one.long_output;
+    output.is_queued = false;
+    // However slowly the client reads, since its application's other long replies wait for this one.
+    if (output.reply) write_reply_step(one, now);
+    if (port_takes_piece(one)) send_piece(conn, one);
+    if (output.reply || output.bytes > 0) {
+      queue_long_output(conn, one);
+    } else {
+      one.long_output.reset();
+      touch(conn, one);
+    }
+  }
+}
+
+void Server::write_reply_step(Conn& one, Now now) {
+  LongReply& reply = *one.long_output->reply;
+  Context context = context_of(one, now);
+  context.step_work = reply_step_work();
+  // A step ends after the element that exceeds its work, and each element must get out.
+  context.work_max = UINT64_MAX;
+  Overlay keys(&gateway_.store().kv());
+  std::string bytes;
+  Call call(keys, context, bytes);
+  const bool is_complete = reply.next_step(call);
+  reply.cost.work += call.work();
+  reply.cost.sent_bytes += bytes.size();
+  add_piece(one, std::move(bytes));
+  if (!is_complete) return;
+  count(one, reply.task, one.output.size(), reply.cost);
+  end_long_reply(one);
+}
+
+void Server::send_piece(ConnId conn, Conn& one) {
+  LongOutput& output = *one.long_output;
+  std::string& first = output.pieces.front();
+  // A step's piece is a little larger than piece_bytes(), and needs no copy.
+  const bool is_whole = output.sent_of_first == 0 && first.size() <= 2 * piece_bytes();
+  std::string bytes = is_whole ? std::exchange(first, {}) : first.substr(output.sent_of_first, piece_bytes());
+  const size_t size = bytes.size();
+  output.sent_of_first += size;
+  if (output.sent_of_first >= first.size()) {
+    output.pieces.pop_front();
+    output.sent_of_first = 0;
+  }
+  output.bytes -= size;
+  const size_t sent = ports_.write(conn, std::move(bytes));
+  table_.set_output(one.place, one.place.output - sent);
+  gateway_.meter().add(limits::kSocketWork + work_of_bytes(size));
+}
+
+}  // namespace patronus::redis
