@@ -187,9 +187,9 @@ void write_fields(json::Writer& out, const Object& table, const void* body) {
     const Schema& schema = field.schema;
     const void* member = table.in(body, field);
     if (!(schema.is_optional || schema.is_nullable) || !is_blank(*field.member.binding, member)) {
-      write_value(out.key(field.name), schema, *field.member.binding, member);
+      write_value(out.plain_key(field.name), schema, *field.member.binding, member);
     } else if (!schema.is_optional) {
-      out.key(field.name).null();
+      out.plain_key(field.name).null();
     }
   }
 }

@@ -116,6 +116,16 @@ Writer& Writer::key(std::string_view name) {
   return *this;
 }
 
+Writer& Writer::plain_key(std::string_view name) {
+  separate();
+  const size_t at = out_.size();
+  out_.append(name.size() + 3, '"');
+  name.copy(&out_[at + 1], name.size());
+  out_.back() = ':';
+  needs_comma_ = false;
+  return *this;
+}
+
 Writer& Writer::value(std::string_view text) {
   separate();
   append_quoted(out_, text);

@@ -32,6 +32,8 @@ class Writer {
   void finish();
 
   Writer& key(std::string_view name);
+  // The same for a name that needs no escapes, such as that of a declared field.
+  Writer& plain_key(std::string_view name);
 
   Writer& value(std::string_view text);
   Writer& value(const char* text) { return value(std::string_view(text)); }
