@@ -34,6 +34,22 @@ COMMANDS = (("SET session:@ VALUE EX 7200", 10**9, 300_000), ("SET short:@ v PX 
             *((words, KEYS, 40_000) for words in (
                 "GET key:@", "INCR count:@", "EXPIRE key:@ 7200", "DEL count:@", "HSET hash field:@ VALUE", "HGET hash field:@",
                 "LPUSH list VALUE", "RPOP list", "SADD set member:@", "ZADD zset @ member:@", "XADD stream * f v")))
+# What job queues do: each script adds a job, and finishes the oldest one.
+QUEUE_SCRIPT = """
+local id = redis.call('INCR', KEYS[1])
+redis.call('HMSET', 'job:' .. id, 'name', 'job', 'data', ARGV[1], 'options', cjson.encode({attempts = 0}))
+redis.call('LPUSH', KEYS[2], id)
+redis.call('XADD', KEYS[4], 'MAXLEN', '~', 1000, '*', 'event', 'added', 'job', id)
+if redis.call('LLEN', KEYS[2]) < 2000 or redis.call('HEXISTS', 'job:settings', 'paused') == 1 then return id end
+local oldest = redis.call('RPOPLPUSH', KEYS[2], 'job:active')
+redis.call('SET', 'job:' .. oldest .. ':lock', id, 'PX', 30000)
+redis.call('HINCRBY', 'job:' .. oldest, 'attempts', 1)
+redis.call('LREM', 'job:active', -1, oldest)
+redis.call('ZADD', KEYS[3], id, oldest)
+redis.call('DEL', 'job:' .. oldest .. ':lock')
+return {redis.call('HMGET', 'job:' .. oldest, 'name', 'data'), redis.call('HGETALL', 'job:' .. oldest)}
+"""
+COMMANDS += (("EVAL QUEUE_SCRIPT 4 job:id job:waiting job:done job:events VALUE", KEYS, 20_000),)
 # The compiler makes what the profile doesn't show small rather than fast, and these must not hold up other clients.
 LARGE_COMMANDS = ("HGETALL hash", "SMEMBERS set", "ZRANGE zset 0 -1 WITHSCORES", "XRANGE stream - +", "SCAN 0 COUNT 10000 MATCH *9",
                   "ZUNIONSTORE both 2 zset set", "ZREMRANGEBYRANK both 0 -2", "SORT set ALPHA STORE sorted", "LRANGE sorted 0 -1")
@@ -79,7 +95,7 @@ class Training:
         addresses = self.addresses("PATRONUS_REDIS_ADDR")
         for number, (text, numbers, count) in enumerate(COMMANDS):
             say(f"training: {text}")
-            words = text.replace("@", "__rand_int__").replace("VALUE", VALUE).split()
+            words = [{"VALUE": VALUE, "QUEUE_SCRIPT": QUEUE_SCRIPT}.get(word, word) for word in text.replace("@", "__rand_int__").split()]
             for pipeline, requests in ((16, count), (1, count // 10)):
                 port = addresses[(number + pipeline) % len(addresses)].rpartition(":")[2]
                 line = ["redis-benchmark", "-q", "-p", port, "-a", token, "-r", str(numbers), "-n", str(requests), "-P", str(pipeline)]

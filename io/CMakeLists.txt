@@ -67,6 +67,10 @@ patronus_library(contract contract/* contract/*/* PUBLIC patronus_auth patronus_
 
 # ---- node
 patronus_library(scripts node/scripts/* PRIVATE lib::lua-cjson lib::lua-bitop lib::lua OpenSSL::Crypto patronus_redis PUBLIC patronus_core)
+# A confined process can't write a profile, so the compiler would take this code for unused and make it small rather than fast.
+if(CMAKE_CXX_FLAGS_RELEASE MATCHES "-fprofile-use")
+  target_compile_options(patronus_scripts PRIVATE -fno-profile-use)
+endif()
 patronus_library(peer node/peers/session PUBLIC patronus_core)
 patronus_library(io_node node/*/* WITHOUT "scripts/[a-z_]+|peers/session"
   PRIVATE lib::prometheus-cpp PUBLIC patronus_contract patronus_grpc patronus_history patronus_peer patronus_snapshot patronus_websocket)
