@@ -104,6 +104,8 @@ class RowTable {
   }
   // Adds an element without a value if there is none with this key.
   void add_empty(const Key& key) { rows_.try_emplace(key); }
+  // The same. It needs no search if the key belongs just before `hint`.
+  void add_empty(Map::const_iterator hint, Key&& key) { rows_.try_emplace(hint, std::move(key)); }
 
   uint64_t hash() const { return hash_; }
   // What the rows count in a quota.

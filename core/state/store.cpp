@@ -206,7 +206,7 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
   if (account != nullptr && std::holds_alternative<ExpireSessionsOp>(*account) &&
       terms.version >= protocol::kNamespaces)
     tidy_up(keys);
-  const Work work_of_tables = tables().work();
+  of<Tables>().count_work_in(&meter());
   WriteResult result = std::visit(
       [&](const auto& op) {
         if constexpr (std::is_same_v<decltype(op), const RestoreOp&>) {
@@ -234,7 +234,7 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
     of<Tables>().select_paths(terms.at, stamp);
     meter().add((rows_touched() - touched) * limits::kChangedRowWork);
   }
-  meter().add(tables().work() - work_of_tables);
+  of<Tables>().count_work_in(nullptr);
   const std::string* ns = namespace_of(command.op);
   if (keys.has_changed_keys() && ns != nullptr && terms.caller && terms.caller->token == nullptr)
     applied.audit_record = audit_of_keys(terms.caller->id, *ns, terms.at, stamp, tables().audit_log());

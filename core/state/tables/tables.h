@@ -169,8 +169,8 @@ class Tables : public TableComponent<Tables> {
   size_t entity_bytes() const { return sites_.bytes() + policies_.bytes(); }
   // Changes whenever sites, policies or paths change, but not with verdicts or audit records.
   uint64_t version() const { return version_; }
-  // What all changes so far have taken, besides their rows.
-  Work work() const { return work_; }
+  // Changes count their work there, besides that of their rows, until this is called with null.
+  void count_work_in(WorkMeter* meter) { meter_ = meter; }
 
   // tables_rows.cpp
   bool load(const std::string& id, Site site, const Loading& how);
@@ -221,6 +221,9 @@ class Tables : public TableComponent<Tables> {
 
   template <typename Table>
   void replace(Table& table, const Table& wanted, Index at, RestoreCounts& counts);
+  void spend(Work work) {
+    if (meter_ != nullptr) meter_->add(work);
+  }
   bool has_endpoint(const EndpointKey& place) const;
   // tables_pairs.cpp. These add the links that they touch to `touched`; the caller then calls rebuild().
   void add_pairs(const std::string& id, const PolicyFields& fields, Links& touched);
@@ -248,7 +251,7 @@ class Tables : public TableComponent<Tables> {
   size_t endpoint_count_ = 0;
   uint64_t version_ = 0;
   protocol::Version protocol_ = protocol::kNewest;
-  Work work_ = 0;
+  WorkMeter* meter_ = nullptr;
   // For select_paths(), with the keys of selections.
   bool reconsiders_all_ = true;
   std::set<std::string> reconsidered_;

@@ -28,7 +28,7 @@ WriteResult Tables::execute(const InviteSitesOp& op, Index at, const Stamp& stam
   if (!SiteTable::is_table_id(op.id) || op.secret_hash.empty() || !are_ascending_ids(op.sites))
     return refused(Outcome::kRefused);
   if (agents_.invitations.contains(op.id)) return refused(Outcome::kExists);
-  work_ += (agents_.invitations.size() + op.sites.size()) * limits::kLookedKeyWork;
+  spend((agents_.invitations.size() + op.sites.size()) * limits::kLookedKeyWork);
   const auto has_expired = [&](const auto& row) { return row.second.expires_wall_ms <= stamp.wall_ms; };
   size_t invitations = 1;
   size_t sites = op.sites.size();
@@ -97,7 +97,7 @@ WriteResult Tables::execute(const AgentReportsOp& op, Index at, const Stamp& sta
     const SiteAgent* agent = agents_.active(report.site);
     return agent != nullptr && agent->revision == report.claim;
   };
-  work_ += (op.heartbeats.size() + op.routes.size()) * limits::kCopiedRowWork;
+  spend((op.heartbeats.size() + op.routes.size()) * limits::kCopiedRowWork);
   WriteResult result;
   for (const AgentHeartbeat& heartbeat : op.heartbeats) {
     if (!is_current(heartbeat)) continue;
@@ -132,7 +132,7 @@ void Tables::drop_routes_of(const std::string& selection_key) {
   while (at != agents_.routes.rows().end() && at->first.first == key.first &&
          (key.second.empty() || at->first == key)) {
     const std::pair<std::string, std::string> row = (at++)->first;
-    work_ += limits::kCopiedRowWork;
+    spend(limits::kCopiedRowWork);
     if (found == nullptr || !pair(*found, row.second)) agents_.routes.erase(row);
   }
 }

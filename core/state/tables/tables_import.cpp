@@ -156,7 +156,7 @@ WriteResult Tables::execute(const ImportPoliciesOp& op, Index at, const Stamp& s
 
 WriteResult Tables::execute(const ChangeSitesOp& op, Index at, const Stamp& stamp) {
   ImportPlan<SiteContent> planned = plan(op);
-  work_ += op.ids.size() * limits::kPairWork;
+  spend(op.ids.size() * limits::kPairWork);
   if (planned.outcome != Outcome::kOk) {
     WriteResult result = refusal(planned);
     if (planned.outcome != Outcome::kLimitReached) result.id = op.ids[planned.row];

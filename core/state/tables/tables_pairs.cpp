@@ -104,7 +104,7 @@ void Tables::add_pairs(const std::string& id, const PolicyFields& fields, Links&
     SiteLink link{std::move(source), fields.destination_site};
     index_.add_pair(link, id, fields.enabled);
     touched.insert(std::move(link));
-    work_ += limits::kPairWork;
+    spend(limits::kPairWork);
   }
 }
 
@@ -115,7 +115,7 @@ void Tables::remove_pairs(const std::string& id, const PolicyFields& fields, Lin
     SiteLink link{std::move(source), fields.destination_site};
     index_.remove_pair(link, id, fields.enabled);
     touched.insert(std::move(link));
-    work_ += limits::kPairWork;
+    spend(limits::kPairWork);
   }
 }
 
@@ -131,7 +131,7 @@ void Tables::retag(const std::string& id, const std::vector<std::string>& before
                : index_.remove_pair(link, policy_id, fields.enabled);
       reconsider(key_of_pair(policy_id, fields, id));
       touched.insert(link);
-      work_ += limits::kPairWork;
+      spend(limits::kPairWork);
     }
   };
   for (const std::string& tag : before) {
@@ -162,27 +162,35 @@ bool Tables::is_probed(const SiteLink& link) const {
 void Tables::rebuild_paths(const SiteLink& link) {
   const auto& [source, destination] = link;
   const bool stays = is_probed(link);
-  std::set<PathKey> wanted;
+  std::vector<PathKey> wanted;
   if (index_.links().contains(link)) {
+    const std::vector<SiteEndpoint>& destinations = site(destination)->fields.endpoints;
     for (const SiteEndpoint& from : site(source)->fields.endpoints) {
-      for (const SiteEndpoint& to : site(destination)->fields.endpoints)
-        wanted.insert({source, from.address, destination, to.address});
+      for (const SiteEndpoint& to : destinations)
+        wanted.push_back({source, from.address, destination, to.address});
     }
   }
+  std::ranges::sort(wanted);
+  const auto is_of_link = [&](const PathKey& key, const std::string& from) {
+    return key.source_site == link.first && key.source_endpoint == from &&
+           key.destination_site == link.second;
+  };
   // Keys are ordered by the source's endpoint before the destination, so this skips those to other sites.
+  // Most sources have one destination, and need no further search.
   auto at = paths().lower_bound({source, {}, {}, {}});
   while (at != paths().end() && at->first.source_site == source) {
     const std::string from = at->first.source_endpoint;
-    const auto end = paths().lower_bound({source, from, destination + '\0', {}});
-    for (at = paths().lower_bound({source, from, destination, {}}); at != end;) {
+    if (!is_of_link(at->first, from)) at = paths().lower_bound({source, from, destination, {}});
+    while (at != paths().end() && is_of_link(at->first, from)) {
       const PathKey& key = (at++)->first;
-      if (!stays || !wanted.contains(key)) paths_.erase(key);
+      if (!stays || !std::ranges::binary_search(wanted, key)) paths_.erase(key);
     }
-    at = paths().lower_bound({source, from + '\0', {}, {}});
-    work_ += limits::kPairWork;
+    if (at != paths().end() && at->first.source_site == source && at->first.source_endpoint == from)
+      at = paths().lower_bound({source, from + '\0', {}, {}});
+    spend(limits::kPairWork);
   }
-  for (const PathKey& key : wanted) paths_.add_empty(key);
-  work_ += wanted.size() * limits::kPairWork;
+  spend(wanted.size() * limits::kPairWork);
+  for (PathKey& key : wanted) paths_.add_empty(at, std::move(key));
 }
 
 void Tables::reconsider(std::string key) {
@@ -192,7 +200,7 @@ void Tables::reconsider(std::string key) {
 void Tables::reconsider_pairs_of(const SiteLink& link) {
   for (const PolicyPair& one : pairs_of(link)) {
     reconsider(one.key());
-    work_ += limits::kPairWork;
+    spend(limits::kPairWork);
   }
 }
 
@@ -213,10 +221,10 @@ void Tables::select_path(const std::string& key, Index at, const Stamp& stamp) {
   const Selection* before = selections_.find(key);
   std::optional<Selection> next;
   drop_routes_of(key);
-  work_ += limits::kPairWork;
+  spend(limits::kPairWork);
   if (found) {
-    work_ += found->source->fields.endpoints.size() *
-             (limits::kPairWork + found->destination->fields.endpoints.size());
+    spend(found->source->fields.endpoints.size() *
+          (limits::kPairWork + found->destination->fields.endpoints.size()));
     next = next_selection(*this, *found, before, at, stamp);
     if (!next) return;
     if (before == nullptr || before->path != next->path)

@@ -26,7 +26,7 @@ void Tables::become(const Tables& wanted, Index at, RestoreCounts& counts) {
   reconsiders_all_ = true;
   drop_orphaned_agents();
   journal_.forget(at);
-  work_ += (sites_.size() + pair_count() + paths_.size()) * limits::kPairWork;
+  spend((sites_.size() + pair_count() + paths_.size()) * limits::kPairWork);
 }
 
 template <typename Table>
