@@ -33,6 +33,21 @@ bool is_dearer_to_keep(const Tree& all, Ranks ranks, bool keeps_ranks) {
   return 2 * kept > all.size() * limits::kRedisChangeWork + work_of_bytes(all.bytes());
 }
 
+// An estimate from the mean size of an entry. In a collection that is too large for one reply, it is exact
+// enough to keep that limit.
+Work work_to_list(const Call& c, const Tree& tree, Ranks ranks) {
+  const Work visits = ranks.size() * limits::kRedisVisitWork;
+  if (visits > c.context.work_max || work_of_bytes(tree.bytes()) <= c.context.work_max)
+    return visits + work_of_bytes(tree.bytes() / tree.size() * ranks.size());
+  size_t bytes = 0;
+  tree.for_each(ranks.first, ranks.end, false, [&](const Tree::Entry& entry) {
+    bytes += entry.key.size() + entry.value.size();
+    return true;
+  });
+  c.keys.state().meter().add(ranks.size());
+  return visits + work_of_bytes(bytes);
+}
+
 }  // namespace
 
 std::vector<Tree::Entry> entries_of(Call& c, const Tree& tree, Ranks ranks, bool backwards) {
@@ -50,8 +65,7 @@ std::vector<Tree::Entry> entries_of(Call& c, const Tree& tree, Ranks ranks, bool
 void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, EntryWriter write) {
   ranks.end = std::min(ranks.end, tree.size());
   if (ranks.size() == 0) return;
-  const Work estimate = ranks.size() * (limits::kRedisVisitWork + work_of_bytes(tree.bytes() / tree.size()));
-  if (!c.replies_in_steps(estimate)) {
+  if (c.context.step_work == 0 || !c.replies_in_steps(work_to_list(c, tree, ranks))) {
     c.spend(ranks.size());
     return tree.for_each(ranks.first, ranks.end, backwards, [&](const Tree::Entry& entry) {
       write(c, entry);

@@ -173,7 +173,10 @@ void Server::flush_one(ConnId conn, Now now) {
                              "messages for subscribers are more than they read or the node can pass on");
   if (tracker_.holds_back(one)) return touch(conn, one);
   work(conn, one, now);
-  if (!one.long_output && work_of_bytes(one.output.size()) > reply_step_work())
+  // What follows a long output joins it, so that it counts as unread. Only an unfinished reply must come
+  // first.
+  if (one.long_output ? !one.long_output->reply && !one.output.empty()
+                      : work_of_bytes(one.output.size()) > reply_step_work())
     add_piece(one, std::exchange(one.output, {}));
   if (one.long_output) {
     queue_long_output(conn, one);

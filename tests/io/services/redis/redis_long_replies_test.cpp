@@ -61,6 +61,15 @@ TEST_F(LongReplies, AreNotInterruptedByMessages) {
   EXPECT_TRUE(heard(2) == list_ + ">3\r\n" + text("message") + text("news") + text("x"));
 }
 
+TEST_F(LongReplies, CountTogetherWithLaterMessagesWhileTheClientReadsNothing) {
+  (void)say("HELLO 3\r\nSUBSCRIBE news", 2);
+  stalled_ = 2;
+  EXPECT_EQ(say("LRANGE list 0 -1", 2), "");
+  const size_t before = table_.held_bytes();
+  EXPECT_EQ(say("PUBLISH news " + std::string(10'000, 'm')), number(1));
+  EXPECT_GT(table_.held_bytes(), before + 10'000);
+}
+
 TEST_F(LongReplies, EqualThoseOfATransaction) {
   const std::string large(500, 'v');
   for (int i = 0; i < 1'000; ++i) {
