@@ -173,8 +173,8 @@ void add_balancer_commands(const Verb& top) {
       {balancer::run_service_verb, balancer::kRunAgent});
   verbs
       .add("drain",
-           "Closes the open connections to the virtual address, and holds back new ones until five seconds "
-           "after that. The service patronus-keepalived runs it when it stops.",
+           "Closes the open connections to the virtual address, and holds back new ones until another load "
+           "balancer has it. The service patronus-keepalived runs it when it stops.",
            {balancer::run_service_verb, balancer::kDrainAddress})
       .hide();
 }

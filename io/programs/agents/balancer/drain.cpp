@@ -1,5 +1,5 @@
 // While the machine still has the address, it takes no new connections there, and HAProxy finishes the
-// present ones. Clients send their SYN again after a second, and reach the next holder.
+// present ones. Then the address moves, and the next holder gets the connections that have waited.
 #include "io/programs/agents/balancer/agent.h"
 
 #include <sys/types.h>
@@ -7,14 +7,18 @@
 #include <algorithm>
 #include <chrono>
 #include <csignal>
+#include <cstdlib>
 #include <fstream>
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "core/base/number_text.h"
+#include "io/programs/agents/balancer/held_connections.h"
 #include "io/programs/patronusctl/balancer/enrolment.h"
 #include "io/programs/patronusctl/balancer/haproxy.h"
 #include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -23,8 +27,10 @@ namespace patronus::ctl::balancer {
 namespace {
 
 constexpr const char* kHaproxyPidFile = "/run/haproxy.pid";  // as in Debian's service
-// New clients wait meanwhile, and older kernels send a SYN again after one, three and seven seconds.
+// For requests that are under way. New clients wait meanwhile.
 constexpr std::chrono::seconds kDrainPatience{2};
+constexpr std::chrono::seconds kMovePatience{2};
+constexpr std::chrono::milliseconds kSuccessorProbeTimeout{50};
 constexpr std::chrono::seconds kWorkersEndPatience{1};
 // A connection that the new worker accepted would be left without an answer when the address moves. So the
 // hold lasts as long as patronus-keepalived.service may take to stop, however slowly HAProxy reloads.
@@ -59,11 +65,45 @@ std::vector<pid_t> process_ids_in(const std::string& path) {
   return all;
 }
 
+bool is_held_here(const Network& address) {
+  return interface_with(interfaces_here(), address.address_text()) != nullptr;
+}
+
+// Waits for the requests of HAProxy's old workers, and then ends these. The clients of WebSockets, of Redis
+// and of idle connections must hear of the end while the address is here.
+void end_workers(const std::vector<pid_t>& workers) {
+  const auto is_running = [](pid_t one) { return ::kill(one, 0) == 0; };
+  const auto is_busy = [&](pid_t one) {
+    return is_running(one) && has_recent_requests(streams_of_worker(one));
+  };
+  // Twice in a row, since a response may still be on its way out, or a new connection in its handshake.
+  int idle_checks = 0;
+  (void)happens_within(kDrainPatience, [&] {
+    idle_checks = std::ranges::any_of(workers, is_busy) ? 0 : idle_checks + 1;
+    return idle_checks == 2;
+  });
+  for (const pid_t one : workers) ::kill(one, SIGTERM);
+  if (!happens_within(kWorkersEndPatience, [&] { return std::ranges::none_of(workers, is_running); }))
+    throw Stop{kError, "HAProxy's old workers go on"};
+}
+
+// Stops keepalived, which systemd would do only after this command. Returns true once another machine accepts
+// connections at the address.
+bool hand_over(const Network& address) {
+  const char* main_process = std::getenv("MAINPID");  // NOLINT(concurrency-mt-unsafe): nothing sets variables
+  const int64_t keepalived = exact_number(main_process != nullptr ? main_process : "").value_or(0);
+  if (keepalived <= 1 || ::kill(static_cast<pid_t>(keepalived), SIGTERM) != 0) return false;
+  const Address front{address.address_text(), https_listener(text_of(kHaproxyDefaults)).port};
+  return happens_within(kMovePatience, [&] {
+    return !is_held_here(address) && accept_connections({front}, kSuccessorProbeTimeout).front();
+  });
+}
+
 }  // namespace
 
 void drain_address() {
   const std::optional<Network> address = Network::parse(stored_configuration().virtual_address);
-  if (!address || interface_with(interfaces_here(), address->address_text()) == nullptr) return;
+  if (!address || !is_held_here(*address)) return;
   const std::optional<HaproxyState> before = haproxy_state();
   const std::vector<pid_t> master = process_ids_in(kHaproxyPidFile);
   if (!before || master.size() != 1) return;
@@ -72,20 +112,20 @@ void drain_address() {
   // The file may be left from an earlier HAProxy.
   if (std::ranges::none_of(workers, [&](pid_t one) { return std::to_string(one) == before->worker; }))
     throw Stop{kError, "'" + std::string(kHaproxyPidFile) + "' doesn't name the HAProxy that runs"};
+  HeldConnections held(*address);
   hold_back_new_connections(*address, kHoldWhileDraining);
   // After a reload, the old workers close each connection with its next response. systemctl would refuse it
   // during a shutdown.
   if (::kill(master.front(), SIGUSR2) != 0 || !is_replaced_soon(*before))
     throw Stop{kError, "HAProxy doesn't reload, so its connections end abruptly"};
-  const auto is_running = [](pid_t one) { return ::kill(one, 0) == 0; };
-  const auto have_ended = [&] { return std::ranges::none_of(workers, is_running); };
-  if (!happens_within(kDrainPatience, have_ended)) {
-    // WebSockets, Redis and idle connections: their clients must hear of the end while the address is here.
-    for (const pid_t one : workers) ::kill(one, SIGTERM);
-    if (!happens_within(kWorkersEndPatience, have_ended)) throw Stop{kError, "HAProxy's old workers go on"};
-  }
+  end_workers(workers);
+  const bool has_moved = hand_over(*address);
+  const size_t waited = has_moved ? held.pass_on() : 0;
   hold_back_new_connections(*address, kHoldAfterwards);
   print_error("the connections to " + address->address_text() + " have ended");
+  if (has_moved)
+    print_error("another load balancer has the address; new connections passed on to it: " +
+                std::to_string(waited));
 }
 
 }  // namespace patronus::ctl::balancer

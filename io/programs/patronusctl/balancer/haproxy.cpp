@@ -4,8 +4,10 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
+#include <array>
 #include <charconv>
 #include <chrono>
 #include <memory>
@@ -28,6 +30,9 @@ namespace {
 
 constexpr std::chrono::seconds kStatePatience{2};
 constexpr std::chrono::seconds kReloadPatience{5};
+
+constexpr std::string_view kMasterSocket = "/run/haproxy-master.sock";
+constexpr size_t kStreamListBytesMax = size_t{64} << 20;
 
 constexpr const char* kUnitDirectory = "/etc/systemd/system/haproxy.service.d";
 constexpr const char* kUnitFile = "/etc/systemd/system/haproxy.service.d/patronus.conf";
@@ -160,6 +165,38 @@ std::optional<HaproxyState> haproxy_state() {
 bool is_replaced_soon(const HaproxyState& before) {
   return happens_within(kReloadPatience,
                         [&] { return haproxy_state().value_or(before).worker != before.worker; });
+}
+
+std::string streams_of_worker(pid_t worker) {
+  const File socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), std::string(kMasterSocket));
+  const timeval patience{kStatePatience.count(), 0};
+  setsockopt(socket.fd(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+  sockaddr_un master{.sun_family = AF_UNIX, .sun_path = {}};
+  kMasterSocket.copy(master.sun_path, sizeof(master.sun_path) - 1);
+  const std::string command = "@!" + std::to_string(worker) + " show sess\n";
+  if (::connect(socket.fd(), reinterpret_cast<const sockaddr*>(&master), sizeof(master)) != 0 ||
+      ::send(socket.fd(), command.data(), command.size(), MSG_NOSIGNAL) < 0)
+    return "";
+  ::shutdown(socket.fd(), SHUT_WR);
+  std::string text;
+  std::array<char, 16'384> piece{};
+  while (text.size() < kStreamListBytesMax) {
+    const ssize_t count = ::recv(socket.fd(), piece.data(), piece.size(), 0);
+    if (count <= 0) return count == 0 ? text : "";
+    text.append(piece.data(), static_cast<size_t>(count));
+  }
+  return "";
+}
+
+bool has_recent_requests(const std::string& streams) {
+  // The list always has the stream of the command itself.
+  if (streams.find(" fe=GLOBAL ") == std::string::npos) return true;
+  std::istringstream lines(streams);
+  for (std::string line; std::getline(lines, line);) {
+    const auto has = [&](std::string_view field) { return line.find(field) != std::string::npos; };
+    if (has(" fe=https ") && !has(" be=patronus_ws ") && (has(" age=0s ") || has(" age=1s "))) return true;
+  }
+  return false;
 }
 
 void reload_haproxy() {

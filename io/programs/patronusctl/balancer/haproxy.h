@@ -52,6 +52,11 @@ struct HaproxyState {
 [[nodiscard]] std::optional<HaproxyState> haproxy_state();
 // Whether another worker than this one serves within a few seconds.
 [[nodiscard]] bool is_replaced_soon(const HaproxyState& before);
+// What HAProxy's master says to "show sess" for this worker; empty if it doesn't respond.
+[[nodiscard]] std::string streams_of_worker(pid_t worker);
+// True if that text has an HTTP request that is less than two seconds old, or isn't such a text. WebSockets
+// and older requests, such as watches, aren't worth waiting for.
+[[nodiscard]] bool has_recent_requests(const std::string& streams);
 // HAProxy reads its files again, without losing a request. After a failure the reload stays due.
 void reload_haproxy();
 
