@@ -44,7 +44,7 @@ inline constexpr int64_t kTermClockMinMs = 1LL << 40;     // the year 2004, for 
 inline constexpr Duration kContradictionInterval = 1s;    // between log reports while logs contradict
 inline constexpr size_t kNodeReportBytesMax = 32 * kKiB;  // a longer one is not sent
 inline constexpr size_t kReplicasMax = 64;
-inline constexpr int64_t kReplicaSilenceTimeouts = 4;  // election timeouts until a replica is forgotten
+inline constexpr int64_t kReplicaSilenceTimeouts = 4;  // contact timeouts until a replica is forgotten
 inline constexpr size_t kPeerConnectionsMax = 64 + 2 * kReplicasMax;
 inline constexpr Duration kOtherAddressPatience = 20s;  // until a node with another address counts as moved
 inline constexpr Duration kLeaveMargin = 500ms;         // to answer open requests before a node is removed
@@ -163,9 +163,9 @@ inline constexpr uint64_t kTransferLagEntriesMax = 4'096;  // a voter that lacks
 inline constexpr uint8_t kLeaderPriorityMax = 100;
 inline constexpr uint8_t kLeaderZonePriority = kLeaderPriorityMax + 1;  // is added in the preferred zone
 inline constexpr int64_t kTransferPatienceTimeouts =
-    4;  // election timeouts before a leader prefers another node
+    4;  // contact timeouts before a leader prefers another node
 inline constexpr int64_t kTransferBackOffFactorMax = 256;  // the pause doubles up to this many times that
-inline constexpr Duration kSlowDiskMin = 20ms;  // a tenth of the election timeout is slow, within these
+inline constexpr Duration kSlowDiskMin = 20ms;  // a tenth of the contact timeout is slow, within these
 inline constexpr Duration kSlowDiskMax = 100ms;
 
 // Reads.

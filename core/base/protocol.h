@@ -65,5 +65,6 @@ inline constexpr Version kReservedQuota =
 inline constexpr Version kOwnQuotaRestores = 4;  // a snapshot fits the quota under which it was taken
 inline constexpr Version kLinkProbes = 4;        // members probe their links to each other
 inline constexpr Version kMergedSegments = 4;    // the archive merges the small segments of each hour
+inline constexpr Version kFastFailover = 4;      // the setting failover
 
 }  // namespace patronus::protocol

@@ -67,6 +67,8 @@ class TurnBudget {
   }
   // Another turn begins.
   void renew() { spent_ = std::clamp(spent_, of_turn(), limits::kRedisWorkMax) - of_turn(); }
+  // The same, without paying for earlier turns.
+  void renew_in_full() { spent_ = 0; }
   [[nodiscard]] static Work of_turn() { return CEILING(kTurnWork, limits::kTurnWork); }
 
  private:

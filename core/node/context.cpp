@@ -77,18 +77,18 @@ Incarnation NodeContext::origin() const {
 }
 
 NodeId NodeContext::heard_leader(Now now) const {
-  const bool heard = raft.is_leader() || now.mono - raft.last_leader_contact() <= raft.election_timeout();
+  const bool heard = raft.is_leader() || now.mono - raft.last_leader_contact() <= raft.contact_timeout();
   return heard ? raft.leader() : NodeId{};
 }
 
 bool NodeContext::has_no_leader(Now now) const {
-  return raft.leader().empty() && now.mono - raft.last_leader_contact() > 4 * raft.election_timeout();
+  return raft.leader().empty() && now.mono - raft.last_leader_contact() > 4 * raft.contact_timeout();
 }
 
 bool NodeContext::vouches(Now now) const {
   if (MUTANT(kVouchForEver)) return raft.had_leader_contact();
   const Freshness& freshness = raft.freshness();
-  return freshness.ever() && now.mono - freshness.as_of() <= 2 * raft.election_timeout();
+  return freshness.ever() && now.mono - freshness.as_of() <= 2 * raft.contact_timeout();
 }
 
 std::optional<Contradiction> NodeContext::contradiction_with(const NodeId& id) const {

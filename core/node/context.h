@@ -41,7 +41,7 @@ struct NodeContext {
   }
   // What names this node in its writes (Origin); 0 for a replica that isn't admitted.
   Incarnation origin() const;
-  // The leader; empty if this node hasn't heard it for an election timeout.
+  // The leader; empty if this node hasn't heard it for a contact timeout.
   NodeId heard_leader(Now now) const;
   bool has_no_leader(Now now) const;
   bool vouches(Now now) const;

@@ -11,6 +11,7 @@
 #include "core/base/types.h"
 #include "core/node/message.h"
 #include "core/node/requests/request.h"
+#include "core/raft/timeouts.h"
 
 namespace patronus {
 
@@ -132,8 +133,7 @@ struct Drain {
 };
 // Settings of the running node have changed.
 struct Retune {
-  Duration election_timeout{};
-  Duration heartbeat_interval{};
+  Timeouts timeouts;
   uint8_t leader_priority = 0;  // with kLeaderZonePriority in the preferred zone
   bool is_canary = false;       // it leaves leadership to others
 

@@ -20,7 +20,7 @@ void Leadership::drain(Now now, bool on, Effects& out) {
 }
 
 void Leadership::retune(const Retune& settings) {
-  policy_.retune(settings.leader_priority, settings.election_timeout);
+  policy_.retune(settings.leader_priority, settings.timeouts.contact);
   node_.reports.set_priority(settings.leader_priority);
   is_canary_ = settings.is_canary;
   raft_.set_steps_in(is_canary_);

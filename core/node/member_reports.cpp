@@ -80,7 +80,7 @@ std::map<NodeId, MemberHealth> member_health(const Raft& raft, Now now) {
   health[raft.self()] = {true, false, raft.is_draining(), 0, Duration::max(), raft.room() > LogSpace::kNone};
   for (const auto& [id, peer] : leader->peers) {
     if (leader->departing.contains(id) || leader->observers.contains(id)) continue;
-    // A new leader hasn't heard anybody yet. Until an election timeout has passed, it doesn't know which
+    // A new leader hasn't heard anybody yet. Until a contact timeout has passed, it doesn't know which
     // members are silent.
     const bool silent = raft.is_silent(now, id, peer);
     const bool healthy = peer.contact.ever() && !silent;

@@ -71,8 +71,8 @@ struct FollowerReport {
 
 // How the members are: a leader knows that by itself, any other node from its leader's last heartbeat.
 struct MemberHealth {
-  bool healthy = false;  // heard within an election timeout, and its process is not known to have ended
-  bool silent = false;   // not heard for an election timeout, or its process has ended
+  bool healthy = false;  // heard within a contact timeout, and its process is not known to have ended
+  bool silent = false;   // not heard for a contact timeout, or its process has ended
   bool draining = false;
   // Entries that it hasn't acknowledged; the maximum if it needs a snapshot, or lacks the latest
   // configuration or more than limits::kLagBytesMax.

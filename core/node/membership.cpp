@@ -171,7 +171,7 @@ Step next_step(const View& view) {
   if (view.configuration->is_joint()) return after_joint(*view.configuration);
   const Member* ready = learner_that_is_ready(view);
   if (const Member* doomed = member_to_take_out(view)) {
-    // If a learner is almost ready, wait for it. This takes an election timeout at most.
+    // If a learner is almost ready, wait for it. This takes a contact timeout at most.
     const bool soon = ready == nullptr && doomed->votes() &&
                       std::any_of(view.configuration->members.begin(), view.configuration->members.end(),
                                   [&](const Member& member) { return keeps_up(view, member); });

@@ -117,7 +117,10 @@ void Node::step(Now now, Event&& event, Effects& out) {
   Raft& raft = context_.raft;
   const bool was_transferring = raft.is_transferring();
   context_.reports.set_write_pace(leadership_.disk_pace().pace(now.mono));
-  const bool is_due = raft.deadline() <= now.mono;
+  // After a long turn, the leader's messages may still wait to be read. The shell reads its input between two
+  // Wake events, so only these may start an election.
+  const bool is_due =
+      raft.deadline() <= now.mono && (raft.is_leader() || std::holds_alternative<Wake>(event));
   if (is_due) raft.tick(now, out);
   const bool is_request = std::holds_alternative<ClientWrite>(event) ||
                           std::holds_alternative<ClientRead>(event) ||
@@ -229,12 +232,13 @@ void Node::handle(Now now, Event&& event, Effects& out) {
         context_.raft.flush(now, out);
       },
       [&](Retune& e) {
-        timing_.change(now, e.election_timeout, e.heartbeat_interval);
+        timing_.change(now, e.timeouts);
         leadership_.retune(e);
       },
       [&](Drain& e) { drain(now, e.on, out); }, [](Report&) {},
       [&](Wake&) {
-        for_applying_.renew();
+        for_applying_.renew_in_full();
+        unpaid_work_ -= std::min(unpaid_work_, TurnBudget::of_turn());
         for_chores_.renew();
       }};
   std::visit(route, event);

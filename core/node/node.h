@@ -73,7 +73,7 @@ class Node {
   };
   TargetsVersion targets_version() const;
 
-  // True if this node's state is recent enough to check sessions and roles: at most two election timeouts
+  // True if this node's state is recent enough to check sessions and roles: at most two contact timeouts
   // old. It must not be known to be wrong either.
   bool vouches(Now now) const { return context_.vouches(now) && !context_.refuses_clients(now); }
   // True if there is a leader, or will probably be one soon. False for a node that has just started, and for
@@ -168,6 +168,9 @@ class Node {
   std::optional<size_t> free_disk_;
   bool stores_more_ = false;  // more of the log must leave memory than one step could take
   TurnBudget for_applying_{context_.store.meter()};  // for all events up to the next Wake
+  // Of entries that took more than a turn. Later turns pay for it by admitting no other large write. If they
+  // applied nothing instead, the small writes behind such an entry would wait too.
+  Work unpaid_work_ = 0;
   TurnBudget for_chores_{context_.store.meter()};
   bool duties_wait_ = false;  // for the event Flush
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/buggify.h"
+#include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/node/node.h"
 #include "core/state/audit/audit.h"
@@ -33,7 +34,7 @@ void note_restored(const Store& store, Index at, Effects& out) {
 Instant Node::next_apply() const {
   const bool can_apply =
       store().applied() < raft().applicable() && !context_.is_stuck && !memory_.pauses_apply();
-  return can_apply || store().has_chores() ? Instant{} : Instant::never();
+  return can_apply || store().has_chores() || unpaid_work_ > 0 ? Instant{} : Instant::never();
 }
 
 void Node::apply_committed(Now now, Effects& out) {
@@ -64,6 +65,7 @@ void Node::apply_committed(Now now, Effects& out) {
     if (has_long_writes && store().releases() != releases) break;
   }
   context_.raft.set_applied(store().applied());
+  context_.intake.hold_large_writes(unpaid_work_ > 0);
 }
 
 void Node::apply(Now now, const Entry& entry, Effects& out) {
@@ -74,6 +76,8 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
   const Work work_before = store().meter().done();
   Applied applied = context_.store.apply(entry);
   applied.result.work.value = store().meter().done() - work_before;
+  if (applied.result.work.value > TurnBudget::of_turn())
+    unpaid_work_ = std::min(unpaid_work_ + applied.result.work.value, limits::kRedisWorkMax);
   context_.intake.applied(now.mono, entry.index, applied.result.work.value);
   if (cluster && store().members().configuration().cluster_id != cluster) {
     state_transfer_.cluster_began(entry.index);

@@ -62,7 +62,7 @@ membership::View Reconfiguration::membership_view(Now now) const {
   }
   view.health = member_health(raft_, now);
   for (const auto& [id, link] : node_.links) view.present.insert({id, link.incarnation});
-  view.stable_after = std::min(raft_.election_timeout(), limits::kPromoteSteadyTime);
+  view.stable_after = std::min(raft_.contact_timeout(), limits::kPromoteSteadyTime);
   return view;
 }
 

@@ -60,7 +60,7 @@ void ReplicaFeed::admit_and_forget(Now now, Effects& out) {
   for (const auto& [id, replica] : replicas.all()) {
     const bool is_silent =
         !raft_.is_observer(id, replica.incarnation) ||
-        now.mono - peers.at(id).contact.last() >= limits::kReplicaSilenceTimeouts * raft_.election_timeout();
+        now.mono - peers.at(id).contact.last() >= limits::kReplicaSilenceTimeouts * raft_.contact_timeout();
     if (!is_silent) continue;
     due.emplace_back(ForgetReplicaOp{id, replica.admitted});
     // The link of a process that hangs stays open, and would have it admitted again.

@@ -13,15 +13,15 @@ std::string said_in_ms(Duration duration) { return std::to_string(in_ms(duration
 
 }  // namespace
 
-TransferPolicy::TransferPolicy(uint8_t priority, Duration election_timeout) {
-  retune(priority, election_timeout);
+TransferPolicy::TransferPolicy(uint8_t priority, Duration contact_timeout) {
+  retune(priority, contact_timeout);
 }
 
 // Transfers under the former settings are no reason to wait.
-void TransferPolicy::retune(uint8_t priority, Duration election_timeout) {
+void TransferPolicy::retune(uint8_t priority, Duration contact_timeout) {
   priority_ = priority;
-  patience_ = limits::kTransferPatienceTimeouts * election_timeout;
-  slow_above_ = std::clamp<Duration>(election_timeout / 10, limits::kSlowDiskMin, limits::kSlowDiskMax);
+  patience_ = limits::kTransferPatienceTimeouts * contact_timeout;
+  slow_above_ = std::clamp<Duration>(contact_timeout / 10, limits::kSlowDiskMin, limits::kSlowDiskMax);
   back_off_ = patience_;
   not_before_ = Instant{};
 }

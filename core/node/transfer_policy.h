@@ -39,8 +39,8 @@ struct Contender {
 
 class TransferPolicy {
  public:
-  TransferPolicy(uint8_t priority, Duration election_timeout);
-  void retune(uint8_t priority, Duration election_timeout);
+  TransferPolicy(uint8_t priority, Duration contact_timeout);
+  void retune(uint8_t priority, Duration contact_timeout);
 
   struct Choice {
     NodeId target;

@@ -18,7 +18,7 @@ bool Raft::leader_is_near(Now now) const {
   if (is_leader()) return true;
   const auto* follower = std::get_if<Follower>(&role_);
   if (follower == nullptr || follower->leader.empty() || gone_.contains(follower->leader)) return false;
-  return now.mono - known_leader_.contact.last() < election_timeout();
+  return now.mono - known_leader_.contact.last() < timeouts().election;
 }
 
 void Raft::campaign(Now now, LeaderCause cause, RaftOutput& out) {
@@ -120,7 +120,7 @@ void Raft::become_leader(Now now, LeaderCause cause, RaftOutput& out) {
   // Wall time continued while there was no leader, as far as this node knows.
   // The former leader's heartbeats reported how long it had led, also while nothing was written.
   leader.clock = LeaderClock(MUTANT(kLeaseFromLog) ? log_.last_stamp() : cluster_stamp(now), now.mono,
-                             election_timeout());
+                             contact_timeout());
   leader.first_index = log_.last_index().next();
   leader.next_tick = now.mono;
   leader.since = now.mono;

@@ -12,9 +12,9 @@ namespace patronus {
 Raft::Raft(const RaftOptions& options, const Base& base, Now now, const HeartbeatReports& reports)
     : self_(options.id),
       incarnation_(options.incarnation),
-      heartbeat_interval_(options.heartbeat_interval),
       waits_for_flush_(options.waits_for_flush),
-      timer_(options.election_timeout, options.paper_elections, options.seed, now.mono),
+      timer_({options.heartbeat_interval, options.election_timeout, options.election_timeout},
+             options.paper_elections, options.seed, now.mono),
       hard_(options.hard),
       log_(options.entries, base, options.stored),
       commit_(base.index),
@@ -27,19 +27,17 @@ Raft::Raft(const RaftOptions& options, const Base& base, Now now, const Heartbea
       reports_(reports) {
   PATRONUS_ASSERT(is_node_id(self_) && incarnation_, "the shell checks identity before it boots the core");
   PATRONUS_ASSERT(log_.last_term() <= hard_.term, "recovery never gives a term below the log's");
-  PATRONUS_ASSERT(heartbeat_interval_ * 5 <= election_timeout(),
-                  "the shell checks timing before it boots the core");
+  PATRONUS_ASSERT(timeouts().is_valid(), "the shell checks timing before it boots the core");
   if (log_.term_at(options.committed.index) == options.committed.term && !MUTANT(kForgetCommit))
     advance_commit(options.committed.index);
 }
 
-void Raft::set_timing(Now now, Duration election_timeout, Duration heartbeat_interval) {
-  PATRONUS_ASSERT(heartbeat_interval * 5 <= election_timeout, "the shell checks timing");
-  timer_.set_timeout(election_timeout);
-  heartbeat_interval_ = heartbeat_interval;
+void Raft::set_timing(Now now, const Timeouts& timeouts) {
+  PATRONUS_ASSERT(timeouts.is_valid(), "the shell checks timing");
+  timer_.set_timeouts(timeouts);
   if (auto* leader = std::get_if<Leader>(&role_)) {
-    leader->next_tick = std::min(leader->next_tick, now.mono + heartbeat_interval);
-    leader->clock.set_step_max(election_timeout);
+    leader->next_tick = std::min(leader->next_tick, now.mono + timeouts.heartbeat);
+    leader->clock.set_step_max(timeouts.contact);
   }
 }
 
@@ -71,7 +69,7 @@ void Raft::tick(Now now, RaftOutput& out) {
     if (is_leader()) retire(now, out);
     return;
   }
-  if (now.mono < timer_.deadline() || !starts_elections()) return;
+  if (!starts_elections() || !timer_.has_expired(now.mono)) return;
   const auto* candidate = std::get_if<Candidate>(&role_);
   if (candidate != nullptr) {
     start_vote(now, !MUTANT(kSkipPreVote) && timer_.uses_pre_votes(), candidate->cause,

@@ -24,6 +24,7 @@
 #include "core/raft/output.h"
 #include "core/raft/peer.h"
 #include "core/raft/reads.h"
+#include "core/raft/timeouts.h"
 #include "core/raft/transfer_failure.h"
 
 namespace patronus {
@@ -137,8 +138,8 @@ class Raft {
   // While this node drains, it starts an election at once if it refuses a candidate only for a shorter log.
   // For a node that avoids leadership for long, which must not prolong an outage.
   void set_steps_in(bool on) { steps_in_ = on; }
-  // Five heartbeat intervals must fit into the timeout.
-  void set_timing(Now now, Duration election_timeout, Duration heartbeat_interval);
+  // The timeouts must be valid. Until the first call, the contact timeout is the election timeout.
+  void set_timing(Now now, const Timeouts& timeouts);
   // How many bytes this node's log can still take if its disk is full; nullopt if it isn't full.
   void set_log_space(std::optional<size_t> left) { space_.set(left); }
   LogSpace room() const { return space_.level(); }
@@ -169,9 +170,9 @@ class Raft {
   // configuration isn't committed, and during a leadership transfer.
   [[nodiscard]] bool change_configuration(Now now, const Configuration& next, RaftOutput& out);
   bool may_change_configuration() const;
-  // Leader only: nothing was heard from this member for an election timeout, or its process has ended.
+  // Leader only: nothing was heard from this member for a contact timeout, or its process has ended.
   bool is_silent(Now now, const NodeId& id, const Peer& peer) const {
-    return gone_.contains(id) || now.mono - peer.contact.last() >= election_timeout();
+    return gone_.contains(id) || now.mono - peer.contact.last() >= contact_timeout();
   }
   // True if this data directory was a member and a committed configuration has removed it.
   bool is_removed() const;
@@ -249,8 +250,9 @@ class Raft {
   // committed: it may be the only node that can commit it (thesis, section 4.2.2).
   bool may_campaign() const;
   bool is_member(const NodeId& id, Incarnation incarnation) const;
-  Duration election_timeout() const { return timer_.timeout(); }
-  Duration heartbeat_interval() const { return heartbeat_interval_; }
+  const Timeouts& timeouts() const { return timer_.timeouts(); }
+  Duration contact_timeout() const { return timeouts().contact; }
+  Duration heartbeat_interval() const { return timeouts().heartbeat; }
   // When this node last heard a leader or led; at first, when it started.
   Instant last_leader_contact() const { return known_leader_.contact.last(); }
   bool had_leader_contact() const { return known_leader_.contact.ever(); }
@@ -353,7 +355,6 @@ class Raft {
 
   NodeId self_;
   Incarnation incarnation_;
-  Duration heartbeat_interval_;
   bool waits_for_flush_;
   ElectionTimer timer_;
 

@@ -62,10 +62,10 @@ void Raft::confirm_clocks(Now now, Round confirmed, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
   if (commit_ < leader.first_index) return;
   for (auto& [id, peer] : leader.peers) {
-    if (peer.clock.confirmed(confirmed, election_timeout()))
+    if (peer.clock.confirmed(confirmed, contact_timeout()))
       send_heartbeat(now, id, peer, reports_.for_members(*this, now), out);
   }
-  (void)leader.own_clock.confirmed(confirmed, election_timeout());
+  (void)leader.own_clock.confirmed(confirmed, contact_timeout());
   freshness_.confirmed(leader.own_clock.reading(), commit_, applied_, now.mono);
 }
 

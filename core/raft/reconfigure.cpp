@@ -39,7 +39,7 @@ void Raft::follow_configuration(Now now, const Configuration& before) {
   }
   for (const Member& member : before.members) {
     if (member.id == self_ || next.find(member.id) != nullptr) continue;
-    leader.departing[member.id] = {member.incarnation, now.mono + 2 * election_timeout()};
+    leader.departing[member.id] = {member.incarnation, now.mono + 2 * contact_timeout()};
   }
 }
 

@@ -25,7 +25,7 @@ std::optional<int64_t> Raft::agreed_wall_ms(Now now) const {
     const auto peer = leader.peers.find(member.id);
     // A clock may have changed since the member was last heard.
     const bool is_heard =
-        peer != leader.peers.end() && now.mono - peer->second.contact.last() < election_timeout();
+        peer != leader.peers.end() && now.mono - peer->second.contact.last() < contact_timeout();
     return is_heard ? peer->second.report.wall_offset_ms : std::nullopt;
   };
   const std::optional<int64_t> agreed = agreed_wall_offset_ms(log_.configuration(), own, clock_of);
@@ -165,7 +165,7 @@ bool Raft::follow(Now now, const NodeId& from, RaftOutput& out) {
   if (leader() != from && !leader().empty()) return false;
   if (leader() != from) become_follower(now, hard_.term, from, out);
   known_leader_.contact.heard(now.mono);
-  timer_.restart(now.mono, draining_);
+  timer_.heard_leader(now.mono, draining_);
   return true;
 }
 
@@ -269,7 +269,7 @@ void Raft::on(Now now, const NodeId& from, Incarnation, const AppendResponse& m,
   const auto at = leader->peers.find(from);
   if (at == leader->peers.end()) return;
   Peer& peer = at->second;
-  peer.contact.heard(now.mono, election_timeout());
+  peer.contact.heard(now.mono, contact_timeout());
   if (m.success) {
     if (m.match > log_.last_index()) {
       out.notice(RaftNotice::kFaultyPeer, from + " acknowledges entries that were never sent");
@@ -334,16 +334,16 @@ bool Raft::hears_a_majority(Now now) const {
 // Does a leader's regular work, once for each heartbeat interval.
 void Raft::lead(Now now, RaftOutput& out) {
   auto& leader = std::get<Leader>(role_);
-  // Step down unless a majority responded within an election timeout (thesis, section 6.2).
+  // Step down unless a majority responded within a contact timeout (thesis, section 6.2).
   if (!hears_a_majority(now) && !MUTANT(kNoCheckQuorum)) {
     become_follower(now, hard_.term, NodeId{}, out);
     return;
   }
   known_leader_.contact.heard(now.mono);
   leader.clock.advance(now.mono, agreed_wall_ms(now));
-  leader.next_tick = now.mono + heartbeat_interval_;
+  leader.next_tick = now.mono + heartbeat_interval();
   forget_departed(now);
-  const Duration retry = std::min<Duration>(heartbeat_interval_, limits::kRetryIntervalMax);
+  const Duration retry = std::min<Duration>(heartbeat_interval(), limits::kRetryIntervalMax);
   for (auto& [id, peer] : leader.peers) {
     if (peer.progress.overdue(now.mono, retry)) {
       peer.progress.doubt(leader.reads.round().next());
@@ -415,10 +415,10 @@ void Raft::on(Now now, const NodeId& from, Incarnation incarnation, const Heartb
     rolled_back_disks_.push_back(incarnation);
     return;
   }
-  peer.contact.heard(now.mono, election_timeout());
+  peer.contact.heard(now.mono, contact_timeout());
   peer.report = {std::max(peer.report.applied, m.applied), m.draining, m.room,
                  wall_offset_ms(m.wall, now.mono), m.report};
-  const bool is_urgent = m.clock > Instant{} && peer.clock.is_urgent(m.clock, election_timeout());
+  const bool is_urgent = m.clock > Instant{} && peer.clock.is_urgent(m.clock, contact_timeout());
   if (m.clock > Instant{}) peer.clock.heard(m.clock, leader->reads.round());
   peer.acked_round = std::max(peer.acked_round, round);
   if (peer.progress.is_lost(round)) peer.progress.restart();

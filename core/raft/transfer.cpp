@@ -61,7 +61,7 @@ std::optional<TransferFailure> Raft::transfer_obstacle(Now now, const NodeId& ta
   const auto* leader = std::get_if<Leader>(&role_);
   if (leader == nullptr || leader->transfer) return TransferFailure::kNotYet;
   // A new leader hasn't heard all members yet, and doesn't know their logs.
-  const bool is_young = now.mono - leader->since < election_timeout();
+  const bool is_young = now.mono - leader->since < contact_timeout();
   if (target.empty()) {
     if (!successors(now).empty()) return std::nullopt;
     return is_young && has_successor() ? TransferFailure::kNotYet : TransferFailure::kNobody;
@@ -95,7 +95,7 @@ bool Raft::transfer(Now now, const NodeId& target, LeaderCause cause, RaftOutput
                                                   " to " + chosen + " (" + std::string(cause_name(cause)) +
                                                   ")");
   leader->transfer =
-      Transfer{chosen, cause, now.mono + std::min(election_timeout(), limits::kTransferTimeout), false};
+      Transfer{chosen, cause, now.mono + std::min(contact_timeout(), limits::kTransferTimeout), false};
   continue_transfer(now, out);
   return true;
 }

@@ -10,7 +10,7 @@ enum class TransferFailure : uint8_t {
   kUnknownNode = 1,  // no member has this id
   kLeadsAlready,     // the target is the leader
   kNotVoter,         // a learner can't be elected
-  kUnhealthy,        // the leader hasn't heard it for an election timeout
+  kUnhealthy,        // the leader hasn't heard it for a contact timeout
   kLagging,          // it lacks too many entries
   kDraining,         // it is draining
   kNobody,           // no target was named, and no voter can take over

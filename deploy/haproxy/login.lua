@@ -29,7 +29,7 @@ local SETTINGS = {
   "BIND", "CERT", "CA", "CRL", "NODE[1-7]", "ID[1-7]", "NODES_DNS", "NODES_PORT", "DNS", "STATS", "USER", "LOG", "CLIENT_LIMIT",
   "ADDRESS_LIMIT", "METRICS_FROM", "APP[1-3]", "APP_HOST", "APP_OPERATOR", "APP_ADMIN", "APP_GROUP", "LUA", "REDIS",
   "REDIS_NODE[1-7]", "ETCD", "ETCD_NODE[1-7]", "PORT[1-7]", "ZONE", "ZONE[1-7]", "REPLICAS_DNS", "POSTGRES[1-3]?", "PATRONI_PORT[1-3]",
-  "HTTP", "PROXY_FROM",
+  "HTTP", "PROXY_FROM", "FAILOVER",
 }
 
 -- An error while this file is loaded stops the start.

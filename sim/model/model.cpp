@@ -207,6 +207,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   history_.clearings.merge(run.done.clearings);
   history_.compactions.merge(run.done.compactions);
   next.is_third = entry.is_third;
+  next.is_fourth = entry.is_fourth;
   next.is_upgraded = entry.is_upgraded;
   take_usage(entry, next);
   halfway_ = entry.halfway;

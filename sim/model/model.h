@@ -37,6 +37,7 @@ struct LogEntry {
   bool restores_lifetimes = false;
   bool restores_settings = false;
   bool is_third = false;
+  bool is_fourth = false;
   bool is_upgraded = false;  // afterwards, the cluster is beyond protocol version 1
   Usages usage = {};         // afterwards; if it is empty, nothing of it is checked
   // What the shared histories would take if the entry had dropped nothing, also those that the model doesn't

@@ -122,7 +122,8 @@ struct State {
   // ownership.cpp: a field of the settings that are in effect for the namespace; null if it has none.
   Json setting(const std::string& space, const std::string& name) const;
 
-  bool is_third = false;     // protocol version 3 or later
+  bool is_third = false;  // protocol version 3 or later
+  bool is_fourth = false;
   bool is_upgraded = false;  // beyond protocol version 1
   std::map<std::string, Keys> spaces;
   Usages usage;

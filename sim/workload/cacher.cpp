@@ -206,10 +206,10 @@ void Cacher::check() {
   Line& line = session_->target.talk ? session_->target : session_->data;
   const Host& host = *hosts_[line.node];
   const Instant now = events_.now();
-  election_timeout_ = std::max(election_timeout_, host.node().raft().election_timeout());
+  contact_timeout_ = std::max(contact_timeout_, host.node().raft().contact_timeout());
   const Duration moment = 250ms + 2 * profile_.latency_max;
   const Duration if_cut_off =
-      profile_.by_slowest_clock(2 * election_timeout_ + limits::kTrackingLook) + moment;
+      profile_.by_slowest_clock(2 * contact_timeout_ + limits::kTrackingLook) + moment;
   const bool is_tracking = session_->data.talk && (session_->data.replies_left == 0 || session_->asked);
   const bool is_cut_off = is_tracking && !host.is_frozen() && !host.node().vouches(host.clock());
   line.ticks_cut_off = is_cut_off ? line.ticks_cut_off + 1 : 0;

@@ -3,7 +3,7 @@
 // node. It borrows a token of the generator.
 //
 // It checks itself against the committed state. A cached value may be stale for a moment after the node that
-// sends the invalidations has applied the change, and for two election timeouts more if that node hasn't.
+// sends the invalidations has applied the change, and for two contact timeouts more if that node hasn't.
 #pragma once
 
 #include <cstdint>
@@ -96,7 +96,7 @@ class Cacher {
   AnyNode any_node_;
   Exchange exchange_;
   std::optional<Session> session_;
-  Duration election_timeout_{};  // the longest that a node has had
+  Duration contact_timeout_{};  // the longest that a node has had
   uint64_t invalidated_ = 0;
   uint64_t redirected_ = 0;  // among them, by another node than the one that was read
   uint64_t flushed_ = 0;

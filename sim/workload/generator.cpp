@@ -135,9 +135,10 @@ const model::Credential* Generator::token_for(const std::string& space) const {
 // Settings, and keys that expire or fill the quota, would disturb the checks of a calm cluster.
 std::optional<model::Request> Generator::closing_request() const {
   if (!last_reads_.empty()) return last_reads_.front();
-  if (model::has(model_.state().cluster_settings.back(), "leader_zone"))
-    return model::Request{
-        "PATCH /api/v1/cluster/config", {}, model::object({{"leader_zone", model::Json()}})};
+  for (const char* setting : {"leader_zone", "failover"}) {
+    if (model::has(model_.state().cluster_settings.back(), setting))
+      return model::Request{"PATCH /api/v1/cluster/config", {}, model::object({{setting, model::Json()}})};
+  }
   if (const model::Rows& applications = model_.state().applications; !applications.empty())
     return model::Request{"DELETE /api/v1/applications/{name}", {{"name", applications.begin()->first}}};
   for (const auto& [space, keys] : model_.state().spaces) {

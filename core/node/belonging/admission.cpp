@@ -41,12 +41,12 @@ void Admission::continue_if_only_survivor(Now now, Effects& out) {
   if (raft_.is_leader()) return;
   const Member* other = only_other_voter(raft_);
   if (other == nullptr) return;
-  const Duration patience = 2 * raft_.election_timeout();
+  const Duration patience = 2 * raft_.contact_timeout();
   if (now.mono - raft_.last_leader_contact() < patience) return;
   if (MUTANT(kSurviveSilence)) return continue_without_other_voter(raft_, now, out);
   const auto link = node_.links.find(other->id);
   if (link == node_.links.end() || link->second.incarnation == other->incarnation ||
-      now.mono - link->second.since < raft_.election_timeout())
+      now.mono - link->second.since < raft_.contact_timeout())
     return;
   const ClusterId& cluster = raft_.hard_state().cluster_id;
   const PeerIdentity& back = link->second;

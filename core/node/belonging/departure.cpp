@@ -52,8 +52,8 @@ void Departure::on_abandoned(Now now, const ClusterAbandoned& event, Effects& ou
   const std::string what = "cluster " + node_.identity().cluster_id.hex() +
                            " was abandoned and continues as " + event.goes_on_as.hex() +
                            " without this node, says node " + event.by;
-  const bool is_silent = node_.heard_leader(now).empty() &&
-                         now.mono - raft_.last_leader_contact() > 2 * raft_.election_timeout();
+  const bool is_silent =
+      node_.heard_leader(now).empty() && now.mono - raft_.last_leader_contact() > 2 * raft_.contact_timeout();
   // It has nothing of the abandoned cluster, so the other one can admit it as it is.
   const bool is_empty = boot_.rebuilds && !raft_.hard_state().cluster_id;
   // If the two logs contradict each other, the operator has chosen the other one.

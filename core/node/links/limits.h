@@ -10,7 +10,7 @@ namespace patronus::limits {
 
 inline constexpr Duration kLinkProbeInterval = std::chrono::seconds(1);
 inline constexpr Duration kLinkProbePauseMin = std::chrono::milliseconds(200);  // while a link comes back
-// A link without a response for this long is down, and an older row is unknown. A longer election timeout
+// A link without a response for this long is down, and an older row is unknown. A longer contact timeout
 // replaces it.
 inline constexpr Duration kLinkSilenceMin = std::chrono::seconds(5);
 

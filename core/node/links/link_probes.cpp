@@ -17,7 +17,7 @@ bool LinkProbes::is_active() const {
          !raft_.log().configuration().empty();
 }
 
-Duration LinkProbes::silence() const { return std::max(raft_.election_timeout(), limits::kLinkSilenceMin); }
+Duration LinkProbes::silence() const { return std::max(raft_.contact_timeout(), limits::kLinkSilenceMin); }
 
 // A probe promises nothing. If it waited for the disk like other messages, a slow disk would look like a slow
 // link.

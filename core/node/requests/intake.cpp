@@ -49,10 +49,11 @@ bool Intake::has_its_part(Instant now, uint64_t application) const {
          own->second >= std::max(kSharedWorkMin, static_cast<Work>(fastest_commit_ / kSharedStepTime));
 }
 
-bool Intake::must_wait(Instant now, uint64_t application) const {
-  const auto debt = debt_max_ == SIZE_MAX ? debts_.end() : debts_.find(application);
+bool Intake::must_wait(Instant now, const Charge& write) const {
+  if (holds_large_ && write.work > TurnBudget::of_turn()) return true;
+  const auto debt = debt_max_ == SIZE_MAX ? debts_.end() : debts_.find(write.application);
   return (debt != debts_.end() && debt->second.earlier + debt->second.recent > debt_max_) ||
-         has_its_part(now, application);
+         has_its_part(now, write.application);
 }
 
 void Intake::add_debt(size_t bytes) {
@@ -89,7 +90,7 @@ Proposed Intake::propose(Now now, const Blob& command, Charge charge, Effects& o
   if (raft_.is_transferring()) return Proposed::kTransferring;
   const uint64_t before = std::exchange(last_application_, charge.application);
   if (before != 0 && before != charge.application) shared_until_ = now.mono + kSharedPeriod;
-  if (queues_.empty() && fits_beside(admitted_work_, charge.work) && !must_wait(now.mono, charge.application))
+  if (queues_.empty() && fits_beside(admitted_work_, charge.work) && !must_wait(now.mono, charge))
     return append(now, command, charge, out);
   Queue& queue = queues_[charge.application];
   if (queue.writes.empty()) queue.served = clock_;
@@ -139,11 +140,12 @@ void Intake::step(Now now, Effects& out) {
   follow_term();
   while (!queues_.empty()) {
     const auto next = std::ranges::min_element(queues_, {}, [&](const auto& one) {
-      return std::pair(must_wait(now.mono, one.first), one.second.next_ends());
+      return std::pair(must_wait(now.mono, {one.first, one.second.writes.front().work}),
+                       one.second.next_ends());
     });
     auto& [application, queue] = *next;
     const Waiting& write = queue.writes.front();
-    if (!fits_beside(admitted_work_, write.work) || must_wait(now.mono, application)) return;
+    if (!fits_beside(admitted_work_, write.work) || must_wait(now.mono, {application, write.work})) return;
     const Proposed proposed = append(now, write.command, {application, write.work}, out);
     if (proposed != Proposed::kAccepted && proposed != Proposed::kFull) return;
     queue.served += write.work;

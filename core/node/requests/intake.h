@@ -37,6 +37,8 @@ class Intake {
   void age_debts();
   // Applications with a larger debt wait.
   void hold_debtors(size_t debt_max) { debt_max_ = debt_max; }
+  // Writes that may take more than a turn wait.
+  void hold_large_writes(bool on) { holds_large_ = on; }
   // An application's further writes are refused once it has as much waiting as is left of this.
   void set_waiting_max(size_t bytes) { waiting_max_ = bytes; }
   [[nodiscard]] size_t waiting_bytes() const;
@@ -72,7 +74,7 @@ class Intake {
   };
 
   void follow_term();
-  [[nodiscard]] bool must_wait(Instant now, uint64_t application) const;
+  [[nodiscard]] bool must_wait(Instant now, const Charge& write) const;
   // As Raft::propose(), with a part of a full disk's margin for remedies.
   [[nodiscard]] Proposed add_entry(Now now, const Blob& command, bool is_of_reserve, Effects& out);
   [[nodiscard]] bool has_its_part(Instant now, uint64_t application) const;
@@ -97,6 +99,7 @@ class Intake {
   uint64_t last_applied_ = 0;  // the application of the last applied entry; 0: none
   std::map<uint64_t, Debt> debts_;
   size_t debt_max_ = SIZE_MAX;
+  bool holds_large_ = false;
   size_t waiting_max_ = SIZE_MAX;
 };
 

@@ -90,6 +90,7 @@ struct BalancerConfiguration {
   std::string shared_certificate = {};
   std::string acme_thumbprint = {};
   bool acme_due = false;
+  bool fast_failover = false;
   std::optional<std::vector<ProbeTarget>> probe_targets = {};
   bool yields = false;
 
@@ -111,6 +112,7 @@ struct BalancerConfiguration {
              {"acme_thumbprint", acme_thumbprint, kOptional,
               "Of the account's key (RFC 7638), to answer HTTP-01 challenges."},
              {"acme_due", acme_due, kOptional, "A certificate is needed, and nobody has the lock."},
+             {"fast_failover", fast_failover, kOptional, "The cluster's setting failover is fast."},
              {"probe_targets", probe_targets, kOptional,
               "In the response to a report, if the node takes probes."},
              {"yield", yields, kOptional,

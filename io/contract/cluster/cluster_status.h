@@ -88,6 +88,7 @@ struct ClusterStatus : PublicStatus {
   std::optional<uint64_t> quorum = {};
   std::optional<uint64_t> failure_tolerance = {};
   std::optional<uint64_t> zone_tolerance = {};
+  bool fast_failover = false;
   std::string leader_zone = {};
   std::vector<ZoneView> zones = {};
   bool previous_secret_accepted = false;
@@ -135,6 +136,8 @@ struct ClusterStatus : PublicStatus {
           "leader over the links that work."},
          {"zone_tolerance", zone_tolerance, kDefaulted,
           "How many zones can be lost now, whichever they are. null: no voter has a zone."},
+         {"fast_failover", fast_failover, kOptional,
+          "This node's setting failover is fast. Missing otherwise."},
          {"leader_zone", leader_zone, kOptional, "Where the leader should be. Missing if that isn't set."},
          {"zones", zones, kOptional, "Of the voters. Missing if none has one."},
          {"previous_secret_accepted", previous_secret_accepted, kOptional,

@@ -22,7 +22,7 @@ struct LinkView {
     return {"Link",
             {{"peer", peer},
              {"state", state, one_of("unknown up slow down", LinkState::kUnknown),
-              "slow: many probes stall. down: none has returned for 5 s, or for a longer election timeout. "
+              "slow: many probes stall. down: none has returned for 5 s, or for a longer contact timeout. "
               "unknown: probing has just begun, or the peer's release has no probes."},
              {"round_trip_us", round_trip_us, kOptional, "The mean of the last 30 probes."},
              {"fastest_us", fastest_us, kOptional},

@@ -66,6 +66,7 @@ class Diagnosis {
     look_at_revocations(examined_, findings_);
     if (status_ != nullptr) {
       look_at_network(*status_, findings_);
+      look_at_failover(examined_, *status_, findings_);
       look_at_members();
       look_at_outlook();
       look_at_quota(*status_, findings_);

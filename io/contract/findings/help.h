@@ -56,6 +56,11 @@ void look_at_revocations(const std::vector<Examined>& examined, std::vector<Find
 
 void look_at_exports(const contract::ClusterStatus& status, std::vector<Finding>& findings);
 
+// ---- failover.cpp: links, disks and settings that are too slow for `failover fast`.
+
+void look_at_failover(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
+                      std::vector<Finding>& findings);
+
 // ---- network.cpp: broken and slow links, and slow disks, by the link matrix.
 
 void look_at_network(const contract::ClusterStatus& status, std::vector<Finding>& findings);

@@ -101,8 +101,8 @@ struct Config {
   // In the order of the help.
   SettingTable table() {
     return setting::joined({identity_rows(), client_rows(), live.values.listener_rows(), peer_rows(),
-                            storage_rows(), live.values.election_rows(), request_rows(),
-                            live.values.service_rows(), dashboard_rows()});
+                            storage_rows(), live.values.failover_rows(), live.values.election_rows(),
+                            request_rows(), live.values.service_rows(), dashboard_rows()});
   }
 
  private:

@@ -54,6 +54,23 @@ std::vector<SettingError> read_group(const SettingGroup& group, const SettingTex
   return errors;
 }
 
+// An explicit election timeout wins, and five explicit heartbeat intervals must fit into the shorter one.
+void shorten_election_timeout(LiveSettings& values, const SettingTexts& explicit_texts) {
+  const bool has_own_heartbeat = explicit_texts.contains("heartbeat_interval");
+  // Also beside an explicit timeout, since other nodes may have none.
+  if (!has_own_heartbeat)
+    values.heartbeat_interval = std::min(values.heartbeat_interval, kFastElectionTimeout / 5);
+  if (explicit_texts.contains("election_timeout")) return;
+  const Duration standard = values.election_timeout;
+  // The simulator's standard timeouts are shorter than the default.
+  Duration fast = std::clamp<Duration>(standard * 3 / 20, limits::kElectionTimeoutMin, kFastElectionTimeout);
+  if (has_own_heartbeat) fast = std::max(fast, 5 * values.heartbeat_interval);
+  if (fast >= standard) return;
+  values.standard_timeout = standard;
+  values.election_timeout = fast;
+  values.heartbeat_interval = std::min(values.heartbeat_interval, fast / 5);
+}
+
 }  // namespace
 
 SettingMember LiveSettings::heartbeat() {
@@ -121,6 +138,7 @@ ResolvedSettings resolve_settings(const OwnSettings& own, const SettingTexts& cl
         resolved.ignored.push_back({std::string(name), errors.front().name + " " + errors.front().reason});
     }
   }
+  if (resolved.values.has_fast_failover) shorten_election_timeout(resolved.values, texts);
   return resolved;
 }
 

@@ -6,11 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/base/time.h"
+#include "core/raft/timeouts.h"
 #include "io/base/values/duration.h"
 #include "io/base/values/limits.h"
 #include "io/contract/settings/setting.h"
@@ -20,10 +22,15 @@ namespace patronus {
 
 inline constexpr uint16_t kUsualRedisPort = 6379;
 inline constexpr uint16_t kUsualEtcdPort = 2379;
+inline constexpr std::string_view kFailoverSetting = "failover";
+inline constexpr Duration kFastElectionTimeout = std::chrono::milliseconds(750);
 
 struct LiveSettings {
   Duration election_timeout = std::chrono::seconds(5);
   Duration heartbeat_interval = std::chrono::seconds(1);
+  bool has_fast_failover = false;
+  // Set by resolve_settings() if fast failover has shortened the election timeout: its value without that.
+  std::optional<Duration> standard_timeout;
   Duration probe_interval = std::chrono::seconds(1);  // 0: no probes
   size_t probe_rate = 2'000;
   Duration session_idle = std::chrono::hours(2);
@@ -41,8 +48,20 @@ struct LiveSettings {
   std::string redis_url;
   std::string etcd_url;
 
+  [[nodiscard]] Timeouts timeouts() const {
+    return {heartbeat_interval, election_timeout, standard_timeout.value_or(election_timeout)};
+  }
+
   SettingTable table() {
-    return setting::joined({election_rows(), service_rows(), listener_rows(), probe_rows()});
+    return setting::joined({failover_rows(), election_rows(), service_rows(), listener_rows(), probe_rows()});
+  }
+
+  SettingTable failover_rows() {
+    SettingTable rows{
+        {"FAILOVER", setting::either(has_fast_failover, "standard", "fast"),
+         "how quickly a silent machine is replaced: standard takes five seconds, and fast about one"}};
+    rows.front().since = protocol::kFastFailover;
+    return rows;
   }
 
   SettingTable probe_rows() {

@@ -189,7 +189,7 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
     // If there is an election, it ends soon. If this node is cut off, the client must learn so in time to ask
     // another one.
     const std::optional<Duration> patience =
-        gateway_.leader().empty() ? std::optional(2 * gateway_.election_timeout()) : std::nullopt;
+        gateway_.leader().empty() ? std::optional(2 * gateway_.contact_timeout()) : std::nullopt;
     const Consistency consistency = wants_all ? Consistency::kLinearizable : Consistency::kStale;
     wait_to_catch_up(std::move(waiting), std::move(call),
                      ClientRead{{}, ReachedQuery{}, consistency, not_yet->revision, {}}, now, patience);

@@ -221,7 +221,7 @@ const ClusterId& Gateway::cluster_id() const { return node_.raft().hard_state().
 NodeId Gateway::leader() const { return node_.raft().leader(); }
 Term Gateway::term() const { return node_.raft().term(); }
 Index Gateway::commit() const { return node_.raft().commit(); }
-Duration Gateway::election_timeout() const { return node_.raft().election_timeout(); }
+Duration Gateway::contact_timeout() const { return node_.raft().contact_timeout(); }
 const Configuration& Gateway::configuration() const { return node_.raft().log().configuration(); }
 
 bool Gateway::is_member(const NodeId& id) const {

@@ -128,7 +128,7 @@ class Gateway {
   [[nodiscard]] NodeId leader() const;  // empty: none is known
   [[nodiscard]] Term term() const;
   [[nodiscard]] Index commit() const;
-  [[nodiscard]] Duration election_timeout() const;
+  [[nodiscard]] Duration contact_timeout() const;
   [[nodiscard]] const Configuration& configuration() const;  // the latest in the log
   // Or a replica.
   [[nodiscard]] bool is_member(const NodeId& id) const;

@@ -97,7 +97,7 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
   // Nodes may have signed with the former key until they learned of the new one, but not longer: a stolen key
   // that was replaced must not create valid tokens.
   const int64_t last_exp_ms =
-      key->retired_wall_ms + in_ms(limits::kAccessTokenLife) + in_ms(2 * node_.raft().election_timeout());
+      key->retired_wall_ms + in_ms(limits::kAccessTokenLife) + in_ms(2 * node_.raft().contact_timeout());
   if (key->retired_wall_ms != 0 && one.claims.exp * 1000 > last_exp_ms)
     return WrongCredentials{"the token is signed with a key that was replaced before; log in again"};
   cache_.put(token, one.kid, one.claims);

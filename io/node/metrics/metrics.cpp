@@ -56,7 +56,7 @@ ClientMetric histogram(const DurationHistogram& from) {
 void cluster_families(Families& all, const Status& status) {
   gauge(all, "cluster_nodes_total", "Nodes in the cluster's configuration",
         static_cast<double>(status.nodes.size()));
-  gauge(all, "cluster_nodes_healthy", "Nodes heard of within the election timeout",
+  gauge(all, "cluster_nodes_healthy", "Nodes heard of within the contact timeout",
         static_cast<double>(status.nodes_healthy));
   gauge(all, "cluster_is_leader", "1 if this node leads", status.role == "leader" ? 1 : 0);
   gauge(all, "cluster_current_term", "Raft term", static_cast<double>(status.term.value));

@@ -84,6 +84,8 @@ class PeerLinks {
   [[nodiscard]] bool relay(const NodeId& to, std::string_view bytes);
   // Writes out what was queued since the last flush.
   void flush(Instant now);
+  // Sends the last heartbeat of each link again, at once. It doesn't call the listener.
+  void repeat_heartbeats();
   // Dials addresses that are due, and ends attempts that took too long.
   void wake(Instant now);
   Instant deadline() const;
@@ -134,10 +136,11 @@ class PeerLinks {
   };
   struct Stream {
     peer::Session session;
-    size_t slot;              // kAccepted if this node didn't dial
-    bool visits = false;      // accepted, and the node was reported by on_joining_node()
-    bool identified = false;  // the node's id matches its certificate, if there is one
-    std::string from{};       // address of an accepted stream, if known
+    size_t slot;                         // kAccepted if this node didn't dial
+    bool visits = false;                 // accepted, and the node was reported by on_joining_node()
+    bool identified = false;             // the node's id matches its certificate, if there is one
+    std::string from{};                  // address of an accepted stream, if known
+    std::optional<Message> heartbeat{};  // the last one that was sent
     // For an accepted stream (links_callers.cpp):
     bool is_verified = false;  // the link to its node has led to the same process, so its messages count
     size_t held_bytes = 0;     // received before that

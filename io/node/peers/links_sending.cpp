@@ -1,5 +1,6 @@
 // What is sent over the links.
 #include <utility>
+#include <variant>
 
 #include "core/base/buggify.h"
 #include "io/base/limits.h"
@@ -17,10 +18,20 @@ const PeerLinks::Slot* PeerLinks::open_slot(const NodeId& to) const {
 void PeerLinks::send(const NodeId& to, const Message& message) {
   const Slot* slot = open_slot(to);
   if (slot == nullptr) return;
-  peer::Session& session = streams_.at(slot->conn).session;
-  if (!session.established() || !listener_.may_send_to(session.peer(), message)) return;
-  session.send(message);
+  Stream& stream = streams_.at(slot->conn);
+  if (!stream.session.established() || !listener_.may_send_to(stream.session.peer(), message)) return;
+  stream.session.send(message);
+  if (std::holds_alternative<Heartbeat>(message.body)) stream.heartbeat = message;
   has_output_ = true;
+}
+
+void PeerLinks::repeat_heartbeats() {
+  for (auto& [conn, stream] : streams_) {
+    // Behind a backlog it would wait for the end of the turn.
+    if (!stream.heartbeat || !stream.session.established() || ports_.backlog(conn) > 0) continue;
+    stream.session.send(*stream.heartbeat);
+    write_out(conn, stream);
+  }
 }
 
 bool PeerLinks::relay(const NodeId& to, std::string_view bytes) {

@@ -59,8 +59,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
           std::min(limits::kWalBatchBytesMax, options.segment_bytes - limits::kWalSegmentHeaderBytes)),
       may_be_listed_(options.may_be_listed),
       settings_told_(texts_of(services_.settings.own().values)) {
-  const Boot& boot = node_.context().boot;
-  tuned_ = {boot.election_timeout, boot.heartbeat_interval, boot.leader_priority, false};
+  tuned_ = {node_.raft().timeouts(), node_.context().boot.leader_priority, false};
   clients_.trust(services_.settings.own().values.trusted_proxies);
   clients_.limit_applications([this](std::string_view name) {
     const Application* stored = node_.store().registry().application(name);
@@ -105,6 +104,7 @@ void Driver::looked_up(NameAnswer&& answer) {
 
 void Driver::received(ConnId conn, std::string_view bytes) {
   now_ = ports_.now();
+  busy_heartbeats_.check(now_.mono);
   if (links_.owns(conn)) {
     links_.received(conn, bytes, now_.mono);
   } else if (ClientServer* server = clients_.server_of(conn)) {
@@ -341,6 +341,7 @@ void Driver::flush() {
   flush_node();
   links_.flush(now_.mono);
   write_log();
+  busy_heartbeats_.end_turn(node_.raft(), now_.mono, !gate_.open_for(node_.raft().gate()));
   note_commit();
   follow_deny_list();
   if (const std::optional<ClusterId> cluster = std::exchange(forces_new_cluster_, std::nullopt);

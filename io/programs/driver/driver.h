@@ -21,6 +21,7 @@
 #include "io/node/metrics/metrics.h"
 #include "io/node/peers/links.h"
 #include "io/node/ports.h"
+#include "io/programs/driver/busy_heartbeats.h"
 #include "io/programs/driver/gate.h"
 #include "io/services/cluster/node_status.h"
 #include "io/services/etcd/rpc/server.h"
@@ -111,6 +112,8 @@ class Driver final : private PeerLinks::Listener,
   // The result of Ports::make_snapshot() or query_snapshots(), for an HTTP request.
   void snapshot_answered(SnapshotAnswer&& answer);
   void wake();
+  // Call this in the middle of long work, so that a leader doesn't seem dead. It doesn't use the node.
+  void show_progress() { busy_heartbeats_.check(ports_.now().mono); }
   // Sends and writes what the calls since the last flush have produced, and sets the next wake-up.
   void flush();
 
@@ -287,6 +290,7 @@ class Driver final : private PeerLinks::Listener,
   Node node_;
   Metrics metrics_;
   PeerLinks links_;
+  BusyHeartbeats busy_heartbeats_{links_};
   Gateway gateway_;
   activity::Activity activity_;
   api::Services services_;

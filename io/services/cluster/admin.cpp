@@ -30,7 +30,7 @@ Problem transfer_problem(const std::string& target, TransferFailure failure) {
                                node + " is not, or not for much longer, a voter; see its standing");
     case TransferFailure::kUnhealthy:
       return Problem::conflict("node_unhealthy",
-                               "the leader has not heard of " + node + " for the election timeout");
+                               "the leader has not heard of " + node + " for the contact timeout");
     case TransferFailure::kLagging:
       return Problem::conflict("node_lagging", node + " lacks more than " +
                                                    std::to_string(limits::kTransferLagEntriesMax) +

@@ -7,6 +7,7 @@
 
 #include "core/base/archive.h"
 #include "io/contract/cluster/balancer_agent.h"
+#include "io/contract/settings/live_settings.h"
 #include "io/node/operations/body.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
@@ -65,6 +66,9 @@ contract::BalancerConfiguration configuration_for(const ClusterService& node, co
       .shared_certificate = shared.info.fingerprint,
       .acme_thumbprint = shared.acme ? shared.acme->thumbprint : "",
       .acme_due = shared.acme && shared.acme->may_begin(node.cluster_stamp(now).wall_ms)};
+  // Not this node's own setting, or an agent would alternate between the responses of different nodes.
+  const std::string* failover = node.state.registry().cluster_settings().find(kFailoverSetting);
+  out.fast_failover = failover != nullptr && *failover == "fast";
   for (const auto& [name, stored] : stored_balancers(node.state))
     out.balancers.push_back({name, stored.address, stored.node});
   return out;

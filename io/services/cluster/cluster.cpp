@@ -111,6 +111,7 @@ contract::ClusterStatus status_without_advice(const ClusterService& node, Now no
   out.keyed_writes_refused_to = status.responses_refused_to;
   if (const std::string* zone = node.state.registry().cluster_settings().find(kLeaderZoneSetting))
     out.leader_zone = *zone;
+  out.fast_failover = node.settings.values().has_fast_failover;
   out.previous_secret_accepted = !node.crypto.record().previous.empty();
   add_namespace_survey(out, node.state);
   add_exports(out, node.state, node.cluster_stamp(now));

@@ -50,7 +50,7 @@ void record_events(ClusterService& node, events::Recorder& recorder, DutyHost& h
       .state = store,
       .now = now.mono,
       .wall_ms = node.core.cluster_stamp(now).wall_ms,
-      .election_timeout = raft.election_timeout(),
+      .contact_timeout = raft.contact_timeout(),
       .is_current = is_current,
       .leads = raft.is_leader(),
       .silence = raft.is_leader() ? Duration{} : now.mono - raft.last_leader_contact()};

@@ -57,9 +57,9 @@ std::optional<Problem> refuse_name(const std::string& id, const ClusterService& 
   const auto same = std::find_if(status.nodes.begin(), status.nodes.end(),
                                  [&](const NodeView& one) { return one.id == id; });
   if (same == status.nodes.end() || !same->healthy) return std::nullopt;
-  // A machine that has lost its power counts as up for an election timeout, and the leader's report of that
+  // A machine that has lost its power counts as up for a contact timeout, and the leader's report of that
   // may take a while to get here.
-  const auto noticed = std::chrono::ceil<std::chrono::seconds>(2 * node.gateway.election_timeout());
+  const auto noticed = std::chrono::ceil<std::chrono::seconds>(2 * node.gateway.contact_timeout());
   return Problem::conflict("node_is_up",
                            "the cluster has a node " + id + ", which is up; choose another name with --node")
       .with_retry_after(noticed.count());

@@ -239,7 +239,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
     if (view.name == "database") view.tolerated = !view.ok && node.database().only_lags();
   }
   // An election must not empty the load balancer's pool, so this is longer than an election takes.
-  const Duration patience = 2 * raft.election_timeout() + limits::kElectionWindowMax;
+  const Duration patience = 2 * raft.contact_timeout() + limits::kElectionWindowMax;
   const Duration silence = raft.is_leader() ? Duration{0} : now.mono - raft.last_leader_contact();
   const auto search = [&] {
     return node.bootstrap().search().empty() ? "" : "; " + node.bootstrap().search();
@@ -363,7 +363,7 @@ RecoveryInfo recovery_info_of(const Node& node, Now now) {
   info.voters = raft.log().configuration().voters();
   info.is_voter = raft.is_voter();
   info.silence = raft.is_leader() ? Duration{0} : now.mono - raft.last_leader_contact();
-  info.is_lost = info.voters > 0 && info.silence > 2 * raft.election_timeout();
+  info.is_lost = info.voters > 0 && info.silence > 2 * raft.contact_timeout();
   info.is_contradicted = node.context().is_contradicted(now);
   info.is_lost = (info.is_lost || info.is_contradicted) && !node.context().boot.is_replica;
   return info;

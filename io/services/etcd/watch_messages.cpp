@@ -81,6 +81,7 @@ std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index 
     }
   }
   if (at == changes.end()) watched.seen = std::max(watched.seen, changes.last(applied));
+  client_.store().meter().add(wanted.size() * limits::kRedisFindWork);
   if (!wanted.empty()) told_ = wanted.back()->revision;
   return events(wanted, watched.seen);
 }

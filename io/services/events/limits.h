@@ -41,7 +41,7 @@ inline constexpr Duration kEventQuietMax = 5min;
 inline constexpr Duration kNewLeaderQuiet = 10s;  // is added until a new leader has heard everybody
 inline constexpr Duration kFlapWriteInterval = 10s;
 
-inline constexpr Duration kOutageMin = 5s;  // beyond two election timeouts
+inline constexpr Duration kOutageMin = 5s;  // beyond two contact timeouts
 inline constexpr Duration kNodeMaintenanceMax = 2h;
 
 static_assert(2 * (kOpenEventsMax + 1 + kEndedEventsKept) + kEventsPerWrite < kStoredEventsMax);

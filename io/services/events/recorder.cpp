@@ -87,7 +87,7 @@ std::optional<BatchOp> Recorder::look(const RecordingNode& node, const Surveyor&
   const bool has_stalled = node.now > next_look_ + limits::kEventStall;
   next_look_ = node.now + limits::kRecorderInterval;
   const Term term = node.state.base().term;
-  if (node.silence >= shortest_outage(node.election_timeout)) silence_ = {term, node.now - node.silence};
+  if (node.silence >= shortest_outage(node.contact_timeout)) silence_ = {term, node.now - node.silence};
   const Term led = node.leads && node.is_current ? term : Term{};
   if (std::exchange(term_, led) != led || has_stalled) {
     leads_since_ = node.now;
@@ -125,7 +125,7 @@ void Recorder::add_outages(const RecordingNode& node, EventWrite& write) {
     } else if (silence_ && silence_->after == before.term) {
       length_ms = change.stamp.wall_ms - (node.wall_ms - in_ms(node.now - silence_->since));
     }
-    if (length_ms < in_ms(shortest_outage(node.election_timeout))) continue;
+    if (length_ms < in_ms(shortest_outage(node.contact_timeout))) continue;
     write.add_outage(outage_between(before, change, length_ms), change.index);
     is_any = true;
   }

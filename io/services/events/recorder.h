@@ -19,7 +19,7 @@ struct RecordingNode {
   const StateView& state;
   Instant now;
   int64_t wall_ms = 0;  // the cluster's time
-  Duration election_timeout{};
+  Duration contact_timeout{};
   bool is_current = false;  // it hears the leader, and has applied an entry of its term
   bool leads = false;
   Duration silence{};  // since it has last heard a leader, or was one

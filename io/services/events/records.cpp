@@ -158,6 +158,6 @@ std::string id_of_outage_after(const LeaderChange& last) {
                     std::to_string(last.stamp.wall_ms));
 }
 
-Duration shortest_outage(Duration election_timeout) { return limits::kOutageMin + 2 * election_timeout; }
+Duration shortest_outage(Duration contact_timeout) { return limits::kOutageMin + 2 * contact_timeout; }
 
 }  // namespace patronus::events

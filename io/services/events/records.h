@@ -54,6 +54,6 @@ struct StoredEvent {
 // id follows from the last leader before it, so nodes know it meanwhile.
 [[nodiscard]] std::string id_of_outage_after(const LeaderChange& last);
 // A shorter time without a leader is an election, and no event.
-[[nodiscard]] Duration shortest_outage(Duration election_timeout);
+[[nodiscard]] Duration shortest_outage(Duration contact_timeout);
 
 }  // namespace patronus::events

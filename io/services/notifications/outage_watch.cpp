@@ -114,7 +114,7 @@ void OutageWatch::observe(const Status& status, Now now) {
   const int64_t rank = std::ranges::count_if(status.nodes, [&](const NodeView& one) {
     return one.voter && one.healthy && one.id < status.id && one.role != "nonmember";
   });
-  const Duration hold = events::shortest_outage(node_.gateway.election_timeout()) + kOutageMargin;
+  const Duration hold = events::shortest_outage(node_.gateway.contact_timeout()) + kOutageMargin;
   if (now.mono - *failing_since_ < hold + rank * kOutageStagger) return;
   is_due_ = true;
   // The targets may have got an all-clear while this node was down.
@@ -167,7 +167,7 @@ std::optional<BatchOp> OutageWatch::orphaned_end(int64_t since_ms, Now now) {
   for (const Outage& one : stored<Outages>(state, kOutagesKey).all)
     since_ms = std::max(since_ms, one.ended_ms);
   std::optional<Outage> outage =
-      last_outage_in_history(state, events::shortest_outage(node_.gateway.election_timeout()));
+      last_outage_in_history(state, events::shortest_outage(node_.gateway.contact_timeout()));
   // Nobody can begin a pause during an outage, so the pause covers all of it if it covers its end.
   if (!outage || outage->ended_ms <= since_ms ||
       stored<QuietTime>(state, kQuietKey).covers(outage->ended_ms, outage->ended_ms)) {

@@ -35,14 +35,19 @@ std::optional<uint64_t> quota_in(const SettingTexts& texts) {
   return bytes ? std::optional(static_cast<uint64_t>(*bytes)) : std::nullopt;
 }
 
-// The heartbeat's default follows from the election timeout.
-contract::SharedValues default_settings(SettingTexts present) {
+// The defaults of the election timeout and of the heartbeat follow from other settings.
+contract::SharedValues default_settings(const SettingTexts& present) {
   contract::SharedValues defaults;
   for (const contract::SharedSetting& row : contract::shared_settings()) {
     if (!row.default_text.empty()) defaults.set(row.name, row.default_text);
   }
-  present.erase("heartbeat_interval");
-  defaults.set("heartbeat_interval", spell_duration(resolve_settings({}, present).values.heartbeat_interval));
+  const auto without = [&](const std::string& name) {
+    SettingTexts others = present;
+    others.erase(name);
+    return resolve_settings({}, others).values;
+  };
+  defaults.set("election_timeout", spell_duration(without("election_timeout").election_timeout));
+  defaults.set("heartbeat_interval", spell_duration(without("heartbeat_interval").heartbeat_interval));
   defaults.set(kQuotaSetting, std::to_string(default_quota()));
   return defaults;
 }

@@ -25,6 +25,7 @@ class SettingTrials final : public ApartTrials {
 
  private:
   void timings_change_without_an_election();
+  void failover_switches_between_its_modes();
   void the_leader_moves_to_its_zone();
   void bounded_reads_stay_local();
   void a_canary_does_not_lead();
@@ -44,18 +45,20 @@ class SettingTrials final : public ApartTrials {
 }  // namespace
 
 std::vector<Trials::Trial> SettingTrials::all() {
-  const auto apart = [this](void (SettingTrials::*trial)()) {
-    return [this, trial] {
+  const auto apart = [this](void (SettingTrials::*trial)(), Duration election_timeout = 500ms) {
+    return [this, trial, election_timeout] {
       Profile profile = calm_profile(3);
       profile.zones = 3;
-      profile.election_timeout = 500ms;
-      profile.heartbeat_interval = 100ms;
+      profile.election_timeout = election_timeout;
+      profile.heartbeat_interval = election_timeout / 5;
       profile.ceilings = {};
       try_apart(profile, Special{}, trial);
     };
   };
   return {
       {"timings change without an election", true, apart(&SettingTrials::timings_change_without_an_election)},
+      {"failover switches between its modes", true,
+       apart(&SettingTrials::failover_switches_between_its_modes, 5s)},
       {"the leader moves to its zone", true, apart(&SettingTrials::the_leader_moves_to_its_zone)},
       {"bounded reads stay local", true, apart(&SettingTrials::bounded_reads_stay_local)},
       {"a canary does not lead", true, apart(&SettingTrials::a_canary_does_not_lead)},
@@ -86,7 +89,52 @@ void SettingTrials::timings_change_without_an_election() {
   down.start();
   for (const Host* one : nodes_)
     world().wait_until(one->name() + " doesn't take the cluster's timings", 30s,
-                       [&] { return one->is_up() && one->node().raft().election_timeout() == timeout; });
+                       [&] { return one->is_up() && one->node().raft().contact_timeout() == timeout; });
+}
+
+// A node that was away during the last switch starts with the other mode.
+void SettingTrials::failover_switches_between_its_modes() {
+  become_program();
+  const Term term = leader()->node().raft().term();
+  const auto has_mode = [&](const Host* one, bool is_fast) {
+    return one->is_up() && one->node().vouches(one->clock()) &&
+           (one->node().raft().timeouts().election < profile_.election_timeout) == is_fast;
+  };
+  for (const bool is_fast : {true, false, true}) {
+    Host& away = follower();
+    away.crash(true);
+    configure(others(away.id())[tape_.choose(2)],
+              is_fast ? R"({"failover":"fast"})" : R"({"failover":null})");
+    pass(tape_.between(0ms, 2 * profile_.election_timeout));
+    away.start();
+    for (const Host* one : nodes_)
+      world().wait_until(one->name() + " doesn't take the cluster's mode", 30s,
+                         [&] { return has_mode(one, is_fast); });
+    for (const Host* one : nodes_)
+      expect_written(ask(put(one->id(), "k", "v")), "a write after a switch of modes");
+  }
+  expect_that(leader()->node().raft().term() == term, "a switch of modes causes an election");
+
+  // With slow disks, a vote takes longer than the short election timeout.
+  const HostId silent = leader()->id();
+  const bool has_slow_disks = tape_.chance(500);
+  pass(profile_.election_timeout);
+  for (const HostId other : others(silent)) {
+    network_.cut(other, silent);
+    network_.cut(silent, other);
+    if (has_slow_disks) host(other).set_disk_slowness(profile_.election_timeout / 6);
+  }
+  const Instant began = events_.now();
+  const auto answer = ask(put(others(silent)[0], "k", "v"));
+  if (!has_slow_disks) {
+    expect_written(answer, "a write while the leader is silent");
+    expect_that(events_.now() - began < profile_.election_timeout, "fast failover takes the standard time");
+  }
+  world().wait_until("slow disks keep the nodes from electing a leader", 20 * profile_.election_timeout, [&] {
+    return std::ranges::any_of(others(silent), [&](HostId id) { return host(id).node().raft().is_leader(); });
+  });
+  for (const HostId other : others(silent)) host(other).set_disk_slowness(Duration{});
+  network_.heal_all();
 }
 
 void SettingTrials::the_leader_moves_to_its_zone() {

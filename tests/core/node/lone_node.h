@@ -139,6 +139,11 @@ class LoneNode {
   }
   void settle() {
     while (!stopped_ && node_.store().applied() < node_.raft().commit()) step(Wake{});
+    // The turns that pay for a large entry, in which the next large write waits.
+    for (Work paid = 0; paid < limits::kRedisWorkMax && !stopped_ && node_.deadline() == Instant{};
+         paid += limits::kTurnWork)
+      step(Wake{});
+    if (!stopped_ && node_.store().applied() < node_.raft().commit()) settle();
   }
 
   Instant mono_{1'000'000'000};

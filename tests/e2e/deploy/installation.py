@@ -93,6 +93,13 @@ class Installation(contextlib.ExitStack):
             return found[0] if len(found) == 1 else None
         return self.wait_for("exactly one machine to have the address", only_one)
 
+    def use_fast_failover(self) -> None:
+        """Returns once each load balancer has reloaded HAProxy and keepalived for it."""
+        self.manual.sh(NODES[0], "patronusctl config set failover fast")
+        for name in NODES:
+            self.manual.wait(name, "cd /etc/haproxy && grep 'FRONT_FAILOVER fast' patronus.cfg && grep 'advert_int 0.3' "
+                                   "patronus/keepalived.conf && ! ls certs/.reload && ! ls patronus/.reload")
+
     def make_leader(self, name: str) -> None:
         leads = f"curl -sfk https://{name}:8443/health/leader"
         self.manual.wait(NODES[0], f"{leads} || {{ patronusctl leader transfer --to {name} --yes && {leads}; }}")
@@ -126,11 +133,15 @@ class Installation(contextlib.ExitStack):
         client.token = answer.json()["access_token"]
         return client
 
-    def traffic(self, client: FrontClient) -> Traffic:
+    def redis_url(self) -> str:
+        """At the name that clients use. The first call opens the port."""
         if not self._redis_url:
             self.manual.sh(NODES[0], "patronusctl config set redis_listener on")
             token = self.manual.sh(NODES[0], "patronusctl token add visitor --role operator --redis visitor").strip()
             authority = shutil.copy(self.machines[NODES[0]].directory / "etc/patronus/tls/ca.crt", self.outside.directory)
             self._redis_url = f"rediss://visitor:{token}@{HOST}:6379?ssl_ca_certs={authority}&ssl_check_hostname=true"
             self.wait_for("the port for Redis", lambda: {one.get("redis_port") for one in self.balancers().values()} == {6379})
-        return Traffic(client, self._redis_url, NODES)
+        return self._redis_url
+
+    def traffic(self, client: FrontClient) -> Traffic:
+        return Traffic(client, self.redis_url(), NODES)

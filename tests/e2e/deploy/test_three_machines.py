@@ -20,7 +20,7 @@ from waiting import holds_for
 COMMANDS_MAX = 15
 CHAINED = re.compile(r"[;|&`]|\$\(")
 CURL_TIMEOUT = 28
-DONE = {"nodes", "balancers", "certificate", "backups", "notifications"}
+DONE = {"nodes", "failover", "balancers", "certificate", "backups", "notifications"}
 
 
 @unittest.skipUnless(os.geteuid() == 0, "machines out of namespaces need root")
@@ -90,6 +90,7 @@ class ThreeMachines(Case):
         self.assertIn("from 10.77.0.254", self.machines[NODES[0]].log(200))
         # The steps below wait for several elections.
         self.manual.sh(NODES[0], "patronusctl config set election_timeout 2s heartbeat_interval 200ms")
+        self.site.use_fast_failover()
 
     def each_haproxy_is_killed(self) -> None:
         for name in self.in_turn():
@@ -116,12 +117,15 @@ class ThreeMachines(Case):
     def each_machine_is_restarted(self) -> None:
         for name in self.in_turn():
             with self.under_load() as traffic:
+                had_address = self.site.holder() == name
                 self.machines[name].shut_down()
                 traffic.wait_until_all_work()
                 self.machines[name].switch_on()
                 self.site.wait_until_whole()
                 traffic.wait_until_all_work()
                 self.assertEqual(traffic.failures("HTTPS"), [], f"while {name} was restarted")
+            if had_address:
+                self.assertRegex(self.machines[name].log(1_000), "new connections passed on to it: [1-9]")
 
     def drain_is_slow(self) -> None:
         """The machine takes no new connection at the address, even after the longest wait for HAProxy's reload."""

@@ -58,6 +58,24 @@ class Balanced(Case):
         cluster.balancer.wait_all_up()
         return answer.seconds
 
+    def test_fast_failover_gives_a_frozen_node_the_whole_time_of_a_check(self) -> None:
+        """Its kernel still accepts connections, as that of a busy node does."""
+        cluster = BalancedCluster(front={"FRONT_FAILOVER": "fast"})
+        for node in cluster.nodes:
+            del node.environment["PATRONUS_ELECTION_TIMEOUT"], node.environment["PATRONUS_HEARTBEAT_INTERVAL"]
+            node.environment["PATRONUS_FAILOVER"] = "fast"
+        with cluster.start():
+            frozen = cluster.leader()
+            other = cluster.others(frozen)[0]
+            self.assertTrue(other.ask("GET", "/api/v1/cluster/status").json()["fast_failover"])
+            frozen.pause()
+            self.assert_status(other.put("app", "key", b"value"), 201)
+            cluster.balancer.wait_states({frozen.name: "DOWN"})
+            figures = cluster.balancer.command("show stat patronus 4 -1")
+            self.assertIn("L7TOUT", next(line for line in figures if line.startswith(f"patronus,{frozen.name},")))
+            frozen.resume()
+            cluster.balancer.wait_all_up()
+
     def test_draining_node_keeps_its_clients_alone(self) -> None:
         with BalancedCluster(drain_grace="5m").start() as cluster:
             browser, script = cluster.balancer.client(), cluster.balancer.client(keeps_cookies=False)

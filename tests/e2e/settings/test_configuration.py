@@ -61,6 +61,7 @@ WRONG_VALUES = [
     Wrong("ELECTION_TIMEOUT", "0", "50ms"),
     Wrong("ELECTION_TIMEOUT", "1ms", "50ms"),
     Wrong("ELECTION_TIMEOUT", "1h", "60s"),
+    Wrong("FAILOVER", "quick", "standard or fast"),
     Wrong("HEARTBEAT_INTERVAL", "never", "500ms"),
     Wrong("HEARTBEAT_INTERVAL", "0", "100ms"),
     Wrong("HEARTBEAT_INTERVAL", "101ms", "100ms"),

@@ -74,7 +74,7 @@ std::string script_block(const std::string& name, const std::string& arguments, 
 
 // deploy/haproxy/README.md gives the reasons.
 std::string keepalived_text(const Interface& own, const Network& shared, const std::string& device,
-                            size_t priority, const std::string& peers) {
+                            size_t priority, const std::string& peers, bool is_fast) {
   std::string text =
       "# Written by patronusctl balancer run, which undoes changes.\n"
       "global_defs {\n    vrrp_version 3\n    script_user root\n    enable_script_security\n"
@@ -85,7 +85,8 @@ std::string keepalived_text(const Interface& own, const Network& shared, const s
   text += "vrrp_instance patronus {\n    state BACKUP\n    interface " + own.name + "\n";
   text += "    virtual_router_id " + std::to_string(router_id(shared)) + "\n";
   text += "    priority " + std::to_string(priority) + "\n";
-  text += "    advert_int 0.5\n    preempt_delay 3\n    higher_prio_send_advert true\n";
+  text += is_fast ? "    advert_int 0.3\n" : "    advert_int 0.5\n";
+  text += "    preempt_delay 3\n    higher_prio_send_advert true\n";
   text += "    garp_master_delay 1\n    garp_lower_prio_delay 1\n    garp_master_refresh 60\n";
   text += "    unicast_src_ip " + own.address.address_text() + "\n    unicast_peer {\n" + peers + "    }\n";
   // The machine's own connections must not come from this address.
@@ -175,6 +176,8 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
   text += variable_line("ENROLLED_AS", site.self.name);
   text += variable_line("CERTIFICATE_LIST", site.has_shared_certificate ? kCertificateList : "");
   text += variable_line("ACME_THUMBPRINT", cluster.acme_thumbprint);
+  if (!variable_in(site.defaults, "FRONT_FAILOVER"))
+    text += variable_line("FRONT_FAILOVER", cluster.fast_failover ? "fast" : "");
   // So an upgrade that changes them changes this file, and HAProxy is checked and reloaded.
   text += "# For the package's rules " + to_hex(site.packaged_rules) + "\n";
   if (site.has_shared_certificate && variable_in(site.defaults, "FRONT_CERT"))
@@ -215,7 +218,8 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   const bool is_elsewhere = beside != nullptr &&
                             !own->address.contains({shared->is_v6, shared->bytes, shared->full_length()}) &&
                             is_word(beside->name, "._-");
-  return {keepalived_text(*own, *shared, is_elsewhere ? beside->name : own->name, rank, peers)};
+  return {keepalived_text(*own, *shared, is_elsewhere ? beside->name : own->name, rank, peers,
+                          cluster.fast_failover)};
 }
 
 }  // namespace patronus::ctl::balancer

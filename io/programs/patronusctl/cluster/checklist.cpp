@@ -6,7 +6,9 @@
 #include <map>
 #include <utility>
 
+#include "core/base/protocol.h"
 #include "io/base/time_text.h"
+#include "io/contract/findings/failover.h"
 #include "io/contract/findings/zones.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -47,6 +49,23 @@ ChecklistItem zones_item(const Installation& all) {
   return open_item((sentence.empty() ? "it is not known which nodes may fail together" : sentence) +
                        "; name three racks or data centres, on one node after the other",
                    "echo PATRONUS_ZONE=NAME >> /etc/patronus/patronusd.conf && systemctl restart patronusd");
+}
+
+// Both modes are fit for production, so a recommendation leaves the item done.
+ChecklistItem failover_item(const Installation& all) {
+  if (all.status.fast_failover) {
+    const std::optional<std::string> slow = findings::too_slow_for_fast_failover(all.status);
+    if (!slow) return done_item("fast");
+    return {"", false, "fast, but " + *slow, "patronusctl config set failover standard", true};
+  }
+  if (contract::count_voters(all.status.nodes) < kProductionVoters ||
+      all.status.cluster_version < protocol::kFastFailover)
+    return done_item("standard");
+  if (const std::optional<std::string> doubt = findings::doubt_about_fast_failover(all.status))
+    return done_item("standard; fast is not recommended, because " + *doubt);
+  return {"", true,
+          "standard; the links and disks allow fast, which replaces a dead machine in about a second",
+          "patronusctl config set failover fast"};
 }
 
 bool serves_clients(const contract::BalancerView& one) {
@@ -228,6 +247,7 @@ std::vector<ChecklistItem> checklist(const Installation& installation) {
   std::vector<ChecklistItem> items;
   for (const auto& [name, check] : {std::pair{"nodes", &nodes_item},
                                     {"zones", &zones_item},
+                                    {"failover", &failover_item},
                                     {"balancers", &balancers_item},
                                     {"certificate", &certificate_item},
                                     {"backups", &backups_item},

@@ -63,7 +63,7 @@ class Server final : private Ports, private TlsStreams::Listener {
     streams_->dial(conn, address, attempt);
   }
   void look_up(const Address& name) override;
-  size_t write(ConnId conn, std::string&& bytes) override { return streams_->write(conn, std::move(bytes)); }
+  size_t write(ConnId conn, std::string&& bytes) override;
   size_t backlog(ConnId conn) const override { return streams_->backlog(conn); }
   void close(ConnId conn) override { streams_->close(conn); }
   void reset(ConnId conn) override { streams_->reset(conn); }

@@ -1,7 +1,9 @@
 // The server as a systemd service: notifications, and reload on SIGHUP.
 #include <algorithm>
 #include <csignal>
+#include <utility>
 
+#include "core/base/limits.h"
 #include "io/programs/uv/log.h"
 #include "io/programs/uv/server/server.h"
 
@@ -28,10 +30,21 @@ void Server::start_service() {
 
 void Server::show_progress() {
   watchdog_.pat();
+  driver_->show_progress();
   const std::optional<Duration> timeout = service_.watchdog_timeout();
   if (!timeout || monotonic() < next_progress_) return;
   next_progress_ = monotonic() + *timeout / 4;
   service_.heartbeat();
+}
+
+// Large writes are long work too, since they are encrypted and copied.
+size_t Server::write(ConnId conn, std::string&& bytes) {
+  constexpr size_t kLargeWriteBytes = 64 * limits::kKiB;
+  const bool is_large = bytes.size() >= kLargeWriteBytes;
+  const size_t sent = streams_->write(conn, std::move(bytes));
+  // Afterwards, so that no heartbeat overtakes these bytes.
+  if (is_large) show_progress();
+  return sent;
 }
 
 void Server::end_service() {

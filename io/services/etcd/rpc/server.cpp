@@ -187,7 +187,7 @@ void Server::recount(Conn& one) {
 void Server::scan(Now now) {
   next_scan_ = now.mono + limits::kHttpScanInterval;
   // Kubernetes lists everything again after `no leader`, so an election gets its time.
-  if (gateway_.vouches(now)) leader_expected_ = now.mono + 2 * gateway_.election_timeout();
+  if (gateway_.vouches(now)) leader_expected_ = now.mono + 2 * gateway_.contact_timeout();
   const bool has_leader = now.mono < leader_expected_;
   std::vector<ConnId> silent;
   for (const auto& [conn, one] : conns_) {

@@ -95,7 +95,7 @@ TEST_F(IntakeTest, LeasesDoNotWaitBehindTheirApplicationsWrites) {
 }
 
 TEST_F(IntakeTest, OtherEventsOfATurnApplyNothingOnceItsBudgetIsSpent) {
-  for (int i = 0; i < 3; ++i)
+  for (int i = 0; i < 4; ++i)
     send('q', PutOp{"quiet", "k", Blob(std::string(limits::kWideValueBytesMax, 'v')), "", {}});
   Node& node = *node_;
   const Index before = node.store().applied();
@@ -105,7 +105,45 @@ TEST_F(IntakeTest, OtherEventsOfATurnApplyNothingOnceItsBudgetIsSpent) {
   EXPECT_EQ(node.store().applied(), before.next());
   EXPECT_LE(node.deadline(), node_.now().mono);
   node.step(node_.now(), Wake{}, effects);
-  EXPECT_EQ(node.store().applied(), before.next().next());
+  EXPECT_EQ(node.store().applied(), before.next().next().next()) << "two of them exceed a turn's budget";
+}
+
+TEST_F(IntakeTest, TheTurnsAfterALargeEntryAdmitSmallWritesAndApplyThem) {
+  std::string fill = "SADD s";
+  for (int i = 0; i < 20'000; ++i) fill += " " + std::to_string(i);
+  send('A', RedisOp{"greedy", false, 2, {test::unit_of(fill)}});
+  send('q', PutOp{"quiet", "k", Blob("v"), "", {}});
+  send_large("B");
+  Node& node = *node_;
+  const Index last = node.raft().log().last_index();
+  Effects effects;
+  node.step(node_.now(), WriteDone{written_}, effects);
+  ASSERT_EQ(node.store().applied(), last.prev());
+  node.step(node_.now(), Wake{}, effects);
+  EXPECT_EQ(node.store().applied(), last);
+  EXPECT_EQ(node.raft().log().last_index(), last) << "the next large write waits";
+  for (int turns = 0; turns < 100 && node.deadline() <= node_.now().mono; ++turns)
+    node.step(node_.now(), Wake{}, effects);
+  EXPECT_EQ(node.raft().log().last_index(), last.next());
+}
+
+TEST_F(IntakeTest, ABacklogOfSmallEntriesHoldsNoLargeWriteBack) {
+  for (int i = 0; i < 8; ++i)
+    send('A', PutOp{"greedy", "k", Blob(std::string(limits::kMiB / 2, 'v')), "", {}});
+  Node& node = *node_;
+  Effects effects;
+  node.step(node_.now(), WriteDone{written_}, effects);
+  const Index last = node.raft().log().last_index();
+  ASSERT_LT(node.store().applied(), last);
+  const Authority quiet{"", "q", UserRole::kOperator};
+  node.step(node_.now(),
+            ClientWrite{RequestId{1},
+                        PutOp{"quiet", "k", Blob(std::string(limits::kMiB, 'v')), "", {}},
+                        {},
+                        Instant::never(),
+                        quiet},
+            effects);
+  EXPECT_EQ(node.raft().log().last_index(), last.next());
 }
 
 TEST_F(IntakeTest, ALeaderDoesItsUpkeepWhileCommittedEntriesWait) {

@@ -73,6 +73,31 @@ TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
   EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "nobody can write", "node recover"));
 }
 
+TEST(Findings, SayWhenALinkIsTooSlowForFastFailover) {
+  const auto with = [](const std::string& is_fast, const std::string& fastest_us) {
+    return find({node("n1", kThree,
+                      R"(,"fast_failover":)" + is_fast +
+                          R"(,"network":[{"node":"n1","links":[{"peer":"n2","state":"up","fastest_us":)" +
+                          fastest_us + "}]}]")});
+  };
+  const std::string text = "too slow for fast failover";
+  EXPECT_TRUE(finds(with("true", "120000"), Severity::kOk, text, "config set failover standard"));
+  EXPECT_FALSE(finds(with("true", "60000"), Severity::kOk, text, ""));
+  EXPECT_FALSE(finds(with("false", "120000"), Severity::kOk, text, ""));
+}
+
+TEST(Findings, NameANodeWhoseOwnTimeoutsAreTooSlowForFastFailover) {
+  const auto is_named = [](const std::string& setting, const std::string& value) {
+    Examined one = node("n1", kThree, R"(,"fast_failover":true)");
+    one.report.own_settings.emplace(setting, value);
+    return finds(find({one}), Severity::kOk, "='" + value + "', which is too slow", "remove it");
+  };
+  EXPECT_TRUE(is_named("election_timeout", "5s"));
+  EXPECT_TRUE(is_named("heartbeat_interval", "1s"));
+  EXPECT_FALSE(is_named("election_timeout", "500ms"));
+  EXPECT_FALSE(is_named("heartbeat_interval", "100ms"));
+}
+
 TEST(Findings, SayWhatHelpsAgainstTheLossOfAZone) {
   const auto with = [](const std::string& third, const std::string& zones) {
     const std::string nodes =

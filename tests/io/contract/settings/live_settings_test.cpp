@@ -46,6 +46,21 @@ TEST(LiveSettingsOfNode, TheHeartbeatFollowsTheClustersTimeout) {
   EXPECT_EQ(resolve_settings({}, {{"election_timeout", "1s"}}).values.heartbeat_interval, 200ms);
 }
 
+TEST(LiveSettingsOfNode, FastFailoverShortensOnlyWhatIsNotSetExplicitly) {
+  const auto with = [](SettingTexts cluster, const OwnSettings& own = {}) {
+    cluster.emplace("failover", "fast");
+    return resolve_settings(own, cluster).values.timeouts();
+  };
+  EXPECT_EQ(with({}), (Timeouts{150ms, 750ms, 5s}));
+  EXPECT_EQ(with({{"failover", "standard"}}), (Timeouts{1s, 5s, 5s}));
+  EXPECT_EQ(with({{"election_timeout", "2s"}}), (Timeouts{150ms, 2s, 2s}));
+  EXPECT_EQ(with({{"heartbeat_interval", "50ms"}}), (Timeouts{50ms, 750ms, 5s}));
+  EXPECT_EQ(with({{"heartbeat_interval", "400ms"}}), (Timeouts{400ms, 2s, 5s}));
+  EXPECT_EQ(with({}, node_with({{"ELECTION_TIMEOUT", "5s"}}).config.live), (Timeouts{150ms, 5s, 5s}));
+  EXPECT_EQ(with({{"failover", "standard"}}, node_with({{"FAILOVER", "fast"}}).config.live), with({}));
+  EXPECT_EQ(with({}, node_with({{"FAILOVER", "Standard"}}).config.live), (Timeouts{1s, 5s, 5s}));
+}
+
 TEST(LiveSettingsOfNode, SecretsAreReadAsPeopleSaveThem) {
   const std::vector<std::string> both = parse_cluster_secrets(kOld + "\n" + kNew);
   ASSERT_EQ(both.size(), 2U);

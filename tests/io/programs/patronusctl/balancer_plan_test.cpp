@@ -261,5 +261,17 @@ TEST(BalancerAcme, TheCauseIsLegosLastEntry) {
             "Could not obtain certificates: error: 403 ?[1m");
 }
 
+TEST(BalancerPlan, FastFailoverShortensTheChecksUnlessTheMachineHasItsOwnSetting) {
+  Wanted fast = three();
+  fast.fast_failover = true;
+  EXPECT_TRUE(has(keepalived(three(), site()), "advert_int 0.5\n"));
+  EXPECT_TRUE(has(keepalived(fast, site()), "advert_int 0.3\n"));
+  EXPECT_TRUE(has(plan_haproxy(three(), site()).text, " unsetenv FRONT_FAILOVER\n"));
+  EXPECT_TRUE(has(plan_haproxy(fast, site()).text, " setenv FRONT_FAILOVER fast\n"));
+  Site own = site();
+  own.defaults = "FRONT_FAILOVER=standard\n";
+  EXPECT_FALSE(has(plan_haproxy(fast, own).text, "FRONT_FAILOVER"));
+}
+
 }  // namespace
 }  // namespace patronus::ctl::balancer::plan_test

@@ -49,10 +49,39 @@ TEST(Checklist, AllIsDoneForAReadyClusterAndNothingForANewOne) {
   Installation fresh{.kit = {.cluster_id = "1"}, .machine = {true, true, "/root/patronus-authority", "one"}};
   fresh.status.nodes = {ready().status.nodes[0]};
   const std::vector<ChecklistItem> items = checklist(fresh);
-  ASSERT_EQ(items.size(), 9U);
+  ASSERT_EQ(items.size(), 10U);
   for (const ChecklistItem& item : items)
-    EXPECT_TRUE(item.done == false && !item.command.empty()) << item.item;
+    EXPECT_TRUE(item.item == "failover" || (item.done == false && !item.command.empty())) << item.item;
   EXPECT_EQ(items.back().command, "scp -r one:/root/patronus-authority .");
+}
+
+TEST(Checklist, RecommendsFastFailoverOnlyForMeasuredLinksAndDisks) {
+  const auto advice = [](const std::function<void(contract::ClusterStatus&)>& change) {
+    Installation all = ready();
+    all.status.cluster_version = protocol::kFastFailover;
+    for (const std::string name : {"a", "b", "c"})
+      all.status.network.push_back({name, 900, {{name == "a" ? "b" : "a", LinkState::kUp, 400, 300, 0}}});
+    change(all.status);
+    const ChecklistItem item = checklist(all).at(2);
+    EXPECT_TRUE(item.done == true || item.is_advice);
+    return item.command.empty() ? item.text : item.command;
+  };
+  using Status = contract::ClusterStatus;
+  const std::string doubt = "standard; fast is not recommended, because ";
+  EXPECT_EQ(advice([](Status&) {}), "patronusctl config set failover fast");
+  EXPECT_EQ(advice([](Status& status) { status.cluster_version = protocol::kApplications; }), "standard");
+  EXPECT_EQ(advice([](Status& status) { status.network.pop_back(); }),
+            doubt + "the links of node c are not measured");
+  EXPECT_EQ(advice([](Status& status) { status.network[1].sync_us = 80'000; }),
+            doubt + "the disk of node b takes 80 ms to sync a write");
+  EXPECT_EQ(advice([](Status& status) { status.network[0].links[0].round_trip_us = 50'000; }),
+            doubt + "a round trip on the link from node a to node b takes 50 ms");
+  EXPECT_EQ(advice([](Status& status) { status.fast_failover = true; }), "fast");
+  EXPECT_EQ(advice([](Status& status) {
+              status.fast_failover = true;
+              status.network[0].links[0].state = LinkState::kSlow;
+            }),
+            "patronusctl config set failover standard");
 }
 
 TEST(Checklist, AsksForAKitAndARecentDrill) {

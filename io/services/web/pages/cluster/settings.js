@@ -23,6 +23,7 @@ const MEANINGS = {
   etcd_listener: "Serves etcd clients over gRPC: on, off or a port",
   etcd_max_txn_ops: "Operations in a transaction of etcd clients",
   etcd_url: "Where applications are told to find the etcd port",
+  failover: "How quickly a silent machine is replaced: standard or fast",
   heartbeat_interval: "At most a fifth of the election timeout",
   leader_zone: "Leadership moves to a voter in this zone",
   second_factor_roles: "Users with these roles need a second factor, such as admin,operator",
