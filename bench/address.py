@@ -16,6 +16,7 @@ from pathlib import Path
 from statistics import median
 from typing import Any, Callable
 
+from address_floods import needless_reactions
 from interruption import BenchError, run_to_end, say
 
 GOAL_SECONDS = 5.0
@@ -56,6 +57,9 @@ FAILURES = (Failure("power lost: the address", lose_power, True, False),
 def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--rounds", type=int, default=3, help="of each failure (3)")
+    parser.add_argument("--failover", choices=("standard", "fast"), default="standard", help="the cluster's setting (standard)")
+    parser.add_argument("--flood-minutes", type=float, default=0, metavar="MINUTES",
+                        help="instead of failures: flood the cluster, and count needless elections and moves of the address")
     parser.add_argument("--only", default="", help="the failures whose names contain this")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
     arguments = parser.parse_args()
@@ -69,6 +73,7 @@ class Bench:
     def __init__(self, arguments: argparse.Namespace) -> None:
         self._arguments = arguments
         self.rounds: dict[str, list[dict[str, float]]] = {}
+        self.needless: dict[str, int] = {}
 
     def run(self) -> None:
         if os.geteuid() != 0:
@@ -78,6 +83,11 @@ class Bench:
         try:
             with import_module("installation").Installation() as site:
                 site.deploy()
+                if self._arguments.failover == "fast":
+                    site.use_fast_failover()
+                if self._arguments.flood_minutes > 0:
+                    self.needless = needless_reactions(site, self._arguments.flood_minutes)
+                    return
                 for failure in self._arguments.failures:
                     self.rounds[failure.name] = [self._measure(site, failure) for _ in range(self._arguments.rounds)]
         except AssertionError as error:
@@ -111,7 +121,12 @@ class Bench:
 
 def main() -> int:
     arguments = parse_arguments()
-    rounds = run_to_end("address", lambda: Bench(arguments)).rounds
+    bench = run_to_end("address", lambda: Bench(arguments))
+    if arguments.flood_minutes > 0:
+        lines = (f"{name.replace('_', ' ')}: {count}" for name, count in bench.needless.items())
+        print(json.dumps(bench.needless) if arguments.output == "json" else "\n".join(lines))
+        return MISSED if any(bench.needless.values()) else 0
+    rounds = bench.rounds
     met = {failure.name: all(one[kind] <= failure.goal for one in rounds[failure.name] for kind in KINDS) for failure in arguments.failures}
     if arguments.output == "json":
         print(json.dumps({"rounds": rounds, "goal_met": met}))

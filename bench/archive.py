@@ -20,8 +20,8 @@ from typing import Any, Callable
 from interruption import BenchError, run_to_end, say
 from load_generator import run_load
 from machine import describe_machine
-from patronus import ROOT, Patronus, find_binary, loopback_places
-from systems import TICKS_PER_SECOND, Node
+from patronus import ROOT, Patronus, find_binary
+from systems import TICKS_PER_SECOND, Node, loopback_places
 
 MIB = 2**20
 LARGE_VALUE_BYTES = 500_000
@@ -75,7 +75,7 @@ class Archive:
         self.result: dict[str, Any] = {}
 
     def run(self) -> None:
-        self.directory.mkdir(parents=True)
+        self.directory.mkdir(parents=True, exist_ok=True)
         self.result["about"] = describe_machine(self.directory)
         cases: dict[str, Callable[[], dict[str, float]]] = {"cost": self.cost, "large": self.large}
         for case in self.arguments.cases.split(","):

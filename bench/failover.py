@@ -18,15 +18,17 @@ import network
 from failover_report import Aim, Series, render
 from interruption import BenchError, run_to_end, say
 from machine import describe_machine, etcd_version
-from patronus import ROOT, Authority, Patronus, Place, find_binary, loopback_places
-from strikes import IMPATIENCE_SECONDS, Seen, drop_packets, hand_over, kill_leader
-from systems import NODES, Cluster, Etcd
+from patronus import ROOT, Authority, Patronus, find_binary
+from strikes import IMPATIENCE_SECONDS, Seen, drop_packets, hand_over, kill_leader, settle
+from systems import NODES, Cluster, Etcd, Place, loopback_places
 
 HTTPS_PORT = 8443
 PEER_PORT = 7443
+ETCD_PORTS = (2379, 2380)
 # How much longer than the election timeout a failover may take if the leader is just silent.
 SILENCE_EXTRA_MS = 500
 MAX_ROUNDS = 1000
+ELECTION_SECONDS = {"standard": 5.0, "fast": 0.75}
 
 
 def count(text: str) -> int:
@@ -44,8 +46,9 @@ def parse_arguments() -> argparse.Namespace:
                         help="rounds in which the leader's packets are dropped; needs root (6)")
     parser.add_argument("--etcd-kills", type=count, default=10, help="rounds of kill -9 of etcd's leader (10)")
     parser.add_argument("--etcd-handovers", type=count, default=10, help="rounds of SIGTERM of etcd's leader (10)")
-    parser.add_argument("--election-timeout", type=float, default=5, metavar="SECONDS",
-                        help="of our nodes; the heartbeat is a fifth of it (5)")
+    parser.add_argument("--etcd-vanishings", type=count, default=6, help="rounds in which the packets of etcd's leader are dropped (6)")
+    parser.add_argument("--failover", choices=ELECTION_SECONDS, default="standard", help="the setting of our nodes (standard)")
+    parser.add_argument("--election-timeout", type=float, metavar="SECONDS", help="of our nodes, instead of that of --failover")
     parser.add_argument("--tls", action="store_true", help="HTTPS and mutual TLS in the rounds on loopback too")
     parser.add_argument("--etcd", default="etcd", help="the etcd to compare with")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
@@ -63,6 +66,7 @@ def interleave(rounds: dict[str, int]) -> Iterator[tuple[str, int]]:
 class Failover:
     def __init__(self, arguments: argparse.Namespace) -> None:
         self.arguments = arguments
+        self.election_seconds: float = arguments.election_timeout or ELECTION_SECONDS[arguments.failover]
         self.patronusd = find_binary("patronusd", "PATRONUSD")
         self.patronusctl = find_binary("patronusctl", "PATRONUSCTL") if arguments.tls or arguments.vanishings else ""
         self.etcd = shutil.which(arguments.etcd) or ""
@@ -75,7 +79,7 @@ class Failover:
     def run(self) -> None:
         self.directory.mkdir(parents=True)
         self.about = describe_machine(self.directory) | {
-            "election_timeout_s": self.arguments.election_timeout,
+            "failover": self.arguments.failover, "election_timeout_s": self.election_seconds,
             "links": "HTTPS and mutual TLS" if self.arguments.tls else "plain on loopback"}
         self.strike_on_loopback()
         self.strike_on_the_wire()
@@ -113,12 +117,26 @@ class Failover:
             return
         wire = network.Wire(NODES)
         try:
-            places = [Place(f"{wire.address(number)}:{HTTPS_PORT}", f"{wire.address(number)}:{PEER_PORT}",
-                            machine.inside) for number, machine in wire.machines.items()]
-            cluster = self.patronus("wire", places, self.authority("wire"))
+            def places(client_port: int, peer_port: int) -> list[Place]:
+                return [Place(f"{wire.address(number)}:{client_port}", f"{wire.address(number)}:{peer_port}", machine.inside)
+                        for number, machine in wire.machines.items()]
+
+            rounds = {"patronus-vanish": self.arguments.vanishings, "etcd-vanish": self.arguments.etcd_vanishings if self.etcd else 0}
+            clusters: dict[str, Cluster] = {"patronus-vanish": self.patronus("wire", places(HTTPS_PORT, PEER_PORT), self.authority("wire"))}
+            if rounds["etcd-vanish"]:
+                self.about["etcd_version"] = etcd_version(self.etcd)
+                clusters["etcd-vanish"] = Etcd(self.etcd, self.directory / "etcd-wire", places(*ETCD_PORTS))
             with wire.clients.inside():
-                self.start(cluster)
-            self.strike({"patronus-vanish": self.arguments.vanishings}, lambda _, i: drop_packets(cluster, i, wire))
+                for cluster in clusters.values():
+                    self.start(cluster)
+
+            def one_round(name: str, number: int) -> list[Seen]:
+                # The last round may have cut off a node of this cluster too.
+                with wire.clients.inside():
+                    settle(clusters[name])
+                return drop_packets(clusters[name], number, wire)
+
+            self.strike(rounds, one_round)
             self.stop_clusters()
         finally:
             wire.close()
@@ -127,9 +145,9 @@ class Failover:
         return Authority(self.directory / f"tls-{name}", self.patronusctl)
 
     def patronus(self, name: str, places: list[Place], authority: Optional[Authority]) -> Patronus:
-        timeout = self.arguments.election_timeout
-        settings = [f"PATRONUS_ELECTION_TIMEOUT={1000 * timeout:.0f}ms",
-                    f"PATRONUS_HEARTBEAT_INTERVAL={200 * timeout:.0f}ms", "PATRONUS_DRAIN_GRACE=0s"]
+        settings = [f"PATRONUS_FAILOVER={self.arguments.failover}", "PATRONUS_DRAIN_GRACE=0s"]
+        if self.arguments.election_timeout:
+            settings.append(f"PATRONUS_ELECTION_TIMEOUT={1000 * self.election_seconds:.0f}ms")
         return Patronus(self.patronusd, self.directory / name, settings, places=places, authority=authority)
 
     def start(self, cluster: Cluster) -> Cluster:
@@ -160,7 +178,7 @@ class Failover:
             shutil.rmtree(self.directory, ignore_errors=True)
 
     def aims(self) -> list[Aim]:
-        silence = 1000 * self.arguments.election_timeout + SILENCE_EXTRA_MS
+        silence = 1000 * self.election_seconds + SILENCE_EXTRA_MS
         wanted: list[tuple[int, str, Callable[[Series], dict[str, Optional[float]]], str, str, float]] = [
             (self.arguments.kills, "patronus-kill", Series.next_writes, "median", "next write after kill -9", 100),
             (self.arguments.kills, "patronus-kill", Series.next_writes, "worst", "next write after kill -9", 400),
@@ -178,6 +196,9 @@ LABELS = {
     "patronus-handover": "patronus, SIGTERM, client waits",
     "patronus-handover-impatient": f"patronus, SIGTERM, {GIVES_UP}",
     "patronus-vanish": "patronus (TLS), packets dropped, client waits",
+    "patronus-vanish-impatient": f"patronus (TLS), packets dropped, {GIVES_UP}",
+    "etcd-vanish": "etcd, packets dropped, client waits",
+    "etcd-vanish-impatient": f"etcd, packets dropped, {GIVES_UP}",
     "etcd-kill": "etcd, kill -9, client waits",
     "etcd-kill-impatient": f"etcd, kill -9, {GIVES_UP}",
     "etcd-handover": "etcd, SIGTERM, client waits",

@@ -70,7 +70,9 @@ def ratio_lines(series: dict[str, Series]) -> list[str]:
                                ("patronus-kill-impatient", "etcd-kill-impatient", "kill -9, client that gives up"),
                                ("patronus-handover", "etcd-handover", "SIGTERM, client that waits"),
                                ("patronus-handover-impatient", "etcd-handover-impatient",
-                                "SIGTERM, client that gives up")):
+                                "SIGTERM, client that gives up"),
+                               ("patronus-vanish", "etcd-vanish", "packets dropped, client that waits"),
+                               ("patronus-vanish-impatient", "etcd-vanish-impatient", "packets dropped, client that gives up")):
         if ours in series and theirs in series:
             pick = Series.gaps if "handover" in ours else Series.next_writes
             mine, other = pick(series[ours]), pick(series[theirs])
@@ -114,7 +116,7 @@ def failure_lines(series: list[Series]) -> list[str]:
 def render(about: dict[str, Any], series: list[Series], aims: list[Aim], notes: list[str]) -> str:
     lines = [f"Three nodes each on one machine: {about['cpus']} CPUs, {about['kernel']}, "
              f"data on {about['filesystem']}.",
-             f"patronus: election timeout {about['election_timeout_s']:g} s, {about['links']}; "
+             f"patronus: failover {about['failover']}, election timeout {about['election_timeout_s']:g} s, {about['links']}; "
              f"etcd {about.get('etcd_version', 'absent')}: its defaults (election timeout 1 s), plain.",
              "One client writes 256 bytes after the other through a node that stays, over one connection.",
              "Next write: from the strike to the first acknowledgement of a write begun after it.",

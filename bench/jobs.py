@@ -151,7 +151,7 @@ class Jobs:
 
     def render(self) -> str:
         systems = self.arguments.systems
-        peers = [system for system in systems if system != "patronus" and "patronus" in systems]
+        peers = [system for system in systems if not system.startswith("patronus") and "patronus" in systems]
         rows = [["", *systems, *(f"patronus / {peer}" for peer in peers)]]
         for title, columns in self.figures.items():
             # A single loss matters, so losses are added up.

@@ -47,6 +47,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--mix-seconds", type=float, default=60, help="of the mix, in which six applications flood at once (60)")
     parser.add_argument("--memory-mib", type=int, default=0, help="the limit of each node, at which it is killed (none)")
     parser.add_argument("--quota-mib", type=int, default=0, help="the cluster's quota (the default one)")
+    parser.add_argument("--failover", choices=("standard", "fast"), default="standard", help="the nodes' setting (standard)")
     parser.add_argument("--connections", type=int, default=200, help="of the greedy application (200)")
     parser.add_argument("--restore-mib", type=int, default=2048, help="the size of the restored state (2048)")
     parser.add_argument("-o", dest="output", choices=("table", "json"), default="table", help="table (default) or json")
@@ -57,7 +58,7 @@ class Quiet:
     """Each kind of request has its own thread, and goes to the nodes in turn."""
 
     def __init__(self, cluster: SharedCluster, token: str) -> None:
-        self.waits: list[float] = []
+        self.waits: list[tuple[float, str]] = []  # with the kind of request
         self.failures: list[str] = []
         self.is_over = threading.Event()
         redis = [cluster.redis(token, node) for node in range(3)]
@@ -65,19 +66,19 @@ class Quiet:
         login = {"email": "quiet@example.org", "password": cluster.password}
         cluster.admin("POST", "/users", login | {"name": "Quiet", "role": "viewer"})
         self.threads = [threading.Thread(target=self.repeat, args=one, daemon=True) for one in (
-            (0.02, lambda node: redis[node].do("INCR", "n")),
-            (0.1, lambda node: cluster.http(token, node).do("PUT", API + "/state/quiet/k", b"v")),
-            (0.1, lambda node: cluster.http(token, node).do("POST", f"{API}/leases/{lease}")),
-            (2, lambda node: cluster.http("", node).do("POST", API + "/auth/login", login)))]
+            ("INCR", 0.02, lambda node: redis[node].do("INCR", "n")),
+            ("PUT", 0.1, lambda node: cluster.http(token, node).do("PUT", API + "/state/quiet/k", b"v")),
+            ("lease", 0.1, lambda node: cluster.http(token, node).do("POST", f"{API}/leases/{lease}")),
+            ("login", 2, lambda node: cluster.http("", node).do("POST", API + "/auth/login", login)))]
 
-    def repeat(self, pause: float, ask: Callable[[int], object]) -> None:
+    def repeat(self, kind: str, pause: float, ask: Callable[[int], object]) -> None:
         for node in itertools.cycle(range(3)):
             began = time.monotonic()
             try:
                 ask(node)
             except (BenchError, OSError, http.client.HTTPException) as error:
                 self.failures.append(str(error))
-            self.waits.append(time.monotonic() - began)
+            self.waits.append((time.monotonic() - began, kind))
             if self.is_over.wait(pause):
                 return
 
@@ -122,7 +123,8 @@ class Neighbours:
     def new_cluster(self, nodes: int = 3) -> SharedCluster:
         self.stop()
         limit = self.arguments.memory_mib
-        self.cluster = SharedCluster(self.binary, self.directory, nodes, [f"PATRONUS_MEMORY_LIMIT={limit}MiB"] if limit else [])
+        settings = [f"PATRONUS_FAILOVER={self.arguments.failover}", *([f"PATRONUS_MEMORY_LIMIT={limit}MiB"] if limit else [])]
+        self.cluster = SharedCluster(self.binary, self.directory, nodes, settings)
         self.cluster.start()
         return self.cluster
 
@@ -164,7 +166,9 @@ class Neighbours:
         finally:
             for node in cluster.nodes[:cluster.serving]:
                 node.check()
-        row = {"longest_seconds": round(max(quiet.waits), 3), "requests": len(quiet.waits), "failures": quiet.failures, "greedy": done,
+        longest, kind = max(quiet.waits)
+        row = {"longest_seconds": round(longest, 3), "longest_request": kind, "requests": len(quiet.waits), "failures": quiet.failures,
+               "greedy": done,
                "elections": cluster.admin("GET", "/cluster/status")["term"] - term,
                "restarts": sum(node.log.read_text().count('"event":"start"') - 1 for node in cluster.nodes)}
         if is_tight:
@@ -224,10 +228,11 @@ def print_table(results: dict[str, Any]) -> None:
     if results["floods"]:
         largest = results["largest_command_seconds"]
         print(f"\nThe largest command alone takes {largest:.2f} s. No wait should be longer than four of them.")
-        print("flood            longest wait  commands  requests  failed  elections  restarts  peak MiB  in pools  the greedy application")
+        print("flood            longest wait  commands  of     requests  failed  elections  restarts  peak MiB  in pools  "
+              "the greedy application")
         for name, row in results["floods"].items():
-            print(f"{name:16} {row['longest_seconds']:10.2f} s {row['longest_seconds'] / largest:9.1f} {row['requests']:9} "
-                  f"{len(row['failures']):7} {row['elections']:10} {row['restarts']:9} {fullest(row)['peak_mib']:9} "
+            print(f"{name:16} {row['longest_seconds']:10.2f} s {row['longest_seconds'] / largest:9.1f}  {row['longest_request']:5} "
+                  f"{row['requests']:9} {len(row['failures']):7} {row['elections']:10} {row['restarts']:9} {fullest(row)['peak_mib']:9} "
                   f"{fullest(row)['in_pools']:9.0%}  {row['greedy']}")
             for failure in row["failures"][:3]:
                 print(f"    {failure}")

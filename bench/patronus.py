@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import os
 import secrets
 import shutil
 import time
-from dataclasses import dataclass
 from pathlib import Path
-from typing import Callable, ContextManager, Optional, Sequence
+from typing import Optional, Sequence
 
 from interruption import BenchError
-from systems import NODES, Answer, Cluster, Node, Write, free_ports
+from systems import Answer, Cluster, Node, Place, Write, free_ports, loopback_places
 
 # systems has put their folder on the path.
 from certificates import Authority as Authority
@@ -33,24 +31,6 @@ def find_binary(name: str, variable: str, remedy: str = "run `make`") -> str:
     if not found:
         raise BenchError(f"{path} is missing: {remedy}, or name another one in {variable}")
     return str(Path(found).resolve())
-
-
-@dataclass(frozen=True)
-class Place:
-    """A node's addresses for clients and peers, and the network namespace of its process."""
-
-    client: str
-    peer: str
-    inside: Callable[[], ContextManager[None]] = contextlib.nullcontext
-
-    @property
-    def host(self) -> str:
-        return self.client.rpartition(":")[0]
-
-
-def loopback_places(count: int = NODES, inside: Callable[[], ContextManager[None]] = contextlib.nullcontext) -> list[Place]:
-    ports = free_ports(2 * count)
-    return [Place(f"127.0.0.1:{client}", f"127.0.0.1:{peer}", inside) for client, peer in zip(ports[:count], ports[count:])]
 
 
 class Patronus(Cluster):

@@ -21,9 +21,9 @@ from interruption import BenchError, run_to_end, say
 from load_generator import fill, run_load
 from machine import describe_machine, disk_line, measure_disk
 from network import SlowLoopback
-from patronus import ROOT, Patronus, Place, find_binary, loopback_places
+from patronus import ROOT, Patronus, find_binary
 from report import text_table
-from systems import NODES
+from systems import NODES, Place, loopback_places
 
 CLIENTS = 64
 FEW = 10_000

@@ -132,7 +132,7 @@ def hand_over(cluster: Cluster, number: int) -> list[Seen]:
 
 def drop_packets(cluster: Cluster, number: int, wire: Wire) -> list[Seen]:
     """The leader's machine disappears from the network: no reset, no end of stream, no answer."""
-    turn = Round(cluster, number, [PATIENCE_SECONDS], wire.clients.inside)
+    turn = Round(cluster, number, [PATIENCE_SECONDS, IMPATIENCE_SECONDS], wire.clients.inside)
     machine = cluster.addresses.index(turn.leader) + 1
     with turn.clients():
         struck = time.monotonic()

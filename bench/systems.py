@@ -107,6 +107,24 @@ class Node(Process):
             self.process.wait()
 
 
+@dataclass(frozen=True)
+class Place:
+    """A node's addresses for clients and peers, and the network namespace of its process."""
+
+    client: str
+    peer: str
+    inside: Callable[[], ContextManager[None]] = contextlib.nullcontext
+
+    @property
+    def host(self) -> str:
+        return self.client.rpartition(":")[0]
+
+
+def loopback_places(count: int = NODES, inside: Callable[[], ContextManager[None]] = contextlib.nullcontext) -> list[Place]:
+    ports = free_ports(2 * count)
+    return [Place(f"127.0.0.1:{client}", f"127.0.0.1:{peer}", inside) for client, peer in zip(ports[:count], ports[count:])]
+
+
 class Cluster:
     """The common interface of both systems."""
 
@@ -194,23 +212,19 @@ class Etcd(Cluster):
 
     name = "etcd"
 
-    def __init__(self, binary: str, directory: Path) -> None:
+    def __init__(self, binary: str, directory: Path, places: Optional[list[Place]] = None) -> None:
         super().__init__()
-        ports = free_ports(2 * NODES)
-        clients, peers = ports[:NODES], ports[NODES:]
-        names = [f"etcd{i + 1}" for i in range(NODES)]
-        cluster = ",".join(f"{name}=http://127.0.0.1:{port}" for name, port in zip(names, peers))
+        named = {f"etcd{i + 1}": place for i, place in enumerate(places or loopback_places())}
+        cluster = ",".join(f"{name}=http://{place.peer}" for name, place in named.items())
         environment = {key: value for key, value in os.environ.items() if not key.startswith("ETCD_")}
-        for name, client, peer in zip(names, clients, peers):
+        for name, place in named.items():
             command = [binary, "--name", name, "--data-dir", str(directory / name),
-                       "--listen-client-urls", f"http://127.0.0.1:{client}",
-                       "--advertise-client-urls", f"http://127.0.0.1:{client}",
-                       "--listen-peer-urls", f"http://127.0.0.1:{peer}",
-                       "--initial-advertise-peer-urls", f"http://127.0.0.1:{peer}",
+                       "--listen-client-urls", f"http://{place.client}", "--advertise-client-urls", f"http://{place.client}",
+                       "--listen-peer-urls", f"http://{place.peer}", "--initial-advertise-peer-urls", f"http://{place.peer}",
                        "--initial-cluster", cluster, "--initial-cluster-state", "new",
                        "--initial-cluster-token", f"bench-{os.getpid()}", "--logger", "zap", "--log-level", "error"]
-            self.nodes.append(Node(name, command, environment, directory / f"{name}.log"))
-            self.addresses.append(f"127.0.0.1:{client}")
+            self.nodes.append(Node(name, command, environment, directory / f"{name}.log", place.inside))
+            self.addresses.append(place.client)
 
     def is_ready(self, address: str) -> bool:
         answer = ask(address, "GET", "/health")

@@ -26,9 +26,9 @@ from typing import Any, Callable, Iterable, Iterator, Optional
 
 from interruption import BenchError, run_to_end, say
 from machine import describe_machine, etcd_version
-from patronus import JSON_BODY, ROOT, Authority, Patronus, Place, find_binary
+from patronus import JSON_BODY, ROOT, Authority, Patronus, find_binary
 from report import text_table
-from systems import Answer, Cluster, Etcd, Node, connect
+from systems import Answer, Cluster, Etcd, Node, Place, connect
 from writer import ACKNOWLEDGED, PATIENCE_SECONDS, describe_refusal
 from zones_network import Zones, output_of
 

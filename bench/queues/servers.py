@@ -15,6 +15,7 @@ from systems import NODES, TICKS_PER_SECOND, Cluster, Node, free_ports
 PRIMARY = "jobs"
 # The value of the example in Sentinel's documentation. Its default is 30 s.
 DOWN_AFTER_MS = 5_000
+FAST = "PATRONUS_FAILOVER=fast"
 
 
 def redis_cli(address: str, *words: str) -> str:
@@ -118,4 +119,5 @@ SERVERS: dict[str, Callable[[Path], Server]] = {
     "redis": lambda directory: Server(Redis(find_programs(), directory)),
     "sentinel": lambda directory: SentinelServer(Sentinels(find_programs(), directory)),
     "patronus": lambda directory: PatronusServer(Patronus(find_binary("patronusd", "PATRONUSD"), directory, [SETTING])),
+    "patronus-fast": lambda directory: PatronusServer(Patronus(find_binary("patronusd", "PATRONUSD"), directory, [SETTING, FAST])),
 }

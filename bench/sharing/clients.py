@@ -11,8 +11,8 @@ from pathlib import Path
 from typing import Any, Iterable, Optional
 
 from interruption import BenchError
-from patronus import Patronus, loopback_places
-from systems import Answer, connect
+from patronus import Patronus
+from systems import Answer, connect, loopback_places
 
 API = "/api/v1"
 PATIENCE = 120
