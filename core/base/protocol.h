@@ -66,5 +66,9 @@ inline constexpr Version kOwnQuotaRestores = 4;  // a snapshot fits the quota un
 inline constexpr Version kLinkProbes = 4;        // members probe their links to each other
 inline constexpr Version kMergedSegments = 4;    // the archive merges the small segments of each hour
 inline constexpr Version kFastFailover = 4;      // the setting failover
+inline constexpr Version kRedis74 = 4;           // the commands, options and replies of Redis 7.4
+inline constexpr Version kFieldExpiry = 4;       // a field of a hash may have a time to live
+inline constexpr Version kSteppedCommands = 4;  // a command whose data is too much for an entry runs in steps
+inline constexpr Version kEtcdImports = 4;      // an import raises revisions, and keeps leases apart
 
 }  // namespace patronus::protocol
