@@ -26,6 +26,7 @@ POST leases lease; GET leases/{id}; POST leases/{id}; DELETE leases/{id} new; GE
 GET locks/{namespace}?limit=1000; GET cluster/locks?limit=1000; POST locks/{namespace}/{name} lock
 DELETE locks/{namespace}/{name} unlock
 GET namespaces?limit=1000; PUT namespaces/{namespace} grants; GET namespaces/{namespace}
+POST namespaces/{namespace}/etcd etcd_leases; GET namespaces/{namespace}/etcd?limit=1000
 GET applications?limit=1000; POST applications application; GET applications/{name}; PUT applications/{name} login_rules
 GET activity; GET applications/{name}/activity; GET applications/{name}/clients?limit=1000; GET applications/{name}/slow
 GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
@@ -161,6 +162,9 @@ class RouteCases:
 
     def lease(self) -> Any:
         return {"ttl_seconds": 3000}
+
+    def etcd_leases(self) -> Any:
+        return {"leases": [{"etcd_id": f"{next(self.numbers):016x}", **self.lease()} for _ in range(128)]}
 
     def lock(self) -> Any:
         self.ids["locks"] = self.name()

@@ -69,6 +69,8 @@ inline constexpr std::tuple kOperations = [] {
       Operation<DeleteOp>{kOperator, "delete", kNeverAudited},
       Operation<BatchOp>{kOperator, "batch", audit_batch},
       Operation<CompactOp>{kOperator, kNotListed, kNeverAudited},
+      // The batches that copy the keys are listed and audited.
+      Operation<ImportEtcdOp>{kOperator, kNotListed, kNeverAudited},
       Operation<ClearOp>{kOperator, "clear",
                          [](const auto& op, auto& result) {
                            return audited(op.drops_settings ? "namespace.delete" : "namespace.clear", op.ns,

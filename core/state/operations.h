@@ -11,6 +11,7 @@
 #include "core/base/archive.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/applications/application_ops.h"
+#include "core/state/etcd/import_op.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/leases/lease_ops.h"
 #include "core/state/long_writes/long_ops.h"
@@ -30,7 +31,7 @@ namespace patronus {
 // follows.
 using WriteOp = std::variant<PutOp, DeleteOp, BatchOp, AccountOp, MemberOp, RestoreOp, TableOp, LeaseOp,
                              EditOp, RaiseVersionOp, ClearOp, ReplicaOp, RedisOp, RedisHolderOp, CompactOp,
-                             ApplicationOp, StagePieceOp, LongStepOp, SiteAgentOp>;
+                             ApplicationOp, StagePieceOp, LongStepOp, SiteAgentOp, ImportEtcdOp>;
 template <>
 inline constexpr uint8_t kTagOf<AccountOp> = 3;
 template <>

@@ -40,9 +40,13 @@ bool Store::holds_back(const WriteOp& op) const {
   if (const auto* end = std::get_if<EndLeaseOp>(std::get_if<LeaseOp>(&op)))
     return !can_end_lease(end->id, kv(), may_begin_long_write());
   // A lease that ends in steps has ended for clients, but its id is free only after the last step.
-  if (const auto* grant = std::get_if<GrantLeaseOp>(std::get_if<LeaseOp>(&op)))
-    return !kv().find(kLeaseNamespace, to_hex(grant->id.value)) &&
-           Leases(kv()).first_of(grant->id) != nullptr;
+  const auto is_ending = [&](const GrantLeaseOp& grant) {
+    return !kv().find(kLeaseNamespace, to_hex(grant.id.value)) && Leases(kv()).first_of(grant.id) != nullptr;
+  };
+  if (const auto* grant = std::get_if<GrantLeaseOp>(std::get_if<LeaseOp>(&op))) return is_ending(*grant);
+  if (const auto* imported = std::get_if<ImportEtcdOp>(&op);
+      imported != nullptr && std::ranges::any_of(imported->leases, is_ending))
+    return true;
   if (const std::string* ns = namespace_of(op)) return kv().is_held(*ns);
   // These may replace the keys of any namespace.
   const auto* restore = std::get_if<RestoreOp>(&op);

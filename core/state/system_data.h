@@ -64,6 +64,8 @@ inline constexpr auto kSystemData = [] {
       {"_divergences", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // Where etcd's clients reach each member, by its id.
       {"_etcd_addresses", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
+      // The revisions and lease ids that etcd's clients see after an import, by namespace.
+      {"_etcd_numbering", 4, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // The history of findings and alarms.
       {"_events", 3, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // Groups of users.
@@ -126,6 +128,7 @@ inline constexpr std::string_view kContradictionNamespace = listed_namespace("_c
 inline constexpr std::string_view kDeviceCodes = listed_namespace("_device-codes");
 inline constexpr std::string_view kDivergenceNamespace = listed_namespace("_divergences");
 inline constexpr std::string_view kEtcdAddressNamespace = listed_namespace("_etcd_addresses");
+inline constexpr std::string_view kEtcdNumberingNamespace = listed_namespace("_etcd_numbering");
 inline constexpr std::string_view kEventNamespace = listed_namespace("_events");
 inline constexpr std::string_view kGroupNamespace = listed_namespace("_groups");
 inline constexpr std::string_view kJoinNamespace = listed_namespace("_join");

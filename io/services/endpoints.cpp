@@ -28,6 +28,7 @@ std::span<const Operation> config_operations();
 std::span<const Operation> device_operations();
 std::span<const Operation> etcd_cluster_operations();
 std::span<const Operation> etcd_election_operations();
+std::span<const Operation> etcd_import_operations();
 std::span<const Operation> etcd_key_operations();
 std::span<const Operation> etcd_lease_operations();
 std::span<const Operation> event_operations();
@@ -101,6 +102,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"etcd", etcd_lease_operations},
                                    {"etcd", etcd_cluster_operations},
                                    {"etcd", etcd_election_operations},
+                                   {"etcd", etcd_import_operations},
                                    {"state", lease_operations},
                                    {"state", lock_operations},
                                    {"auth", login_operations},

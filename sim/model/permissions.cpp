@@ -88,6 +88,8 @@ constexpr Row kRows[] = {
     {kMember,   kAll,       "GET",    "/api/v1/namespaces"},
     {kViewer,   kOfSpace,   "GET",    "/api/v1/namespaces/{namespace}"},
     {kOperator, kOfSpace,   "POST",   "/api/v1/namespaces/{namespace}/clear"},
+    {kViewer,   kOfSpace,   "GET",    "/api/v1/namespaces/{namespace}/etcd"},
+    {kOperator, kOfSpace,   "POST",   "/api/v1/namespaces/{namespace}/etcd"},
     {kAdmin,    kSettings,  "PUT DELETE", "/api/v1/namespaces/{namespace}"},
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/groups"},
     {kAdmin,    kUnlimited, "GET PUT DELETE", "/api/v1/groups/{name}"},

@@ -99,6 +99,8 @@ Work expected_work(const WriteOp& op, size_t bytes, protocol::Version version) {
   const std::string* ns = namespace_of(op);
   if (ns == nullptr || is_system_namespace(*ns)) return 0;
   if (const auto* batch = std::get_if<BatchOp>(&op)) return entry + work_of_batch(*batch);
+  if (const auto* imported = std::get_if<ImportEtcdOp>(&op))
+    return entry + (1 + imported->leases.size()) * limits::kChangedKeyWork;
   const auto* edits = std::get_if<EditOp>(&op);
   return entry + (edits != nullptr ? edits->edits.size() : 1) * limits::kChangedKeyWork;
 }

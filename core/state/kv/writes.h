@@ -5,7 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string_view>
 
+#include "core/state/etcd/import_op.h"
 #include "core/state/kv/key_ops.h"
 #include "core/state/kv/leases/lease_ops.h"
 #include "core/state/kv/transaction.h"
@@ -27,8 +29,13 @@ WriteResult run(const BatchOp& op, Transaction& keys);
 [[nodiscard]] bool may_be_long(const BatchOp& op, const Keys& keys, protocol::Version version);
 // core/state/version_one/edits.cpp
 WriteResult run(const EditOp& op, Transaction& keys);
+// core/state/etcd/import_writes.cpp
+WriteResult run(const ImportEtcdOp& op, Transaction& keys);
 // lease_writes.cpp
 WriteResult run(const LeaseOp& op, Transaction& keys);
+// Creates a lease for all who may write the namespace, or renews it if the namespace has it. kExists if the
+// id is taken by another lease. It doesn't commit.
+WriteResult adopt_lease(const GrantLeaseOp& op, std::string_view ns, Transaction& keys);
 // This cluster continues a lost one. So it may lack the latest locks, and must not use their tokens again.
 void skip_lost_tokens(Transaction& keys);
 

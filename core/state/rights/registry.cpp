@@ -36,6 +36,7 @@ bool role_permits(const Principal& who, Action action) {
 void Registry::note(std::string_view ns, std::string_view key, std::optional<std::string_view> value) {
   if (ns == kApiTokenNamespace) follow(tokens_, key, value);
   if (ns == kGroupNamespace) follow(groups_, key, value);
+  if (ns == kEtcdNumberingNamespace) follow(etcd_numberings_, key, value);
   if (ns == kApplicationNamespace) note_application(key, value);
   if (ns == kSettingsNamespace) {
     follow(settings_, key, value);
@@ -62,6 +63,12 @@ const NamespaceSettings& Registry::settings(std::string_view ns) const {
   static const NamespaceSettings kDefaults;
   const InEffect* found = find_in(in_effect_, ns);
   return found == nullptr ? kDefaults : found->settings;
+}
+
+const EtcdNumbering& Registry::etcd_numbering(std::string_view ns) const {
+  static const EtcdNumbering kPlain;
+  const EtcdNumbering* found = find_in(etcd_numberings_, ns);
+  return found == nullptr ? kPlain : *found;
 }
 
 size_t Registry::quota() const { return quota_.value_or(CEILING(kStateBytes, limits::kStateBytesMax)); }

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "core/state/accounts/api_token.h"
+#include "core/state/etcd/numbering.h"
 #include "core/state/kv/leases/lease_ops.h"
 #include "core/state/rights/application.h"
 #include "core/state/rights/cluster_settings.h"
@@ -92,6 +93,8 @@ class Registry {
   void for_each_settings(const auto& visit) const {
     for (const auto& [ns, one] : in_effect_) visit(ns, one.settings);
   }
+  // Valid until the next entry.
+  [[nodiscard]] const EtcdNumbering& etcd_numbering(std::string_view ns) const;
   // In which the namespace counts.
   [[nodiscard]] Budget budget_of(std::string_view ns) const;
   [[nodiscard]] const ByName<ApiToken>& tokens() const { return tokens_; }
@@ -149,6 +152,7 @@ class Registry {
   ByName<std::string> owners_;  // applications, by namespace
   ByName<std::string> hosts_;   // the same, by host
   ByName<InEffect> in_effect_;
+  ByName<EtcdNumbering> etcd_numberings_;
   ClusterSettings cluster_settings_;
   std::optional<size_t> quota_;
   uint64_t config_changes_ = 0;

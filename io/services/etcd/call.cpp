@@ -24,12 +24,12 @@ api::AnyRoute method_at(std::string_view path, const api::Object* answer) {
 }
 
 Responder::Responder(api::View& view, const api::Call& call)
-    : node(&view), encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson) {}
+    : node(&view),
+      encoding(call.rpc ? Encoding::kProtobuf : Encoding::kJson),
+      ns(call.caller ? view.gateway.etcd_namespace(*call.caller) : kSharedEtcdNamespace) {}
 
 Client::Client(api::View& view, const api::Call& call)
-    : Responder(view, call),
-      caller(call.caller.value_or(Caller{})),
-      ns(view.gateway.etcd_namespace(caller)) {}
+    : Responder(view, call), caller(call.caller.value_or(Caller{})) {}
 
 Header Responder::header(Index revision) const {
   return {node->gateway.cluster_id().words[0], number_of(node->self), revision, node->gateway.term()};
@@ -41,7 +41,7 @@ std::vector<Gap> Responder::append(std::string& text, Call call, Index revision,
   if (begin == 0) text.reserve(kUsualResponseBytes);
   if (is_line) text += R"({"result":)";
   if (encoding == Encoding::kProtobuf) text.append(grpc::kFrameHeadBytes, '\0');
-  Out out(encoding, text);
+  Out out(encoding, numbering(), text);
   put_header(out, header(revision));
   put(out);
   out.finish();

@@ -71,6 +71,8 @@ struct Responder {
   Responder(api::View& view, const api::Call& call);
 
   [[nodiscard]] const StateView& store() const { return node->gateway.store(); }
+  // Valid until the next entry.
+  [[nodiscard]] const EtcdNumbering& numbering() const { return store().registry().etcd_numbering(ns); }
   [[nodiscard]] Header header(Index revision) const;
   // Appends a whole message. In a stream of JSON, each is a `result` on a line. Returns the lists that `put`
   // has left out.
@@ -83,6 +85,7 @@ struct Responder {
 
   api::View* node;
   Encoding encoding;
+  std::string ns;
 };
 
 // Also who asks.
@@ -99,7 +102,6 @@ struct Client : Responder {
   }
 
   Caller caller;  // empty if the operation needs none
-  std::string ns;
 };
 
 // The response for a write that was not done.

@@ -14,6 +14,7 @@
 #include "io/node/streams/watches.h"
 #include "io/services/etcd/call.h"
 #include "io/services/etcd/limits.h"
+#include "io/services/etcd/numbers.h"
 #include "io/services/etcd/txn.h"
 #include "io/services/keys/watch.h"
 
@@ -70,7 +71,9 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
       : client_(std::move(client)), place_(std::move(place)), queue_(place_.name), is_lock_(is_lock) {}
 
   api::Step begin() {
-    if (place_.lease) return enter();
+    if (place_.lease)
+      return when_known(knows_lease(client_, place_.lease),
+                        [self = shared_from_this()] { return self->enter(); });
     place_.lease = new_lease(*client_.node);
     owns_lease_ = true;
     return api::Write{
@@ -87,6 +90,7 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
     const auto written =
         std::to_chars(digits.begin(), digits.end(), static_cast<int64_t>(place_.lease.value), 16);
     place_.key = queue_.prefix + std::string(digits.data(), written.ptr);
+    place_.lease = client_.numbering().stored_id(place_.lease);
     BatchStep put = place_.put();
     if (const std::optional<Error> fault = put_fault(put)) return error_response(*fault);
     return api::Write{client_.write({{}, {}, {std::move(put)}, std::nullopt}),
@@ -178,8 +182,8 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
       out.message({2, "leader"}, [&] {
         out.bytes(kElectionName, place_.name);
         out.bytes({2, "key"}, place_.key);
-        out.number({3, "rev"}, place_.created.value);
-        out.signed_number({4, "lease"}, static_cast<int64_t>(place_.lease.value));
+        out.revision({3, "rev"}, place_.created);
+        out.lease({4, "lease"}, place_.lease);
       });
     });
     if (!is_news) return response;
@@ -232,26 +236,32 @@ std::variant<Place, Error> read_leader(const Message& in) {
   return place;
 }
 
-api::Step proclaim(api::View& node, api::Call& call, Now) {
-  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
-  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  const auto& place = std::get<Place>(read);
-  const Client client(node, call);
-  return api::Write{client.write(place.only_if(CompareTarget::kCreateRevision, place.created, {place.put()})),
-                    [client](const WriteResult& result, Now) -> api::Step {
+api::Step write_as_leader(const Client& client, BatchOp&& batch) {
+  return api::Write{client.write(std::move(batch)), [client](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome != Outcome::kOk) return failure_of(result);
                       if (!result.succeeded) return error_response({Code::kUnknown, "election: not leader"});
                       return client.respond(result.revision, [](Out&) {});
                     }};
 }
 
+api::Step proclaim(api::View& node, api::Call& call, Now) {
+  const std::variant<Place, Error> read = understand<Place>(call, read_leader);
+  if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
+  const auto& place = std::get<Place>(read);
+  return run_translated(Client(node, call),
+                        place.only_if(CompareTarget::kCreateRevision, place.created, {place.put()}),
+                        write_as_leader);
+}
+
 api::Step resign(api::View& node, api::Call& call, Now) {
   const std::variant<Place, Error> read = understand<Place>(call, read_leader);
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& place = std::get<Place>(read);
-  return Client(node, call)
-      .run(place.only_if(CompareTarget::kCreateRevision, place.created, {place.deletion()}),
-           [](Out&, const WriteResult&) {});
+  return run_translated(Client(node, call),
+                        place.only_if(CompareTarget::kCreateRevision, place.created, {place.deletion()}),
+                        [](const Client& client, BatchOp&& batch) {
+                          return client.run(std::move(batch), [](Out&, const WriteResult&) {});
+                        });
 }
 
 struct Winner {

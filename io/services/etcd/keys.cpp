@@ -10,6 +10,7 @@
 #include "io/node/operations/operations.h"
 #include "io/services/etcd/call.h"
 #include "io/services/etcd/long_response.h"
+#include "io/services/etcd/numbers.h"
 #include "io/services/etcd/range.h"
 #include "io/services/etcd/reading.h"
 #include "io/services/etcd/txn.h"
@@ -60,9 +61,14 @@ api::Step run_step(api::View& node, api::Call& call, std::variant<BatchStep, Err
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   auto& step = std::get<BatchStep>(read);
   call.key = step.key;
-  const std::string_view ns = node.gateway.etcd_namespace(*call.caller);
-  return Responder(node, call)
-      .submit(write_by(*call.caller, write_of(ns, std::move(step))), std::move(fields));
+  if (!step.lease) {
+    const Responder client(node, call);
+    return client.submit(write_by(*call.caller, write_of(client.ns, std::move(step))), std::move(fields));
+  }
+  return run_translated(Client(node, call), {{}, {}, {std::move(step)}, std::vector<BatchStep>()},
+                        [fields = std::move(fields)](const Client& client, BatchOp&& batch) mutable {
+                          return client.run(std::move(batch), std::move(fields));
+                        });
 }
 
 api::Step put(api::View& node, api::Call& call, Now) {
@@ -112,9 +118,13 @@ api::Step txn(api::View& node, api::Call& call, Now) {
   }
   if (auto problem = api::namespace_problem(node.gateway, client.caller, Action::kWrite, client.ns))
     return std::move(*problem);
-  const bool reads_past =
-      std::ranges::any_of(ranges, [](const RangeRequest& one) { return one.revision > 0; });
-  return reads_past ? reading->run(Consistency::kLinearizable, write_txn) : write_txn(*reading);
+  const auto needs_read = [&](const RangeRequest& one) {
+    return one.revision > 0 || !knows_numbers(client, one);
+  };
+  if (std::ranges::any_of(ranges, needs_read) || !knows_numbers(client, request.batch))
+    return reading->run(Consistency::kLinearizable, write_txn);
+  reading->translate();
+  return write_txn(*reading);
 }
 
 // In protocol version 1 all namespaces have one history. So this only says whether the revision is in it.
@@ -126,12 +136,7 @@ api::Step pretend_to_compact(const Client& client, Index revision) {
   });
 }
 
-api::Step compact(api::View& node, api::Call& call, Now) {
-  const std::variant<int64_t, Error> wanted =
-      understand<int64_t>(call, [](const Message& in) { return in.integer({1, "revision"}); });
-  if (const auto* error = std::get_if<Error>(&wanted)) return error_response(*error);
-  const Index revision{static_cast<uint64_t>(std::max<int64_t>(std::get<int64_t>(wanted), 0))};
-  const Client client(node, call);
+api::Step compact_before(const Client& client, Index revision) {
   return api::Write{write_by(client.caller, CompactOp{client.ns, revision}),
                     [client, revision](const WriteResult& result, Now) -> api::Step {
                       if (result.outcome == Outcome::kTooOld) return pretend_to_compact(client, revision);
@@ -140,6 +145,18 @@ api::Step compact(api::View& node, api::Call& call, Now) {
                       if (result.outcome != Outcome::kOk) return api::write_problem(result);
                       return client.respond(result.revision, [](Out&) {});
                     }};
+}
+
+api::Step compact(api::View& node, api::Call& call, Now) {
+  const std::variant<int64_t, Error> wanted =
+      understand<int64_t>(call, [](const Message& in) { return in.integer({1, "revision"}); });
+  if (const auto* error = std::get_if<Error>(&wanted)) return error_response(*error);
+  const auto revision = static_cast<uint64_t>(std::max<int64_t>(std::get<int64_t>(wanted), 0));
+  const Client client(node, call);
+  return when_known(knows_revision(client, revision), [client, revision]() -> api::Step {
+    if (!knows_revision(client, revision)) return error_response(future_revision());
+    return compact_before(client, client.numbering().index_up_to(revision));
+  });
 }
 
 const api::Operation kOperations[] = {

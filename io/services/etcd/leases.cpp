@@ -8,6 +8,7 @@
 #include "io/node/operations/operations.h"
 #include "io/services/etcd/call.h"
 #include "io/services/etcd/limits.h"
+#include "io/services/etcd/numbers.h"
 
 namespace patronus::etcd {
 namespace {
@@ -15,9 +16,7 @@ namespace {
 constexpr int64_t kTtlSecondsOfEtcdMax = 9'000'000'000;
 
 // Of a lease, in most responses.
-void put_id(Out& out, LeaseId id, uint32_t number = 2) {
-  out.signed_number({number, "ID"}, static_cast<int64_t>(id.value));
-}
+void put_id(Out& out, LeaseId stored, uint32_t number = 2) { out.lease({number, "ID"}, stored); }
 void put_ttl(Out& out, int64_t seconds) { out.signed_number({3, "TTL"}, seconds); }
 
 struct LeaseRequest {
@@ -30,6 +29,27 @@ LeaseId read_id(const Message& in, uint32_t number) {
   return LeaseId{static_cast<uint64_t>(in.integer({number, "ID"}))};
 }
 
+// Calls `then` with the client and the stored id of a lease that the client has named.
+api::Step with_stored_id(Client client, LeaseId shown, auto then) {
+  const bool knows = knows_lease(client, shown);
+  return when_known(knows, [client = std::move(client), shown, then = std::move(then)]() mutable {
+    return then(client, client.numbering().stored_id(shown));
+  });
+}
+
+api::Step grant_stored(const Client& client, LeaseId lease, int64_t seconds) {
+  return api::Write{write_by(client.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
+                    [client, lease, seconds](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome == Outcome::kExists)
+                        return error_response(error(Code::kFailedPrecondition, "lease already exists"));
+                      if (result.outcome != Outcome::kOk) return api::write_problem(result);
+                      return client.respond(result.revision, [&](Out& out) {
+                        put_id(out, lease);
+                        put_ttl(out, seconds);
+                      });
+                    }};
+}
+
 api::Step grant(api::View& node, api::Call& call, Now) {
   const std::variant<LeaseRequest, Error> read = understand<LeaseRequest>(
       call, [](const Message& in) { return LeaseRequest{read_id(in, 2), in.integer({1, "TTL"})}; });
@@ -39,36 +59,31 @@ api::Step grant(api::View& node, api::Call& call, Now) {
     return error_response(error(Code::kOutOfRange, "too large lease TTL"));
   // The server chooses, and the response says what.
   const int64_t seconds = std::clamp<int64_t>(request.ttl, 1, limits::kKeyTtlSecondsMax);
-  const LeaseId lease = request.id ? request.id : new_lease(node);
-  return api::Write{
-      write_by(*call.caller, LeaseOp{GrantLeaseOp{lease, seconds * 1000}}),
-      [client = Client(node, call), lease, seconds](const WriteResult& result, Now) -> api::Step {
-        if (result.outcome == Outcome::kExists)
-          return error_response(error(Code::kFailedPrecondition, "lease already exists"));
-        if (result.outcome != Outcome::kOk) return api::write_problem(result);
-        return client.respond(result.revision, [&](Out& out) {
-          put_id(out, lease);
-          put_ttl(out, seconds);
-        });
-      }};
+  return with_stored_id(Client(node, call), request.id, [seconds](const Client& client, LeaseId lease) {
+    return grant_stored(client, lease ? lease : new_lease(*client.node), seconds);
+  });
+}
+
+api::Step revoke_stored(const Client& client, LeaseId lease) {
+  return api::Write{write_by(client.caller, LeaseOp{EndLeaseOp{lease}}),
+                    [client](const WriteResult& result, Now) -> api::Step {
+                      if (result.outcome != Outcome::kOk) return failure_of(result);
+                      return client.respond(result.revision, [](Out&) {});
+                    }};
 }
 
 api::Step revoke(api::View& node, api::Call& call, Now) {
   const std::variant<LeaseId, Error> read =
       understand<LeaseId>(call, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
-  return api::Write{write_by(*call.caller, LeaseOp{EndLeaseOp{std::get<LeaseId>(read)}}),
-                    [client = Client(node, call)](const WriteResult& result, Now) -> api::Step {
-                      if (result.outcome != Outcome::kOk) return failure_of(result);
-                      return client.respond(result.revision, [](Out&) {});
-                    }};
+  return with_stored_id(Client(node, call), std::get<LeaseId>(read), revoke_stored);
 }
 
 // In etcd this is a stream. Renews the first lease that has no response yet. Without a TTL the lease has
 // ended.
 api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::string responses) {
   if (leases.empty()) return client.response(std::move(responses));
-  const LeaseId id = leases.front();
+  const LeaseId id = client.numbering().stored_id(leases.front());
   leases.pop_front();
   return api::Write{write_by(client.caller, LeaseOp{RenewLeaseOp{id}}),
                     [client, id, leases = std::move(leases), responses = std::move(responses)](
@@ -89,7 +104,9 @@ api::Step keep_alive(api::View& node, api::Call& call, Now) {
       understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& leases = std::get<std::vector<LeaseId>>(read);
-  return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
+  const Client client(node, call);
+  return when_known(std::ranges::all_of(leases, [&](LeaseId lease) { return knows_lease(client, lease); }),
+                    [client, leases] { return renew_next(client, {leases.begin(), leases.end()}, ""); });
 }
 
 api::Step time_to_live(api::View& node, api::Call& call, Now) {
@@ -100,16 +117,16 @@ api::Step time_to_live(api::View& node, api::Call& call, Now) {
       Consistency::kLinearizable,
       [client = Client(node, call), request = std::get<LeaseRequest>(read)](Now now) -> api::Step {
         const StateView& store = client.store();
-        const std::optional<LeaseView> lease = store.leases().lease(request.id);
+        const LeaseId id = client.numbering().stored_id(request.id);
+        const std::optional<LeaseView> lease = store.leases().lease(id);
         return client.respond([&](Out& out) {
-          put_id(out, request.id);
+          put_id(out, id);
           if (!lease) return put_ttl(out, -1);
           const int64_t left_ms = lease->expires_lease_ms - client.node->gateway.cluster_stamp(now).lease_ms;
           put_ttl(out, std::max<int64_t>(left_ms, 0) / 1000);
           out.signed_number({4, "grantedTTL"}, lease->ttl_ms / 1000);
           if (request.wants_keys)
-            out.list_of_bytes({5, "keys"},
-                              store.leases().keys_of(request.id, client.ns, limits::kEtcdKeysMax));
+            out.list_of_bytes({5, "keys"}, store.leases().keys_of(id, client.ns, limits::kEtcdKeysMax));
         });
       });
 }

@@ -53,13 +53,12 @@ api::Step assemble(const std::shared_ptr<Assembly>& job) {
 }  // namespace
 
 LongResponse::LongResponse(const Responder& client, Call call, Index revision, const PutFields& put)
-    : encoding_(client.encoding),
-      meter_(&client.store().meter()),
-      gaps_(client.append(text_, call, revision, put)) {}
+    : client_(client), gaps_(client.append(text_, call, revision, put)) {}
 
 Progress LongResponse::write_some(size_t bytes, std::string& out) {
   const size_t size_max = out.size() + bytes;
-  const Work enough = meter_->done() + limits::kTurnWork;
+  const WorkMeter& meter = client_.store().meter();
+  const Work enough = meter.done() + limits::kTurnWork;
   while (next_gap_ < gaps_.size()) {
     Gap& gap = gaps_[next_gap_];
     out.append(text_, written_, gap.at - written_);
@@ -68,24 +67,25 @@ Progress LongResponse::write_some(size_t bytes, std::string& out) {
     if (!progress.is_done) return progress;
     gap.next_elements = nullptr;
     needs_comma_ = false;
-    if (++next_gap_ < gaps_.size() && (out.size() >= size_max || meter_->done() >= enough)) return {};
+    if (++next_gap_ < gaps_.size() && (out.size() >= size_max || meter.done() >= enough)) return {};
   }
   out.append(text_, written_);
   return {true};
 }
 
 Progress LongResponse::fill(Gap& gap, size_t size_max, std::string& out) {
+  const EtcdNumbering& numbering = client_.numbering();
   bool fits = true;
-  Progress progress = gap.next_elements([&](size_t bytes, const PutFields& put) {
+  Progress progress = gap.next_elements(numbering, [&](size_t bytes, const PutFields& put) {
     fits = bytes <= gap.bytes;
     if (!fits) return false;
     gap.bytes -= bytes;
-    if (std::exchange(needs_comma_, true) && encoding_ == Encoding::kJson) out += ',';
+    if (std::exchange(needs_comma_, true) && client_.encoding == Encoding::kJson) out += ',';
     const size_t begin = out.size();
-    Out element(encoding_, out);
+    Out element(client_.encoding, numbering, out);
     put(element);
     element.finish();
-    if (encoding_ == Encoding::kProtobuf) grpc::wrap_field(out, begin, gap.field.number);
+    if (client_.encoding == Encoding::kProtobuf) grpc::wrap_field(out, begin, gap.field.number);
     return out.size() < size_max;
   });
   return fits && (!progress.is_done || gap.bytes == 0) ? progress : Progress{false, keys_have_changed()};

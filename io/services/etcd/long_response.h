@@ -27,8 +27,7 @@ class LongResponse {
  private:
   [[nodiscard]] Progress fill(Gap& gap, size_t size_max, std::string& out);
 
-  Encoding encoding_;
-  WorkMeter* meter_;
+  Responder client_;
   std::string text_;
   std::vector<Gap> gaps_;
   size_t written_ = 0;  // of the text

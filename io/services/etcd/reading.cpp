@@ -3,6 +3,7 @@
 #include "core/base/limits.h"
 #include "core/state/kv/compare.h"
 #include "io/services/etcd/limits.h"
+#include "io/services/etcd/numbers.h"
 
 namespace patronus::etcd {
 namespace {
@@ -17,10 +18,17 @@ api::Step Reading::run(Consistency consistency, Then then) {
                    [self = shared_from_this(), then](Now now) { return self->take_turn(then, now); });
 }
 
+void Reading::translate() {
+  const EtcdNumbering& numbering = client_.numbering();
+  translate_numbers(numbering, request_.batch);
+  for (RangeRequest& range : request_.ranges) translate_numbers(numbering, range);
+}
+
 // Each turn is a read of its own, so other clients are served in between.
 api::Step Reading::take_turn(Then then, Now now) {
   const bool is_first = !view_;
   if (is_first) {
+    translate();
     view_.emplace(client_.store(), client_.ns);
     result_.revision = view_->revision();
     deadline_ = now.mono + limits::kEtcdReadPatience;
@@ -103,8 +111,9 @@ Progress Reading::list(size_t range) {
   const RangeRequest& wanted = request_.ranges[range];
   Listing& listing = listings_[range];
   if (!cursor_) cursor_.emplace(*view_, wanted);
+  const EtcdNumbering& numbering = client_.numbering();
   Progress progress = cursor_->advance([&](const Item& item, const KeyView& one) {
-    const size_t bytes = key_size(kRangeKeys, one, !wanted.keys_only);
+    const size_t bytes = key_size(numbering, kRangeKeys, one, !wanted.keys_only);
     listing.bytes += bytes;
     bytes_ += bytes;
     kept_bytes_ += kJsonFieldsBytes + bytes;
@@ -131,9 +140,10 @@ void Reading::put_range(Out& out, size_t range) {
   Listing& listing = listings_[range];
   if (listing.bytes > 0 && listing.kept.empty()) {
     auto again = [self = shared_from_this(), cursor = RangeCursor(*view_, wanted),
-                  with_value = !wanted.keys_only](const Gap::Emit& emit) mutable {
+                  with_value = !wanted.keys_only](const EtcdNumbering& numbering,
+                                                  const Gap::Emit& emit) mutable {
       return cursor.advance([&](const Item&, const KeyView& one) {
-        return emit(key_size(kRangeKeys, one, with_value),
+        return emit(key_size(numbering, kRangeKeys, one, with_value),
                     [&](Out& element) { put_key(element, one, with_value); });
       });
     };

@@ -30,6 +30,8 @@ class Reading : public std::enable_shared_from_this<Reading> {
   // Reads, and continues with `then` unless there is an error.
   using Then = api::Step (*)(Reading& done);
   [[nodiscard]] api::Step run(Consistency consistency, Then then);
+  // Translates the request's revisions and leases (numbers.h). Call either this or run(), which includes it.
+  void translate();
 
   [[nodiscard]] const Client& client() const { return client_; }
   [[nodiscard]] TxnRequest& request() { return request_; }

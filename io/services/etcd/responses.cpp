@@ -8,8 +8,8 @@
 
 namespace patronus::etcd {
 
-Out::Out(Encoding encoding, std::string& text)
-    : is_json_(encoding == Encoding::kJson), text_(text), json_(text) {
+Out::Out(Encoding encoding, const EtcdNumbering& numbering, std::string& text)
+    : is_json_(encoding == Encoding::kJson), numbering_(numbering), text_(text), json_(text) {
   if (is_json_) json_.begin_object();
 }
 
@@ -89,26 +89,26 @@ void put_header(Out& out, const Header& header) {
   out.message({1, "header"}, [&] {
     out.number({1, "cluster_id"}, header.cluster);
     out.number({2, "member_id"}, header.member);
-    out.number({3, "revision"}, header.revision.value);
+    out.revision({3, "revision"}, header.revision);
     out.number({4, "raft_term"}, header.term.value);
   });
 }
 
 void put_key(Out& out, const KeyView& one, bool with_value) {
   out.bytes({1, "key"}, one.key);
-  out.number({2, "create_revision"}, one.create_revision.value);
-  out.number({3, "mod_revision"}, one.mod_revision.value);
+  out.revision({2, "create_revision"}, one.create_revision);
+  out.revision({3, "mod_revision"}, one.mod_revision);
   out.number({4, "version"}, one.version);
   if (with_value) out.bytes(kKeyValue, one.value);
-  // The lease of a client of the native API may be a negative number here.
-  out.signed_number({6, "lease"}, static_cast<int64_t>(one.lease.value));
+  out.lease({6, "lease"}, one.lease);
 }
 
-size_t key_size(Field list, const KeyView& one, bool with_value) {
+size_t key_size(const EtcdNumbering& numbering, Field list, const KeyView& one, bool with_value) {
   size_t bytes = grpc::field_size(1, one.key.size());
   // The numbers of all these fields take one byte.
   for (const uint64_t number :
-       {one.create_revision.value, one.mod_revision.value, one.version, one.lease.value})
+       {numbering.revision_of(one.create_revision), numbering.revision_of(one.mod_revision), one.version,
+        numbering.shown_id(one.lease).value})
     bytes += number == 0 ? 0 : grpc::integer_size(1, number);
   if (with_value && !one.value.empty()) bytes += grpc::field_size(kKeyValue.number, one.value.size());
   return grpc::field_size(list.number, bytes);

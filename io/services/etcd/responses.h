@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/types.h"
+#include "core/state/etcd/numbering.h"
 #include "core/state/kv/item.h"
 #include "io/base/json/writer.h"
 #include "io/services/etcd/errors.h"
@@ -36,16 +37,24 @@ struct Gap {
 
   Field field;
   size_t bytes = 0;  // of all elements
-  std::function<Progress(const Emit&)> next_elements = nullptr;
+  std::function<Progress(const EtcdNumbering&, const Emit&)> next_elements = nullptr;
   size_t at = 0;  // in the text
 };
 
 // Appends the fields of one message.
 class Out {
  public:
-  // `text` must outlive it.
-  Out(Encoding encoding, std::string& text);
+  // `numbering` and `text` must outlive it.
+  Out(Encoding encoding, const EtcdNumbering& numbering, std::string& text);
   void finish() { json_.finish(); }
+  [[nodiscard]] const EtcdNumbering& numbering() const { return numbering_; }
+
+  // These write the number that the namespace's clients know.
+  void revision(Field field, Index index) { number(field, numbering_.revision_of(index)); }
+  // The lease of a client of the native API may be a negative number here.
+  void lease(Field field, LeaseId stored) {
+    signed_number(field, static_cast<int64_t>(numbering_.shown_id(stored).value));
+  }
 
   void number(Field field, uint64_t value);
   void signed_number(Field field, int64_t value);
@@ -83,6 +92,7 @@ class Out {
   void end_item(Field field, size_t begin, size_t first_gap);
 
   bool is_json_;
+  const EtcdNumbering& numbering_;
   std::string& text_;
   json::Writer json_;
   std::vector<Gap> gaps_;
@@ -103,6 +113,7 @@ inline constexpr Field kKeyValue{5, "value"};
 // Adds the fields of a KeyValue.
 void put_key(Out& out, const KeyView& one, bool with_value = true);
 // What it takes as an element of this list, in protobuf.
-[[nodiscard]] size_t key_size(Field list, const KeyView& one, bool with_value);
+[[nodiscard]] size_t key_size(const EtcdNumbering& numbering, Field list, const KeyView& one,
+                              bool with_value);
 
 }  // namespace patronus::etcd

@@ -367,11 +367,15 @@ void put_deletion(Out& out, const StepResult& result) {
                [&](const KeyRecord& one) { put_key(out, view_of(one.key, one.record)); });
   if (!result.deleted_items) return;
   size_t bytes = 0;
-  for (const Item& item : *result.deleted_items) bytes += key_size(kOldKeys, item.view(), true);
-  out.gap({kOldKeys, bytes, [items = result.deleted_items, next = size_t{0}](const Gap::Emit& emit) mutable {
+  for (const Item& item : *result.deleted_items)
+    bytes += key_size(out.numbering(), kOldKeys, item.view(), true);
+  out.gap({kOldKeys, bytes,
+           [items = result.deleted_items, next = size_t{0}](const EtcdNumbering& numbering,
+                                                            const Gap::Emit& emit) mutable {
              for (bool goes_on = true; goes_on && next < items->size(); ++next) {
                const KeyView one = (*items)[next].view();
-               goes_on = emit(key_size(kOldKeys, one, true), [&](Out& element) { put_key(element, one); });
+               goes_on = emit(key_size(numbering, kOldKeys, one, true),
+                              [&](Out& element) { put_key(element, one); });
              }
              return Progress{next == items->size()};
            }});

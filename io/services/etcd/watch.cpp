@@ -43,7 +43,7 @@ WatchWish read_wish(const Message& in) {
   request.key = wanted->bytes({1, "key"});
   request.end = wanted->bytes({2, "range_end"});
   if (request.key.empty()) request.key = std::string(1, '\0');  // as in etcd
-  request.from = Index{static_cast<uint64_t>(std::max<int64_t>(wanted->integer({3, "start_revision"}), 0))};
+  request.start = static_cast<uint64_t>(std::max<int64_t>(wanted->integer({3, "start_revision"}), 0));
   request.reports_progress = wanted->boolean({4, "progress_notify"});
   for (const size_t filter : wanted->choices({5, "filters"}, {"NOPUT", "NODELETE"}))
     (filter == 0 ? request.skips_puts : request.skips_deletions) = true;
@@ -94,6 +94,7 @@ class WatchesOfClient final : public Stream {
 
   Next turn(const Turn& turn, std::string& out) override {
     if (ending_ || !is_permitted(turn.now)) return Next::kEnd;
+    follow_imports(turn.now);
     if (turn.drains) return take_leave(turn, out);
     send_replies(out);
     while (!due_.empty() && due_.begin()->first <= turn.now.mono)
@@ -124,7 +125,7 @@ class WatchesOfClient final : public Stream {
  private:
   struct One {
     std::unique_ptr<WatchStream> stream;
-    Index from;
+    const WatchRequest* request = nullptr;  // in the stream
   };
 
   bool is_permitted(Now now) {
@@ -195,20 +196,43 @@ class WatchesOfClient final : public Stream {
       request.id = next_id_++;
     }
     request.resumes = resumes_;
+    reply(request.id, [](Out& out) { out.flag({3, "created"}, true); });
+    begin(std::move(request), now);
+  }
+
+  void begin(WatchRequest&& request, Now now) {
     const int64_t id = request.id;
     const Index applied = client_.store().applied();
-    if (!request.from) request.from = applied.next();
+    // For a revision that an import has skipped, this is an index that the import has compacted.
+    request.from = request.start == 0 ? applied.next() : client_.numbering().index_up_to(request.start);
     const Index from = request.from;
     // A revision of the future is waited for.
     WatchList watched{{{client_.ns, common_prefix(request.range()), from}}, std::min(applied, from.prev())};
     auto messages = std::make_unique<WatchMessages>(client_, std::move(request), turns_);
+    const WatchRequest* kept = &messages->request();
     watches_[id] = {
         std::make_unique<WatchStream>(conn_, std::move(watched), client_.caller, client_.node->gateway, now,
                                       std::move(messages), [this, id] { lagging_.insert(id); }),
-        from};
+        kept};
     starts_.insert(from);
     lagging_.insert(id);
-    reply(id, [](Out& out) { out.flag({3, "created"}, true); });
+  }
+
+  // A watch that waits for a revision of the future has sent nothing yet. It begins again if an import has
+  // given that revision another index, or has skipped it.
+  void follow_imports(Now now) {
+    const EtcdNumbering& numbering = client_.numbering();
+    if (std::exchange(known_jumps_, numbering.jumps.size()) == numbering.jumps.size()) return;
+    client_.store().meter().add(watches_.size() * limits::kRedisFindWork);
+    std::vector<WatchRequest> outdated;
+    for (const auto& [id, one] : watches_) {
+      if (one.request->start != 0 && numbering.index_up_to(one.request->start) != one.request->from)
+        outdated.push_back(*one.request);
+    }
+    for (WatchRequest& request : outdated) {
+      remove(request.id);
+      begin(std::move(request), now);
+    }
   }
 
   bool remove(int64_t id) {
@@ -216,7 +240,7 @@ class WatchesOfClient final : public Stream {
     if (removed.empty()) return false;
     lagging_.erase(id);
     due_.erase({removed.mapped().stream->deadline(), id});
-    starts_.erase(starts_.find(removed.mapped().from));
+    starts_.erase(starts_.find(removed.mapped().request->from));
     return true;
   }
 
@@ -250,12 +274,13 @@ class WatchesOfClient final : public Stream {
   WatchTurns turns_;
   std::optional<int64_t> cancelled_;  // the unfinished watch, once it has finished
   std::map<int64_t, One> watches_;
-  std::multiset<Index> starts_;  // One::from of each
+  std::multiset<Index> starts_;  // WatchRequest::from of each
   std::set<int64_t> lagging_;    // they may have something to send
   std::set<std::pair<Instant, int64_t>> due_;
   int64_t last_served_ = kNoWatch;
   int64_t next_id_ = 0;
-  std::string replies_;  // to the messages of this turn
+  size_t known_jumps_ = 0;  // of the namespace's revisions
+  std::string replies_;     // to the messages of this turn
   bool owes_progress_ = false;
   std::optional<Error> ending_;
 };

@@ -1,6 +1,7 @@
 #include "io/services/etcd/watch_messages.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -31,11 +32,11 @@ void put_event(Out& out, const KeyChange& change, bool returns_old) {
 }
 
 // Exactly, in protobuf.
-size_t event_size(const KeyChange& change, bool returns_old) {
+size_t event_size(const EtcdNumbering& numbering, const KeyChange& change, bool returns_old) {
   const std::optional<KeyView> old = returns_old ? change.replaced() : std::nullopt;
   return grpc::field_size(kEvents.number, (change.after ? 0 : grpc::integer_size(kEventType.number, 1)) +
-                                              key_size(kEventKey, key_after(change), true) +
-                                              (old ? key_size(kEventOldKey, *old, true) : 0));
+                                              key_size(numbering, kEventKey, key_after(change), true) +
+                                              (old ? key_size(numbering, kEventOldKey, *old, true) : 0));
 }
 
 }  // namespace
@@ -88,13 +89,14 @@ std::string WatchMessages::next(WatchList& watched, const ChangeLog& log, Index 
 
 std::string WatchMessages::next_piece(WatchList& watched, const ChangeList& changes, size_t bytes_max) {
   LargeRevision& large = *large_;
+  const EtcdNumbering& numbering = client_.numbering();
   large.begin = changes.after(large.revision.prev());
   const std::ptrdiff_t count = changes.after(large.revision) - large.begin;
   for (; !large.message && large.measured < count; ++large.measured, ++turns_.compared) {
     if (turns_.compared >= limits::kWatchComparesPerTurn) return {};
     client_.store().meter().add(limits::kLookedKeyWork);
     const KeyChange& change = large.begin[large.measured];
-    const size_t bytes = request_.wants(change) ? event_size(change, request_.returns_old) : 0;
+    const size_t bytes = request_.wants(change) ? event_size(numbering, change, request_.returns_old) : 0;
     const bool is_full = large.bytes > 0 && large.bytes + bytes > limits::kEtcdFragmentBytes;
     if (request_.wants_fragments && bytes > 0 && is_full) break;
     large.bytes += bytes;
@@ -103,7 +105,7 @@ std::string WatchMessages::next_piece(WatchList& watched, const ChangeList& chan
     large.message.emplace(client_, Call::kStream, large.revision, [&](Out& out) {
       out.signed_number({2, "watch_id"}, request_.id);
       out.flag({7, "fragment"}, large.measured < count);
-      out.gap({kEvents, large.bytes, [this](const Gap::Emit& emit) { return emit_events(emit); }});
+      out.gap({kEvents, large.bytes, std::bind_front(&WatchMessages::emit_events, this)});
     });
   }
   std::string text;
@@ -122,13 +124,13 @@ std::string WatchMessages::next_piece(WatchList& watched, const ChangeList& chan
   return text;
 }
 
-Progress WatchMessages::emit_events(const Gap::Emit& emit) {
+Progress WatchMessages::emit_events(const EtcdNumbering& numbering, const Gap::Emit& emit) {
   LargeRevision& large = *large_;
   for (bool goes_on = true; goes_on && large.written < large.measured; ++large.written) {
     client_.store().meter().add(limits::kLookedKeyWork);
     const KeyChange& change = large.begin[large.written];
     const auto put = [&](Out& out) { put_event(out, change, request_.returns_old); };
-    goes_on = (!request_.wants(change) || emit(event_size(change, request_.returns_old), put)) &&
+    goes_on = (!request_.wants(change) || emit(event_size(numbering, change, request_.returns_old), put)) &&
               ++turns_.compared < limits::kWatchComparesPerTurn;
   }
   return {large.written == large.measured};
@@ -173,7 +175,7 @@ std::string WatchMessages::compacted(Index revision) const {
   std::string text;
   append_watch_response(text, client_, Index{}, request_.id, [&](Out& out) {
     out.flag({4, "canceled"}, true);
-    out.number({5, "compact_revision"}, revision.next().value);
+    out.revision({5, "compact_revision"}, revision.next());
   });
   return text;
 }

@@ -22,7 +22,8 @@ inline constexpr int64_t kNoWatch = -1;
 struct WatchRequest {
   std::string key;
   std::string end;
-  Index from;  // the first revision that is sent; 0: the next one
+  uint64_t start = 0;  // the first revision that the client wants; 0: the next one
+  Index from;          // the same as an index, once the watch is created
   bool skips_puts = false;
   bool skips_deletions = false;
   bool returns_old = false;
@@ -56,6 +57,7 @@ class WatchMessages final : public WatchFormat {
   std::string next(WatchList& watched, const ChangeLog& log, Index applied, size_t bytes_max) override;
   [[nodiscard]] std::string progress(const WatchList& watched, bool is_last) override;
   [[nodiscard]] std::string compacted(Index revision) const override;
+  [[nodiscard]] const WatchRequest& request() const { return request_; }
 
  private:
   // A revision whose events take several turns. Each message is measured first, and then written.
@@ -69,7 +71,7 @@ class WatchMessages final : public WatchFormat {
   };
 
   [[nodiscard]] std::string next_piece(WatchList& watched, const ChangeList& changes, size_t bytes_max);
-  [[nodiscard]] Progress emit_events(const Gap::Emit& emit);
+  [[nodiscard]] Progress emit_events(const EtcdNumbering& numbering, const Gap::Emit& emit);
   [[nodiscard]] size_t size_of(const KeyChange& change) const;
   [[nodiscard]] std::string events(std::span<const KeyChange* const> changes, Index revision) const;
 

@@ -230,6 +230,9 @@ void Contract::check_namespaces() {
   check("namespace", "GET /api/v1/namespaces/app", 200);
   EXPECT_TRUE(
       check("clusterStatus", "GET /api/v1/cluster/status", 200).json().contains("namespaces_near_quota"));
+  check("importEtcdState", "POST /api/v1/namespaces/moved/etcd", 200,
+        R"({"compacted_revision":5000,"leases":[{"etcd_id":"00000000000000e7","ttl_seconds":60}]})");
+  check("etcdState", "GET /api/v1/namespaces/moved/etcd", 200);
   check("clearNamespace", "POST /api/v1/namespaces/app/clear", 200);
   check("deleteNamespace", "DELETE /api/v1/namespaces/app", 204);
   check("deleteGroup", "DELETE /api/v1/groups/team", 204);

@@ -4,6 +4,7 @@
 // locks are released. A lock has a queue. The first place in it holds the lock, or may take it.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -114,6 +115,9 @@ struct LeaseScope {
   std::vector<std::string> namespaces;  // those that its token names
   std::string owner = {};               // the namespace in whose quota the lease counts; empty if it is open
 
+  [[nodiscard]] bool names(std::string_view ns) const {
+    return std::ranges::find(namespaces, ns) != namespaces.end();
+  }
   void serialize(auto& ar) {
     ar(creator, limits::kAccountIdBytesMax);
     ar(is_open);

@@ -167,6 +167,24 @@ WriteResult run(const LeaseOp& op, Transaction& keys) {
   return result;
 }
 
+WriteResult adopt_lease(const GrantLeaseOp& op, std::string_view ns, Transaction& keys) {
+  keys.keys().meter().add(limits::kRedisChangeWork);
+  if (const std::optional<StoredLease> stored = stored_lease(op.id, keys)) {
+    // Below protocol::kEtcdImports, an administrator's import leaves leases that name no namespace.
+    const bool is_limited = stored->scope && !stored->scope->namespaces.empty();
+    const bool is_own =
+        is_limited ? stored->scope->names(ns) : !Leases(keys.keys()).keys_of(op.id, ns, 1).empty();
+    if (!is_own) return refused(Outcome::kExists);
+    return execute(RenewLeaseOp{op.id}, keys);
+  }
+  if (!op.id || is_taken(op.id, keys)) return refused(Outcome::kExists);
+  if (auto refusal = lack_of_room(ns, keys)) return *refusal;
+  const std::optional<Principal>& caller = keys.terms().caller;
+  const LeaseScope scope{caller ? std::string(caller->id) : "", false, {std::string(ns)}, std::string(ns)};
+  set_lease(op.id, {{op.ttl_ms, false}, scope}, op.ttl_ms, keys);
+  return {};
+}
+
 void skip_lost_tokens(Transaction& keys) {
   if (MUTANT(kRepeatLostTokens)) return;
   put_token({kLastTokenKey}, FencingToken{losses_in(last_token(keys)) + kOneLoss}, keys);

@@ -1,0 +1,36 @@
+#include "core/state/etcd/numbering.h"
+
+#include <algorithm>
+
+namespace patronus {
+
+uint64_t EtcdNumbering::revision_of(Index index) const {
+  for (auto jump = jumps.rbegin(); jump != jumps.rend(); ++jump) {
+    if (index >= jump->at) return index.value + jump->offset;
+  }
+  return index.value;
+}
+
+Index EtcdNumbering::index_up_to(uint64_t revision) const {
+  Index last{UINT64_MAX};
+  for (auto jump = jumps.rbegin(); jump != jumps.rend(); ++jump) {
+    if (revision >= jump->at.value + jump->offset) return std::min(Index{revision - jump->offset}, last);
+    last = jump->at.prev();
+  }
+  return std::min(Index{revision}, last);
+}
+
+Index EtcdNumbering::index_from(uint64_t revision) const {
+  return revision == 0 ? Index{} : index_up_to(revision - 1).next();
+}
+
+LeaseId EtcdNumbering::stored_id(LeaseId shown) const {
+  return std::ranges::binary_search(renamed, shown) ? LeaseId{shown.value ^ mask} : shown;
+}
+
+LeaseId EtcdNumbering::shown_id(LeaseId stored) const {
+  const LeaseId shown{stored.value ^ mask};
+  return std::ranges::binary_search(renamed, shown) ? shown : stored;
+}
+
+}  // namespace patronus

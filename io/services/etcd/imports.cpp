@@ -1,0 +1,110 @@
+// The revision and the leases of a namespace, for patronusctl etcd import and export.
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "core/state/etcd/import_op.h"
+#include "core/state/kv/leases/leases.h"
+#include "io/contract/keys/etcd_imports.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/operations.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/services/keys/key_json.h"
+#include "io/services/keys/leases.h"
+
+namespace patronus::api {
+namespace {
+
+// A page looks at so many leases of the cluster, and may have none of the namespace.
+constexpr size_t kLeasesExaminedMax = 4'096;
+
+contract::EtcdLease etcd_lease_body(const EtcdNumbering& numbering, LeaseId stored, int64_t ttl_ms) {
+  return {{to_hex(numbering.shown_id(stored).value), ttl_ms / 1000}, to_hex(stored.value)};
+}
+
+Step get_etcd_state(View& node, Call& call, Now) {
+  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  const PageWanted page = TRY(page_wanted(call.request));
+  const std::string& ns = call.request.path_param("namespace");
+  const StateView& store = node.state;
+  const EtcdNumbering& numbering = store.registry().etcd_numbering(ns);
+  contract::EtcdState body{numbering.revision_of(store.applied())};
+  size_t examined = 0;
+  const std::string first = page.after + '\0';
+  store.kv().for_each(kLeaseNamespace, {first, kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+    store.meter().add(limits::kRedisChangeWork);
+    const LeaseId id = lease_id(one.key).value_or(LeaseId{});
+    const StoredLease stored = StoredLease::of(one.value);
+    if ((stored.scope && stored.scope->names(ns)) || !store.leases().keys_of(id, ns, 1).empty())
+      body.leases.push_back(etcd_lease_body(numbering, id, stored.lease.ttl_ms));
+    if (++examined == kLeasesExaminedMax || body.leases.size() == page.limit) body.cursor = one.key;
+    return body.cursor.empty();
+  });
+  return respond_with(body);
+}
+
+Step respond_to_etcd_import(const StateView& store, const ImportEtcdOp& op, const WriteResult& result) {
+  if (result.outcome == Outcome::kLimitReached) {
+    return Problem::conflict(
+        "too_many_imports",
+        "a namespace's revisions can be raised " + std::to_string(limits::kRevisionJumpsMax) +
+            " times, it can share " + std::to_string(limits::kRenamedLeasesMax) +
+            " lease ids with other namespaces, and " + std::to_string(limits::kEtcdNumberingsMax) +
+            " namespaces can be imported into");
+  }
+  if (result.outcome == Outcome::kExists)
+    return Problem::conflict("lease_exists",
+                             "the id of a lease is in use; try again when that lease has ended");
+  if (result.outcome != Outcome::kOk) return write_problem(result);
+  const EtcdNumbering& numbering = store.registry().etcd_numbering(op.ns);
+  contract::EtcdState body{numbering.revision_of(result.revision)};
+  for (const GrantLeaseOp& lease : op.leases)
+    body.leases.push_back(etcd_lease_body(numbering, numbering.stored_id(lease.id), lease.ttl_ms));
+  return respond_with(body);
+}
+
+Step import_etcd_state(View& node, Call& call, Now) {
+  if (const auto fault = refuse_namespace(call.request)) return *fault;
+  contract::EtcdImport wanted;
+  if (auto problem =
+          read_into(wanted, call, nullptr, {limits::kHttpBodyBytesMax, 4 * limits::kImportedLeasesMax}))
+    return *problem;
+  ImportEtcdOp op{call.request.path_param("namespace"), wanted.compacted_revision};
+  for (const contract::ImportedLease& lease : wanted.leases)
+    op.leases.push_back({TRY(read_lease(lease.etcd_id)), lease.ttl_seconds * 1000});
+  return write_for(call, ImportEtcdOp(op), [&node, op](const WriteResult& result, Now) {
+    return respond_to_etcd_import(node.state, op, result);
+  });
+}
+
+const Operation kEtcdImportOperations[] = {
+    {.route = contract::kGetEtcdState,
+     .id = "etcdState",
+     .summary = "The revision and the leases of a namespace, as etcd's clients see them",
+     .description = "It lists the leases that have keys in the namespace, and those of tokens that name it.",
+     .need = Need::kViewer,
+     .freshness = Freshness::kCaughtUp,
+     .query = {kLimit, kCursor},
+     .results = {{200, "A page of the leases. It may be empty although it has a cursor."}},
+     .errors = {422},
+     .handler = get_etcd_state},
+    {.route = contract::kImportEtcdState,
+     .id = "importEtcdState",
+     .summary = "Raises the revisions that etcd's clients see in a namespace, and imports leases",
+     .description = "A repeated request only renews the leases.",
+     .need = Need::kOperator,
+     .since = protocol::kEtcdImports,
+     .writes = true,
+     .body = {.schema = object<contract::EtcdImport>(), .is_large = true},
+     .results = {{200, "The revision, and the leases of the request."}},
+     .errors = {409},
+     .handler = import_etcd_state},
+};
+
+}  // namespace
+
+std::span<const Operation> etcd_import_operations() { return kEtcdImportOperations; }
+
+}  // namespace patronus::api
