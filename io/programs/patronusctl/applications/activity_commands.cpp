@@ -14,6 +14,7 @@
 #include "io/base/values/duration.h"
 #include "io/contract/applications/activity.h"
 #include "io/programs/patronusctl/applications/app_commands.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/calls.h"
 
 namespace patronus::ctl {

@@ -13,6 +13,7 @@
 #include "io/contract/applications/host_text.h"
 #include "io/programs/patronusctl/applications/credentials.h"
 #include "io/programs/patronusctl/applications/rule_commands.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/field_options.h"

@@ -14,8 +14,6 @@ void add_app_view_commands(const Verb& app);
 // top, clients, slow
 void add_app_activity_commands(const Verb& app);
 
-// "1 key", "2 keys"
-[[nodiscard]] std::string counted(uint64_t number, const std::string& noun);
 [[nodiscard]] std::string application_quota_text(const contract::Application& application);
 
 }  // namespace patronus::ctl

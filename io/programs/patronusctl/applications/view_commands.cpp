@@ -8,6 +8,7 @@
 
 #include "io/contract/applications/activity.h"
 #include "io/programs/patronusctl/applications/app_commands.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
 namespace patronus::ctl {
@@ -159,10 +160,6 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
 }
 
 }  // namespace
-
-std::string counted(uint64_t number, const std::string& noun) {
-  return shown(number) + " " + noun + (number == 1 ? "" : "s");
-}
 
 std::string application_quota_text(const contract::Application& application) {
   const bool is_implied = !application.quota_bytes && application.usage.limit_bytes;

@@ -1,15 +1,12 @@
 // What the copies from and to other servers report when they have compared both sides.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "io/contract/keys/keys.h"
-#include "io/programs/patronusctl/base/output.h"
-#include "io/programs/patronusctl/base/stop.h"
 
 namespace patronus::ctl {
 
@@ -20,6 +17,7 @@ struct Difference {
     kExists,     // the destination had another value, which stays
     kChanged,    // at the source, since it was copied
     kDiffers,    // at the destination, since it was copied
+    kExtra,      // only the destination has the key
   };
   Kind kind = Kind::kNotCopied;
   std::optional<int64_t> database;  // only of Redis
@@ -28,7 +26,7 @@ struct Difference {
 
   [[nodiscard]] std::string shown_key() const { return key.text ? "'" + *key.text + "'" : key.shown(); }
   contract::Object table() {
-    return {{"kind", kind, contract::one_of("not_copied exists changed differs")},
+    return {{"kind", kind, contract::one_of("not_copied exists changed differs extra")},
             {"database", database, contract::kOptional},
             {"key", key.text, contract::kOptional},
             {"key_base64", key.base64, contract::kOptional},
@@ -36,16 +34,12 @@ struct Difference {
   }
 };
 
+// Prints a few differences of each kind and reason, and counts the others.
+void print_differences(const std::vector<Difference>& differences);
+
 // Prints what helps, and throws Stop unless there are none. `if_changed` is for a source that has changed.
-inline void judge_differences(const std::vector<Difference>& differences, const std::string& if_changed) {
-  const auto has = [&](Difference::Kind kind) {
-    return std::ranges::count(differences, kind, &Difference::kind) > 0;
-  };
-  if (has(Difference::Kind::kExists)) print_error("existing keys were kept; --replace overwrites them");
-  if (has(Difference::Kind::kChanged)) print_error(if_changed + ", then run this again with --replace");
-  if (has(Difference::Kind::kNotCopied) || has(Difference::Kind::kDiffers))
-    throw Stop{kError, "the copy is incomplete"};
-  if (!differences.empty()) throw Stop{kConflict};
-}
+// Keys that only the destination has are a warning, since it may have other users, unless `refuses_extra`.
+void judge_differences(const std::vector<Difference>& differences, const std::string& if_changed,
+                       bool refuses_extra = false);
 
 }  // namespace patronus::ctl
