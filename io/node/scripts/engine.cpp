@@ -30,6 +30,11 @@ std::optional<std::string_view> text_of_reply(std::string_view reply) {
   return token.text;
 }
 
+// Which scripts exist depends on the caller's rights.
+std::string loaded_name(const Job& job, const std::string& digest) {
+  return digest + job.application + '/' + job.caller;
+}
+
 }  // namespace
 
 void Engine::Task::refuse(std::string_view error) { redis::ReplyWriter(reply, unit.protocol).error(error); }
@@ -47,6 +52,7 @@ void Engine::serve() {
 
 bool Engine::run(const Job& job) {
   if (job.forgets) loaded_.clear();
+  if (std::exchange(version_, job.version) != job.version) callers_.clear();
   KnownKeys known(job);
   for (const JobUnit& unit : job.units) {
     std::optional<Done> done = run_unit(job, unit, known);
@@ -165,7 +171,7 @@ bool Engine::prepare_by_digest(Task& task, const std::string& digest) {
 }
 
 std::string_view Engine::exists(Task& task, const std::string& digest) {
-  if (loaded_.contains(digest + task.job.application)) {
+  if (loaded_.contains(loaded_name(task.job, digest))) {
     task.calls.predict({"script", "exists", digest}, kExists);
     return kExists;
   }
@@ -182,7 +188,7 @@ std::string_view Engine::keep(Task& task, const std::string& digest, std::string
 
 void Engine::note_loaded(const Task& task, const std::string& digest) {
   if (loaded_.size() >= limits::kLuaDigestsMax) loaded_.clear();
-  loaded_.insert(digest + task.job.application);
+  loaded_.insert(loaded_name(task.job, digest));
 }
 
 Interpreter& Engine::interpreter(const Job& job) {
@@ -191,7 +197,7 @@ Interpreter& Engine::interpreter(const Job& job) {
     callers_.splice(callers_.begin(), callers_, found);
   } else {
     const uint64_t seed = hash64(job.caller, static_cast<uint64_t>(job.now.wall_ms));
-    callers_.push_front({job.caller, std::make_unique<Interpreter>(seed)});
+    callers_.push_front({job.caller, std::make_unique<Interpreter>(seed, job.version)});
   }
   return *callers_.front().interpreter;
 }

@@ -1,4 +1,5 @@
-// Runs the jobs that a leader sends (core/node/scripts/messages.h). It uses no socket, file or clock.
+// Runs the jobs that a leader sends (core/node/scripts/messages.h). It uses no socket or file, and no
+// clock unless a script calls os.clock().
 #pragma once
 
 #include <cstdint>
@@ -65,9 +66,10 @@ class Engine {
   void drop_old_interpreters();
 
   Channel& channel_;
-  std::list<Caller> callers_;     // the latest first
-  std::set<std::string> loaded_;  // digests that were seen to exist, each followed by its application
-  int64_t defers_from_ms_ = 0;    // a lease time
+  std::list<Caller> callers_;      // the latest first
+  std::set<std::string> loaded_;   // digests that were seen to exist, with their applications and callers
+  protocol::Version version_ = 0;  // of the cluster, for which the interpreters were made
+  int64_t defers_from_ms_ = 0;     // a lease time
 };
 
 }  // namespace patronus::scripts

@@ -97,11 +97,12 @@ void Interpreter::protect(Work work) {
   if (status != 0) throw Stop{"ERR the interpreter of scripts has failed, so nothing was done"};
 }
 
-Interpreter::Interpreter(uint64_t seed) : lua_(lua_newstate(allocate_for_lua, &running_), lua_close) {
+Interpreter::Interpreter(uint64_t seed, protocol::Version version)
+    : lua_(lua_newstate(allocate_for_lua, &running_), lua_close) {
   if (!lua_) throw Stop{kTooMuchMemory};
   running_.random = seed;
-  protect([this](lua_State* lua) {
-    open_sandbox(lua);
+  protect([&](lua_State* lua) {
+    open_sandbox(lua, version);
     view_ = luaL_ref(lua, LUA_REGISTRYINDEX);
     lua_pushvalue(lua, LUA_GLOBALSINDEX);
     globals_ = luaL_ref(lua, LUA_REGISTRYINDEX);

@@ -28,7 +28,7 @@ struct Invocation {
 // After it has thrown Stop, it must not be used again.
 class Interpreter {
  public:
-  explicit Interpreter(uint64_t seed);
+  Interpreter(uint64_t seed, protocol::Version version);
   Interpreter(const Interpreter&) = delete;
   Interpreter& operator=(const Interpreter&) = delete;
 

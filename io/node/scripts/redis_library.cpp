@@ -22,7 +22,7 @@ constexpr std::string_view kNotForScripts =
     " acl auth bgrewriteaof bgsave client cluster config debug discard exec failover fcall fcall_ro function "
     "hello monitor multi psubscribe psync punsubscribe quit replicaof reset role save script shutdown "
     "slaveof "
-    "ssubscribe subscribe sunsubscribe sync unsubscribe unwatch wait watch ";
+    "ssubscribe subscribe sunsubscribe sync unsubscribe unwatch wait waitaof watch ";
 constexpr std::string_view kNotAllowed = "ERR This Redis command is not allowed from script";
 constexpr std::string_view kScannedByDefault = "100";
 constexpr int kHighestLevel = 3;  // of the log, and of the flags of replication
@@ -58,8 +58,21 @@ bool has_block_option(redis::Words words) {
   return false;
 }
 
+// As in Redis 7.0. Later releases run a blocking command as in a transaction, where it doesn't wait.
+std::string_view check_blocking(redis::Words words, const redis::CommandInfo& command) {
+  if (command.name == "xreadgroup") {
+    if (redis::GroupRead::of(words).timeout_ms)
+      return "ERR xreadgroup command is not allowed with BLOCK option from scripts";
+  } else if (command.has(redis::kBlocks | redis::kWrites) && !command.name.ends_with("mpop")) {
+    return kNotAllowed;  // Redis lets BLMPOP and BZMPOP through, which then don't wait
+  }
+  if (command.name == "xread" && has_block_option(words))
+    return "ERR xread command is not allowed with BLOCK option from scripts";
+  return {};
+}
+
 // Empty if the script may run the command.
-std::string_view refusal(redis::Words words, const redis::CommandInfo* command, bool is_read_only) {
+std::string_view refusal(redis::Words words, const redis::CommandInfo* command, const Running& run) {
   if (command == nullptr || command->is_internal()) {
     const bool is_known =
         words[0].size() < kNotForScripts.size() && words[0].find(' ') == std::string_view::npos &&
@@ -68,15 +81,10 @@ std::string_view refusal(redis::Words words, const redis::CommandInfo* command, 
   }
   if (!command->takes(words.size())) return "ERR Wrong number of args calling Redis command from script";
   if (command->has(redis::kNotInScripts)) return kNotAllowed;
-  if (command->name == "xreadgroup") {
-    if (redis::GroupRead::of(words).timeout_ms)
-      return "ERR xreadgroup command is not allowed with BLOCK option from scripts";
-  } else if (command->has(redis::kBlocks | redis::kWrites) && !command->name.ends_with("mpop")) {
-    return kNotAllowed;  // Redis lets BLMPOP and BZMPOP through, which then don't wait
+  if (run.calls->version() < protocol::kRedis74) {
+    if (const std::string_view error = check_blocking(words, *command); !error.empty()) return error;
   }
-  if (command->name == "xread" && has_block_option(words))
-    return "ERR xread command is not allowed with BLOCK option from scripts";
-  if (is_read_only && command->has(redis::kWrites))
+  if (run.is_read_only && command->has(redis::kWrites))
     return "ERR Write commands are not allowed from read-only scripts.";
   return {};
 }
@@ -89,7 +97,7 @@ bool run_command(lua_State* lua, bool expects_errors) {
   std::string_view error = read_words(lua, words);
   const redis::CommandInfo* command = error.empty() ? redis::find_command(words) : nullptr;
   if (command != nullptr && command->since > redis::version_of_reads(run.calls->version())) command = nullptr;
-  if (error.empty()) error = refusal(words, command, run.is_read_only);
+  if (error.empty()) error = refusal(words, command, run);
   if (!error.empty()) {
     push_error(lua, error);
     return false;
@@ -183,7 +191,7 @@ int redis_replicate_commands(lua_State* lua) {
 
 }  // namespace
 
-void open_redis(lua_State* lua) {
+void open_redis(lua_State* lua, protocol::Version version) {
   static constexpr luaL_Reg kFunctions[] = {{"call", redis_call},
                                             {"pcall", redis_pcall},
                                             {"sha1hex", redis_sha1hex},
@@ -195,17 +203,17 @@ void open_redis(lua_State* lua) {
                                             {"replicate_commands", redis_replicate_commands},
                                             {nullptr, nullptr}};
   static constexpr std::pair<const char*, int> kNumbers[] = {
-      {"LOG_DEBUG", 0},  {"LOG_VERBOSE", 1},
-      {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
-      {"REPL_NONE", 0},  {"REPL_AOF", 1},
-      {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
-      {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x07000f}};
+      {"LOG_DEBUG", 0}, {"LOG_VERBOSE", 1}, {"LOG_NOTICE", 2},   {"LOG_WARNING", 3}, {"REPL_NONE", 0},
+      {"REPL_AOF", 1},  {"REPL_SLAVE", 2},  {"REPL_REPLICA", 2}, {"REPL_ALL", 3}};
   luaL_register(lua, "redis", kFunctions);
   for (const auto& [name, number] : kNumbers) {
     lua_pushinteger(lua, number);
     lua_setfield(lua, -2, name);
   }
-  push_text(lua, "7.0.15");
+  const bool is_74 = version >= protocol::kRedis74;
+  lua_pushinteger(lua, is_74 ? 0x070400 : 0x07000f);
+  lua_setfield(lua, -2, "REDIS_VERSION_NUM");
+  push_text(lua, is_74 ? "7.4.0" : "7.0.15");
   lua_setfield(lua, -2, "REDIS_VERSION");
   lua_pop(lua, 1);
 }

@@ -4,6 +4,7 @@
 #include <climits>
 #include <cmath>
 #include <cstdint>
+#include <ctime>
 #include <string>
 
 // Only Debian has headers for these modules.
@@ -136,6 +137,12 @@ int seed_random(lua_State* lua) {
   return 0;
 }
 
+// os.clock(). The nodes repeat a script's calls and not the script, so its result needn't be deterministic.
+int read_cpu_time(lua_State* lua) {
+  lua_pushnumber(lua, static_cast<double>(std::clock()) / CLOCKS_PER_SEC);
+  return 1;
+}
+
 struct StandIn {
   const char* library;
   const char* name;
@@ -160,7 +167,7 @@ constexpr StandIn kStandIns[] = {{"_G", "dofile", nullptr},
                                  {"math", "random", draw_random},
                                  {"math", "randomseed", seed_random}};
 
-void open_libraries(lua_State* lua) {
+void open_libraries(lua_State* lua, protocol::Version version) {
   for (const lua_CFunction open : {luaopen_base, luaopen_table, luaopen_string, luaopen_math, luaopen_bit}) {
     lua_pushcfunction(lua, open);
     lua_call(lua, 0, 0);
@@ -168,7 +175,7 @@ void open_libraries(lua_State* lua) {
   lua_pushcfunction(lua, luaopen_cjson);
   lua_call(lua, 0, 1);
   lua_setglobal(lua, "cjson");
-  open_redis(lua);
+  open_redis(lua, version);
   open_cmsgpack(lua);
   open_struct(lua);
   for (const StandIn& one : kStandIns) {
@@ -186,8 +193,8 @@ void open_libraries(lua_State* lua) {
 
 }  // namespace
 
-void open_sandbox(lua_State* lua) {
-  open_libraries(lua);
+void open_sandbox(lua_State* lua, protocol::Version version) {
+  open_libraries(lua, version);
   lua_pushboolean(lua, 0);
   const int shown = lua_gettop(lua);
   lua_newtable(lua);
@@ -198,6 +205,13 @@ void open_sandbox(lua_State* lua) {
     lua_getglobal(lua, name);
     make_view(lua, shown);
     lua_setglobal(lua, name);
+  }
+  if (version >= protocol::kRedis74) {
+    lua_createtable(lua, 0, 1);
+    lua_pushcfunction(lua, read_cpu_time);
+    lua_setfield(lua, -2, "clock");
+    make_view(lua, shown);
+    lua_setglobal(lua, "os");
   }
   // The metatable of strings leads to the library `string`.
   push_text(lua, "");

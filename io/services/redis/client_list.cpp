@@ -8,10 +8,15 @@
 #include "core/state/redis/text.h"
 #include "io/node/activity/query.h"
 #include "io/node/activity/report.h"
+#include "io/node/version_one/redis_writes.h"
 #include "io/services/redis/limits.h"
 
 namespace patronus::redis {
 namespace {
+
+int64_t age_in_seconds(const Connection& client, Instant now) {
+  return in_ms(now - client.client.accepted_at) / 1'000;
+}
 
 // Returns an error if Redis has no such type.
 std::optional<std::string> read_client_type(std::string_view word, ClientFilter& filter) {
@@ -29,6 +34,11 @@ std::optional<std::string> read_kill_option(std::string_view name, std::string_v
     const int64_t id = exact_number(value).value_or(0);
     if (id <= 0) return "ERR client-id should be greater than 0";
     filter.ids = {static_cast<uint64_t>(id)};
+  } else if (is_word(name, "maxage")) {
+    const std::optional<int64_t> age_s = exact_number(value);
+    if (!age_s) return "ERR maxage is not an integer or out of range";
+    if (*age_s <= 0) return "ERR maxage should be greater than 0";
+    filter.least_age_s = *age_s;
   } else if (is_word(name, "addr")) {
     filter.address = value;
   } else if (is_word(name, "laddr")) {
@@ -63,8 +73,8 @@ const activity::Gathered* ask_with_filter(const Asked& asked, activity::Topic to
 
 }  // namespace
 
-bool ClientFilter::selects(const Connection& one, const Address& own, uint64_t caller_id) const {
-  return (ids.empty() || ids.contains(one.session.id)) &&
+bool ClientFilter::selects(const Connection& one, const Address& own, uint64_t caller_id, Instant now) const {
+  return (ids.empty() || ids.contains(one.session.id)) && age_in_seconds(one, now) >= least_age_s &&
          (!type || type == (one.subscriptions.empty() ? "normal" : "pubsub")) &&
          (!address || address == one.client.address.text()) &&
          (!local_address || local_address == own.text()) && (!user || user == one.session.user) &&
@@ -88,7 +98,6 @@ std::variant<ClientFilter, std::string> read_list_filter(Words words) {
 }
 
 std::variant<ClientFilter, std::string> read_kill_filter(Words words) {
-  if (words.empty()) return wrong_word_count("client|kill");
   if (words.size() == 1) return ClientFilter{.address = std::string(words[0])};
   if (words.size() % 2 != 0) return std::string(kSyntaxError);
   ClientFilter filter{.skips_caller = true};
@@ -98,7 +107,7 @@ std::variant<ClientFilter, std::string> read_kill_filter(Words words) {
   return filter;
 }
 
-// The fields of Redis 7.0, since some clients need them all. Buffers that nodes don't have are empty.
+// The fields of Redis 7.4, since some clients need them all. Buffers that nodes don't have are empty.
 std::string describe_client(const Connection& one, const Address& own, Instant now, WorkMeter& meter) {
   const Session& session = one.session;
   const activity::Client& client = one.client;
@@ -113,18 +122,24 @@ std::string describe_client(const Connection& one, const Address& own, Instant n
   if (session.tracking.is_on()) flags += 't';
   if (session.tracking.is_redirect_broken) flags += 'R';
   if (session.tracking.mode.broadcasts) flags += 'B';
+  if (session.is_read_only) flags += 'r';
+  if (session.is_no_touch) flags += 'T';
   if (flags.empty()) flags = "N";
+  const std::string& library = session.library;
+  const size_t blank = std::min(library.find(' '), library.size());
   return "id=" + std::to_string(session.id) + " addr=" + client.address.text() + " laddr=" + own.text() +
-         " fd=-1 name=" + session.name + field("age", in_ms(now - client.accepted_at) / 1'000) +
+         " fd=-1 name=" + session.name + field("age", age_in_seconds(one, now)) +
          field("idle", in_ms(now - client.heard_at) / 1'000) + " flags=" + flags +
          field("db", session.database) + field("sub", count_of(ChannelKind::kChannel)) +
          field("psub", count_of(ChannelKind::kPattern)) + field("ssub", one.shard_channels) +
-         field("multi", one.transaction.queued()) + field("qbuf", one.reader.buffered_bytes()) +
-         " qbuf-free=0 argv-mem=0" + field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" +
-         field("obl", one.output.size()) + " oll=0" + field("omem", one.place.output) +
-         field("tot-mem", one.place.input + one.place.output) +
+         field("multi", one.transaction.queued()) + field("watch", one.watched.size()) +
+         field("qbuf", one.reader.buffered_bytes()) + " qbuf-free=0 argv-mem=0" +
+         field("multi-mem", one.transaction.bytes()) + " rbs=0 rbp=0" + field("obl", one.output.size()) +
+         " oll=0" + field("omem", one.place.output) + field("tot-mem", one.place.input + one.place.output) +
          " events=r cmd=" + std::string(client.last_command) + " user=" + session.user +
-         field("redir", session.tracking.shown_redirect()) + field("resp", session.protocol) + "\n";
+         field("redir", session.tracking.shown_redirect()) + field("resp", session.protocol) +
+         " lib-name=" + library.substr(0, blank) +
+         " lib-ver=" + library.substr(std::min(blank + 1, library.size())) + "\n";
 }
 
 void list_clients(const Asked& asked) {
@@ -139,8 +154,13 @@ void list_clients(const Asked& asked) {
 
 void kill_clients(const Asked& asked) {
   if (refuse_unless_writer(asked, "client|kill")) return;
-  const activity::Gathered* all =
-      ask_with_filter(asked, activity::Topic::kRedisKill, read_kill_filter(asked.words.subspan(2)));
+  std::variant<ClientFilter, std::string> filter = read_kill_filter(asked.words.subspan(2));
+  // A node of an earlier release would kill none of its clients.
+  if (const auto* valid = std::get_if<ClientFilter>(&filter);
+      valid != nullptr && valid->least_age_s > 0 &&
+      asked.server.gateway.store().version() < protocol::kRedis74)
+    filter = std::string(kNeedsUpgrade);
+  const activity::Gathered* all = ask_with_filter(asked, activity::Topic::kRedisKill, filter);
   if (all == nullptr) return;
   const uint64_t killed = all->sum(&activity::RedisReport::killed);
   // The old form has only an address.

@@ -20,10 +20,12 @@ struct ClientFilter {
   std::optional<std::string> address = {};
   std::optional<std::string> local_address = {};
   std::optional<std::string> user = {};
+  int64_t least_age_s = 0;  // MAXAGE
   bool skips_caller = false;
 
   // `own`: the address of the connection's node.
-  [[nodiscard]] bool selects(const Connection& one, const Address& own, uint64_t caller_id) const;
+  [[nodiscard]] bool selects(const Connection& one, const Address& own, uint64_t caller_id,
+                             Instant now) const;
 };
 
 // These read what follows CLIENT LIST or CLIENT KILL, or return an error for the client.

@@ -1,6 +1,8 @@
 #include "io/services/redis/command_table.h"
 
 #include <algorithm>
+#include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -30,6 +32,9 @@ constexpr NodeCommand kNodeCommands[] = {
     {about("psubscribe", -2, "Listens to the channels that match patterns", kListens), Handling::kSubscribe},
     {about("punsubscribe", -1, "Stops listening to patterns"), Handling::kUnsubscribe},
     {about("quit", -1, "Closes the connection"), Handling::kQuit},
+    {about("readonly", 1, "Has no effect, since every node serves reads"), Handling::kAnswer,
+     answer_read_mode},
+    {about("readwrite", 1, "Undoes READONLY"), Handling::kAnswer, answer_read_mode},
     {about("reset", 1, "Makes the connection like a new one"), Handling::kReset},
     {about("role", 1, "Says that this node takes writes"), Handling::kAnswer, answer_role},
     {about("sentinel", -2, "Names this node to clients that look for a master"), Handling::kAnswerAll,
@@ -43,6 +48,8 @@ constexpr NodeCommand kNodeCommands[] = {
     {about("unwatch", 1, "Forgets the watched keys"), Handling::kUnwatch},
     {about("wait", 3, "Returns how many other nodes have each confirmed write"), Handling::kAnswer,
      answer_wait},
+    {about("waitaof", 4, "Returns how many nodes have each confirmed write on disk"), Handling::kAnswer,
+     answer_waitaof},
     {{"watch", nullptr, -2, kReads, kAllKeys, "Lets the next transaction depend on keys"}, Handling::kWatch},
 };
 constexpr auto kNameOf = [](const NodeCommand& command) { return command.info.name; };
@@ -87,7 +94,43 @@ void document(const Listed& command, ReplyWriter& out) {
   out.text(command.second);
 }
 
+// The layout is that of Redis: a heading, and two lines for each subcommand.
+void reply_help(std::string_view command, std::span<const Subcommand> all, ReplyWriter& out) {
+  std::string name = lower_case(command);
+  for (char& c : name) c = static_cast<char>(c - 'a' + 'A');
+  out.array(3 + 2 * all.size());
+  out.simple(name + " <subcommand> [<arg> ...]. Subcommands are:");
+  for (const Subcommand& subcommand : all) {
+    out.simple(subcommand.usage);
+    out.simple("    " + std::string(subcommand.summary));
+  }
+  out.simple("HELP");
+  out.simple("    Print this help.");
+}
+
+// answer_command() runs these.
+constexpr Subcommand kCommandHelp[] = {
+    {"", 1, nullptr, "(no subcommand)", "Describe all commands."},
+    {"count", 2, nullptr, "COUNT", "Return the number of commands."},
+    {"docs", -2, nullptr, "DOCS [<name> ...]", "Return the summaries of these commands, or of all."},
+    {"info", -2, nullptr, "INFO [<name> ...]", "Describe these commands, or all."},
+    {"list", 2, nullptr, "LIST", "Return the names of all commands."},
+};
+
 }  // namespace
+
+void answer_subcommand(const Asked& asked, std::span<const Subcommand> all) {
+  const Words words = asked.words;
+  const auto refuse_count = [&] {
+    asked.out.error(wrong_word_count(lower_case(words[0]) + '|' + lower_case(words[1])));
+  };
+  if (is_word(words[1], "help"))
+    return words.size() == 2 ? reply_help(words[0], all, asked.out) : refuse_count();
+  const auto found =
+      std::ranges::find_if(all, [&](const Subcommand& each) { return is_word(words[1], each.name); });
+  if (found == all.end()) return asked.out.error(unknown_subcommand(words));
+  about(found->name, found->words, {}).takes(words.size()) ? found->answer(asked) : refuse_count();
+}
 
 const NodeCommand* find_node_command(std::string_view name) {
   const std::string wanted = lower_case(name.substr(0, 16));
@@ -102,6 +145,8 @@ void answer_command(Words words, ReplyWriter& out) {
   if (words.size() == 1 || (asks("info") && named.empty())) {
     out.array(all.size());
     for (const Listed& command : all) describe(command, out);
+  } else if (asks("help") && named.empty()) {
+    reply_help(words[0], kCommandHelp, out);
   } else if (asks("count") && named.empty()) {
     out.number(std::ssize(all));
   } else if (asks("list") && named.empty()) {

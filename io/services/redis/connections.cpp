@@ -119,6 +119,7 @@ void Server::flush(Now now) {
   now_ = now;
   for_reads_.renew();
   announced_.clear();
+  peaks_.sample_all(gateway_.store(), now.mono);
   follow_holder(now);
   if (!failovers_.listeners.empty() && now.mono >= failovers_.next_look) announce_failover(now);
   serve_messages(now);

@@ -53,7 +53,7 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
   for (const activity::Client* client : ledger->clients()) {
     if (client->protocol != activity::Protocol::kRedis) continue;
     Conn& one = *conns_.at(client->conn);
-    if (one.is_killed || !filter->selects(one, options_.address, query.client)) continue;
+    if (one.is_killed || !filter->selects(one, options_.address, query.client, now.mono)) continue;
     ++report.connected;
     if (one.blocked) ++report.blocked;
     const Session& session = one.session;

@@ -42,6 +42,7 @@ inline constexpr Duration kRedisOvertaking = 250ms;
 inline constexpr int64_t kRedisBriefWaitMs = 100;
 inline constexpr uint64_t kRedisPollWork = 2'000;  // a command that needs more is no idle poll
 
+inline constexpr Duration kRedisPeakInterval = 1s;                 // between samples of all quotas, for INFO
 inline constexpr size_t kRedisLibraryBytesMax = 64;                // of each text of CLIENT SETINFO
 inline constexpr size_t kRedisListBytesMax = 2 * kMiB + kMiB / 2;  // of CLIENT LIST, from one node
 inline constexpr size_t kRedisMonitorsMax = 8;                     // of one application at a node

@@ -1,6 +1,7 @@
-// What a node tells Redis clients about itself: INFO, CONFIG, and the replies for those that ask a Sentinel.
+#include "io/services/redis/node_info.h"
+
 #include <algorithm>
-#include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,39 +13,20 @@
 #include "io/node/activity/report.h"
 #include "io/services/redis/command_table.h"
 #include "io/services/redis/limits.h"
-#include "io/services/redis/sentinel.h"
+#include "io/services/redis/memory_peaks.h"
 #include "io/services/redis/session.h"
 
 namespace patronus::redis {
 namespace {
 
-using Fields = std::vector<std::pair<std::string, std::string>>;
-
-void reply_fields(const Fields& fields, ReplyWriter& out) {
-  out.map(fields.size());
-  for (const auto& [name, value] : fields) {
-    out.text(name);
-    out.text(value);
-  }
-}
-
 bool may_read(const Asked& asked, std::string_view ns) {
   return asked.server.gateway.authorize(asked.session.caller, Action::kRead, ns) == Permission::kGiven;
-}
-
-size_t voters_of(const StateView& store) {
-  return static_cast<size_t>(
-      std::ranges::count(store.members().configuration().members, MemberState::kVoter, &Member::state));
-}
-
-std::string run_id(const Asked& asked) {
-  const Gateway& gateway = asked.server.gateway;
-  return (to_hex(hash64(gateway.self())) + gateway.cluster_id().hex()).substr(0, 40);
 }
 
 // Of the quota in which the selected database counts: its own, its application's, or the cluster's.
 struct Memory {
   size_t used = 0;
+  size_t peak = 0;
   size_t most = 0;
   std::string policy;
 
@@ -54,6 +36,7 @@ struct Memory {
     const Budget budget = store.registry().budget_of(ns);
     const std::optional<size_t> quota = may_read(asked, ns) ? budget.quota : std::nullopt;
     used = quota ? store.kv().used_bytes(budget) : store.bytes();
+    peak = quota ? asked.server.peaks.of_budget(store, budget) : asked.server.peaks.of_cluster(store);
     most = quota.value_or(Room::of(0, store.quota(), protocol::kNewest).edits);
     policy = !quota || budget.eviction == Eviction::kNone ? "noeviction"
              : budget.eviction == Eviction::kExpiring     ? "volatile-ttl"
@@ -155,89 +138,8 @@ bool wants_section(Words words, std::string_view section) {
   });
 }
 
-Fields master_fields(const Asked& asked, std::string_view name) {
-  const size_t voters = voters_of(asked.server.gateway.store());
-  return {{"name", std::string(name)},
-          {"ip", asked.server.address.host},
-          {"port", std::to_string(asked.server.address.port)},
-          {"runid", run_id(asked)},
-          {"flags", "master"},
-          {"role-reported", "master"},
-          {"num-slaves", "0"},
-          {"num-other-sentinels", std::to_string(std::max<size_t>(voters, 1) - 1)},
-          {"quorum", std::to_string(voters / 2 + 1)}};
-}
-
-}  // namespace
-
-void answer_info(const Asked& asked) {
-  const ServerView& server = asked.server;
-  const activity::Gathered none;
-  const bool needs_nodes = wants_section(asked.words, "clients") || wants_section(asked.words, "stats") ||
-                           wants_section(asked.words, "commandstats");
-  const activity::Gathered* all = needs_nodes ? server.ask_nodes({activity::Topic::kRedisInfo}) : &none;
-  if (all == nullptr) return;
-  const std::vector<activity::CommandCount> commands = all->commands();
-  server.gateway.meter().add((1 + all->reports.size()) * commands.size() * limits::kRedisChangeWork);
-  const Memory memory(asked);
-  const int64_t uptime_s = in_ms(server.uptime) / 1'000;
-  const std::pair<std::string_view, Fields> sections[] = {
-      {"Server",
-       {{"redis_version", std::string(kRedisVersion)},
-        {"redis_mode", "standalone"},
-        {"arch_bits", std::to_string(8 * sizeof(size_t))},
-        {"run_id", run_id(asked)},
-        {"tcp_port", std::to_string(server.address.port)},
-        {"uptime_in_seconds", std::to_string(uptime_s)},
-        {"uptime_in_days", std::to_string(uptime_s / 86'400)},
-        {"patronus_version", std::string(server.version)},
-        {"patronus_node", server.gateway.self()},
-        {"patronus_leader", server.gateway.leader()}}},
-      {"Clients",
-       {{"connected_clients", std::to_string(all->sum(&activity::RedisReport::connected))},
-        {"maxclients", std::to_string(clients_max(asked))},
-        {"blocked_clients", std::to_string(all->sum(&activity::RedisReport::blocked))},
-        {"tracking_clients", std::to_string(all->sum(&activity::RedisReport::tracking))}}},
-      {"Memory",
-       {{"used_memory", std::to_string(memory.used)},
-        {"used_memory_human", in_mebibytes(memory.used)},
-        {"maxmemory", std::to_string(memory.most)},
-        {"maxmemory_human", in_mebibytes(memory.most)},
-        {"maxmemory_policy", memory.policy}}},
-      // Nodes have none of Redis's files. redis-cli --stat needs these fields to tell that nothing is saved.
-      {"Persistence",
-       {{"rdb_bgsave_in_progress", "0"},
-        {"aof_rewrite_in_progress", "0"},
-        {"loading", server.gateway.vouches(server.now) ? "0" : "1"}}},
-      {"Stats", stats_fields(asked, *all, commands)},
-      // Any node accepts any command.
-      {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
-      {"Commandstats", command_fields(commands)},
-      {"Cluster", {{"cluster_enabled", "0"}}},
-      {"Keyspace", keyspace_fields(asked)},
-  };
-  std::string text;
-  for (const auto& [section, fields] : sections) {
-    if (!wants_section(asked.words, lower_case(section))) continue;
-    text.append(text.empty() ? "# " : "\r\n# ").append(section).append("\r\n");
-    for (const auto& [name, value] : fields) text.append(name).append(":").append(value).append("\r\n");
-  }
-  asked.out.prose(text);
-}
-
-// To set notify-keyspace-events is a write, and doesn't come here.
-void answer_config(const Asked& asked) {
+void get_settings(const Asked& asked) {
   const Words words = asked.words;
-  const bool gets = is_word(words[1], "get");
-  if (!gets && !is_word(words[1], "set")) return asked.out.error(unknown_subcommand(words));
-  if (words.size() < (gets ? 3U : 4U))
-    return asked.out.error(wrong_word_count(gets ? "config|get" : "config|set"));
-  if (!gets) {
-    return asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
-                           std::string(words[2].substr(0, 128)) +
-                           "'; it sets only notify-keyspace-events. For memory and eviction, use patronusctl "
-                           "app set or namespace set");
-  }
   const Memory memory(asked);
   const std::optional<KeyView> events =
       asked.server.gateway.store().get(kKeyEventsNamespace, asked.session.first_namespace);
@@ -266,39 +168,114 @@ void answer_config(const Asked& asked) {
   reply_fields(fields, asked.out);
 }
 
-// A node that can't serve names no master, so that the client asks the next one.
-void answer_sentinel(const Asked& asked) {
-  const Words words = asked.words;
-  ReplyWriter& out = asked.out;
-  const auto asks = [&](std::string_view what, size_t count) {
-    return is_word(words[1], what) && words.size() == count;
-  };
-  if (asks("masters", 2)) {
-    out.array(asked.server.serves ? kMasterNames.size() : 0);
-    for (const std::string_view name : kMasterNames) {
-      if (asked.server.serves) reply_fields(master_fields(asked, name), out);
-    }
-  } else if (asks("master", 3)) {
-    asked.server.serves ? reply_fields(master_fields(asked, words[2]), out) : out.error(kNoLeader);
-  } else if (asks("get-master-addr-by-name", 3)) {
-    if (words[2].size() <= limits::kRedisNameBytesMax) asked.session.master = words[2];
-    if (!asked.server.serves) return out.null_array();
-    out.array(2);
-    out.text(asked.server.address.host);
-    out.text(std::to_string(asked.server.address.port));
-  } else if (asks("sentinels", 3)) {
-    const std::map<NodeId, Address> others = other_sentinels(asked.server.gateway);
-    out.array(others.size());
-    for (const auto& [id, address] : others)
-      reply_fields(
-          {{"name", id}, {"ip", address.host}, {"port", std::to_string(address.port)}, {"flags", "sentinel"}},
-          out);
-  } else if (asks("replicas", 3) || asks("slaves", 3)) {
-    out.array(0);
-  } else {
-    out.error(unknown_subcommand(words));
+// To set notify-keyspace-events is a write, and doesn't come here.
+void refuse_setting(const Asked& asked) {
+  asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
+                  std::string(asked.words[2].substr(0, 128)) +
+                  "'; it sets only notify-keyspace-events. For memory and eviction, use patronusctl "
+                  "app set or namespace set");
+}
+
+constexpr Subcommand kConfigCommands[] = {
+    {"get", -3, get_settings, "GET <pattern> [<pattern> ...]", "Return the settings whose names match."},
+    {"set", -4, refuse_setting, "SET notify-keyspace-events <classes>",
+     "Turn keyspace notifications on or off. Use patronusctl for all other settings."},
+};
+
+// Each confirmed write is on the disks of at least so many other nodes.
+int64_t confirming_nodes(const Asked& asked) {
+  return static_cast<int64_t>(voters_of(asked.server.gateway.store()) / 2);
+}
+
+// Replies with an error and returns true unless the last word is a valid timeout.
+bool refuse_bad_timeout(const Asked& asked) {
+  const std::optional<int64_t> timeout_ms = exact_number(asked.words.back());
+  if (timeout_ms >= 0) return false;
+  asked.out.error(timeout_ms ? "ERR timeout is negative" : "ERR timeout is not an integer or out of range");
+  return true;
+}
+
+}  // namespace
+
+void reply_fields(const Fields& fields, ReplyWriter& out) {
+  out.map(fields.size());
+  for (const auto& [name, value] : fields) {
+    out.text(name);
+    out.text(value);
   }
 }
+
+void reply_sections(const Asked& asked, std::span<const InfoSection> sections) {
+  std::string text;
+  for (const auto& [section, fields] : sections) {
+    if (!wants_section(asked.words, lower_case(section))) continue;
+    text.append(text.empty() ? "# " : "\r\n# ").append(section).append("\r\n");
+    for (const auto& [name, value] : fields) text.append(name).append(":").append(value).append("\r\n");
+  }
+  asked.out.prose(text);
+}
+
+size_t voters_of(const StateView& store) {
+  return static_cast<size_t>(
+      std::ranges::count(store.members().configuration().members, MemberState::kVoter, &Member::state));
+}
+
+std::string run_id(const Gateway& gateway, const NodeId& node) {
+  return (to_hex(hash64(node)) + gateway.cluster_id().hex()).substr(0, 40);
+}
+
+void answer_info(const Asked& asked) {
+  const ServerView& server = asked.server;
+  const activity::Gathered none;
+  const bool needs_nodes = wants_section(asked.words, "clients") || wants_section(asked.words, "stats") ||
+                           wants_section(asked.words, "commandstats");
+  const activity::Gathered* all = needs_nodes ? server.ask_nodes({activity::Topic::kRedisInfo}) : &none;
+  if (all == nullptr) return;
+  const std::vector<activity::CommandCount> commands = all->commands();
+  server.gateway.meter().add((1 + all->reports.size()) * commands.size() * limits::kRedisChangeWork);
+  const Memory memory(asked);
+  const int64_t uptime_s = in_ms(server.uptime) / 1'000;
+  const InfoSection sections[] = {
+      {"Server",
+       {{"redis_version", std::string(redis_version(server.gateway.store().version()))},
+        {"redis_mode", "standalone"},
+        {"arch_bits", std::to_string(8 * sizeof(size_t))},
+        {"run_id", run_id(server.gateway, server.gateway.self())},
+        {"tcp_port", std::to_string(server.address.port)},
+        {"uptime_in_seconds", std::to_string(uptime_s)},
+        {"uptime_in_days", std::to_string(uptime_s / 86'400)},
+        {"patronus_version", std::string(server.version)},
+        {"patronus_node", server.gateway.self()},
+        {"patronus_leader", server.gateway.leader()}}},
+      {"Clients",
+       {{"connected_clients", std::to_string(all->sum(&activity::RedisReport::connected))},
+        {"maxclients", std::to_string(clients_max(asked))},
+        {"blocked_clients", std::to_string(all->sum(&activity::RedisReport::blocked))},
+        {"tracking_clients", std::to_string(all->sum(&activity::RedisReport::tracking))}}},
+      {"Memory",
+       {{"used_memory", std::to_string(memory.used)},
+        {"used_memory_human", in_mebibytes(memory.used)},
+        {"used_memory_peak", std::to_string(memory.peak)},
+        {"used_memory_peak_human", in_mebibytes(memory.peak)},
+        {"maxmemory", std::to_string(memory.most)},
+        {"maxmemory_human", in_mebibytes(memory.most)},
+        {"maxmemory_policy", memory.policy}}},
+      // Nodes have none of Redis's files. redis-cli --stat needs these fields to tell that nothing is saved.
+      {"Persistence",
+       {{"rdb_bgsave_in_progress", "0"},
+        {"aof_rewrite_in_progress", "0"},
+        {"loading", server.gateway.vouches(server.now) ? "0" : "1"}}},
+      {"Stats", stats_fields(asked, *all, commands)},
+      // Any node accepts any command.
+      {"Replication", {{"role", "master"}, {"connected_slaves", "0"}}},
+      {"Commandstats", command_fields(commands)},
+      {"Cluster", {{"cluster_enabled", "0"}}},
+      {"Keyspace", keyspace_fields(asked)},
+  };
+  reply_sections(asked, sections);
+}
+
+void answer_config(const Asked& asked) { answer_subcommand(asked, kConfigCommands); }
 
 void answer_role(const Asked& asked) {
   asked.out.array(3);
@@ -308,8 +285,22 @@ void answer_role(const Asked& asked) {
 }
 
 void answer_wait(const Asked& asked) {
-  if (!exact_number(asked.words[1]) || !exact_number(asked.words[2])) return asked.out.error(kNoInteger);
-  asked.out.number(static_cast<int64_t>(voters_of(asked.server.gateway.store()) / 2));
+  if (!exact_number(asked.words[1])) return asked.out.error(kNoInteger);
+  if (!refuse_bad_timeout(asked)) asked.out.number(confirming_nodes(asked));
+}
+
+// A node applies a write, and so confirms it, only once the write is on its own disk too.
+void answer_waitaof(const Asked& asked) {
+  const std::optional<int64_t> local = exact_number(asked.words[1]);
+  if (!local) return asked.out.error(kNoInteger);
+  if (*local < 0 || *local > 1)
+    return asked.out.error("ERR value is out of range, value must between 0 and 1");
+  if (exact_number(asked.words[2]).value_or(-1) < 0)
+    return asked.out.error("ERR value is out of range, must be positive");
+  if (refuse_bad_timeout(asked)) return;
+  asked.out.array(2);
+  asked.out.number(1);
+  asked.out.number(confirming_nodes(asked));
 }
 
 }  // namespace patronus::redis

@@ -7,6 +7,7 @@
 
 #include "core/state/redis/text.h"
 #include "io/services/redis/limits.h"
+#include "io/services/redis/node_info.h"
 #include "io/services/redis/server.h"
 
 namespace patronus::redis {
@@ -28,7 +29,83 @@ void tell_listener(Connection& one, std::string_view channel, const std::string&
   }
 }
 
+struct Master {
+  NodeId id;
+  Address address;
+};
+
+// A node that can't serve names no master, so that the client asks the next one.
+std::optional<Master> master_for(const Asked& asked) {
+  const ServerView& server = asked.server;
+  if (!server.serves) return std::nullopt;
+  return Master{server.gateway.self(), server.address};
+}
+
+void describe_master(const Asked& asked, const Master& master, std::string_view name) {
+  const size_t voters = voters_of(asked.server.gateway.store());
+  reply_fields({{"name", std::string(name)},
+                {"ip", master.address.host},
+                {"port", std::to_string(master.address.port)},
+                {"runid", run_id(asked.server.gateway, master.id)},
+                {"flags", "master"},
+                {"role-reported", "master"},
+                {"num-slaves", "0"},
+                {"num-other-sentinels", std::to_string(std::max<size_t>(voters, 1) - 1)},
+                {"quorum", std::to_string(voters / 2 + 1)}},
+               asked.out);
+}
+
+void list_masters(const Asked& asked) {
+  const std::optional<Master> master = master_for(asked);
+  if (!master) return asked.out.array(0);
+  asked.out.array(kMasterNames.size());
+  for (const std::string_view name : kMasterNames) describe_master(asked, *master, name);
+}
+
+void show_master(const Asked& asked) {
+  const std::optional<Master> master = master_for(asked);
+  master ? describe_master(asked, *master, asked.words[2]) : asked.out.error(kNoLeader);
+}
+
+void tell_master_address(const Asked& asked) {
+  if (asked.words[2].size() <= limits::kRedisNameBytesMax) asked.session.master = asked.words[2];
+  const std::optional<Master> master = master_for(asked);
+  if (!master) return asked.out.null_array();
+  asked.out.array(2);
+  asked.out.text(master->address.host);
+  asked.out.text(std::to_string(master->address.port));
+}
+
+void list_sentinels(const Asked& asked) {
+  const std::map<NodeId, Address> others = other_sentinels(asked.server.gateway);
+  asked.out.array(others.size());
+  for (const auto& [id, address] : others)
+    reply_fields(
+        {{"name", id}, {"ip", address.host}, {"port", std::to_string(address.port)}, {"flags", "sentinel"}},
+        asked.out);
+}
+
+void list_replicas(const Asked& asked) { asked.out.array(0); }
+
+void tell_own_id(const Asked& asked) {
+  asked.out.text(run_id(asked.server.gateway, asked.server.gateway.self()));
+}
+
+constexpr Subcommand kSentinelSubcommands[] = {
+    {"get-master-addr-by-name", 3, tell_master_address, "GET-MASTER-ADDR-BY-NAME <name>",
+     "Return the host and port of the node that clients should use."},
+    {"master", 3, show_master, "MASTER <name>", "Describe that node."},
+    {"masters", 2, list_masters, "MASTERS", "Describe that node under the names mymaster and patronus."},
+    {"myid", 2, tell_own_id, "MYID", "Return the run id of this node."},
+    {"replicas", 3, list_replicas, "REPLICAS <name>",
+     "Return an empty list, since every node accepts writes."},
+    {"sentinels", 3, list_sentinels, "SENTINELS <name>", "List the other nodes that act as Sentinels."},
+    {"slaves", 3, list_replicas, "SLAVES <name>", "The same as REPLICAS."},
+};
+
 }  // namespace
+
+void answer_sentinel(const Asked& asked) { answer_subcommand(asked, kSentinelSubcommands); }
 
 bool is_sentinel_channel(std::string_view name) {
   constexpr size_t kBytesMax = 64;  // messages repeat the pattern, also for clients without a login

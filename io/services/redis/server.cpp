@@ -226,6 +226,7 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
   if (const std::string_view failure = failure_of(result); !failure.empty())
     return refuse_all(conn, one, group, failure);
   one.was_served = true;
+  peaks_.sample(gateway_.store(), one.session.ns());
   Task& first = group.front();
   // A transaction may be too much work although it is short.
   const bool needs_steps = !result.units.empty() && result.units.front().is_too_much && !first.is_staged &&

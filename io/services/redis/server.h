@@ -33,6 +33,7 @@
 #include "io/services/redis/connection.h"
 #include "io/services/redis/holder.h"
 #include "io/services/redis/limits.h"
+#include "io/services/redis/memory_peaks.h"
 #include "io/services/redis/tracker.h"
 
 namespace patronus::redis {
@@ -288,6 +289,7 @@ class Server final : public ClientServer, private Gateway::Codec {
   // Places in Metrics::redis_commands, by the address of a command's name, which is found much faster.
   std::unordered_map<const char*, std::array<uint64_t*, 2>> command_counts_;
   ScanCursors cursors_;
+  MemoryPeaks peaks_;
   std::unordered_map<ConnId, std::unique_ptr<Conn>> conns_;
   size_t unanswered_ = 0;  // groups, also of clients that have left
   std::vector<ConnId> touched_;

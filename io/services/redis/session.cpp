@@ -20,17 +20,44 @@ bool is_client_name(std::string_view name) {
 constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-// Redis 7.2 refuses what it can't use. It is left out here, since libraries expect no error.
-void set_library(Session& session, std::string_view attribute, std::string_view text) {
-  if (!is_client_name(text)) return;
-  const std::string given(text.substr(0, limits::kRedisLibraryBytesMax));
-  const size_t blank = std::min(session.library.find(' '), session.library.size());
-  if (is_word(attribute, "lib-name")) session.library.replace(0, blank, given);
-  if (is_word(attribute, "lib-ver")) session.library.replace(blank, std::string::npos, " " + given);
+void set_name(const Asked& asked) {
+  if (!is_client_name(asked.words[2])) return asked.out.error(kBadClientName);
+  asked.session.name = asked.words[2];
+  asked.out.ok();
+}
+
+void tell_name(const Asked& asked) {
+  asked.session.name.empty() ? asked.out.null() : asked.out.text(asked.session.name);
+}
+
+void set_library(const Asked& asked) {
+  const std::string attribute(asked.words[2].substr(0, limits::kRedisLibraryBytesMax));
+  const bool is_name = is_word(attribute, "lib-name");
+  if (!is_name && !is_word(attribute, "lib-ver"))
+    return asked.out.error("ERR Unrecognized option '" + attribute + "'");
+  const std::string text(asked.words[3].substr(0, limits::kRedisLibraryBytesMax));
+  if (!is_client_name(text))
+    return asked.out.error("ERR " + attribute + " cannot contain spaces, newlines or special characters.");
+  std::string& library = asked.session.library;
+  const size_t blank = std::min(library.find(' '), library.size());
+  is_name ? library.replace(0, blank, text) : library.replace(blank, std::string::npos, " " + text);
+  asked.out.ok();
+}
+
+// CLIENT NO-TOUCH, and CLIENT NO-EVICT, which has no effect.
+void set_switch(const Asked& asked) {
+  const bool is_on = is_word(asked.words[2], "on");
+  if (!is_on && !is_word(asked.words[2], "off")) return asked.out.error(kSyntaxError);
+  if (is_word(asked.words[1], "no-touch")) asked.session.is_no_touch = is_on;
+  asked.out.ok();
+}
+
+void describe_own_connection(const Asked& asked) {
+  const ServerView& server = asked.server;
+  asked.out.prose(describe_client(server.own, server.address, server.now.mono, server.gateway.meter()));
 }
 
 void set_replies(const Asked& asked) {
-  if (asked.words.size() != 3) return asked.out.error(wrong_word_count("client|reply"));
   Replies& replies = asked.session.replies;
   if (is_word(asked.words[2], "on")) {
     replies = Replies::kOn;
@@ -60,36 +87,37 @@ std::optional<std::string> read_hello_options(const std::vector<std::string>& wo
   return std::nullopt;
 }
 
+constexpr Subcommand kClientCommands[] = {
+    {"caching", 3, set_caching, "CACHING (YES|NO)", "Turn tracking on or off for the next command."},
+    {"getname", 2, tell_name, "GETNAME", "Return the name of this connection."},
+    {"getredir", 2, tell_redirect, "GETREDIR",
+     "Return the id of the connection that gets the invalidations."},
+    {"id", 2, [](const Asked& asked) { asked.out.number(static_cast<int64_t>(asked.session.id)); }, "ID",
+     "Return the id of this connection, which is unique in the cluster."},
+    {"info", 2, describe_own_connection, "INFO", "Describe this connection."},
+    {"kill", -3, kill_clients, "KILL <ip:port> | <filter> <value> [<filter> <value> ...]",
+     "Close connections of the application. Filters: ID, ADDR, LADDR, TYPE, USER, MAXAGE, SKIPME."},
+    {"list", -2, list_clients, "LIST [TYPE <type> | ID <id> [<id> ...]]",
+     "Describe the connections of the application at all nodes."},
+    {"no-evict", 3, set_switch, "NO-EVICT (ON|OFF)", "Accepted, but has no effect."},
+    {"no-touch", 3, set_switch, "NO-TOUCH (ON|OFF)", "Set the flag T. Reads never affect eviction."},
+    {"reply", 3, set_replies, "REPLY (ON|OFF|SKIP)", "Choose whether this connection gets replies."},
+    {"setinfo", 4, set_library, "SETINFO (LIB-NAME|LIB-VER) <value>",
+     "Set the name or version of the client library."},
+    {"setname", 3, set_name, "SETNAME <name>", "Set the name of this connection."},
+    {"tracking", -3, set_tracking,
+     "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN] [OPTOUT] [NOLOOP]",
+     "Get invalidations for the keys that this client caches."},
+    {"trackinginfo", 2, describe_tracking, "TRACKINGINFO", "Return the tracking options of this connection."},
+};
+
 }  // namespace
 
-void answer_client(const Asked& asked) {
-  const Words words = asked.words;
-  Session& session = asked.session;
-  ReplyWriter& out = asked.out;
-  const std::string_view what = words[1];
-  const size_t count = words.size();
-  if (is_word(what, "id") && count == 2) return out.number(static_cast<int64_t>(session.id));
-  if (is_word(what, "info") && count == 2)
-    return out.prose(describe_client(asked.server.own, asked.server.address, asked.server.now.mono,
-                                     asked.server.gateway.meter()));
-  if (is_word(what, "list")) return list_clients(asked);
-  if (is_word(what, "kill")) return kill_clients(asked);
-  if (is_word(what, "reply")) return set_replies(asked);
-  if (answer_tracking(asked)) return;
-  if (is_word(what, "getname") && count == 2)
-    return session.name.empty() ? out.null() : out.text(session.name);
-  if (is_word(what, "setname") && count == 3) {
-    if (!is_client_name(words[2])) return out.error(kBadClientName);
-    session.name = words[2];
-    return out.ok();
-  }
-  if (is_word(what, "setinfo") && count == 4) {
-    set_library(session, words[2], words[3]);
-    return out.ok();
-  }
-  // Libraries send these. Nothing here depends on them.
-  const bool is_ignored = (is_word(what, "no-evict") || is_word(what, "no-touch")) && count == 3;
-  return is_ignored ? out.ok() : out.error(unknown_subcommand(words));
+void answer_client(const Asked& asked) { answer_subcommand(asked, kClientCommands); }
+
+void answer_read_mode(const Asked& asked) {
+  asked.session.is_read_only = is_word(asked.words[0], "readonly");
+  asked.out.ok();
 }
 
 std::optional<std::string> obstacle(const Gateway& gateway, const Session& session, const CommandInfo& info,
@@ -138,12 +166,15 @@ std::variant<Greeting, std::string> read_greeting(bool is_auth, const std::vecto
   return greeting;
 }
 
-void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out) {
+void answer_hello(const Greeting& greeting, Connection& client, protocol::Version cluster) {
+  Session& session = client.session;
+  session.protocol = greeting.protocol.value_or(session.protocol);
+  ReplyWriter out = client.out();
   if (greeting.client_name) session.name = *greeting.client_name;
   out.map(7);
   // Some clients read them by their position.
   for (const std::string_view text : {"server", "redis", "version"}) out.text(text);
-  out.text(kRedisVersion);
+  out.text(redis_version(cluster));
   out.text("proto");
   out.number(session.protocol);
   out.text("id");

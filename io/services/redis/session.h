@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "io/base/values/address.h"
 #include "io/node/activity/query.h"
 #include "io/node/gateway/caller.h"
@@ -36,6 +37,10 @@ struct Session {
   std::string master = {};   // that it has asked a Sentinel for
   Replies replies = Replies::kOn;
   Tracking tracking = {};
+  // CLIENT NO-TOUCH and READONLY. Only CLIENT LIST shows them: no read changes what is evicted, and every
+  // node serves reads.
+  bool is_no_touch = false;
+  bool is_read_only = false;
 
   bool is_known() const { return !caller.user.empty(); }
   // The namespace of the keys that it uses.
@@ -50,8 +55,11 @@ inline constexpr std::string_view kNoLeader =
 inline constexpr std::string_view kLoading =
     "LOADING the cluster has no leader now, so nothing was done; try again";
 inline constexpr std::string_view kNoAuthentication = "NOAUTH Authentication required.";
-// Clients choose what they use by the version. This is the one whose commands and errors nodes have.
-inline constexpr std::string_view kRedisVersion = "7.0.0";
+
+// The release of Redis whose commands a cluster of this version has. Clients choose their commands by it.
+[[nodiscard]] constexpr std::string_view redis_version(protocol::Version cluster) {
+  return cluster >= protocol::kRedis74 ? "7.4.0" : "7.0.0";
+}
 
 // Why the client may not use this command in this database; nullopt if it may.
 [[nodiscard]] std::optional<std::string> obstacle(const Gateway& gateway, const Session& session,
@@ -76,6 +84,7 @@ inline constexpr std::string_view kWrongPassword =
     "WRONGPASS invalid username-password pair or user is disabled.";
 
 struct Connection;
+class MemoryPeaks;
 class Tracker;
 
 // For the commands that a node answers by itself.
@@ -92,11 +101,12 @@ struct ServerView {
   // without a reply: it has got an error, or is called again when the reports are there.
   std::function<const activity::Gathered*(activity::Query&&)> ask_nodes;
   Tracker& tracker;
+  MemoryPeaks& peaks;
 };
 
 // Replies with an error and returns true if the caller may not write its database 0.
 [[nodiscard]] bool refuse_unless_writer(const Asked& asked, std::string_view command);
 
-void answer_hello(const Greeting& greeting, Session& session, ReplyWriter& out);
+void answer_hello(const Greeting& greeting, Connection& client, protocol::Version cluster);
 
 }  // namespace patronus::redis

@@ -47,6 +47,7 @@ void reply_entry(const activity::SlowEntry& entry, const Asked& asked) {
 }
 
 void get_slow_entries(const Asked& asked) {
+  if (asked.words.size() > 3) return asked.out.error(wrong_word_count("slowlog|get"));
   const std::optional<int64_t> wanted =
       asked.words.size() == 2 ? kEntriesByDefault : exact_number(asked.words[2]);
   if (!wanted || *wanted < -1) return asked.out.error("ERR count should be greater than or equal to -1");
@@ -58,28 +59,25 @@ void get_slow_entries(const Asked& asked) {
   for (const activity::SlowEntry* entry : entries) reply_entry(*entry, asked);
 }
 
+void count_slow_entries(const Asked& asked) {
+  if (const activity::Gathered* all = asked.server.ask_nodes({activity::Topic::kSlow}))
+    asked.out.number(std::ssize(redis_entries(*all)));
+}
+
+void reset_slow_entries(const Asked& asked) {
+  if (refuse_unless_writer(asked, "slowlog|reset")) return;
+  if (asked.server.ask_nodes({activity::Topic::kResetSlow}) != nullptr) asked.out.ok();
+}
+
+constexpr Subcommand kSlowLogCommands[] = {
+    {"get", -2, get_slow_entries, "GET [<count>]",
+     "Return the latest slow commands of the application at all nodes: 10 by default, and all with -1."},
+    {"len", 2, count_slow_entries, "LEN", "Return the number of entries."},
+    {"reset", 2, reset_slow_entries, "RESET", "Delete the entries."},
+};
+
 }  // namespace
 
-void answer_slowlog(const Asked& asked) {
-  const Words words = asked.words;
-  if (is_word(words[1], "get"))
-    return words.size() <= 3 ? get_slow_entries(asked) : asked.out.error(wrong_word_count("slowlog|get"));
-  if (is_word(words[1], "help") && words.size() == 2) {
-    constexpr std::string_view kLines[] = {
-        "SLOWLOG <subcommand>. It covers the caller's application at all nodes. Subcommands are:",
-        "GET [<count>]: the latest entries; 10 by default, and all with -1.", "LEN: the number of entries.",
-        "RESET: forgets them."};
-    asked.out.array(std::size(kLines));
-    for (const std::string_view line : kLines) asked.out.simple(line);
-    return;
-  }
-  const bool resets = is_word(words[1], "reset");
-  if (!resets && !is_word(words[1], "len")) return asked.out.error(unknown_subcommand(words));
-  if (words.size() > 2) return asked.out.error(wrong_word_count(resets ? "slowlog|reset" : "slowlog|len"));
-  if (resets && refuse_unless_writer(asked, "slowlog|reset")) return;
-  const activity::Gathered* all =
-      asked.server.ask_nodes({resets ? activity::Topic::kResetSlow : activity::Topic::kSlow});
-  if (all != nullptr) resets ? asked.out.ok() : asked.out.number(std::ssize(redis_entries(*all)));
-}
+void answer_slowlog(const Asked& asked) { answer_subcommand(asked, kSlowLogCommands); }
 
 }  // namespace patronus::redis

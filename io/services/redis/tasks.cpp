@@ -235,7 +235,8 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
                         now,
                         one,
                         ask,
-                        tracker_};
+                        tracker_,
+                        peaks_};
   command.answer({words, one.session, view, out});
 }
 
@@ -263,7 +264,7 @@ void Server::run(ConnId conn, Conn& one, Task&& task, bool caught_up, Now now) {
     one.transaction = {};
     tracker_.reset(one, now);
     log_out(one);
-    one.session = {.id = one.session.id};
+    one.session = {.id = one.session.id, .library = std::move(one.session.library)};
     out.simple("RESET");
   } else if (task.own != nullptr) {
     if (task.is(Handling::kUnwatch)) unwatch(conn, one);
@@ -313,7 +314,6 @@ std::string_view Server::log_in(Conn& one, Identification&& who, Now now) {
 }
 
 bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
-  Session& session = one.session;
   const auto refuse = [&](std::string_view error) {
     one.out().error(error);
     return true;
@@ -335,9 +335,7 @@ bool Server::greet(Conn& one, const Task& task, bool caught_up, Now now) {
     one.out().ok();
     return true;
   }
-  session.protocol = greeting.protocol.value_or(session.protocol);
-  ReplyWriter out = one.out();
-  answer_hello(greeting, session, out);
+  answer_hello(greeting, one, gateway_.store().version());
   return true;
 }
 

@@ -127,6 +127,8 @@ void turn_tracking_on(const Asked& asked, TrackingRequest&& wanted) {
   asked.out.ok();
 }
 
+}  // namespace
+
 void set_tracking(const Asked& asked) {
   TrackingRequest wanted;
   if (const std::string error = read_tracking_options(asked.words.subspan(3), wanted); !error.empty())
@@ -183,30 +185,5 @@ void describe_tracking(const Asked& asked) {
 }
 
 void tell_redirect(const Asked& asked) { asked.out.number(asked.session.tracking.shown_redirect()); }
-
-struct TrackingCommand {
-  std::string_view name;
-  size_t words_min;
-  size_t words_max;
-  void (*answer)(const Asked& asked);
-};
-constexpr TrackingCommand kTrackingCommands[] = {{"tracking", 3, SIZE_MAX, set_tracking},
-                                                 {"caching", 3, 3, set_caching},
-                                                 {"getredir", 2, 2, tell_redirect},
-                                                 {"trackinginfo", 2, 2, describe_tracking}};
-
-}  // namespace
-
-bool answer_tracking(const Asked& asked) {
-  const auto* command = std::ranges::find_if(
-      kTrackingCommands, [&](const TrackingCommand& one) { return is_word(asked.words[1], one.name); });
-  if (command == std::end(kTrackingCommands)) return false;
-  if (asked.words.size() < command->words_min || asked.words.size() > command->words_max) {
-    asked.out.error(wrong_word_count("client|" + std::string(command->name)));
-  } else {
-    command->answer(asked);
-  }
-  return true;
-}
 
 }  // namespace patronus::redis

@@ -42,7 +42,10 @@ struct Tracking {
   [[nodiscard]] int64_t shown_redirect() const { return is_on() ? static_cast<int64_t>(mode.redirect) : -1; }
 };
 
-// TRACKING, CACHING, GETREDIR and TRACKINGINFO. Returns false for any other subcommand.
-[[nodiscard]] bool answer_tracking(const Asked& asked);
+// The subcommands of CLIENT.
+void set_tracking(const Asked& asked);
+void set_caching(const Asked& asked);
+void tell_redirect(const Asked& asked);
+void describe_tracking(const Asked& asked);
 
 }  // namespace patronus::redis
