@@ -1,0 +1,68 @@
+// Tokens that share the databases of `redis` see only the scripts of the databases that they may use.
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "tests/io/services/redis/redis_fixture.h"
+
+namespace patronus::redis::redis_script_cache_test {
+namespace {
+
+using namespace fixture;
+
+constexpr ConnId kOfZero = 2;
+constexpr ConnId kOfThree = 3;
+constexpr ConnId kAlsoOfThree = 4;
+const std::string kLoad = "SCRIPT LOAD 'return 1'";
+const std::string kDigest = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
+const std::string kRun = "EVALSHA " + kDigest + " 0";
+const std::string kNoScript = error("NOSCRIPT No matching script. Please use EVAL.");
+
+// The token of kConn may use all databases.
+class ScriptCache : public RedisFixture {
+ protected:
+  explicit ScriptCache(protocol::Version version = protocol::kNewest) : RedisFixture(version) {
+    log_in(kOfZero, make_token("zero", UserRole::kOperator, {"redis"}));
+    for (const ConnId conn : {kOfThree, kAlsoOfThree}) {
+      log_in(conn, make_token("three" + std::to_string(conn), UserRole::kOperator, {"redis-3"}));
+      EXPECT_EQ(say("SELECT 3", conn), kOk);
+    }
+  }
+};
+
+class ScriptCacheOfVersionThree : public ScriptCache {
+ protected:
+  ScriptCacheOfVersionThree() : ScriptCache(3) {}
+};
+
+TEST_F(ScriptCache, ATokenCannotRunOrFlushTheScriptsOfAnotherDatabase) {
+  EXPECT_EQ(say(kLoad + "\r\n" + kRun, kOfThree), text(kDigest) + number(1));
+  EXPECT_EQ(say(kRun + "\r\nSCRIPT EXISTS " + kDigest, kOfZero), kNoScript + array({number(0)}));
+  EXPECT_EQ(say("SCRIPT FLUSH", kOfZero), kOk);
+  EXPECT_EQ(say(kRun, kAlsoOfThree), number(1));
+  EXPECT_EQ(say(kRun), number(1)) << "its token may read database 3";
+  EXPECT_EQ(say("SCRIPT FLUSH"), kOk);
+  EXPECT_EQ(say(kRun, kOfThree), kNoScript);
+}
+
+TEST_F(ScriptCache, AScriptThatTwoDatabasesHaveLoadedSurvivesTheFlushOfOne) {
+  EXPECT_EQ(say(kLoad, kOfThree), text(kDigest));
+  EXPECT_EQ(say("EVAL 'return 1' 0\r\n" + kRun, kOfZero), number(1) + number(1));
+  EXPECT_EQ(say("SCRIPT FLUSH\r\n" + kRun, kOfThree), kOk + kNoScript);
+  EXPECT_EQ(say(kRun, kOfZero), number(1));
+  EXPECT_EQ(say("SCRIPT FLUSH", kOfZero), kOk);
+  EXPECT_EQ(gateway_.store().kv().count(kScriptsNamespace), 0U);
+}
+
+TEST_F(ScriptCacheOfVersionThree, ScriptsFromBeforeTheUpgradeKeepWorkingForAll) {
+  EXPECT_EQ(say(kLoad, kOfZero), text(kDigest));
+  EXPECT_EQ(say("SCRIPT FLUSH", kOfThree), kOk);
+  EXPECT_EQ(say(kRun + "\r\n" + kLoad, kOfZero), kNoScript + text(kDigest));
+  ASSERT_TRUE(node_.write(RaiseVersionOp{protocol::kRedis74}));
+  EXPECT_EQ(say(kLoad + "\r\nSCRIPT FLUSH", kOfZero), text(kDigest) + kOk);
+  EXPECT_EQ(say(kRun, kOfThree), number(1));
+  EXPECT_EQ(say("SCRIPT FLUSH\r\n" + kRun), kOk + kNoScript);
+}
+
+}  // namespace
+}  // namespace patronus::redis::redis_script_cache_test
