@@ -49,6 +49,20 @@ std::optional<std::string> key_before(uint64_t cursor, std::string_view ns, std:
   return std::nullopt;
 }
 
+// The key that the cursor names, if it is among the latest changes. It may have been deleted.
+std::optional<std::string_view> changed_key(uint64_t cursor, std::string_view ns, const Keys& keys,
+                                            const ChangeLog& log, size_t& looks) {
+  const ChangeList changes = log.of(ns);
+  const auto oldest = changes.begin();
+  size_t left = limits::kRedisCursorSearchMax;
+  for (auto at = changes.end(); at != oldest && left > 0; --left) {
+    const std::string_view key = (--at)->key();
+    if (!may_look_at(key, keys, looks)) break;
+    if (cursor_of(ns, key) == cursor) return key;
+  }
+  return std::nullopt;
+}
+
 struct ScanOptions {
   size_t count = 10;
   Pattern pattern{"*"};
@@ -152,19 +166,46 @@ std::string ScanCursors::place_of(std::string_view cursor, std::string_view ns, 
   if (const auto at = places_.find(*number); at != places_.end())
     return kAfterKey +
            key_before(*number, ns, at->second, limits::kRedisScanMax, keys, looks).value_or(at->second);
-  if (const auto before = key_before(*number, ns, "", limits::kRedisCursorSearchMax, keys, looks))
-    return kAfterKey + *before;
-  // The key may have been deleted since.
-  const ChangeList changes = log.of(ns);
-  const auto oldest = changes.begin();
-  size_t left = limits::kRedisCursorSearchMax;
-  for (auto at = changes.end(); at != oldest && left > 0; --left) {
-    const std::string_view key = (--at)->key();
-    if (!may_look_at(key, keys, looks)) break;
-    if (cursor_of(ns, key) != *number) continue;
-    return keys.get(ns, key) ? std::string(kUnknownPlace) : kAfterKey + std::string(key);
+  if (const auto before = key_before(*number, ns, "", SIZE_MAX, keys, looks)) return kAfterKey + *before;
+  const std::optional<std::string_view> deleted = changed_key(*number, ns, keys, log, looks);
+  return deleted && !keys.get(ns, *deleted) ? kAfterKey + std::string(*deleted) : std::string(kUnknownPlace);
+}
+
+std::optional<uint64_t> ScanCursors::needs_search(std::string_view cursor, std::string_view ns,
+                                                  const Keys& keys, const ChangeLog& log) const {
+  const uint64_t number = read_cursor(cursor).value_or(0);
+  if (number == 0 || number > kCursorMask || places_.contains(number)) return std::nullopt;
+  size_t looks = 0;
+  const bool is_small = keys.space(ns).items.size() <= limits::kRedisCursorSearchMax;
+  if (is_small && place_of(cursor, ns, keys, log, looks) != kUnknownPlace) return std::nullopt;
+  return number;
+}
+
+const std::string* ScanCursors::remembered(uint64_t cursor) const {
+  const auto at = places_.find(cursor);
+  return at == places_.end() ? nullptr : &at->second;
+}
+
+bool CursorSearch::step(const Keys& keys, const ChangeLog& log, ScanCursors& cursors) {
+  const auto& items = keys.space(ns_).items;
+  const auto found = [&](std::string_view key) {
+    auto at = items.lower_bound(key);
+    cursors.remember({cursor_, at == items.begin() ? "" : std::string((--at)->key())});
+    return true;
+  };
+  size_t looks = 0;
+  if (!last_) {
+    last_.emplace();
+    const std::optional<std::string_view> key = changed_key(cursor_, ns_, keys, log, looks);
+    return key && found(*key);
   }
-  return std::string(kUnknownPlace);
+  for (auto at = items.lower_bound(*last_ + '\0'); at != items.end(); ++at) {
+    if (cursor_of(ns_, at->key()) == cursor_) return found(at->key());
+    if (may_look_at(at->key(), keys, looks) && looks < limits::kRedisCursorSearchMax) continue;
+    last_ = at->key();
+    return false;
+  }
+  return true;
 }
 
 void pack_with_place(std::string& packed, Words words, const ScanCursors& cursors, std::string_view ns,

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/state/history/change_log.h"
@@ -37,20 +38,40 @@ class Pattern {
 };
 
 // Cursors are numbers, and some clients can't read more than 53 bits. So a cursor of SCAN is a hash of the
-// first key that wasn't listed yet. A node remembers which place that is, and looks for another node's cursor
-// in the state. The command itself takes the place instead of the cursor, so that it does the same on every
-// node.
+// first key that wasn't listed yet. A node remembers which place that is. It looks for another node's cursor
+// in the state, or asks the other nodes (io/services/redis/cursors.cpp). The command itself takes the place
+// instead of the cursor, so that it does the same on every node.
 class ScanCursors {
  public:
   // What stands for the cursor that a client has sent. `looks` counts the keys that were looked at for its
   // unit. Beyond limits::kRedisCursorLooksMax, only the cursors of this node are known.
   [[nodiscard]] std::string place_of(std::string_view cursor, std::string_view ns, const Keys& keys,
                                      const ChangeLog& log, size_t& looks) const;
+  // The cursor as a number, if it is valid and place_of() may be unable to find it.
+  [[nodiscard]] std::optional<uint64_t> needs_search(std::string_view cursor, std::string_view ns,
+                                                     const Keys& keys, const ChangeLog& log) const;
+  // ScanPlace::after; null if this node doesn't remember the cursor.
+  [[nodiscard]] const std::string* remembered(uint64_t cursor) const;
   void remember(ScanPlace place);
 
  private:
   std::map<uint64_t, std::string> places_;
   std::deque<uint64_t> oldest_;
+};
+
+// Looks for the key that a cursor names among all keys of a namespace, in steps.
+class CursorSearch {
+ public:
+  CursorSearch(std::string ns, uint64_t cursor) : ns_(std::move(ns)), cursor_(cursor) {}
+
+  // Returns true if the search has ended. If it has found the place, `cursors` remembers it.
+  [[nodiscard]] bool step(const Keys& keys, const ChangeLog& log, ScanCursors& cursors);
+  [[nodiscard]] uint64_t cursor() const { return cursor_; }
+
+ private:
+  std::string ns_;
+  uint64_t cursor_;
+  std::optional<std::string> last_;  // key that it has looked at; nullopt before the first step
 };
 
 // Packs a command of a client, whose database is this namespace. A SCAN gets its place.

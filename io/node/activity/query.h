@@ -24,6 +24,7 @@ enum class Topic : uint8_t {
   kRedisRedirect,     // a client redirects its invalidations to the target
   kRedisEndRedirect,  // and no longer does
   kRedisTargets,      // which of the targets still get them
+  kRedisCursor,       // the place of a cursor of SCAN; from protocol::kRedis74 on
 };
 
 // CLIENT TRACKING with REDIRECT to a client at another node (io/services/redis/redirects.cpp).
@@ -52,7 +53,7 @@ struct Query {
   Topic topic = Topic::kSummary;
   std::string application = {};
   uint32_t limit = 0;                       // of kClients
-  std::vector<std::string> arguments = {};  // the filters of CLIENT LIST and CLIENT KILL, or tracked prefixes
+  std::vector<std::string> arguments = {};  // filters of CLIENT LIST and KILL, tracked prefixes, or a cursor
   uint64_t client = 0;                      // the id of the client that has sent CLIENT KILL or TRACKING
   Redirect redirect = {};
 
@@ -60,7 +61,7 @@ struct Query {
     return topic == Topic::kResetSlow || topic == Topic::kRedisKill || topic == Topic::kRedisRedirect;
   }
   void serialize(auto& ar) {
-    ar(topic, Topic::kRedisTargets);
+    ar(topic, Topic::kRedisCursor);
     ar(application, limits::kAccountIdBytesMax);
     ar(limit);
     ar(arguments, kArgumentsMax, 4, kArgumentBytesMax);

@@ -15,6 +15,7 @@
 #include "core/base/work.h"
 #include "core/state/long_writes/staged_requests.h"
 #include "core/state/redis/call.h"
+#include "core/state/redis/scans.h"
 #include "io/node/activity/ledger.h"
 #include "io/node/clients/connection_table.h"
 #include "io/protocols/resp/request_reader.h"
@@ -50,6 +51,13 @@ struct Listing {
   KeyListing keys;
   Task task;
   Work work = 0;
+};
+
+// A SCAN whose place this node doesn't know yet.
+struct CursorLookup {
+  CursorSearch search;
+  Task task;
+  bool awaits_nodes = false;
 };
 
 // A command that waits for the reports of all nodes.
@@ -97,8 +105,9 @@ struct Connection {
 
   // Its next command must wait for another one.
   [[nodiscard]] bool is_occupied() const {
-    return is_busy || blocked || subscribing || listing || gathering || long_output;
+    return is_busy || blocked || subscribing || listing || lookup || gathering || long_output;
   }
+  [[nodiscard]] bool searches_cursor() const { return lookup && !lookup->awaits_nodes; }
   [[nodiscard]] bool has_gathered() const { return gathering && gathering->result; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
@@ -135,6 +144,7 @@ struct Connection {
   bool has_waited = false;  // for the messages before its next command
   bool is_overrun = false;  // it has missed a message, since it reads too slowly
   std::unique_ptr<Listing> listing;
+  std::unique_ptr<CursorLookup> lookup;
   std::unique_ptr<Gathering> gathering;
   bool is_monitor = false;
 

@@ -109,6 +109,7 @@ void Server::recount(Conn& one) {
   size_t bytes = one.reader.buffered_bytes() + one.transaction.bytes() + one.watched_bytes;
   if (one.blocked) bytes += one.blocked->task.bytes;
   if (one.listing) bytes += one.listing->keys.bytes() + one.listing->task.bytes;
+  if (one.lookup) bytes += one.lookup->task.bytes;
   if (one.gathering) bytes += one.gathering->task.bytes;
   for (const Task& task : one.tasks) bytes += task.bytes;
   for (const Task& task : one.group) bytes += task.bytes;
@@ -193,7 +194,7 @@ void Server::flush_one(ConnId conn, Now now) {
   if (one.place.output == 0) {
     for (const Waiter& waiter : std::exchange(one.undelivered, {})) holder_.end_wait(waiter, true);
   }
-  const bool is_idle = !one.is_busy && !one.is_held && !one.subscribing && !one.gathering &&
+  const bool is_idle = !one.is_busy && !one.is_held && !one.subscribing && !one.lookup && !one.gathering &&
                        !one.is_touched && one.place.output == 0;
   if ((one.closes && one.place.output == 0 && !one.gathering) ||
       (is_idle && (one.input_ended || is_draining_))) {

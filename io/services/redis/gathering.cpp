@@ -43,6 +43,7 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
                          activity::RedisReport& report, Now now) {
   using activity::Topic;
   if (query.topic == Topic::kRedisMonitor) return drain_tap(query.application, asker, report, now);
+  if (query.topic == Topic::kRedisCursor) return report_place(query, report);
   if (query.topic >= Topic::kRedisRedirect) return tracker_.answer(query, report, now);
   const std::vector<std::string_view> words = views_of(query.arguments);
   const auto read = query.topic == Topic::kRedisKill ? read_kill_filter(words) : read_list_filter(words);

@@ -62,11 +62,12 @@ void Server::work(ConnId conn, Conn& one, Now now) {
   };
   if (one.uncharged > 0) gateway_.charge(one.place.application, std::exchange(one.uncharged, 0), now);
   const TurnBudget::Piece piece(for_commands_);
-  while (!one.is_held && (one.listing || one.has_gathered() || may_begin())) {
+  while (!one.is_held && (one.listing || one.searches_cursor() || one.has_gathered() || may_begin())) {
     if (!backlog_.empty() && is_behind_messages(one)) {
       one.is_held = true;
       queue({.channel = {one.session.first_namespace, ChannelKind::kChannel, ""}, .resumes = conn});
-    } else if (for_commands_.is_spent() && (one.listing || one.gathering || one.has_commands())) {
+    } else if (for_commands_.is_spent() &&
+               (one.listing || one.lookup || one.gathering || one.has_commands())) {
       one.is_held = true;
       held_.add(one.place.application, conn);
     } else if (one.listing) {
@@ -77,6 +78,8 @@ void Server::work(ConnId conn, Conn& one, Now now) {
       if (!is_done) continue;
       count(one, one.listing->task, reply_at, {one.listing->work, 0, 0});
       one.listing.reset();
+    } else if (one.lookup) {
+      continue_lookup(one);
     } else if (one.gathering) {
       finish_gathering(one, now);
     } else if (std::optional<Task> task = next_task(conn, one, now)) {
@@ -93,6 +96,7 @@ void Server::work(ConnId conn, Conn& one, Now now) {
 }
 
 void Server::begin(ConnId conn, Conn& one, Task&& task, Now now) {
+  if (task.foreign_cursor) return begin_lookup(conn, one, std::move(task), now);
   if (task.kind == TaskKind::kLocal) return run(conn, one, std::move(task), false, now);
   if (one.refusal.empty()) return begin_group(conn, one, std::move(task), now);
   std::vector<Task> refused;

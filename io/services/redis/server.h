@@ -181,6 +181,13 @@ class Server final : public ClientServer, private Gateway::Codec {
   void report_part(const activity::Query& query, const NodeId& asker, const activity::Ledger* ledger,
                    activity::RedisReport& report, Now now);
 
+  // cursors.cpp
+  // Task::foreign_cursor.
+  std::optional<uint64_t> foreign_cursor(const Conn& one, const Task& task) const;
+  void begin_lookup(ConnId conn, Conn& one, Task&& task, Now now);
+  void continue_lookup(Conn& one);
+  void report_place(const activity::Query& query, activity::RedisReport& report) const;
+
   // monitor.cpp
   void begin_monitor(ConnId conn, Conn& one, const Task& task);
   void end_monitor(ConnId conn, Conn& one);

@@ -32,8 +32,9 @@ struct Task {
   Words read = {};                      // they point into the reader, until next_task() packs or copies them
   std::vector<std::string> words = {};  // of a command that has no unit
   Unit unit = {};
-  std::vector<Write> edits = {};        // for each command of the unit
-  std::optional<int64_t> selects = {};  // the database after a transaction
+  std::vector<Write> edits = {};                // for each command of the unit
+  std::optional<int64_t> selects = {};          // the database after a transaction
+  std::optional<uint64_t> foreign_cursor = {};  // of a SCAN, whose place this node must find first
   size_t bytes = 0;
   size_t word_count = 0;    // of the unit
   size_t sent_bytes = 0;    // of its own words

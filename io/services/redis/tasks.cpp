@@ -104,7 +104,9 @@ void Server::read_task(ConnId conn, const Request& request, Conn& one, Task& tas
   size_t sent_bytes = 0;
   for (const std::string_view word : request.words) sent_bytes += word.size();
   understand(request, one, task, now);
+  const std::optional<uint64_t> cursor = foreign_cursor(one, task);
   one.transaction.take(task);
+  task.foreign_cursor = cursor;
   Tracking& tracking = one.session.tracking;
   const bool was_tracked = tracking.covers_next_read();
   // This runs the transaction's CLIENT commands.
@@ -162,7 +164,7 @@ void Server::make_unit(Conn& one, Task& task, Now now) {
   if (task.is(Handling::kWatch) || task.info->name == "keys") return;
   if (!task.unit.is_transaction) {
     std::string packed;
-    if (task.lists()) {
+    if (task.lists() && !task.foreign_cursor) {
       size_t looks = 0;
       pack_with_place(packed, task.read, cursors_, one.session.ns(), store.kv(), store.change_log(), looks);
     } else {

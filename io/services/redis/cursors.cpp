@@ -1,0 +1,91 @@
+// Finds the place of a cursor that another node has returned (core/state/redis/scans.h). The node that has
+// returned it remembers the place even if the cursor's key is gone, so all nodes are asked first. If none of
+// them knows it, for example after a failover, this node searches its keys in steps.
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/number_text.h"
+#include "io/services/redis/server.h"
+
+namespace patronus::redis {
+namespace {
+
+// Before the key in a report, which is empty at the beginning of a database.
+constexpr char kPlaceMark = '>';
+
+std::string selected_namespace(const Connection& client) {
+  return redis_database(client.session.first_namespace,
+                        client.transaction.database().value_or(client.session.database));
+}
+
+// Each remembered place is before the cursor's key, so the last one repeats the fewest keys.
+std::optional<std::string> last_place_in(const activity::Gathered& all) {
+  std::optional<std::string> last;
+  for (const auto& [node, report] : all.reports) {
+    const std::string_view place = report.redis.list;
+    if (!place.starts_with(kPlaceMark) || place.size() > 1 + limits::kWideKeyBytesMax) continue;
+    if (!last || *last < place.substr(1)) last = place.substr(1);
+  }
+  return last;
+}
+
+}  // namespace
+
+std::optional<uint64_t> Server::foreign_cursor(const Conn& one, const Task& task) const {
+  if (task.read.empty() || task.info->name != "scan") return std::nullopt;
+  const StateView& store = gateway_.store();
+  return cursors_.needs_search(task.read[1], selected_namespace(one), store.kv(), store.change_log());
+}
+
+void Server::begin_lookup(ConnId conn, Conn& one, Task&& task, Now now) {
+  const uint64_t cursor = *std::exchange(task.foreign_cursor, std::nullopt);
+  one.lookup =
+      std::make_unique<CursorLookup>(CursorLookup{{selected_namespace(one), cursor}, std::move(task)});
+  if (gateway_.store().version() < protocol::kRedis74) return;
+  const auto done = [this, conn, cursor](const std::shared_ptr<const activity::Gathered>& all) {
+    const auto at = conns_.find(conn);
+    if (at == conns_.end()) return;
+    if (std::optional<std::string> place = last_place_in(*all))
+      cursors_.remember({cursor, std::move(*place)});
+    at->second->lookup->awaits_nodes = false;
+    touch(conn, *at->second);
+  };
+  activity::Query query{.topic = activity::Topic::kRedisCursor,
+                        .application = std::string(gateway_.application_of(one.session.caller.user)),
+                        .arguments = {std::to_string(cursor)}};
+  // The reports may come at once.
+  one.lookup->awaits_nodes = true;
+  if (!activity_.gatherer().ask(std::move(query), done, now)) one.lookup->awaits_nodes = false;
+}
+
+void Server::continue_lookup(Conn& one) {
+  const StateView& store = gateway_.store();
+  CursorSearch& search = one.lookup->search;
+  const auto is_found = [&] { return cursors_.remembered(search.cursor()) != nullptr; };
+  if (!is_found() && !search.step(store.kv(), store.change_log(), cursors_)) return;
+  Task& task = one.lookup->task;
+  // In a transaction, EXEC replaces the cursor by its place.
+  if (task.kind == TaskKind::kRead) {
+    // It would be useless to search again.
+    size_t looks = is_found() ? 0 : limits::kRedisCursorLooksMax;
+    std::string packed;
+    pack_with_place(packed, Unpacker(task.unit.commands.view()).next(), cursors_, one.session.ns(),
+                    store.kv(), store.change_log(), looks);
+    task.unit.commands = Blob(std::move(packed));
+  }
+  one.tasks.push_front(std::move(task));
+  one.lookup.reset();
+}
+
+void Server::report_place(const activity::Query& query, activity::RedisReport& report) const {
+  const std::optional<int64_t> cursor =
+      query.arguments.empty() ? std::nullopt : exact_number(query.arguments[0]);
+  if (const std::string* place = cursor ? cursors_.remembered(static_cast<uint64_t>(*cursor)) : nullptr)
+    report.list = kPlaceMark + *place;
+}
+
+}  // namespace patronus::redis
