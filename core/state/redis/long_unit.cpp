@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <optional>
@@ -23,6 +24,9 @@ namespace {
 constexpr std::string_view kTooLongUnit =
     "ERR this is too much at once, so nothing was done: a transaction or script can change about a million "
     "keys or elements, each of its commands 100,000, and return 64 MiB";
+constexpr std::string_view kTooManyElements =
+    "ERR this is too much at once, so nothing was done: a request can remove, copy or combine about three "
+    "million elements; use smaller ranges";
 constexpr std::string_view kLateFlush =
     "ERR in such a large transaction or script, FLUSHDB and FLUSHALL must come before the other writes; "
     "nothing was done";
@@ -50,7 +54,12 @@ class LongUnit final : public LongJob {
   [[nodiscard]] size_t memory_bytes() const override {
     // The first run has a copy of what it has read of the commands.
     const size_t copies = phase_ == Phase::kTrying || phase_ == Phase::kForgetting ? 2 : 1;
-    return copies * unit().bytes() + tried_.changes() * kTriedChangeBytes + reply_.capacity();
+    size_t bytes = copies * unit().bytes() + tried_.changes() * kTriedChangeBytes + reply_.capacity();
+    // The first run of a command in steps has its own copy of the elements that it adds or passes.
+    if (phase_ == Phase::kTrying && pass_.slices.has_stepped()) {
+      for (const auto& [ns, growth] : growth_) bytes += static_cast<size_t>(std::abs(growth));
+    }
+    return bytes;
   }
 
  private:
@@ -141,7 +150,7 @@ bool LongUnit::run_some(Overlay& overlay, protocol::Version version) {
   work_ += call.work();
   const bool is_too_much =
       work_ > limits::kLongWorkMax || (!unit().ran && reply_bytes_ > limits::kRedisReplyBytesMax);
-  return !is_trying || !is_too_much || refuse(kTooLongUnit);
+  return !is_trying || !is_too_much || refuse(pass_.slices.has_stepped() ? kTooManyElements : kTooLongUnit);
 }
 
 bool LongUnit::count_changes(size_t first, const Keys& state) {
@@ -284,7 +293,11 @@ FixedRights rights_to_databases(const RedisOp& op, const Transaction& keys) {
 WriteResult run_staged(RedisOp op, Transaction& keys) {
   FixedRights rights = rights_to_databases(op, keys);
   const Unit& unit = op.units.front();
-  const bool has_steps = unit.is_transaction || unit.ran || Slices::suit(unit.commands.view());
+  const bool fits_entry = unit.commands.size() <= limits::kRedisCommandBytesMax;
+  const bool is_stepped_command = !unit.is_transaction && !unit.ran && fits_entry &&
+                                  Slices::can_step_first(unit.commands.view(), keys.terms().version);
+  const bool has_steps =
+      unit.is_transaction || unit.ran || is_stepped_command || Slices::suit(unit.commands.view());
   op.allowance = 0;
   // Whoever may only read can't make writers wait.
   if (!has_steps || rights.writable.empty() || namespace_fault(op.application)) return run(op, keys);
@@ -293,9 +306,10 @@ WriteResult run_staged(RedisOp op, Transaction& keys) {
   RedisOp first{op.application, false, op.protocol, {{unit.database, {}, true, unit.watched}}};
   if (WriteResult result = run(first, keys); result.units.front().reply != "*0\r\n") return result;
   // What one entry can do is done by one, as in earlier versions: a long write has rules of its own.
-  if (unit.commands.size() <= limits::kRedisCommandBytesMax) {
+  if (fits_entry) {
     first.units = op.units;
-    first.allowance = static_cast<uint32_t>(CEILING(kLongStepWork, limits::kRedisWorkMax));
+    const Work allowance = is_stepped_command ? limits::kRedisEntryWork : limits::kRedisWorkMax;
+    first.allowance = static_cast<uint32_t>(CEILING(kLongStepWork, allowance));
     if (WriteResult result = run(first, keys); !result.units.empty()) return result;
   }
   const Stamp now = unit.ran ? unit.ran->now : Stamp{keys.keys().lease_ms(), keys.terms().wall_ms};

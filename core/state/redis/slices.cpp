@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <array>
+#include <utility>
 
 #include "core/base/number_text.h"
 #include "core/state/kv/long_job.h"
+#include "core/state/redis/stepped_writes.h"
 
 namespace patronus::redis {
 namespace {
@@ -25,6 +27,9 @@ constexpr std::array<std::string_view, 5> kSlicedZaddOptions = {"nx", "xx", "gt"
 // What a word of a slice may take.
 constexpr Work kSlicedWordWork = 100;
 
+// To commit the changes takes the other half of a long write's step.
+Work work_of_command_step() { return long_step_work() / 2 + 1; }
+
 std::string_view packed_word(Reader& in) { return in.raw(in.varint()); }
 
 const Slicing* slicing_of(std::string_view name) {
@@ -38,6 +43,11 @@ const Slicing* slicing_of(std::string_view name) {
 bool Slices::suit(std::string_view packed) {
   Reader in(packed);
   return in.varint() > 0 && slicing_of(packed_word(in)) != nullptr;
+}
+
+bool Slices::can_step_first(std::string_view packed, protocol::Version version) {
+  Reader in(packed);
+  return in.varint() > 0 && can_step(packed_word(in), version);
 }
 
 void Slices::begin_command(std::string_view packed) {
@@ -71,15 +81,33 @@ void Slices::begin_command(std::string_view packed) {
   sum_ = 0;
 }
 
+Slices::Step Slices::run_whole(std::string_view packed, Call& call) {
+  Unpacker commands(packed.substr(at_));
+  const Words words = commands.next();
+  at_ = words.empty() ? packed.size() : packed.size() - commands.remaining();
+  if (words.empty()) return Step::kCommand;
+  call.context.step_work =
+      may_slice_ && can_step(words[0], call.context.version) ? work_of_command_step() : 0;
+  call.execute(words);
+  rest_ = std::exchange(call.rest, nullptr);
+  has_stepped_ = has_stepped_ || rest_;
+  return rest_ ? Step::kSlice : Step::kCommand;
+}
+
+Slices::Step Slices::resume(Call& call, const std::string& reply) {
+  const size_t reply_at = reply.size();
+  call.context.step_work = work_of_command_step();
+  call.rest = std::move(rest_);
+  call.execute(std::array<std::string_view, 1>{"@resume"});
+  rest_ = std::exchange(call.rest, nullptr);
+  if (reply.size() > reply_at && reply[reply_at] == '-') return Step::kBroken;
+  return rest_ ? Step::kSlice : Step::kCommand;
+}
+
 Slices::Step Slices::run_next(std::string_view packed, Call& call, std::string& reply) {
+  if (rest_) return resume(call, reply);
   if (words_left_ == 0) begin_command(packed);
-  if (words_left_ == 0) {
-    Unpacker commands(packed.substr(at_));
-    const Words words = commands.next();
-    at_ = words.empty() ? packed.size() : packed.size() - commands.remaining();
-    if (!words.empty()) call.execute(words);
-    return Step::kCommand;
-  }
+  if (words_left_ == 0) return run_whole(packed, call);
   Reader in(packed.substr(at_));
   std::vector<std::string_view> words(head_.begin(), head_.end());
   for (Work work = 0; words_left_ > 0 && work < long_step_work() && in.ok(); words_left_ -= step_) {

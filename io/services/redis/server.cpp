@@ -8,6 +8,7 @@
 #include "core/base/mutant.h"
 #include "core/node/requests/charge.h"
 #include "core/state/redis/run.h"
+#include "core/state/redis/stepped_writes.h"
 #include "io/services/redis/consumers.h"
 
 namespace patronus::redis {
@@ -44,6 +45,11 @@ std::string_view failure_of(const WriteResult& result) {
 bool stands_alone(const Task& task) {
   return task.blocks() || task.lists() || task.selects || task.unit.is_transaction || task.is_staged ||
          !std::ranges::all_of(task.edits, may_share_entry);
+}
+
+// True for a command that its node stages if it turns out to be much work, so that it runs in steps.
+bool may_need_steps(const Task& task, protocol::Version version) {
+  return task.kind == TaskKind::kWrite && !task.is_staged && can_step(task.info->name, version);
 }
 
 // The client's next commands are those of the group from this one on.
@@ -170,6 +176,9 @@ void Server::begin_writes(ConnId conn, Conn& one, Now now) {
   }
   if (first.kind == TaskKind::kWrite)
     commands.allowance = allowance_for(words, bytes, one.short_entries, gateway_.store().version());
+  // Instead of the maximum, which would make a long turn.
+  if (commands.allowance == 0 && may_need_steps(first, gateway_.store().version()))
+    commands.allowance = limits::kRedisEntryWork;
   if (commands.units.empty()) edits.ns = session.ns();
   WriteOp op = commands.units.empty() ? WriteOp(std::move(edits)) : WriteOp(std::move(commands));
   if (first.is_staged) {
@@ -250,6 +259,17 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
     }
     return;
   }
+  // An entry ends before a unit that exceeds its allowance, and with one that exceeds the maximum.
+  size_t done = result.units.size();
+  const bool ends_with_too_much = done > 0 && result.units.back().is_too_much;
+  if (ends_with_too_much || (done == 0 && one.short_entries == 2)) {
+    Task& large = group[ends_with_too_much ? done - 1 : 0];
+    if (may_need_steps(large, gateway_.store().version())) {
+      large.is_staged = true;
+      if (done <= 1) return put_back(one, group, 0);
+      --done;
+    }
+  }
   const bool has_scripts = group.front().kind == TaskKind::kScript;
   one.short_entries =
       has_scripts || result.units.size() == group.size() ? 0 : std::min(one.short_entries + 1, 2);
@@ -260,10 +280,10 @@ void Server::finish_writes(ConnId conn, Conn& one, std::vector<Task>&& group, co
     one.group = std::move(group);
     return begin_writes(conn, one, now);
   }
-  for (size_t i = 0; i < result.units.size(); ++i)
+  for (size_t i = 0; i < done; ++i)
     finish_unit(conn, one, std::move(group[i]), result.units[i],
                 {result.units[i].work.value + limits::kRequestWork / result.units.size(), 0, 0}, now);
-  put_back(one, group, result.units.size());
+  put_back(one, group, done);
 }
 
 void Server::finish_unit(ConnId conn, Conn& one, Task&& task, const UnitResult& result, const Cost& cost,

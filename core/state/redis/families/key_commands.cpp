@@ -1,4 +1,5 @@
 // Commands for keys of any type, and for whole databases.
+#include <array>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "core/state/redis/call.h"
 #include "core/state/redis/expiries.h"
 #include "core/state/redis/families/streams.h"
+#include "core/state/redis/stepped_writes.h"
 #include "core/state/rows.h"
 
 namespace patronus::redis {
@@ -38,11 +40,16 @@ void type_of(Call& c) {
 }
 
 // The lease of a key may be another client's, so the new key only gets its time.
-void put_as(Call& c, std::string_view ns, std::string_view key, const Value& value, bool is_copy) {
+KeyView content_as(const Call& c, std::string_view key, const Value& value) {
   KeyView content = value.item.view();
   content.key = key;
   content.expires_lease_ms = c.end_of(content);
   content.lease = {};
+  return content;
+}
+
+void put_as(Call& c, std::string_view ns, std::string_view key, const Value& value, bool is_copy) {
+  KeyView content = content_as(c, key, value);
   std::string head;
   if (is_copy && content.is_collection()) {
     c.spend(value.elements.size() * limits::kRedisChangeWork, value.elements.rows.bytes());
@@ -95,6 +102,8 @@ void copy_key(Call& c) {
   if (to == c.ns() && c[1] == c[2]) fail(kSameObjects);
   const Value value = c.find(c[1]);
   if (!value || (!replaces && c.find(to, c[2]))) return c.number(0);
+  if (needs_steps(c, std::array{SourceRange{value.elements.rows}}))
+    return copy_in_steps(c, to, content_as(c, c[2], value), value.elements);
   put_as(c, to, c[2], value, true);
   c.notify(to, 'g', "copy_to", c[2]);
   c.number(1);
@@ -203,6 +212,8 @@ void object_fact(Call& c) {
 
 constexpr KeyPositions kSecondWord{2, 2, 1};
 constexpr CommandInfo kKeyCommands[] = {
+    // The next step of any command that a long write has begun.
+    {"@resume", resume_command, 1, kWrites, kNoKeys, "", protocol::kSteppedCommands},
     {"copy", copy_key, -3, kAdds, kTwoKeys, "Copies a key", kSince2, "db replace"},
     {"dbsize", database_size, 1, kReads, kNoKeys, "Counts the keys", kSince2},
     {"del", delete_keys, -2, kWrites, kAllKeys, "Deletes keys", kSince2},

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "core/state/redis/collections.h"
+#include "core/state/redis/stepped_writes.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {
@@ -146,11 +147,12 @@ void ltrim(Call& c) {
   Object list = open_list(c, c[1]);
   const Ranks kept = Ranks::between(first, last, list.size());
   if (kept.size() < list.size()) {
-    remove_ranks(c, list, kept, true);
-    c.save(list, "ltrim");
-  } else if (list.exists) {
-    c.notify('l', "ltrim", c[1]);
+    return remove_ranks_and_finish(c, list, kept, true, [](Call& call, Object& trimmed) {
+      call.save(trimmed, "ltrim");
+      call.out.ok();
+    });
   }
+  if (list.exists) c.notify('l', "ltrim", c[1]);
   c.out.ok();
 }
 

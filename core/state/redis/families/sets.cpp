@@ -1,11 +1,13 @@
 // Commands for sets.
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/number_text.h"
 #include "core/state/redis/collections.h"
 #include "core/state/redis/scans.h"
+#include "core/state/redis/stepped_writes.h"
 
 namespace patronus::redis {
 namespace {
@@ -138,9 +140,34 @@ std::vector<Named> set_union(Call& c, const std::vector<Object>& sets) {
   return all;
 }
 
+// Returns false if the sets are small enough for one step.
+bool store_sets_in_steps(Call& c, std::vector<Object> sets) {
+  const bool is_union = c.name() == "sunionstore";
+  const bool is_in_others = c.name() == "sinterstore";
+  if (is_in_others) std::ranges::stable_sort(sets, {}, &Object::size);
+  std::vector<SourceRange> sources;
+  sources.reserve(sets.size());
+  // Each member of the first set is looked up in the others.
+  for (const Object& set : sets) sources.push_back({(is_union ? set : sets.front()).elements.rows});
+  if (!needs_steps(c, sources)) return false;
+  if (!is_union) sources.resize(1);
+  sets.erase(sets.begin(), is_union ? sets.end() : sets.begin() + 1);
+  const auto add = [others = std::move(sets), is_in_others](Call& step, Object& result, size_t,
+                                                            const Tree::Entry& row) {
+    const std::string_view member = Collection::named(row).name;
+    const auto fits = [&](const Object& other) {
+      return find_named(step, other, member).has_value() == is_in_others;
+    };
+    if (std::ranges::all_of(others, fits)) put_named(step, result, member, {});
+  };
+  store_in_steps(c, ValueType::kSet, std::move(sources), add);
+  return true;
+}
+
 void combine_sets(Call& c) {
   const bool stores = c.name().ends_with("store");
   std::vector<Object> sets = open_sets(c, c.from(stores ? 2 : 1));
+  if (stores && c.context.step_work > 0 && store_sets_in_steps(c, sets)) return;
   std::vector<Named> members = c.name().starts_with("sinter")  ? intersection(c, sets)
                                : c.name().starts_with("sdiff") ? filtered(c, sets, false, SIZE_MAX)
                                                                : set_union(c, sets);

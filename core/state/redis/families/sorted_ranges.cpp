@@ -4,6 +4,7 @@
 #include <string>
 
 #include "core/state/redis/families/sorted_sets.h"
+#include "core/state/redis/stepped_writes.h"
 #include "core/state/redis/values.h"
 #include "core/state/rows.h"
 
@@ -116,6 +117,12 @@ void zrange(Call& c) {
   const OpenRange range = open_range(c, key_at, is.by, is.is_reversed && is.by != RangeBy::kRank);
   const Ranks ranks = limited(range.ranks, is, range.set.size());
   if (!stores) return reply_score_range(c, range.set, ranks, is.is_reversed, is.with_scores);
+  if (const std::vector<SourceRange> source{{range.set.elements.by_score, ranks}}; needs_steps(c, source)) {
+    return store_in_steps(c, ValueType::kSortedSet, source,
+                          [](Call& step, Object& result, size_t, const Tree::Entry& member) {
+                            add_scored(step, result, member.key.substr(kScoreBytes), score_in(member.key));
+                          });
+  }
   const std::vector<Named> members = scored_members(c, range.set, ranks, is.is_reversed);
   c.expect_changes(members.size());
   Object made{c[1], ValueType::kSortedSet};
@@ -127,9 +134,11 @@ void zcount(Call& c) { c.number(open_range(c, 1, range_named_in(c.name())).ranks
 
 void zremrange(Call& c) {
   OpenRange range = open_range(c, 1, range_named_in(c.name()));
-  remove_ranks(c, range.set, range.ranks);
-  if (range.ranks.size() > 0) c.save(range.set, c.name());
-  c.number(range.ranks.size());
+  const auto finish = [event = c.name(), count = range.ranks.size()](Call& call, Object& set) {
+    if (count > 0) call.save(set, event);
+    call.number(count);
+  };
+  remove_ranks_and_finish(c, range.set, range.ranks, false, finish);
 }
 
 constexpr CommandInfo kSortedRangeCommands[] = {

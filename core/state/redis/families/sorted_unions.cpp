@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/state/redis/families/sorted_sets.h"
+#include "core/state/redis/stepped_writes.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {
@@ -89,23 +90,57 @@ std::vector<Scored> sorted_union(Call& c, const Combination& is) {
   return all;
 }
 
-// The members of the first set that all the others have, or that none has.
+// The score of a member of the first set; nullopt unless all the others have it, or none has.
+std::optional<double> filtered_score(Call& c, const Combination& is, const Named& member, bool is_in_others) {
+  double score = zero_if_nan(is.sources.front().score(member.payload));
+  for (auto other = is.sources.begin() + 1; other != is.sources.end(); ++other) {
+    const Tree::Value payload = find_named(c, other->set, member.name);
+    if (payload.has_value() != is_in_others) return std::nullopt;
+    if (payload) score = aggregated(is.aggregate, score, other->score(*payload));
+  }
+  return score;
+}
+
 std::vector<Scored> sorted_filter(Call& c, const Combination& is, bool is_in_others) {
   std::vector<Scored> found;
-  const Source& first = is.sources.front();
-  first.set.elements.rows.for_each(0, SIZE_MAX, false, [&](const Tree::Entry& row) {
+  is.sources.front().set.elements.rows.for_each(0, SIZE_MAX, false, [&](const Tree::Entry& row) {
     c.spend(limits::kRedisVisitWork);
     const Named member = Collection::named(row);
-    double score = zero_if_nan(first.score(member.payload));
-    for (auto other = is.sources.begin() + 1; other != is.sources.end(); ++other) {
-      const Tree::Value payload = find_named(c, other->set, member.name);
-      if (payload.has_value() != is_in_others) return true;
-      if (payload) score = aggregated(is.aggregate, score, other->score(*payload));
-    }
-    found.emplace_back(score, member.name);
+    if (const std::optional<double> score = filtered_score(c, is, member, is_in_others))
+      found.emplace_back(*score, member.name);
     return found.size() < is.count_max;
   });
   return found;
+}
+
+void add_to_union(Call& c, const Combination& is, Object& result, size_t source, const Named& member) {
+  double score = zero_if_nan(is.sources[source].score(member.payload));
+  if (const Tree::Value so_far = find_named(c, result, member.name)) {
+    score = aggregated(is.aggregate, score_in(*so_far), score);
+    erase_named(c, result, member.name);
+  }
+  add_scored(c, result, member.name, score);
+}
+
+// Returns false if the sets are small enough for one step.
+bool store_sorted_in_steps(Call& c, const Combination& is) {
+  const bool is_union = c.name() == "zunionstore";
+  std::vector<SourceRange> sources;
+  sources.reserve(is.sources.size());
+  // Each member of the first set is looked up in the others.
+  for (const Source& source : is.sources)
+    sources.push_back({(is_union ? source : is.sources.front()).set.elements.rows});
+  if (!needs_steps(c, sources)) return false;
+  if (!is_union) sources.resize(1);
+  const auto add = [is, is_union, is_in_others = c.name() == "zinterstore"](
+                       Call& step, Object& result, size_t source, const Tree::Entry& row) {
+    const Named member = Collection::named(row);
+    if (is_union) return add_to_union(step, is, result, source, member);
+    if (const std::optional<double> score = filtered_score(step, is, member, is_in_others))
+      add_scored(step, result, member.name, *score);
+  };
+  store_in_steps(c, ValueType::kSortedSet, std::move(sources), add);
+  return true;
 }
 
 void combine_sorted(Call& c) {
@@ -115,6 +150,7 @@ void combine_sorted(Call& c) {
   // Redis adds in this order, which shows in the last digit.
   if (!is_difference)
     std::ranges::stable_sort(is.sources, {}, [](const Source& one) { return one.set.size(); });
+  if (stores && c.context.step_work > 0 && store_sorted_in_steps(c, is)) return;
   std::vector<Scored> all =
       c.name().starts_with("zunion") ? sorted_union(c, is) : sorted_filter(c, is, !is_difference);
   if (c.name() == "zintercard") return c.number(all.size());

@@ -11,6 +11,7 @@
 #include "core/state/kv/collections/stream_rows.h"
 #include "core/state/redis/collections.h"
 #include "core/state/redis/consumer_group.h"
+#include "core/state/redis/stepped_writes.h"
 #include "core/state/redis/values.h"
 
 namespace patronus::redis {
@@ -166,13 +167,12 @@ void check_trim(const Call& c, const Trim& is) {
   if (is.limit && !is.is_about) fail("ERR syntax error, LIMIT cannot be used without the special ~ option");
 }
 
-// Returns how many entries it has removed.
-size_t trim_stream(Call& c, Object& stream, const Trim& is) {
+// How many of the first entries are to be removed.
+size_t count_to_trim(const Call& c, const Object& stream, const Trim& is) {
   size_t count = is.size_max     ? c.length(stream) - std::min(c.length(stream), *is.size_max)
                  : is.first_kept ? rank_of_id(stream, *is.first_kept, false)
                                  : 0;
   if (is.is_about && is.limit != 0U) count = std::min(count, is.limit.value_or(kTrimmedAtOnce));
-  if (count > 0) remove_ranks(c, stream, {0, count});
   return count;
 }
 
@@ -215,19 +215,25 @@ void xadd(Call& c) {
   put_row(c, stream, encode_id(id), fields);
   stream.head.last = id;
   ++stream.head.added;
-  const size_t removed = trim_stream(c, stream, trim);
-  c.save(stream, "xadd");
-  if (removed > 0) c.notify('t', "xtrim", c[1]);
-  c.text(id_text(id));
+  const size_t removed = count_to_trim(c, stream, trim);
+  const auto finish = [id, removed](Call& call, Object& trimmed) {
+    call.save(trimmed, "xadd");
+    if (removed > 0) call.notify('t', "xtrim", trimmed.key);
+    call.text(id_text(id));
+  };
+  removed == 0 ? finish(c, stream) : remove_ranks_and_finish(c, stream, {0, removed}, false, finish);
 }
 
 void xtrim(Call& c) {
   const Trim trim = read_trim(c);
   check_trim(c, trim);
   Object stream = open_stream(c, c[1]);
-  const size_t removed = trim_stream(c, stream, trim);
-  if (removed > 0) c.save(stream, "xtrim");
-  c.number(removed);
+  const size_t removed = count_to_trim(c, stream, trim);
+  if (removed == 0) return c.number(0);
+  remove_ranks_and_finish(c, stream, {0, removed}, false, [removed](Call& call, Object& trimmed) {
+    call.save(trimmed, "xtrim");
+    call.number(removed);
+  });
 }
 
 void xdel(Call& c) {
