@@ -37,6 +37,8 @@ std::optional<std::string> last_place_in(const activity::Gathered& all) {
 
 std::optional<uint64_t> Server::foreign_cursor(const Conn& one, const Task& task) const {
   if (task.read.empty() || task.info->name != "scan") return std::nullopt;
+  // EXEC looks for the further cursors of a transaction, within one limit for all of them.
+  if (one.transaction.lists()) return std::nullopt;
   const StateView& store = gateway_.store();
   return cursors_.needs_search(task.read[1], selected_namespace(one), store.kv(), store.change_log());
 }

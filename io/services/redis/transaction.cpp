@@ -59,7 +59,8 @@ void Transaction::queue(Task& task) {
   }
   ++queued_;
   word_count_ += task.read.size();
-  needs_node_ = needs_node_ || task.own != nullptr || task.lists();
+  lists_ = lists_ || task.lists();
+  needs_node_ = needs_node_ || task.own != nullptr || lists_;
   flags_ |= task.info->flags;
   if (const std::optional<int64_t> selected = selected_by(task.read)) database_ = selected;
   reply_with(task, "QUEUED");

@@ -22,6 +22,8 @@ class Transaction {
   [[nodiscard]] std::optional<int64_t> database() const { return database_; }
   // How many commands wait for EXEC; -1 outside a transaction.
   [[nodiscard]] int64_t queued() const { return is_open_ ? queued_ : -1; }
+  // True if it has a SCAN or KEYS so far.
+  [[nodiscard]] bool lists() const { return lists_; }
   // Memory held for commands that wait for EXEC.
   [[nodiscard]] size_t bytes() const { return commands_.size(); }
 
@@ -34,6 +36,7 @@ class Transaction {
   int64_t queued_ = 0;
   size_t word_count_ = 0;
   bool needs_node_ = false;
+  bool lists_ = false;
   uint8_t flags_ = 0;  // of all of them
   std::optional<int64_t> database_;
 };
