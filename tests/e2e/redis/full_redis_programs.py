@@ -2,9 +2,16 @@
 
 from __future__ import annotations
 
+import subprocess
+from contextlib import closing
+
 from case import main
 from offsite import from_conda, installed, node_js
+from ports import Ports
+from redis_cluster import RedisCluster
 from redis_uses import PROGRAMS, Bulk, CeleryQueue, PipelinedBulk, Queue, Store, UsesCase
+from redis_wire import Wire
+from test_redis_tracking import Cache
 
 IN_PYTHON = PROGRAMS / "in_python.py"
 BULKS = PROGRAMS / "bulks_in_python.py"
@@ -28,6 +35,22 @@ class Programs(UsesCase):
         self.run_through_kills(Store("redis-py", [from_conda("rq", "redis-py") / "python", "-I", IN_PYTHON, "sentinel"]),
                                *(Store(name, [node_js(), PROGRAMS / "in_node.js", name], PACKAGES_HOME=home)
                                  for name in ("ioredis", "nodeRedis")))
+
+    def test_the_cache_of_redis_py(self) -> None:
+        self.run_through_kills(Cache("redis-py", [from_conda("rq", "redis-py") / "python", "-I", PROGRAMS / "caches.py", "redis-py"]))
+
+    def test_valkey_cli_lists_and_measures_keys(self) -> None:
+        ports = Ports()
+        self.addCleanup(ports.release)
+        with RedisCluster(ports).start() as cluster, closing(Wire(cluster.node_ports[0])) as wire:
+            token = cluster.token(["redis"])
+            for command in (f"auth {token}", "set page hello", "rpush jobs a b c"):
+                wire.ask(*command.encode().split())
+            url = f"redis://app:{token}@127.0.0.1:{cluster.node_ports[1]}"
+            cli = [from_conda("valkey-server") / "valkey-cli", "--no-auth-warning", "-u", url]
+            for option, expected in (("--scan", r"jobs\npage"), ("--bigkeys", r"Biggest +list found .*jobs.* has 3 items"),
+                                     ("--memkeys", r"Biggest +list found .*jobs.* has \d+ bytes")):
+                self.assertRegex(subprocess.run([*cli, option], capture_output=True, text=True, check=True).stdout, expected)
 
 
 class LargeRequests(UsesCase):

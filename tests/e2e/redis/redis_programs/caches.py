@@ -1,4 +1,5 @@
-"""The commands by which Frappe 16 and rueidis cache keys. The argument names which; ../test_redis_tracking.py explains the lines."""
+"""The cache of redis-py, and the commands by which Frappe 16 and rueidis cache keys. The argument names which;
+../test_redis_tracking.py explains the lines."""
 
 from __future__ import annotations
 
@@ -129,9 +130,25 @@ class Rueidis:
             self.ask(b"PING")
 
 
+class RedisPy:
+    """Its own cache, which needs redis-py 5.1 and a server that reports version 7.4."""
+
+    def __init__(self) -> None:
+        from redis.cache import CacheConfig  # type: ignore[import]
+        self.client = redis.Redis.from_url(URL, protocol=3, cache_config=CacheConfig())
+
+    def get(self) -> Any:
+        if self.client.get_cache().size > 0:
+            say("hit")
+        return self.client.get(KEY)
+
+    def miss(self) -> None:
+        """Each read takes the invalidations that have come."""
+
+
 def main() -> None:
     writer = redis.Redis.from_url(URL)
-    cache = Frappe() if KEY == b"frappe" else Rueidis()
+    cache = Frappe() if KEY == b"frappe" else RedisPy() if KEY == b"redis-py" else Rueidis()
     for number in itertools.count(1):
         try:
             writer.set(KEY, number)

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/io/node/scripts/script_leader.h"
 #include "tests/io/services/redis/redis_fixture.h"
 
 namespace patronus::redis::redis_release_test {
@@ -29,15 +30,23 @@ class RedisReleaseInVersionThree : public RedisRelease {
   RedisReleaseInVersionThree() : RedisRelease(3) {}
 };
 
-TEST_F(RedisReleaseInVersionThree, Is70UntilTheClusterIsUpgraded) {
-  const std::string in_script = "EVAL 'return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}' 0";
-  EXPECT_TRUE(has(say("INFO server"), "redis_version:7.0.0\r\n") && has(say("HELLO"), text("7.0.0")));
-  EXPECT_EQ(say(in_script), array({text("7.0.15"), number(0x07000f)}));
-  EXPECT_TRUE(has(say("EVAL 'return os.clock()' 0"), "nonexistent global variable 'os'"));
-  EXPECT_TRUE(has(say("CLIENT KILL MAXAGE 1"), "finish the upgrade"));
-  ASSERT_TRUE(node_.write(RaiseVersionOp{protocol::kRedis74}));
+TEST_F(RedisRelease, Is74) {
   EXPECT_TRUE(has(say("INFO server"), "redis_version:7.4.0\r\n") && has(say("HELLO"), text("7.4.0")));
-  EXPECT_EQ(say(in_script), array({text("7.4.0"), number(0x070400)}));
+}
+
+TEST_F(RedisReleaseInVersionThree, Is70) {
+  EXPECT_TRUE(has(say("INFO server"), "redis_version:7.0.0\r\n") && has(say("HELLO"), text("7.0.0")));
+  EXPECT_TRUE(has(say("CLIENT KILL MAXAGE 1"), "finish the upgrade"));
+}
+
+TEST(RedisReleaseInScripts, ChangesWithTheUpgradeInARunningProcess) {
+  const std::string script = "return {redis.REDIS_VERSION, redis.REDIS_VERSION_NUM}";
+  scripts::ScriptLeader leader;
+  leader.version = 3;
+  EXPECT_EQ(leader.eval(script), array({text("7.0.15"), number(0x07000f)}));
+  EXPECT_TRUE(has(leader.eval("return os.clock()"), "nonexistent global variable 'os'"));
+  leader.version = protocol::kRedis74;
+  EXPECT_EQ(leader.eval(script), array({text("7.4.0"), number(0x070400)}));
 }
 
 TEST_F(RedisRelease, ScriptsHaveOnlyTheClockOfTheLibraryOs) {
@@ -120,7 +129,7 @@ TEST_F(RedisRelease, InfoHasThePeakOfADatabasesOwnQuota) {
   NamespaceSettings settings;
   settings.quota_bytes = 8 * limits::kMiB;
   ASSERT_TRUE(node_.write(BatchOp{
-      std::string(kSettingsNamespace), {}, {{StepKind::kPut, "redis", Blob(encode(settings)), ""}}, {}}));
+      std::string(kSettingsNamespace), {}, {{StepKind::kPut, "redis", Blob(serialized(settings)), ""}}, {}}));
   ASSERT_TRUE(node_.write(PutOp{"other", "k", Blob(std::string(limits::kMiB, 'v')), "", {}}));
   EXPECT_EQ(say("SET k " + std::string(10'000, 'v')) + say("DEL k"), kOk + number(1));
   EXPECT_EQ(info("used_memory"), 0);

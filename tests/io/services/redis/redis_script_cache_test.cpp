@@ -2,7 +2,10 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include "core/state/redis/call.h"
 #include "tests/io/services/redis/redis_fixture.h"
 
 namespace patronus::redis::redis_script_cache_test {
@@ -21,18 +24,13 @@ const std::string kNoScript = error("NOSCRIPT No matching script. Please use EVA
 // The token of kConn may use all databases.
 class ScriptCache : public RedisFixture {
  protected:
-  explicit ScriptCache(protocol::Version version = protocol::kNewest) : RedisFixture(version) {
+  ScriptCache() {
     log_in(kOfZero, make_token("zero", UserRole::kOperator, {"redis"}));
     for (const ConnId conn : {kOfThree, kAlsoOfThree}) {
       log_in(conn, make_token("three" + std::to_string(conn), UserRole::kOperator, {"redis-3"}));
       EXPECT_EQ(say("SELECT 3", conn), kOk);
     }
   }
-};
-
-class ScriptCacheOfVersionThree : public ScriptCache {
- protected:
-  ScriptCacheOfVersionThree() : ScriptCache(3) {}
 };
 
 TEST_F(ScriptCache, ATokenCannotRunOrFlushTheScriptsOfAnotherDatabase) {
@@ -54,14 +52,30 @@ TEST_F(ScriptCache, AScriptThatTwoDatabasesHaveLoadedSurvivesTheFlushOfOne) {
   EXPECT_EQ(gateway_.store().kv().count(kScriptsNamespace), 0U);
 }
 
-TEST_F(ScriptCacheOfVersionThree, ScriptsFromBeforeTheUpgradeKeepWorkingForAll) {
-  EXPECT_EQ(say(kLoad, kOfZero), text(kDigest));
-  EXPECT_EQ(say("SCRIPT FLUSH", kOfThree), kOk);
-  EXPECT_EQ(say(kRun + "\r\n" + kLoad, kOfZero), kNoScript + text(kDigest));
-  ASSERT_TRUE(node_.write(RaiseVersionOp{protocol::kRedis74}));
-  EXPECT_EQ(say(kLoad + "\r\nSCRIPT FLUSH", kOfZero), text(kDigest) + kOk);
-  EXPECT_EQ(say(kRun, kOfThree), number(1));
-  EXPECT_EQ(say("SCRIPT FLUSH\r\n" + kRun), kOk + kNoScript);
+TEST_F(ScriptCache, ScriptsFromBeforeTheUpgradeKeepWorkingForAll) {
+  const std::string of_zero = make_token("a", UserRole::kOperator, {"redis"});
+  const std::string of_three = make_token("b", UserRole::kOperator, {"redis-3"});
+  Overlay keys(&gateway_.store().kv());
+  const auto run = [&](protocol::Version version, const std::string& secret,
+                       const std::vector<std::string_view>& words) {
+    const std::string id = auth::api_token_id(secret, crypto_);
+    Context context{"redis", gateway_.store().principal(id, true), 2, {}};
+    context.database = secret == of_three ? 3 : 0;
+    context.version = version;
+    std::string reply;
+    Call(keys, context, reply).execute(words);
+    return reply;
+  };
+  const auto exists = [&] { return run(4, of_three, {"script", "exists", kDigest}) == array({number(1)}); };
+  EXPECT_EQ(run(3, of_zero, {"@keep", kDigest, "return 1"}), kOk);
+  EXPECT_EQ(run(3, of_three, {"script", "flush"}), kOk);
+  EXPECT_FALSE(exists()) << "old entries replay as before";
+  for (const protocol::Version version : {protocol::Version{3}, protocol::kRedis74})
+    EXPECT_EQ(run(version, of_zero, {"@keep", kDigest, "return 1"}), kOk);
+  EXPECT_EQ(run(4, of_zero, {"script", "flush"}), kOk);
+  EXPECT_TRUE(exists());
+  EXPECT_EQ(run(4, secret_, {"script", "flush"}), kOk);
+  EXPECT_FALSE(exists());
 }
 
 }  // namespace

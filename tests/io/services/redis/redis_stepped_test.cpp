@@ -19,7 +19,7 @@ class SteppedWrites : public RedisFixture {
  protected:
   explicit SteppedWrites(protocol::Version version = protocol::kNewest) : RedisFixture(version) {
     node_.on_effect = [this, pass_on = node_.on_effect](const Effect& effect) {
-      has_been_long_ = has_been_long_ || !gateway_.store().long_writes().empty();
+      has_been_long_ = has_been_long_ || !(*node_).store().long_writes().empty();
       pass_on(effect);
     };
   }
@@ -120,7 +120,7 @@ TEST_F(SteppedWrites, AResultThatExceedsTheQuotaChangesNothing) {
   NamespaceSettings settings;
   settings.quota_bytes = gateway_.store().kv().space("redis").used_bytes() * 3 / 2;
   ASSERT_TRUE(node_.write(BatchOp{
-      std::string(kSettingsNamespace), {}, {{StepKind::kPut, "redis", Blob(encode(settings)), ""}}, {}}));
+      std::string(kSettingsNamespace), {}, {{StepKind::kPut, "redis", Blob(serialized(settings)), ""}}, {}}));
   const std::string refusal = error(std::string(kOutOfMemory));
   EXPECT_EQ(say("SET k old\r\nSUNIONSTORE k a\r\nCOPY a k REPLACE\r\nGET k"),
             kOk + refusal + refusal + text("old"));
