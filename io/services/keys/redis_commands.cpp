@@ -12,6 +12,7 @@
 #include "core/state/long_writes/staged_requests.h"
 #include "core/state/redis/commands.h"
 #include "core/state/redis/run.h"
+#include "core/state/redis/text.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/call.h"
@@ -19,6 +20,7 @@
 #include "io/node/operations/responses.h"
 #include "io/protocols/resp/tokens.h"
 #include "io/services/keys/key_json.h"
+#include "io/services/keys/redis_extensions.h"
 
 namespace patronus::api {
 namespace {
@@ -73,14 +75,16 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
     if (words.empty())
       return Problem::bad_request("malformed_commands",
                                   which + " is no array of strings in the Redis protocol");
+    const bool is_extension = writes ? is_setting_key_events(words) : is_extended_read(words);
+    if (is_extension && writes) words = {"@events", words.back()};
     const redis::CommandInfo* command = redis::find_command(words);
-    if (command == nullptr || !is_served_over_http(*command, writes)) {
+    if (!is_extension && (command == nullptr || !is_served_over_http(*command, writes))) {
       return Problem::invalid("invalid_command", which + " is none that only " +
                                                      (writes ? "writes" : "reads") +
                                                      " keys of this namespace without waiting");
     }
     // SCAN takes a place instead of a cursor (core/state/redis/scans.h).
-    if (command->name == "scan" && words.size() > 1 && words[1] == "0") words[1] = ">";
+    if (!is_extension && command->name == "scan" && words.size() > 1 && words[1] == "0") words[1] = ">";
     std::string packed;
     redis::pack(packed, words);
     bytes += packed.size();
@@ -110,8 +114,12 @@ void append_scan(std::string& replies, std::string_view reply, const redis::Scan
   out.raw(reply);
 }
 
-// A client can't ask for less than one element, so large strings don't count.
-bool is_too_large_for_http(std::string_view reply) {
+// A client can't ask for less than one element, so large strings don't count, and neither does a single entry
+// of a stream.
+bool is_too_large_for_http(redis::Words words, std::string_view reply) {
+  if (redis::is_word(words[0], "xinfo") ||
+      (redis::is_word(words[0], "xrange") && reply.starts_with("*1\r\n")))
+    return false;
   size_t bytes = reply.size();
   while (bytes > limits::kHttpRedisReplyBytesMax) {
     const resp::Token token = resp::take_token(reply);
@@ -128,9 +136,16 @@ std::string read_units(const StateView& store, const redis::Context& context,
   uint64_t work = 0;
   for (const redis::Unit& unit : units) {
     if (work >= limits::kRedisEntryWork || replies.size() >= limits::kListBytesMax) break;
+    redis::Unpacker unpacker(unit.commands.view());
+    const redis::Words words = unpacker.next();
+    if (const std::optional<uint64_t> spent = answer_extended_read(store, context, words, replies)) {
+      store.meter().add(*spent);
+      work += *spent;
+      continue;
+    }
     const redis::Ran ran = redis::run_unit(keys, context, unit);
     work += ran.work;
-    if (ran.is_too_much || is_too_large_for_http(ran.result.reply)) {
+    if (ran.is_too_much || is_too_large_for_http(words, ran.result.reply)) {
       redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; ask for less at once");
     } else if (ran.scanned) {
       append_scan(replies, ran.result.reply, *ran.scanned);

@@ -3,44 +3,15 @@
 from __future__ import annotations
 
 import json
-import subprocess
-import tempfile
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from types import SimpleNamespace
 from typing import Any
 
-import redis
-
-from case import SharedClusterCase, main
-from certificates import Authority, patronusctl
-from cluster import Cluster, clean_environment
-from ports import Ports
-from processes import end_with_parent
-from programs import require_program
-from waiting import wait_for
-
-SECRET = "s3cr@t/word"
-LOGIN = ":s3cr%40t%2Fword@"
-MIB = 1 << 20
-HOUR_MS = 3_600_000
-
-
-def content_of(client: Any, key: bytes) -> Any:
-    kind = client.type(key).decode()
-    if kind == "stream":
-        info = client.xinfo_stream(key)
-        groups = [(group, [(one["name"], one["pending"]) for one in client.xinfo_consumers(key, group["name"])],
-                   [(one["message_id"], one["consumer"], one["times_delivered"], one["time_since_delivered"] // HOUR_MS)
-                    for one in client.xpending_range(key, group["name"], min="-", max="+", count=9999)])
-                  for group in client.xinfo_groups(key)]
-        return client.xrange(key), groups, [info[name] for name in ("last-generated-id", "entries-added", "max-deleted-entry-id")]
-    return kind, {"string": client.get, "hash": client.hgetall, "set": client.smembers,
-                  "list": lambda name: client.lrange(name, 0, -1),
-                  "zset": lambda name: client.zrange(name, 0, -1, withscores=True)}[kind](key)
-
-
-def contents_of(client: Any) -> dict[bytes, Any]:
-    return {key: content_of(client, key) for key in client.keys()}
+from case import main
+from certificates import Authority
+from cluster import Cluster
+from redis_moving import HOUR_MS, LOGIN, MIB, SECRET, MoveCase, contents_of
 
 
 def fill(client: Any) -> None:
@@ -70,49 +41,7 @@ def fill(client: Any) -> None:
     client.xgroup_createconsumer("stream", "workers", "idle")
 
 
-class Move(SharedClusterCase):
-    def setUp(self) -> None:
-        self.directory = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.ports = Ports()
-        self.addCleanup(self.ports.release)
-        self.node = self.cluster.followers()[0]
-        self.namespace = self._testMethodName[5:40]
-        self.port = self.start_redis()
-        self.source = self.client(self.port)
-
-    def start_redis(self, *options: str) -> int:
-        port = self.ports.take()
-        process = subprocess.Popen([require_program("redis-server"), "--bind", "127.0.0.1", "--port", str(port), "--save", "",
-                                    "--requirepass", SECRET, "--databases", "20", *options],
-                                   cwd=self.directory, stdout=subprocess.DEVNULL, preexec_fn=end_with_parent)
-        self.addCleanup(process.wait)
-        self.addCleanup(process.kill)
-
-        def answers() -> bool:
-            try:
-                return bool(self.client(port).ping())
-            except redis.ConnectionError:
-                return False
-        wait_for("Redis", answers)
-        return port
-
-    def client(self, port: int, database: int = 0) -> Any:
-        client = redis.Redis("127.0.0.1", port, database, SECRET)
-        self.addCleanup(client.connection_pool.disconnect)
-        return client
-
-    def ctl(self, code: int, *arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
-        settings = {"PATRONUS_TOKEN": str(self.node.token), "XDG_STATE_HOME": str(self.directory), **environment}
-        done = subprocess.run([str(patronusctl()), "--endpoint", f"http://{self.node.address}", *arguments],
-                              env=clean_environment(settings), capture_output=True, text=True, timeout=300, check=False)
-        self.assertEqual(done.returncode, code, done.stdout[-2000:] + done.stderr)
-        self.assertNotIn("s3cr", done.stdout + done.stderr)
-        return done
-
-    def move(self, code: int, verb: str, *options: str, port: int = 0, path: str = "") -> Any:
-        url = f"redis://{LOGIN}127.0.0.1:{port or self.port}{path}"
-        return json.loads(self.ctl(code, "-o", "json", "redis", verb, url, "--namespace", self.namespace, *options).stdout)
-
+class Move(MoveCase):
     def test_all_types_go_there_and_back(self) -> None:
         fill(self.source)
         self.client(self.port, 3).sadd("third", "x")
@@ -241,6 +170,168 @@ class Move(SharedClusterCase):
         exported = self.ctl(0, "state", "export", self.namespace, "-")
         self.assertEqual(json.loads(exported.stdout)["items"][0]["value"], "b" + "\0" * 9999 + "@")
         self.assertIn("or changed meanwhile: 1", exported.stderr)
+
+
+class Interruptions(MoveCase):
+    def test_a_write_whose_response_is_lost_is_copied_again(self) -> None:
+        node, lost = self.node, []
+
+        class Proxy(BaseHTTPRequestHandler):
+            def forward(self) -> None:
+                body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+                answer = node.ask(self.command, self.path, body or None, {"Content-Type": "application/x-resp"} if body else {})
+                for command in (b"RPUSH", b"RENAME"):
+                    if command in body and command not in lost:
+                        return lost.append(command)
+                self.send_response_only(answer.status)
+                for name, value in answer.headers.items():
+                    self.send_header(name, value)
+                self.send_header("Connection", "close")
+                self.end_headers()
+                self.wfile.write(answer.body)
+            do_GET = do_POST = forward
+        proxy = self.enterContext(ThreadingHTTPServer(("127.0.0.1", self.ports.take()), Proxy))
+        self.enterContext(ThreadPoolExecutor()).submit(proxy.serve_forever)
+        self.addCleanup(proxy.shutdown)
+        self.node = SimpleNamespace(address=f"127.0.0.1:{proxy.server_port}", token=node.token)
+        self.source.rpush("list", *range(1500))
+        self.assertEqual((self.move(0, "import")["verified"], len(lost)), (1, 2))
+        self.assertEqual(set(node.list_all(self.namespace)), {"list"})
+
+
+class Leaving(MoveCase):
+    def test_whatever_the_cluster_stores_can_leave(self) -> None:
+        members = [bytes([number]) * MIB for number in range(9)] + [b"a" * (30 * MIB), b"b" * (30 * MIB)]
+        entry = [word for number in range(9) for word in (f"f{number}", b"e" * MIB)]
+        commands = [*(("SADD", "set", member) for member in members), *(("HSET", "hash", member, "v") for member in members[:9]),
+                    ("XADD", "stream", "1-1", *entry), ("XADD", "stream", "2-1", *entry), ("SETBIT", "bitmap", 8 * 65 * MIB, 1)]
+        for command in commands:
+            self.over_http("write", command)
+            self.source.execute_command(*command)
+        port = self.start_redis()
+        self.assertEqual(self.move(0, "export", port=port)["verified"], 4)
+        self.assertTrue(contents_of(self.client(port)) == contents_of(self.source))
+
+
+class Mirror(MoveCase):
+    def add_application(self, **settings: Any) -> None:
+        self.namespace = self.namespace.replace("_", "-")[:20].strip("-")
+        self.assert_status(self.node.post("/api/v1/applications", {"name": self.namespace, **settings}), 201)
+
+    def test_a_rehearsal_leaves_no_deleted_key_alive(self) -> None:
+        self.add_application(redis=True)
+        self.source.mset({"session": "s", "user": "ada", "other": "o"})
+        self.client(self.port, 2).rpush("jobs", "mail")
+        self.move(0, "import")
+        self.source.delete("session")
+        self.source.set("user", "grace")
+        self.client(self.port, 2).lpop("jobs")
+        extra = [(0, "session", "extra"), (2, "jobs", "extra")]
+        # A script that knows only --namespace may share the destination with other keys.
+        for code, options in ((0, ()), (6, ("--app", self.namespace))):
+            differences = self.move(code, "import", "--replace", *options)["differences"]
+            self.assertEqual([(one["database"], one["key"], one["kind"]) for one in differences], extra)
+        self.assertIn("differences: 2", self.ctl(0, "redis", "import", self.url(), "--namespace", self.namespace).stdout)
+        self.assertIn("will delete 2 keys that the source lacks: 'session', 'jobs' in database 2",
+                      self.check(0, "import", "--mirror")["warning", "extra"])
+        self.assertIn("session", self.node.list_all(self.namespace))
+        report = self.move(0, "import", "--mirror")
+        self.assertEqual((report["deleted"], report["differences"]), (2, []))
+        self.assertEqual((set(self.node.list_all(self.namespace)), self.node.list_all(f"{self.namespace}-2")), ({"user", "other"}, {}))
+
+    def test_an_export_mirrors_only_its_databases(self) -> None:
+        self.over_http("write", ("SET", "kept", "new"))
+        self.source.mset({"kept": "old", "gone": "1"})
+        for database in (1, 17):
+            self.client(self.port, database).set("other", "1")
+        self.assertEqual(self.move(0, "export", "--mirror", path="/0")["deleted"], 1)
+        self.assertEqual((contents_of(self.source), self.client(self.port, 1).dbsize()), ({b"kept": ("string", b"new")}, 1))
+        self.assertIn("keys in database 17", self.ctl(0, "redis", "export", self.url(), "--namespace", self.namespace, "--mirror").stderr)
+        self.assertEqual([self.client(self.port, database).dbsize() for database in (1, 17)], [0, 1])
+
+    def test_a_source_that_seems_empty_deletes_nothing(self) -> None:
+        self.source.mset({"mine": "1", "hidden": "2"})
+        refused = self.ctl(1, "redis", "export", self.url(), "--namespace", "mistyped", "--mirror")
+        self.assertIn("has no keys", refused.stderr)
+        self.assertIn(("problem", "mirror"), self.check(1, "export", "--mirror"))
+        self.assertEqual(self.source.dbsize(), 2)
+        self.move(0, "import")
+        self.ctl(1, "redis", "import", self.url(self.start_redis()), "--namespace", self.namespace, "--mirror")
+        self.source.execute_command("ACL", "SETUSER", "narrow", "on", ">pw", "~mine", "+@all")
+        self.ctl(1, "redis", "import", f"redis://narrow:pw@127.0.0.1:{self.port}", "--namespace", self.namespace, "--mirror")
+        self.source.delete("hidden")
+        self.source.execute_command("REPLICAOF", "127.0.0.1", self.ports.take())
+        self.assertIn("replica", self.ctl(1, "redis", "import", self.url(), "--namespace", self.namespace, "--mirror").stderr)
+        self.assertEqual(set(self.node.list_all(self.namespace)), {"mine", "hidden"})
+
+    def test_the_namespace_must_be_one_that_clients_read(self) -> None:
+        self.add_application(redis=True, etcd=True)
+        self.assert_status(self.node.post("/api/v1/applications", {"name": "only-etcd", "etcd": True}), 201)
+        self.source.set("k", "v")
+        self.assertNotIn("warning", self.ctl(0, "redis", "import", self.url(), "--app", self.namespace).stderr)
+        self.assertEqual(set(self.node.list_all(self.namespace)), {"k"})
+        for options, text in (((), "the namespace redis doesn't exist"), (("--namespace", "shpo"), "the namespace shpo doesn't exist"),
+                              (("--namespace", f"{self.namespace}.etcd"), f"read the namespace {self.namespace}, not")):
+            self.assertIn(text, self.ctl(0, "redis", "export", self.url(), *options).stderr)
+        self.assert_status(self.node.put("only-etcd", "/registry", b"1"), 201)
+        self.assertIn("belongs to", self.ctl(1, "redis", "import", self.url(), "--namespace", "only-etcd", "--mirror").stderr)
+        for options, text in ((("shpo",), "no application 'shpo'"), (("only-etcd",), "has no Redis clients"),
+                              ((self.namespace, "--namespace", "other"), "not other")):
+            self.assertIn(text, self.ctl(1, "redis", "import", self.url(), "--app", *options).stderr)
+
+    def test_keyspace_notifications_stay_on(self) -> None:
+        self.source.set("k", "v")
+        self.source.config_set("notify-keyspace-events", "Ex")
+        self.move(0, "import")
+        for before, options, after in (("", (), "xE"), ("gK", (), "gK"), ("gK", ("--replace",), "xE")):
+            self.source.config_set("notify-keyspace-events", before)
+            self.move(0, "export", *options)
+            self.assertEqual(self.source.config_get("notify-keyspace-events"), {"notify-keyspace-events": after})
+
+
+class Check(MoveCase):
+    def test_a_check_names_what_will_not_work(self) -> None:
+        self.source.execute_command("FUNCTION", "LOAD", "#!lua name=shop\nredis.register_function('one', function() return 1 end)")
+        self.source.execute_command("FCALL", "one", 0)
+        self.source.execute_command("GEOADD", "places", 13.4, 52.5, "Berlin")
+        self.source.swapdb(5, 6)
+        self.source.set("k" * 5000, "1")
+        self.source.xgroup_create("jobs", "w" * 400, mkstream=True)
+        self.client(self.port, 17).set("far", "1")
+        self.source.config_set("maxmemory", "1gb")
+        self.source.config_set("maxmemory-policy", "allkeys-lru")
+        found = self.check(1, "import")
+        self.assertEqual({code for level, code in found if level == "problem"}, {"functions", "geo", "commands", "key_limits", "database"})
+        for finding, text in ((("problem", "geo"), "geoadd (1 call)"), (("problem", "commands"), ": swapdb (1 call)"),
+                              (("problem", "key_limits"), "2 keys"), (("warning", "function_libraries"), "shop"),
+                              (("warning", "eviction"), "--eviction oldest")):
+            self.assertIn(text, found[finding])
+        lines = self.ctl(1, "redis", "import", self.url(), "--namespace", self.namespace, "--check").stdout.splitlines()
+        self.assertEqual({line.split()[0] for line in lines}, {"ok", "warning", "problem"})
+        self.assertEqual(self.node.list_all(self.namespace), {})
+
+    def test_a_check_knows_the_quota_that_the_keys_need(self) -> None:
+        fill(self.source)
+        self.source.delete("heavy hash", "heavy list", "largest")
+        checked = self.move(0, "import", "--check")
+        self.move(0, "import")
+        usage = self.node.ask("GET", f"/api/v1/namespaces/{self.namespace}").json()["usage"]
+        self.assertEqual(checked["keys"], usage["keys"])
+        self.assertAlmostEqual(checked["bytes"] / usage["bytes"], 1, delta=0.05)
+        self.assertIn("adds 0 B", self.check(0, "import")["ok", "quota"])
+        self.assertIn(("problem", "quota"), self.check(1, "export", port=self.start_redis("--maxmemory", "2mb")))
+        self.saw(f"the check said {checked['bytes']} bytes, and the keys count {usage['bytes']}")
+
+    def test_a_small_quota_gives_a_problem_and_few_lines(self) -> None:
+        self.assert_status(self.node.post("/api/v1/applications", {"name": "small", "redis": True, "quota_bytes": 100_000}), 201)
+        self.namespace = "small"
+        self.source.mset({f"key:{number}": number for number in range(2000)})
+        self.assertIn("patronusctl app set small --quota 1MiB", self.check(1, "import")["problem", "quota"])
+        done = self.ctl(1, "redis", "import", self.url(), "--app", "small")
+        self.assertLess(len((done.stdout + done.stderr).splitlines()), 20)
+        self.assertRegex(done.stdout, r"\d{4} more keys: OOM")
+        self.ctl(0, "app", "set", "small", "--quota", "1MiB")
+        self.move(0, "import")
 
 
 if __name__ == "__main__":

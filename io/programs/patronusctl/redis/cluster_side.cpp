@@ -1,5 +1,8 @@
 #include "io/programs/patronusctl/redis/cluster_side.h"
 
+#include <functional>
+#include <map>
+#include <set>
 #include <thread>
 #include <utility>
 
@@ -7,6 +10,7 @@
 #include "core/state/accounts/api_token.h"
 #include "core/state/kv/key_ops.h"
 #include "io/contract/keys/keys.h"
+#include "io/contract/keys/namespaces.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -21,12 +25,66 @@ std::string too_large_text(std::string_view what, size_t bytes, size_t bytes_max
          std::to_string(bytes_max);
 }
 
+// Reads the histories of the namespaces.
+class HistoryFeed : public ChangeFeed {
+ public:
+  // Runs commands that read, at database 0.
+  using Read = std::function<Replies(const Commands&)>;
+
+  HistoryFeed(Read read, std::string application, std::optional<int64_t> only_database)
+      : read_(std::move(read)), application_(std::move(application)) {
+    for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
+      if (only_database.value_or(database) != database) continue;
+      const Reply reply = read_({{"CHANGES", std::to_string(database)}}).front();
+      if (reply.text.starts_with("NOPERM")) continue;
+      if (reply.is_error()) throw Stop{kError, "the node is too old for --follow; upgrade the cluster first"};
+      revisions_[database] = reply.at(0).number;
+    }
+  }
+
+  std::vector<ChangedKey> poll() override {
+    std::vector<ChangedKey> changed;
+    for (bool has_more = true; std::exchange(has_more, false);) {
+      Commands commands;
+      for (const auto& [database, revision] : revisions_)
+        commands.push_back({"CHANGES", std::to_string(database), std::to_string(revision)});
+      const Replies replies = read_(commands);
+      auto reply = replies.begin();
+      for (auto& [database, revision] : revisions_) {
+        if (reply->is_error()) throw Stop{kError, gap_text(database, reply->text)};
+        revision = reply->at(0).number;
+        has_more = has_more || reply->at(1).number != 0;
+        for (const Reply& key : reply->at(2).items) changed.push_back({database, key.text});
+        ++reply;
+      }
+    }
+    return changed;
+  }
+
+ private:
+  [[nodiscard]] std::string gap_text(int64_t database, const std::string& error) const {
+    const std::string ns = redis_database(application_, database);
+    if (!error.starts_with("COMPACTED"))
+      return "the changes of the namespace " + ns + " can't be read: " + error;
+    return "the namespace " + ns +
+           " was emptied or restored, or its history is too short for its writes (patronusctl namespace "
+           "set " +
+           ns + " --history SIZE enlarges it)";
+  }
+
+  Read read_;
+  std::string application_;
+  std::map<int64_t, int64_t> revisions_;  // for each database: its changes up to this one were returned
+};
+
 class ClusterSide : public Side {
  public:
-  ClusterSide(Cluster& cluster, std::string application)
-      : cluster_(cluster), application_(std::move(application)) {}
+  ClusterSide(Cluster& cluster, std::string application, bool is_source)
+      : cluster_(cluster), application_(std::move(application)), is_source_(is_source), ns_(application_) {}
 
-  std::vector<int64_t> databases() override {
+  std::string name() const override { return "the namespace " + application_; }
+
+  Result<std::vector<int64_t>> databases() override {
     std::vector<int64_t> found;
     std::string closed;
     std::string count;
@@ -34,16 +92,18 @@ class ClusterSide : public Side {
     for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
       if (!select(database).ok()) continue;
       const HttpReply reply = post(count, false);
-      if (reply.status == 403 && database > 0) {
-        closed += (closed.empty() ? "" : ", ") + ns_;
+      if (reply.status == 403 && (database > 0 || !is_source_)) {
+        if (closed_.insert(database).second) closed += (closed.empty() ? "" : ", ") + ns_;
       } else if (replies_in(reply).front().number > 0) {
         found.push_back(database);
       }
     }
-    if (!closed.empty() && !std::exchange(has_warned_, true))
+    if (!closed.empty() && is_source_)
       print_warning("you may not read these namespaces, so they are left out: " + closed);
     return found;
   }
+
+  bool can_read(int64_t database) override { return !closed_.contains(database) && select(database).ok(); }
 
   Result<> select(int64_t database) override {
     if (database >= limits::kRedisDatabases)
@@ -57,6 +117,21 @@ class ClusterSide : public Side {
   Replies read(const Commands& commands) override { return exchange(commands, false); }
   Replies write(const Commands& commands) override { return exchange(commands, true); }
 
+  std::unique_ptr<ChangeFeed> changes(std::optional<int64_t> database) override {
+    const std::string ns = redis_database(application_, database.value_or(0));
+    if (attempt(cluster_, to(contract::kGetNamespace, ns))->settings.history_bytes == 0U) {
+      throw Stop{kError, "--follow needs a history of the namespace " + ns +
+                             "; turn it on with patronusctl namespace set " + ns + " --history 16MiB"};
+    }
+    const auto read_first_database = [this](const Commands& commands) {
+      std::string selected = std::exchange(ns_, application_);
+      Replies replies = read(commands);
+      ns_ = std::move(selected);
+      return replies;
+    };
+    return std::make_unique<HistoryFeed>(read_first_database, application_, database);
+  }
+
   std::optional<std::string> refusal(std::string_view key, size_t bytes) const override {
     if (bytes > limits::kRedisValueBytesMax)
       return too_large_text("the value", bytes, limits::kRedisValueBytesMax);
@@ -64,7 +139,6 @@ class ClusterSide : public Side {
   }
   int64_t ttl_ms_max() const override { return limits::kKeyTtlSecondsMax * 1'000; }
   bool has_stream_counters() const override { return true; }
-  bool has_expiring_fields() const override { return false; }
 
  private:
   // A write is repeated only if it is known to have done nothing.
@@ -84,7 +158,11 @@ class ClusterSide : public Side {
       const contract::Problem problem = problem_of(reply);
       const bool did_nothing =
           reply.status == 0 ? !reply.was_sent : !problem.code.empty() && !problem.maybe_applied;
-      if (writes && !did_nothing) return reply;
+      if (writes && !did_nothing) {
+        const std::string cause = reply.status == 0 ? reply.error : problem.detail;
+        throw UncertainWrite{{problem.maybe_applied ? kNoQuorum : kError,
+                              cause.empty() ? "HTTP status " + std::to_string(reply.status) : cause}};
+      }
       std::this_thread::sleep_for(limits::kMoveRetryPause);
     }
   }
@@ -92,6 +170,9 @@ class ClusterSide : public Side {
   // At least one.
   static Replies replies_in(const HttpReply& reply) {
     if (reply.status == 404) throw Stop{kError, "the node is too old for this; upgrade the cluster first"};
+    // As from a node whose release lacks the command.
+    if (reply.status == 422 && problem_of(reply).code == "invalid_command")
+      return {{Reply::Kind::kError, "ERR the node doesn't accept this command; upgrade the cluster first"}};
     if (reply.status != 200) throw Stop{explain(reply), ""};
     ReplyReader reader([](std::string&) { throw Stop{kError, "the node's answer is incomplete"}; },
                        reply.body);
@@ -143,16 +224,17 @@ class ClusterSide : public Side {
 
   Cluster& cluster_;
   std::string application_;
+  bool is_source_;
   std::string ns_;
+  std::set<int64_t> closed_;         // databases that the user may not read
   std::optional<uint64_t> version_;  // of the cluster
   bool has_answered_ = false;
-  bool has_warned_ = false;
 };
 
 }  // namespace
 
-std::unique_ptr<Side> cluster_side(Cluster& cluster, std::string application) {
-  return std::make_unique<ClusterSide>(cluster, std::move(application));
+std::unique_ptr<Side> cluster_side(Cluster& cluster, std::string application, bool is_source) {
+  return std::make_unique<ClusterSide>(cluster, std::move(application), is_source);
 }
 
 }  // namespace patronus::ctl::moving

@@ -9,7 +9,7 @@
 
 namespace patronus::ctl::moving {
 
-// `application` is the namespace of database 0.
-[[nodiscard]] std::unique_ptr<Side> cluster_side(Cluster& cluster, std::string application);
+// `application` is the namespace of database 0. A source warns of databases that the user may not read.
+[[nodiscard]] std::unique_ptr<Side> cluster_side(Cluster& cluster, std::string application, bool is_source);
 
 }  // namespace patronus::ctl::moving

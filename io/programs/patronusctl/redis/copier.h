@@ -1,34 +1,59 @@
 // Copies databases from one side to the other, then reads both again and compares them.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "io/programs/patronusctl/keys/differences.h"
+#include "io/programs/patronusctl/redis/database_copy.h"
 #include "io/programs/patronusctl/redis/side.h"
 
 namespace patronus::ctl::moving {
 
-struct CopyReport {
-  size_t copied = 0;
-  size_t verified = 0;   // equal on both sides, with those that are `unchanged`
-  size_t unchanged = 0;  // the destination had them already
-  size_t expired = 0;    // during the copy
-  size_t shortened = 0;  // their time to live is longer than the destination's limit
-  std::vector<Difference> differences;
-  bool is_finished = false;
-
-  contract::Object table() {
-    return {{"finished", is_finished},   {"copied", copied},   {"verified", verified},
-            {"unchanged", unchanged},    {"expired", expired}, {"shortened", shortened},
-            {"differences", differences}};
-  }
+struct CopyOptions {
+  std::optional<int64_t> database;  // without it, all that have keys at either side
+  bool replaces = false;
+  bool mirrors = false;
+  bool follows = false;
+  // Asked before --mirror deletes most of the destination's keys. It gets the step, as may_go_on() does.
+  std::function<bool(const std::string&)> confirm = {};
 };
 
-// Without `database`, all that have keys. If it throws Stop, the report has what was done.
-void copy_databases(Side& from, Side& to, std::optional<int64_t> database, bool replaces, CopyReport& report);
+// All calls may throw Stop.
+class Copier {
+ public:
+  Copier(Side& from, Side& to, const CopyOptions& options)
+      : options_(options), context_{from, to, options.replaces || options.mirrors || options.follows} {}
+
+  // A whole move without --follow.
+  void run();
+  // What was done so far.
+  [[nodiscard]] CopyReport report() const;
+
+  // Adds the databases that have got keys at either side, and returns their numbers.
+  std::vector<int64_t> find_databases();
+  // The number of keys in those databases.
+  [[nodiscard]] int64_t key_count(Side& side);
+  // Why --mirror must not trust the source, whose keys were counted before it was read.
+  [[nodiscard]] std::optional<std::string> mirror_refusal(int64_t source_keys);
+  // Deletes the keys that only the destination has.
+  void delete_extra_keys();
+
+  [[nodiscard]] const CopyOptions& options() const { return options_; }
+  [[nodiscard]] CopyContext& context() { return context_; }
+  [[nodiscard]] std::map<int64_t, DatabaseCopy>& databases() { return databases_; }
+
+ private:
+  void warn_once(const std::string& text);
+
+  CopyOptions options_;
+  CopyContext context_;
+  std::map<int64_t, DatabaseCopy> databases_;
+  std::set<std::string> warnings_;
+};
 
 }  // namespace patronus::ctl::moving

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 #include "core/base/limits.h"
 
@@ -25,5 +26,26 @@ inline constexpr int64_t kMoveExpiryToleranceMs = 2'000;
 // For a request that the cluster has not carried out, as during an election.
 inline constexpr int kMoveAttempts = 20;
 inline constexpr std::chrono::milliseconds kMoveRetryPause{500};
+inline constexpr int kMoveUncertainAttempts = 5;  // for a write that may have been carried out
+// A string above kRedisValueBytesMax, such as a bitmap, is read in pieces of this size.
+inline constexpr size_t kMoveStringPieceBytes = 8 * kMiB;
+
+// --follow looks for changes this often, and for new databases less often.
+inline constexpr int64_t kFollowPollMs = 50;
+inline constexpr int64_t kFollowDatabasesMs = 1'000;
+inline constexpr int64_t kFollowProgressMs = 10'000;
+// Before the cut-over, a collection is copied again only after a millisecond for so many of its elements.
+inline constexpr size_t kFollowElementsPerMs = 10;
+// Before --mirror changes a destination, no other client may write to it for this long.
+inline constexpr int64_t kFollowDestinationQuietMs = 1'000;
+// A cut-over lasts at least this long, so that it notices a writer that still runs.
+inline constexpr int64_t kFollowSourceQuietMs = 250;
 
 }  // namespace patronus::limits
+
+namespace patronus::ctl::moving {
+
+// The names of unfinished collections begin with it.
+inline constexpr std::string_view kDraftPrefix = "patronusctl-copy:";
+
+}  // namespace patronus::ctl::moving

@@ -30,6 +30,16 @@ std::string usual_score(const std::string& text) {
   return redis::real_text(score == 0 ? 0 : score);
 }
 
+uint64_t hash_of_element(const Element& element, uint64_t hash = 0) {
+  for (const std::string& word : element) hash = hash64(word, hash + word.size() + 1);
+  return hash;
+}
+
+Expiry expiry_after(int64_t left_ms, int64_t asked_ms, int64_t answered_ms) {
+  left_ms = std::min(left_ms, INT64_MAX / 2);
+  return {asked_ms + left_ms, answered_ms + left_ms};
+}
+
 }  // namespace
 
 int64_t steady_ms() {
@@ -61,10 +71,10 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
       one.fault = name.is_error() ? name.text : ttl.text;
     } else if (!known) {
       one.fault = "its type " + name.text + " belongs to a module";
+      one.is_of_module = true;
     } else {
       one.type = *known;
-      const int64_t left_ms = std::min(ttl.number, INT64_MAX / 2);
-      if (left_ms >= 0) one.expiry = Expiry{asked_ms + left_ms, answered_ms + left_ms};
+      if (ttl.number >= 0) one.expiry = expiry_after(ttl.number, asked_ms, answered_ms);
       commands.push_back(one.type == ValueType::kStream
                              ? Command{"XINFO", "STREAM", one.key}
                              : Command{kSizeCommands.at(static_cast<size_t>(one.type)), one.key});
@@ -74,6 +84,10 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
   replies = side.read(commands);
   for (size_t i = 0; i < measured.size(); ++i) {
     Reading& one = *measured[i];
+    // The short form has two entries, the first and the last.
+    if (replies[i].text.starts_with("TOOLARGE"))
+      replies[i] = side.read_one({"XINFO", "STREAM", one.key, "FULL", "COUNT", "1"});
+    if (replies[i].text.starts_with("TOOLARGE")) one.fault = replies[i].text;
     if (replies[i].is_error()) one.take_error(replies[i].text);
     const bool is_stream = one.type == ValueType::kStream;
     one.size = static_cast<size_t>((is_stream ? replies[i].field("length") : replies[i]).number);
@@ -102,8 +116,82 @@ bool Reading::read_pieces(Side& side, std::span<Reading> group,
     asked.push_back(i);
   }
   Replies replies = side.read(commands);
-  for (size_t i = 0; i < asked.size(); ++i) take(asked[i], group[asked[i]].take_reply(std::move(replies[i])));
+  std::vector<std::vector<Element>> pieces(group.size());
+  for (size_t i = 0; i < asked.size(); ++i)
+    pieces[asked[i]] = group[asked[i]].take_reply(std::move(replies[i]));
+  read_field_expiries(side, group, pieces);
+  for (const size_t position : asked) take(position, std::move(pieces[position]));
   return !asked.empty();
+}
+
+void Reading::read_to_end(Side& side, std::span<Reading> all,
+                          const std::function<void(size_t, std::vector<Element>&&)>& take) {
+  for (size_t first = 0, end = 0; first < all.size(); first = end) {
+    end = group_end(all, first);
+    const auto take_of_group = [&](size_t at, std::vector<Element>&& piece) {
+      take(first + at, std::move(piece));
+    };
+    while (read_pieces(side, all.subspan(first, end - first), take_of_group)) continue;
+  }
+}
+
+void Reading::read_field_expiries(Side& side, std::span<Reading> group,
+                                  std::span<std::vector<Element>> pieces) {
+  Commands commands;
+  std::vector<std::pair<Reading*, std::span<Element>>> asked;
+  for (size_t i = 0; i < group.size(); ++i) {
+    if (group[i].type != ValueType::kHash || pieces[i].empty() || !side.has_field_expiry()) continue;
+    for (std::span<Element> rest = pieces[i]; !rest.empty();) {
+      Command command{"HPTTL", group[i].key, "FIELDS", ""};
+      size_t count = 0;
+      size_t bytes = 0;
+      for (; count < rest.size() && (count == 0 || bytes + rest[count][0].size() < limits::kMoveCommandBytes);
+           ++count) {
+        bytes += rest[count][0].size() + 16;
+        command.push_back(rest[count][0]);
+      }
+      command[3] = std::to_string(count);
+      // No read over HTTP can name a field of this size.
+      if (bytes <= limits::kWideValueBytesMax) {
+        commands.push_back(std::move(command));
+        asked.emplace_back(&group[i], rest.first(count));
+      }
+      rest = rest.subspan(count);
+    }
+  }
+  const int64_t asked_ms = steady_ms();
+  const Replies replies = side.read(commands);
+  const int64_t answered_ms = steady_ms();
+  for (size_t i = 0; i < asked.size(); ++i) {
+    const auto [hash, fields] = asked[i];
+    if (replies[i].is_error()) hash->take_error(replies[i].text);
+    for (size_t n = 0; n < std::min(fields.size(), replies[i].items.size()); ++n) {
+      const int64_t left_ms = replies[i].items[n].number;
+      if (left_ms >= 0) {
+        const Expiry when = expiry_after(left_ms, asked_ms, answered_ms);
+        hash->field_expiries[hash_of_element(fields[n])] = when;
+        fields[n].push_back(std::to_string(when.latest_ms));
+      } else if (left_ms == -2) {
+        hash->digest_ -= hash_of_element(std::exchange(fields[n], {}));
+      }
+    }
+  }
+  for (std::vector<Element>& piece : pieces) std::erase(piece, Element());
+}
+
+bool Reading::is_read_in_ranges() const {
+  return type == ValueType::kBytes && size > limits::kRedisValueBytesMax;
+}
+
+// The full form of XINFO STREAM lists the groups instead of counting them.
+bool Reading::has_groups() const {
+  const Reply& groups = stream.field("groups");
+  return groups.number > 0 || !groups.items.empty();
+}
+
+void Reading::skip_entries() {
+  reads_groups_ = has_groups();
+  is_complete_ = !reads_groups_;
 }
 
 Command Reading::next_command() const {
@@ -111,6 +199,8 @@ Command Reading::next_command() const {
   const size_t count = limits::kMovePieceElements >> halvings_;
   const std::string first = std::to_string(offset_);
   const std::string last = std::to_string(offset_ + count - 1);
+  if (is_read_in_ranges())
+    return {"GETRANGE", key, first, std::to_string(offset_ + limits::kMoveStringPieceBytes - 1)};
   if (type == ValueType::kBytes) return {"GET", key};
   if (type == ValueType::kList) return {"LRANGE", key, first, last};
   if (type == ValueType::kSortedSet) return {"ZRANGE", key, first, last, "WITHSCORES"};
@@ -152,20 +242,24 @@ std::vector<Element> Reading::take_reply(Reply&& reply) {
     is_complete_ = groups_.is_complete();
     return piece;
   }
-  const bool has_groups = stream.field("groups").number > 0;
+  const bool is_grouped = has_groups();
   for (Element& element : elements_in(std::move(reply))) {
-    if (has_groups) groups_.note_entry(element.front());
+    if (is_grouped) groups_.note_entry(element.front());
     if (add_to_digest(element)) piece.push_back(std::move(element));
   }
   if (is_complete_) seen_ = std::unordered_set<uint64_t>();
-  if (has_groups) reads_groups_ = std::exchange(is_complete_, false);
+  if (is_grouped) reads_groups_ = std::exchange(is_complete_, false);
   return piece;
 }
 
 std::vector<Element> Reading::elements_in(Reply&& reply) {
   const size_t count = limits::kMovePieceElements >> halvings_;
   std::vector<Element> found;
-  if (type == ValueType::kBytes) {
+  if (is_read_in_ranges()) {
+    offset_ += reply.text.size();
+    is_complete_ = reply.text.size() < limits::kMoveStringPieceBytes;
+    if (!reply.text.empty()) found.push_back({std::move(reply.text)});
+  } else if (type == ValueType::kBytes) {
     is_complete_ = true;
     exists = !reply.is_null();
     if (exists) found.push_back({std::move(reply.text)});
@@ -202,15 +296,41 @@ std::vector<Element> Reading::elements_in(Reply&& reply) {
 
 bool Reading::add_to_digest(const Element& element) {
   const bool has_order = type != ValueType::kHash && type != ValueType::kSet;
-  uint64_t hash = has_order ? digest_ : 0;
-  for (const std::string& word : element) hash = hash64(word, hash + word.size() + 1);
+  const uint64_t hash = hash_of_element(element, has_order ? digest_ : 0);
   if (!has_order && !seen_.insert(hash).second) return false;
   digest_ = has_order ? hash : digest_ + hash;
   return true;
 }
 
-uint64_t Reading::digest() const {
-  return hash64(stream.field("last-generated-id").text, hash64(type_name(type), digest_ + groups_.digest()));
+uint64_t Reading::digest_of(uint64_t elements) const {
+  return hash64(stream.field("last-generated-id").text, hash64(type_name(type), elements));
+}
+
+uint64_t Reading::digest() const { return digest_of(digest_ + groups_.digest()); }
+
+uint64_t Reading::lasting_digest() const {
+  uint64_t elements = digest_ + groups_.digest();
+  for (const auto& [hash, when] : field_expiries) elements -= hash;
+  return digest_of(elements);
+}
+
+uint64_t Reading::group_digest() const { return digest_of(groups_.unfiltered_digest()); }
+
+std::optional<Expiry> Reading::first_expiry() const {
+  std::optional<Expiry> first = expiry;
+  for (const auto& [hash, when] : field_expiries) {
+    if (!first || when.earliest_ms < first->earliest_ms) first = when;
+  }
+  return first;
+}
+
+std::optional<Expiry> Reading::last_expiry() const {
+  if (field_expiries.empty() || lasting_digest() != digest_of(0)) return expiry;
+  Expiry last;
+  for (const auto& [hash, when] : field_expiries) {
+    if (when.earliest_ms > last.earliest_ms) last = when;
+  }
+  return expiry && expiry->earliest_ms < last.earliest_ms ? expiry : last;
 }
 
 }  // namespace patronus::ctl::moving

@@ -1,80 +1,32 @@
 #include "io/programs/patronusctl/redis/server_side.h"
 
-#include <charconv>
 #include <utility>
 
 #include "core/base/result.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/redis/info_text.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
 namespace patronus::ctl::moving {
 namespace {
 
-// The number that follows the first `label` in the text of INFO; 0 if there is none.
-int64_t number_after(std::string_view text, std::string_view label) {
-  const size_t at = text.find(label);
-  int64_t number = 0;
-  if (at != std::string_view::npos)
-    (void)std::from_chars(text.data() + at + label.size(), text.data() + text.size(), number);
-  return number;
-}
-
-class ServerSide : public Side {
+// It never connects again, so a restart of the server always ends the command.
+class ServerConnection {
  public:
-  ServerSide(const RedisUrl& url, const TlsFiles& tls, Duration timeout)
-      : name_("Redis at " + url.address), connection_({name_, url.address, url.has_tls, tls, timeout}) {
-    log_in(url);
-    // A hosted Redis may refuse INFO.
-    const Replies info = exchange({{"INFO", "server"}, {"INFO", "cluster"}});
-    major_version_ = number_after(info[0].text, "redis_version:");
-    if (number_after(info[1].text, "cluster_enabled:") != 0)
-      throw Stop{kError, name_ + " is a node of a Redis Cluster, which has only a part of the keys"};
-  }
-
-  std::vector<int64_t> databases() override {
-    const Reply info = read_one({"INFO", "keyspace"});
-    if (info.is_error())
-      throw Stop{kError,
-                 name_ + " doesn't list its databases; name one in the URL, such as /0: " + info.text};
-    std::vector<int64_t> found;
-    const std::string_view text = info.text;
-    for (size_t at = text.find("\ndb"); at != std::string_view::npos; at = text.find("\ndb", at + 1))
-      found.push_back(number_after(text.substr(at), "\ndb"));
-    return found;
-  }
-
-  Result<> select(int64_t database) override {
-    const std::string number = std::to_string(database);
-    if (database != selected_) {
-      const Reply reply = read_one({"SELECT", number});
-      if (reply.is_error()) return Error::invalid(name_ + " refuses it: " + reply.text);
-      selected_ = database;
-    }
-    const std::string info = read_one({"INFO", "keyspace"}).text;
-    const size_t at = info.find("\ndb" + number + ":");
-    has_expiring_fields_ =
-        at != std::string::npos && number_after(info.substr(at, info.find('\r', at) - at), "subexpiry=") > 0;
-    return {};
-  }
-
-  Replies read(const Commands& commands) override { return exchange(commands); }
-  Replies write(const Commands& commands) override { return exchange(commands); }
-  std::optional<std::string> refusal(std::string_view, size_t) const override { return std::nullopt; }
-  int64_t ttl_ms_max() const override { return INT64_MAX; }
-  bool has_stream_counters() const override { return major_version_ >= 7; }
-  bool has_expiring_fields() const override { return has_expiring_fields_; }
-
- private:
-  void log_in(const RedisUrl& url) {
+  ServerConnection(const RawConnection::Options& options, const RedisUrl& url) : connection_(options) {
     if (!url.user.empty() || !url.password.empty()) {
-      const Reply reply = read_one(url.user.empty() ? Command{"AUTH", url.password}
-                                                    : Command{"AUTH", url.user, url.password});
+      const Reply reply =
+          run(url.user.empty() ? Command{"AUTH", url.password} : Command{"AUTH", url.user, url.password});
       // The error's text may repeat the password.
-      if (reply.is_error()) throw Stop{kNotAllowed, name_ + " refuses the user or password, or needs none"};
+      if (reply.is_error())
+        throw Stop{kNotAllowed, options.name + " refuses the user or password, or needs none"};
     }
-    if (read_one({"PING"}).text.starts_with("NOAUTH"))
-      throw Stop{kNotAllowed, name_ + " needs a password; give it in the URL, or in REDISCLI_AUTH"};
+    if (run({"PING"}).text.starts_with("NOAUTH"))
+      throw Stop{kNotAllowed, options.name + " needs a password; give it in the URL, or in REDISCLI_AUTH"};
   }
+  ServerConnection(const ServerConnection&) = delete;
+  ServerConnection& operator=(const ServerConnection&) = delete;
+  ~ServerConnection() = default;
 
   // Redis goes on reading while its replies wait.
   Replies exchange(const Commands& commands) {
@@ -82,16 +34,115 @@ class ServerSide : public Side {
     for (const Command& command : commands) append_command(bytes, command);
     connection_.send(bytes);
     Replies replies;
-    while (replies.size() < commands.size()) replies.push_back(reader_.next());
+    while (replies.size() < commands.size()) replies.push_back(next());
     return replies;
   }
+  Reply run(const Command& command) { return std::move(exchange({command}).front()); }
+  Reply next() { return reader_.next(); }
 
-  std::string name_;
+ private:
   RawConnection connection_;
   ReplyReader reader_{[this](std::string& buffer) { connection_.receive(buffer); }};
+};
+
+// Uses client tracking. Unlike keyspace notifications, it needs no change of the server's settings, ends with
+// its connection, and reports FLUSHALL.
+class TrackingFeed : public ChangeFeed {
+ public:
+  TrackingFeed(Side& side, const RawConnection::Options& options, const RedisUrl& url)
+      : side_(side), subscriber_(options, url) {
+    const std::string id = std::to_string(subscriber_.run({"CLIENT", "ID"}).number);
+    // In one request, so that no invalidation is sent before the subscription.
+    for (const Reply& reply : subscriber_.exchange(
+             {{"CLIENT", "TRACKING", "ON", "REDIRECT", id, "BCAST"}, {"SUBSCRIBE", kChannel}})) {
+      if (!reply.is_error()) continue;
+      throw Stop{reply.text.starts_with("NOPERM") ? kNotAllowed : kError,
+                 "--follow needs CLIENT TRACKING (Redis 6 or later) and the channel " +
+                     std::string(kChannel) + ", but " + side_.name() + " replies: " + reply.text};
+    }
+    swaps_ = check_server();
+  }
+
+  std::vector<ChangedKey> poll() override {
+    // Redis sends invalidations at the end of a turn of its event loop. This round trip ends the turn, so the
+    // reply to PING follows the invalidations of all earlier writes.
+    const int64_t swaps = check_server();
+    if (swaps > std::exchange(swaps_, swaps)) throw Stop{kError, side_.name() + " has swapped databases"};
+    std::vector<ChangedKey> changed;
+    for (Reply reply = subscriber_.run({"PING"}); reply.at(0).text != "pong"; reply = subscriber_.next()) {
+      if (reply.at(0).text != "message") throw Stop{kError, side_.name() + " replies to PING: " + reply.text};
+      if (reply.at(2).is_null()) throw Stop{kError, side_.name() + " was emptied"};
+      for (const Reply& key : reply.at(2).items) changed.push_back({std::nullopt, key.text});
+    }
+    return changed;
+  }
+
+ private:
+  static constexpr const char* kChannel = "__redis__:invalidate";
+
+  // Returns how often SWAPDB was called, which sends no invalidation.
+  int64_t check_server() {
+    const Replies info = side_.read({{"INFO", "replication"}, {"INFO", "commandstats"}});
+    if (info_line(info[0].text, "role:") == "slave")
+      throw Stop{kError, side_.name() + " is a replica; --follow needs the primary, which has all writes"};
+    return number_after(info[1].text, "cmdstat_swapdb:calls=");
+  }
+
+  Side& side_;
+  ServerConnection subscriber_;
+  int64_t swaps_ = 0;
+};
+
+class ServerSide : public Side {
+ public:
+  ServerSide(const RedisUrl& url, const TlsFiles& tls, Duration timeout)
+      : url_(url),
+        options_{"Redis at " + url.address, url.address, url.has_tls, tls, timeout},
+        connection_(options_, url) {
+    // A hosted Redis may refuse INFO.
+    const Replies info = connection_.exchange({{"INFO", "server"}, {"INFO", "cluster"}});
+    major_version_ = number_after(info[0].text, "redis_version:");
+    if (number_after(info[1].text, "cluster_enabled:") != 0)
+      throw Stop{kError, options_.name + " is a node of a Redis Cluster, which has only a part of the keys"};
+  }
+
+  std::string name() const override { return options_.name; }
+
+  Result<std::vector<int64_t>> databases() override {
+    const Reply info = read_one({"INFO", "keyspace"});
+    if (info.is_error())
+      return Error::invalid(name() +
+                            " doesn't list its databases; name one in the URL, such as /0: " + info.text);
+    std::vector<int64_t> found;
+    for (const std::string& line : info_lines(info.text, "db")) found.push_back(number_after(line, ""));
+    return found;
+  }
+
+  bool can_read(int64_t database) override { return select(database).ok(); }
+
+  Result<> select(int64_t database) override {
+    if (database == selected_) return {};
+    const Reply reply = read_one({"SELECT", std::to_string(database)});
+    if (reply.is_error()) return Error::invalid(name() + " refuses it: " + reply.text);
+    selected_ = database;
+    return {};
+  }
+
+  Replies read(const Commands& commands) override { return connection_.exchange(commands); }
+  Replies write(const Commands& commands) override { return connection_.exchange(commands); }
+  std::unique_ptr<ChangeFeed> changes(std::optional<int64_t>) override {
+    return std::make_unique<TrackingFeed>(*this, options_, url_);
+  }
+  std::optional<std::string> refusal(std::string_view, size_t) const override { return std::nullopt; }
+  int64_t ttl_ms_max() const override { return INT64_MAX; }
+  bool has_stream_counters() const override { return major_version_ >= 7; }
+
+ private:
+  RedisUrl url_;
+  RawConnection::Options options_;
+  ServerConnection connection_;
   int64_t selected_ = 0;
   int64_t major_version_ = 0;
-  bool has_expiring_fields_ = false;
 };
 
 }  // namespace

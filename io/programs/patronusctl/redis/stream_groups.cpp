@@ -45,17 +45,23 @@ std::vector<Element> GroupReading::take_reply(const Reply& reply) {
     cursor_ = "-";
   } else {
     for (const Reply& pending : reply.items) {
-      if (!entries_.contains(hash64(pending.at(0).text))) continue;
       found.push_back({"pending", names_[next_group_], pending.at(1).text, pending.at(0).text,
                        std::to_string(pending.at(3).number), std::to_string(pending.at(2).number)});
     }
     cursor_ = reply.items.size() < limits::kMovePieceElements ? "" : id_after(reply.items.back().at(0).text);
     if (cursor_.empty()) ++next_group_;
   }
-  for (const Element& element : found) {
-    for (const std::string& word : std::span(element).first(element.size() - 1))
-      digest_ = hash64(word, digest_ + word.size() + 1);
-  }
+  const auto add_to = [&](uint64_t& digest) {
+    for (const Element& element : found) {
+      for (const std::string& word : std::span(element).first(element.size() - 1))
+        digest = hash64(word, digest + word.size() + 1);
+    }
+  };
+  add_to(unfiltered_digest_);
+  std::erase_if(found, [&](const Element& element) {
+    return element[0] == "pending" && !entries_.contains(hash64(element[3]));
+  });
+  add_to(digest_);
   if (is_complete()) entries_ = std::unordered_set<uint64_t>();
   return found;
 }

@@ -28,6 +28,8 @@ class GroupReading {
   [[nodiscard]] std::vector<Element> take_reply(const Reply& reply);
   // Without times, and without counters that only Redis 7 has. 0 before anything was read.
   [[nodiscard]] uint64_t digest() const { return digest_; }
+  // The same with the pending entries that were deleted, so it doesn't depend on note_entry().
+  [[nodiscard]] uint64_t unfiltered_digest() const { return unfiltered_digest_; }
 
  private:
   std::unordered_set<uint64_t> entries_;  // hashes of their ids
@@ -36,6 +38,7 @@ class GroupReading {
   size_t next_group_ = 0;
   std::string cursor_;  // the next pending id; empty: the group's consumers come first
   uint64_t digest_ = 0;
+  uint64_t unfiltered_digest_ = 0;
 };
 
 // Of a stream's elements: true unless it is an entry.

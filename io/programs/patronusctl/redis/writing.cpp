@@ -6,33 +6,47 @@
 #include <random>
 #include <utility>
 
+#include "core/base/number_text.h"
 #include "io/programs/patronusctl/redis/limits.h"
 
 namespace patronus::ctl::moving {
 namespace {
 
 // By ValueType.
-constexpr std::array<const char*, 6> kAddCommands{"SET", "HSET", "SADD", "RPUSH", "ZADD", "XADD"};
+constexpr std::array<const char*, 6> kAddCommands{"APPEND", "HSET", "SADD", "RPUSH", "ZADD", "XADD"};
 
 class GroupCopy {
  public:
-  GroupCopy(Side& to, std::span<Reading> group, bool replaces)
-      : to_(to), group_(group), replaces_(replaces), results_(group.size()), has_draft_(group.size()) {
+  GroupCopy(Side& to, std::span<Reading> group, bool replaces, const CopyHooks& hooks)
+      : to_(to),
+        group_(group),
+        replaces_(replaces),
+        hooks_(hooks),
+        results_(group.size()),
+        has_draft_(group.size()) {
     std::random_device device;
-    prefix_ = "patronusctl-copy:" + std::to_string(device()) + "-" + std::to_string(device()) + ":";
+    prefix_ = std::string(kDraftPrefix) + std::to_string(device()) + "-" + std::to_string(device()) + ":";
   }
 
   void add_piece(size_t at, std::vector<Element>&& piece) {
     const ValueType type = group_[at].type;
     if (piece.empty()) return;
-    if (type == ValueType::kBytes) return set_string(at, std::move(piece.front().front()));
+    if (type == ValueType::kBytes && !group_[at].is_read_in_ranges())
+      return set_string(at, std::move(piece.front().front()));
     if (type == ValueType::kStream && is_of_group(piece.front())) {
       for (const Element& element : piece)
         queue(at, group_command(element, draft(at), to_.has_stream_counters()));
       return keep_draft(at);
     }
     size_t bytes = 0;  // of the last command
+    Commands field_expiries;
     for (Element& element : piece) {
+      if (type == ValueType::kHash && element.size() == 3) {
+        const std::string ttl = ttl_until(exact_number(element.back()).value_or(0));
+        if (to_.has_field_expiry())
+          field_expiries.push_back({"HPEXPIRE", draft(at), ttl, "FIELDS", "1", element.front()});
+        element.pop_back();
+      }
       size_t own = 0;
       for (const std::string& word : element) own += word.size() + 16;
       if (bytes == 0 || type == ValueType::kStream || bytes + own > limits::kMoveCommandBytes) {
@@ -44,19 +58,20 @@ class GroupCopy {
       std::ranges::move(element, std::back_inserter(commands_.back()));
     }
     keep_draft(at);
+    for (Command& command : field_expiries) queue(at, std::move(command));
   }
 
   // Sends what was queued. A key that the destination refuses isn't read any further.
   void flush() {
+    if (std::ranges::any_of(commands_, is_publishing)) hooks_.before_publishing();
     const Replies replies = to_.write(commands_);
     for (size_t i = 0; i < replies.size(); ++i) {
       Written& result = results_[owners_[i]];
-      const std::string& name = commands_[i].front();
       if (replies[i].is_error()) {
         // A draft with a short time to live may have expired.
         if (result.fault.empty() && replies[i].text != "ERR no such key") result.fault = replies[i].text;
         group_[owners_[i]].fault = result.fault;
-      } else if (name == "SET" || name.starts_with("RENAME")) {
+      } else if (is_publishing(commands_[i])) {
         result.is_stored = replies[i].text == "OK" || replies[i].number == 1;
         result.is_taken = !result.is_stored;
       }
@@ -77,21 +92,29 @@ class GroupCopy {
       queue(at, {replaces_ ? "RENAME" : "RENAMENX", draft(at), group_[at].key});
     }
     flush();
-    for (size_t at = 0; at < group_.size(); ++at) {
-      if (has_draft_[at] && !results_[at].is_stored) queue(at, {"DEL", draft(at)});
-    }
-    flush();
+    delete_drafts();
     for (size_t at = 0; at < group_.size(); ++at) results_[at].fault = group_[at].fault;
     return std::move(results_);
   }
 
+  void delete_drafts() {
+    Commands commands;
+    for (size_t at = 0; at < group_.size(); ++at) {
+      if (has_draft_[at] && !results_[at].is_stored) commands.push_back({"DEL", draft(at)});
+    }
+    (void)to_.write_idempotent(commands);
+  }
+
  private:
+  [[nodiscard]] static bool is_publishing(const Command& command) {
+    return command.front() == "SET" || command.front().starts_with("RENAME");
+  }
   [[nodiscard]] bool is_good(size_t at) const { return group_[at].exists && group_[at].fault.empty(); }
   [[nodiscard]] std::string draft(size_t at) const { return prefix_ + std::to_string(at); }
-  [[nodiscard]] std::string ttl_of(size_t at) const {
-    return std::to_string(
-        std::clamp<int64_t>(group_[at].expiry->latest_ms - steady_ms(), 1, to_.ttl_ms_max()));
+  [[nodiscard]] std::string ttl_until(int64_t end_ms) const {
+    return std::to_string(std::clamp<int64_t>(end_ms - steady_ms(), 1, to_.ttl_ms_max()));
   }
+  [[nodiscard]] std::string ttl_of(size_t at) const { return ttl_until(group_[at].expiry->latest_ms); }
 
   void queue(size_t at, Command command) {
     commands_.push_back(std::move(command));
@@ -128,6 +151,7 @@ class GroupCopy {
   Side& to_;
   std::span<Reading> group_;
   bool replaces_;
+  const CopyHooks& hooks_;
   std::vector<Written> results_;
   std::vector<bool> has_draft_;
   std::string prefix_;
@@ -138,14 +162,19 @@ class GroupCopy {
 }  // namespace
 
 std::vector<Written> copy_group(Side& from, Side& to, std::span<Reading> group, bool replaces,
-                                const std::function<void(size_t)>& on_elements) {
-  GroupCopy copy(to, group, replaces);
+                                const CopyHooks& hooks) {
+  GroupCopy copy(to, group, replaces, hooks);
   const auto take = [&](size_t at, std::vector<Element>&& piece) {
-    on_elements(piece.size());
+    hooks.on_elements(piece.size());
     copy.add_piece(at, std::move(piece));
   };
-  while (Reading::read_pieces(from, group, take)) copy.flush();
-  return copy.finish();
+  try {
+    while (Reading::read_pieces(from, group, take)) copy.flush();
+    return copy.finish();
+  } catch (const UncertainWrite&) {
+    copy.delete_drafts();
+    throw;
+  }
 }
 
 }  // namespace patronus::ctl::moving

@@ -19,9 +19,13 @@ struct Written {
   std::string fault;      // why it can't be stored
 };
 
+struct CopyHooks {
+  std::function<void(size_t count)> on_elements;  // so many were read
+  std::function<void()> before_publishing;        // the next write changes keys that clients see; may throw
+};
+
 // Reads the keys and writes them. One that has neither a result nor a fault has vanished at the source.
-// `on_elements` is told how many were read.
 [[nodiscard]] std::vector<Written> copy_group(Side& from, Side& to, std::span<Reading> group, bool replaces,
-                                              const std::function<void(size_t count)>& on_elements);
+                                              const CopyHooks& hooks);
 
 }  // namespace patronus::ctl::moving

@@ -1,9 +1,10 @@
-// What patronusctl redis reads: its URL, and the replies of a server.
+// What patronusctl redis reads: its URL, and the replies and statistics of a server.
 #include <gtest/gtest.h>
 
 #include <string>
 #include <variant>
 
+#include "io/programs/patronusctl/redis/command_usage.h"
 #include "io/programs/patronusctl/redis/redis_url.h"
 #include "io/programs/patronusctl/redis/resp.h"
 
@@ -57,6 +58,26 @@ TEST(RedisClient, OtherBytesEndTheCopy) {
        {std::string("HTTP/1.1 400\r\n"), std::string("\r\n"), std::string("$1\r\nabc\r\n"),
         std::string("*2\r\n:1\r\n"), deep + ":1\r\n"})
     EXPECT_THROW((void)reply_in(bytes), Stop) << bytes;
+}
+
+std::string findings_in(const std::string& statistics, protocol::Version version = protocol::kNewest) {
+  CheckReport report;
+  check_command_usage("# Commandstats\r\n" + statistics, version, report);
+  std::string codes;
+  for (const CheckFinding& finding : report.findings)
+    codes += finding.level == CheckFinding::Level::kOk ? "ok " : finding.code + " ";
+  return codes;
+}
+
+TEST(RedisClient, StatisticsShowTheCommandsThatPatronusLacks) {
+  for (const char* name :
+       {"get", "xgroup", "xgroup|create", "client|setname", "multi", "bgsave", "acl|whoami"})
+    EXPECT_EQ(findings_in("cmdstat_" + std::string(name) + ":calls=3,usec=1\r\n"), "ok ") << name;
+  EXPECT_EQ(findings_in("cmdstat_geoadd:calls=0,usec=0,rejected_calls=1\r\n"), "ok ");
+  EXPECT_EQ(findings_in("cmdstat_JSON.SET:calls=2\r\ncmdstat_georadius_ro:calls=1\r\ncmdstat_fcall:calls=1"),
+            "commands functions geo ");
+  EXPECT_EQ(findings_in("cmdstat_client|pause:calls=1\r\n"), "commands ");
+  EXPECT_EQ(findings_in("cmdstat_setbit:calls=1\r\n", 2), "cluster_version ");
 }
 
 }  // namespace

@@ -1,0 +1,25 @@
+// Reads that Redis commands over HTTP have besides those of the Redis port, since they have no connection and
+// no replies in steps. `patronusctl redis` needs them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/state/redis/call.h"
+#include "core/state/state_view.h"
+
+namespace patronus::api {
+
+// CHANGES, or CONFIG GET notify-keyspace-events.
+[[nodiscard]] bool is_extended_read(redis::Words words);
+// CONFIG SET notify-keyspace-events LETTERS.
+[[nodiscard]] bool is_setting_key_events(redis::Words words);
+
+// Answers such a read, or a scan of a hash or set that has few but very large elements. Returns the work, or
+// nullopt if the command is an ordinary one.
+[[nodiscard]] std::optional<uint64_t> answer_extended_read(const StateView& store,
+                                                           const redis::Context& context, redis::Words words,
+                                                           std::string& replies);
+
+}  // namespace patronus::api
