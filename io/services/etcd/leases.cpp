@@ -84,10 +84,14 @@ api::Step revoke(api::View& node, api::Call& call, Now) {
 api::Step renew_next(const Client& client, std::deque<LeaseId> leases, std::string responses) {
   if (leases.empty()) return client.response(std::move(responses));
   const LeaseId id = client.numbering().stored_id(leases.front());
-  leases.pop_front();
   return api::Write{write_by(client.caller, LeaseOp{RenewLeaseOp{id}}),
                     [client, id, leases = std::move(leases), responses = std::move(responses)](
                         const WriteResult& result, Now) mutable -> api::Step {
+                      // This node may have lacked an import. To catch up first would reorder a stream's
+                      // responses.
+                      if (client.numbering().stored_id(leases.front()) != id)
+                        return renew_next(client, std::move(leases), std::move(responses));
+                      leases.pop_front();
                       if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNoSuchLease)
                         return api::write_problem(result);
                       const std::optional<LeaseView> lease = client.store().leases().lease(id);
@@ -104,9 +108,7 @@ api::Step keep_alive(api::View& node, api::Call& call, Now) {
       understand_all<LeaseId>(call, Call::kStream, [](const Message& in) { return read_id(in, 1); });
   if (const auto* error = std::get_if<Error>(&read)) return error_response(*error);
   const auto& leases = std::get<std::vector<LeaseId>>(read);
-  const Client client(node, call);
-  return when_known(std::ranges::all_of(leases, [&](LeaseId lease) { return knows_lease(client, lease); }),
-                    [client, leases] { return renew_next(client, {leases.begin(), leases.end()}, ""); });
+  return renew_next(Client(node, call), {leases.begin(), leases.end()}, "");
 }
 
 api::Step time_to_live(api::View& node, api::Call& call, Now) {

@@ -204,6 +204,8 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
 #endif
 #ifdef HAS_VERSION_4
   if (version >= 4) all.emplace_back("FinishRestoreOp", RestoreOp{FinishRestoreOp{"id", 55, 56, true, 190}});
+  if (version >= 4)
+    all.emplace_back("ImportEtcdOp", ImportEtcdOp{"imported", 100'000, {{LeaseId{220}, 221'000}}});
 #endif
   return all;
 }

@@ -211,6 +211,8 @@ WriteOp write_op() {
     case 8:
       return edit_op();
     case 7:
+      if (coin())
+        return ImportEtcdOp{ns, number() % 1'000'000, {few(), {LeaseId{number() | 1}, ttl_ms() | 1}}};
       return lease_op();
     case 6:
       return coin() ? WriteOp(table_op()) : site_agent_op();

@@ -86,6 +86,7 @@ inline std::map<std::string, Details> details_of_the_rest() {
       {"POST /api/v1/redis/{namespace}/write", {"*2\r\n$3\r\nDEL\r\n$1\r\nr\r\n", "", kResp}},
       {"POST /api/v1/state/watch", {R"({"watches":[{"namespace":"{namespace}"}]})"}},
       {"POST /api/v1/leases", {R"({"ttl_seconds":60})"}},
+      {"POST /api/v1/namespaces/{namespace}/etcd", {R"({"compacted_revision":1000})"}},
       {"POST /api/v1/locks/{namespace}/{name}", {R"({"ttl_seconds":60})"}},
       {"DELETE /api/v1/locks/{namespace}/{name}", {"", "?fencing_token=1"}},
       {"GET /api/v1/ws/events", {"", "", kUpgrade}},
