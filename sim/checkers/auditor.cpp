@@ -219,8 +219,14 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
   result.audit_growth = audit_bytes == 0 ? 0 : audit_bytes - std::exchange(audit_bytes_, audit_bytes);
   // A write that its node has given up is void if it arrives after later ones of that node. If another write
   // were, its response would fit no revision.
-  if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused)
-    describe_command(decode_command(entry.payload.view()).value(), applied.result, result);
+  if (applied.origin && applied.result.outcome != patronus::Outcome::kRefused) {
+    const Command command = decode_command(entry.payload.view()).value();
+    describe_command(command, applied.result, result);
+    if (const auto* imported = std::get_if<ImportEtcdOp>(&command.op);
+        imported != nullptr && !imported->leases.empty())
+      result.chosen_id =
+          to_hex(state.registry().etcd_numbering(imported->ns).stored_id(imported->leases[0].id).value);
+  }
   if (const ApiToken* token = state.registry().token(result.chosen_id))
     result.chosen_number = token->created_wall_ms;
   if (const std::optional<Restoration>& restored = state.staging().last();

@@ -9,6 +9,13 @@ namespace {
 
 std::string etcd_space(const Execution& run) { return *spaces_of(run.request).begin(); }
 
+Numbering numbering_of(const Execution& run) { return run.state.numbering(etcd_space(run)); }
+
+// With the revisions and leases that clients see.
+Keys shown_keys(const Execution& run) {
+  return numbering_of(run).shown(run.state.spaces.at(etcd_space(run)));
+}
+
 // As protobuf's JSON: numbers are texts, and what has its default is left out.
 Json message(std::initializer_list<Field> fields) {
   Json result = object();
@@ -21,7 +28,8 @@ Json message(std::initializer_list<Field> fields) {
 }
 
 Json with_header(const Execution& run, Json response) {
-  return with(std::move(response), {{"header", message({{"revision", run.revision}})}});
+  return with(std::move(response),
+              {{"header", message({{"revision", numbering_of(run).shown(run.revision)}})}});
 }
 
 [[noreturn]] void refuse_like_etcd(int status, int code, const std::string& text) {
@@ -37,7 +45,7 @@ std::vector<std::pair<std::string, Key>> keys_in_range(const Keys& all, const Js
 }
 
 Keys etcd_keys_to_read(const Execution& run, const Json& request) {
-  const int64_t wanted = number_of(request, "revision");
+  const int64_t wanted = numbering_of(run).index_of(number_of(request, "revision"));
   if (wanted > run.revision) refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
   std::optional<Keys> keys = run.keys_at(etcd_space(run), wanted);
   if (!keys) refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
@@ -45,7 +53,7 @@ Keys etcd_keys_to_read(const Execution& run, const Json& request) {
 }
 
 Json etcd_range(const Execution& run, const Json& request) {
-  auto keys = keys_in_range(etcd_keys_to_read(run, request), request);
+  auto keys = keys_in_range(numbering_of(run).shown(etcd_keys_to_read(run, request)), request);
   const size_t count = keys.size();
   if (flag_of(request, "count_only")) return message({{"count", count}});
   const auto is_outside = [&](const std::string& what, int64_t revision) {
@@ -85,13 +93,15 @@ Json whole_etcd_range(const Execution& run, const Json& request) {
     return response;
   if (!run.is_present(etcd_space(run), name, keys.at(name)))
     refuse_like_etcd(400, 11, "mvcc: required revision has been compacted");
-  const Json item = with(etcd_item(name, keys.at(name)), {{"value", keys.at(name).bytes()}});
+  const Json item =
+      with(etcd_item(name, numbering_of(run).shown(keys.at(name))), {{"value", keys.at(name).bytes()}});
   return with(response, {{"kvs", to_json(List{item})}});
 }
 
 Json etcd_put(Execution& run, const Json& request) {
   const std::string name = text_of(request, "key");
-  Key key{.value = text_of(request, "value"), .lease = number_of(request, "lease")};
+  Key key{.value = text_of(request, "value"),
+          .lease = numbering_of(run).stored_lease(number_of(request, "lease"))};
   if (key.lease != 0 && !run.state.leases.contains(key.lease))
     refuse_like_etcd(404, 5, "requested lease not found");
   const Key* old = run.find(etcd_space(run), name);
@@ -104,7 +114,7 @@ Json etcd_put(Execution& run, const Json& request) {
   if (flag_of(request, "ignore_lease"))
     std::tie(key.lease, key.expires_ms) = std::tie(old->lease, old->expires_ms);
   Json response = old != nullptr && flag_of(request, "prev_kv")
-                      ? message({{"prev_kv", etcd_item(name, *old)}})
+                      ? message({{"prev_kv", etcd_item(name, numbering_of(run).shown(*old))}})
                       : object();
   run.put(etcd_space(run), name, key);
   return response;
@@ -112,7 +122,7 @@ Json etcd_put(Execution& run, const Json& request) {
 
 Json etcd_delete(Execution& run, const Json& request) {
   List old;
-  for (const auto& [name, key] : keys_in_range(run.state.spaces.at(etcd_space(run)), request)) {
+  for (const auto& [name, key] : keys_in_range(shown_keys(run), request)) {
     old.push_back(etcd_item(name, key));
     run.erase(etcd_space(run), name);
   }
@@ -158,13 +168,14 @@ Response etcd_grant(Execution& run) {
   const int64_t wished = number_of(run.request.body, "ID");
   const int64_t id = wished != 0 ? wished : lease_number(run.chosen_id);
   const int64_t seconds = std::max<int64_t>(number_of(run.request.body, "TTL"), 1);
-  if (run.state.leases.contains(id)) refuse_like_etcd(412, 9, "lease already exists");
-  run.start_lease(id, seconds * 1000);
+  const int64_t stored = numbering_of(run).stored_lease(id);
+  if (run.state.leases.contains(stored)) refuse_like_etcd(412, 9, "lease already exists");
+  run.start_lease(stored, seconds * 1000);
   return {200, with_header(run, message({{"ID", id}, {"TTL", seconds}}))};
 }
 
 Response etcd_revoke(Execution& run) {
-  const int64_t id = number_of(run.request.body, "ID");
+  const int64_t id = numbering_of(run).stored_lease(number_of(run.request.body, "ID"));
   if (!run.state.leases.contains(id)) refuse_like_etcd(404, 5, "requested lease not found");
   run.check_scope(id, true);
   run.end_lease(id);
@@ -172,13 +183,15 @@ Response etcd_revoke(Execution& run) {
 }
 
 Response etcd_keep_alive(Execution& run) {
-  const int64_t id = number_of(run.request.body, "ID");
+  const int64_t shown_id = number_of(run.request.body, "ID");
+  const int64_t id = numbering_of(run).stored_lease(shown_id);
   const auto lease = run.state.leases.find(id);
   if (lease != run.state.leases.end()) {
     run.check_scope(id, false);
     lease->second.expires_ms = run.lease_ms + lease->second.ttl_ms;
   }
-  return {.later = [id, head = with_header(run, message({{"ID", id}}))](const State& state) -> Response {
+  return {.later = [id,
+                    head = with_header(run, message({{"ID", shown_id}}))](const State& state) -> Response {
     if (!state.leases.contains(id)) return {200, object({{"result", head}})};
     return {200,
             object({{"result", with(head, {{"TTL", std::to_string(state.leases.at(id).ttl_ms / 1000)}})}})};
@@ -186,8 +199,10 @@ Response etcd_keep_alive(Execution& run) {
 }
 
 Response etcd_time_to_live(Execution& run) {
-  const int64_t id = number_of(run.request.body, "ID");
-  if (!run.state.leases.contains(id)) return {200, with_header(run, message({{"ID", id}, {"TTL", -1}}))};
+  const int64_t shown_id = number_of(run.request.body, "ID");
+  const int64_t id = numbering_of(run).stored_lease(shown_id);
+  if (!run.state.leases.contains(id))
+    return {200, with_header(run, message({{"ID", shown_id}, {"TTL", -1}}))};
   List keys;
   for (const auto& [name, key] : run.state.spaces.at(etcd_space(run))) {
     if (key.lease == id && flag_of(run.request.body, "keys")) keys.emplace_back(name);
@@ -196,13 +211,14 @@ Response etcd_time_to_live(Execution& run) {
   const Json left = run.time_left(lease.expires_ms, 1000, 0);
   return {
       200,
-      with_header(run,
-                  message({{"ID", id}, {"TTL", left}, {"grantedTTL", lease.ttl_ms / 1000}, {"keys", keys}}))};
+      with_header(
+          run,
+          message({{"ID", shown_id}, {"TTL", left}, {"grantedTTL", lease.ttl_ms / 1000}, {"keys", keys}}))};
 }
 
 // In protocol version 1 it has no entry, and no effect.
 Json etcd_compact(Execution& run, const Json& request) {
-  const int64_t wanted = number_of(request, "revision");
+  const int64_t wanted = numbering_of(run).index_of(number_of(request, "revision"));
   const int64_t oldest = run.state.usage.at(etcd_space(run)).oldest;
   if (wanted > run.revision - (run.is_entry ? 1 : 0))
     refuse_like_etcd(400, 11, "mvcc: required revision is a future revision");
@@ -218,7 +234,7 @@ Json etcd_compact(Execution& run, const Json& request) {
 
 bool is_etcd_leader(const Execution& run, const Json& leader) {
   const Key* key = run.find(etcd_space(run), text_of(leader, "key"));
-  return (key == nullptr ? 0 : key->created) == number_of(leader, "rev");
+  return (key == nullptr ? 0 : numbering_of(run).shown(key->created)) == number_of(leader, "rev");
 }
 
 Json etcd_proclaim(Execution& run, const Json& request) {
@@ -237,8 +253,7 @@ Json etcd_resign(Execution& run, const Json& request) {
 
 Json etcd_leader(Execution& run, const Json& request) {
   const std::string name = text_of(request, "name");
-  const auto keys = keys_in_range(run.state.spaces.at(etcd_space(run)),
-                                  object({{"key", name + "/"}, {"range_end", name + "0"}}));
+  const auto keys = keys_in_range(shown_keys(run), object({{"key", name + "/"}, {"range_end", name + "0"}}));
   if (keys.empty()) refuse_election("no leader");
   const auto oldest = std::ranges::min_element(keys, {}, [](const auto& one) { return one.second.created; });
   return message({{"kv", etcd_item(oldest->first, oldest->second)}});
@@ -249,9 +264,7 @@ Response respond_like_etcd(Execution& run) {
   return {200, with_header(run, kRun(run, run.request.body))};
 }
 
-Json whole_etcd_txn(Execution& run, const Json& request) {
-  return etcd_txn(run, request, Keys(run.state.spaces.at(etcd_space(run))));
-}
+Json whole_etcd_txn(Execution& run, const Json& request) { return etcd_txn(run, request, shown_keys(run)); }
 
 constexpr Operation kEtcdOperations[] = {
     {"POST /v3/kv/range", respond_like_etcd<whole_etcd_range>},

@@ -22,8 +22,9 @@ const std::map<std::string_view, Operation>& all_operations() {
   static const auto kAll = [] {
     std::map<std::string_view, Operation> all;
     for (const auto operations :
-         {key_operations(), lease_operations(), etcd_operations(), account_operations(), factor_operations(),
-          table_operations(), namespace_operations(), cluster_operations(), application_operations()}) {
+         {key_operations(), lease_operations(), etcd_operations(), etcd_import_operations(),
+          account_operations(), factor_operations(), table_operations(), namespace_operations(),
+          cluster_operations(), application_operations()}) {
       for (const Operation& operation : operations) all.emplace(operation.action, operation);
     }
     return all;
@@ -408,9 +409,11 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
       (!known.is_upgraded && (needs_upgrade(call.request) || names_wide_key(call.request))) ||
       (!known.is_third && call.request.action.find("/applications") != std::string::npos &&
        writes(call.request)) ||
+      (!known.is_fourth && call.request.action.ends_with("}/etcd")) ||
       (!known.is_third && needs_site_routing(call.request));
   if (is_too_new && text_of(response.body, "code") == "upgrade_pending") return;
-  const int64_t past = past_revision_of(call.request);
+  int64_t past = past_revision_of(call.request);
+  if (call.request.is_etcd()) past = state().numbering(*spaces_of(call.request).begin()).index_of(past);
   const bool is_compacted =
       response.status == 410 || text_of(response.body, "message").ends_with("compacted");
   if (is_compacted && past != 0 && may_lack_values(call.request, past)) return;

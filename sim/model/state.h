@@ -112,6 +112,20 @@ struct Usage {
 };
 using Usages = std::map<std::string, Usage>;
 
+// What imports have changed for etcd's clients in a namespace. Everything else in the model has log indexes.
+struct Numbering {
+  int64_t shown(int64_t revision) const;
+  Key shown(Key key) const;
+  Keys shown(Keys keys) const;
+  // Of the last entry that has at most this revision.
+  int64_t index_of(int64_t shown_revision) const;
+  int64_t stored_lease(int64_t id) const;
+
+  std::map<int64_t, int64_t> offsets;  // by the first index that has each
+  std::map<int64_t, int64_t> renamed;  // the stored ids of leases, by those that clients use
+  friend bool operator==(const Numbering&, const Numbering&) = default;
+};
+
 struct State {
   State() {
     for (const char* space : kSpaces) {
@@ -121,6 +135,9 @@ struct State {
   }
   // ownership.cpp: a field of the settings that are in effect for the namespace; null if it has none.
   Json setting(const std::string& space, const std::string& name) const;
+  Numbering numbering(const std::string& space) const {
+    return numberings.contains(space) ? numberings.at(space) : Numbering();
+  }
 
   bool is_third = false;  // protocol version 3 or later
   bool is_fourth = false;
@@ -130,6 +147,7 @@ struct State {
   Rows settings;      // the namespaces' own
   Rows applications;  // by name
   Rows groups;
+  std::map<std::string, Numbering> numberings;
   List cluster_settings{object()};  // those that are set, by version
   int64_t cluster_settings_modified = 0;
   std::map<int64_t, Lease> leases;
@@ -258,6 +276,7 @@ struct Operation {
 std::span<const Operation> key_operations();
 std::span<const Operation> lease_operations();
 std::span<const Operation> etcd_operations();
+std::span<const Operation> etcd_import_operations();
 std::span<const Operation> account_operations();
 std::span<const Operation> factor_operations();
 std::span<const Operation> table_operations();

@@ -33,16 +33,17 @@ std::optional<Json> server_sent_event(const Request& watch, const Change& change
   return with(event, {{"watches", positions}, {"namespace", change.space}});
 }
 
-std::optional<Json> etcd_event(const Json& watch, const Change& change) {
+std::optional<Json> etcd_event(const Json& watch, const Change& change, const Numbering& numbering) {
   const List& filters = list_of(watch, "filters");
   const bool is_filtered =
       std::count(filters.begin(), filters.end(), Json(change.after ? "NOPUT" : "NODELETE")) > 0;
   if (change.space != "etcd" || is_filtered || !is_in_range(watch, change.key)) return std::nullopt;
   Json event =
-      object({{"kv", etcd_item(change.key, change.after.value_or(Key{.modified = change.revision}))}});
+      object({{"kv", etcd_item(change.key,
+                               numbering.shown(change.after.value_or(Key{.modified = change.revision})))}});
   if (!change.after) event = with(event, {{"type", "DELETE"}});
   if (change.before && flag_of(watch, "prev_kv"))
-    event = with(event, {{"prev_kv", etcd_item(change.key, *change.before)}});
+    event = with(event, {{"prev_kv", etcd_item(change.key, numbering.shown(*change.before))}});
   return event;
 }
 
@@ -88,10 +89,12 @@ List Model::expected_events(const Request& watch, int64_t after, int64_t last) c
     }
     return events;
   }
+  const Numbering numbering = state().numbering("etcd");
   for (const Change& change : history_.changes) {
     if (!is_within(change.revision)) continue;
-    const std::optional<Json> event = watch.is_etcd() ? etcd_event(watch.body.get("create_request"), change)
-                                                      : server_sent_event(watch, change);
+    const std::optional<Json> event = watch.is_etcd()
+                                          ? etcd_event(watch.body.get("create_request"), change, numbering)
+                                          : server_sent_event(watch, change);
     if (event) events.push_back(*event);
   }
   return events;
@@ -118,7 +121,8 @@ void Model::check_events(const Request& watch, List events, int64_t after, int64
   sort_where_unordered(watch, events);
   for (size_t i = 0; i < std::min(expected.size(), events.size()); ++i) {
     if (!has(expected[i], "prev_kv") || has(events[i], "prev_kv")) continue;
-    if (may_lack_values(watch, number_of(expected[i].get("kv"), "mod_revision") - 1))
+    if (may_lack_values(
+            watch, state().numbering("etcd").index_of(number_of(expected[i].get("kv"), "mod_revision")) - 1))
       expected[i].get<picojson::object>().erase("prev_kv");
   }
   if (!matches(to_json(expected), to_json(events)))

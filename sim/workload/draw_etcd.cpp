@@ -11,6 +11,30 @@ using model::object;
 using model::Request;
 using model::with;
 
+constexpr int64_t kImportedLease = 1'000'000;
+
+model::Key etcd_key(const Draw& d, const std::string& name) {
+  model::Key key = d.key_in("etcd", name);
+  const int64_t stored = key.lease;
+  key = d.state().numbering("etcd").shown(key);
+  key.lease = stored;
+  return key;
+}
+
+int64_t old_etcd_revision(const Draw& d) {
+  return d.near(d.state().numbering("etcd").shown(d.old_revision()));
+}
+
+// The id by which a client names a stored lease. The imported id is used only once both namespaces have had
+// it, since a request that is under way during that import may mean either lease.
+int64_t etcd_lease(const Draw& d, int64_t stored) {
+  for (const auto& [space, numbering] : d.state().numberings) {
+    if (numbering.renamed.empty()) continue;
+    if (numbering.stored_lease(kImportedLease) == stored || stored == kImportedLease) return kImportedLease;
+  }
+  return stored == kImportedLease ? 7 : stored;
+}
+
 Json draw_etcd_read(const Draw& d) {
   Json read = draw_etcd_range(d);
   if (d.chance(100)) return with(read, {{"count_only", true}});
@@ -22,12 +46,12 @@ Json draw_etcd_read(const Draw& d) {
   }
   if (!d.chance(200)) return read;
   const std::string bound = d.pick({"min_mod", "max_mod", "min_create", "max_create"}) + "_revision";
-  return with(read, {{bound, d.near(d.key_in("etcd", d.key()).modified)}});
+  return with(read, {{bound, d.near(etcd_key(d, d.key()).modified)}});
 }
 
 Request draw_etcd_whole_read(Draw& d) {
   Json read = with(draw_etcd_read(d), {{"serializable", d.chance(200)}});
-  if (d.chance(300)) read = with(read, {{"revision", d.old_revision()}});
+  if (d.chance(300)) read = with(read, {{"revision", old_etcd_revision(d)}});
   return {"POST /v3/kv/range", {}, read};
 }
 
@@ -36,12 +60,12 @@ Json draw_etcd_put(const Draw& d, const std::string& key) {
   put = d.chance(100) ? with(put, {{"ignore_value", true}})
                       : with(put, {{"value", d.value().substr(0, 3'000)}});
   if (d.chance(100)) return with(put, {{"ignore_lease", true}});
-  return d.chance(250) ? with(put, {{"lease", std::to_string(d.lease())}}) : put;
+  return d.chance(250) ? with(put, {{"lease", std::to_string(etcd_lease(d, d.lease()))}}) : put;
 }
 
 Json draw_etcd_comparison(const Draw& d) {
   const Json range = draw_etcd_range(d);
-  const model::Key key = d.key_in("etcd", model::text_of(range, "key"));
+  const model::Key key = etcd_key(d, model::text_of(range, "key"));
   const std::string target = d.pick({"VERSION", "CREATE", "MOD", "VALUE", "LEASE"});
   const std::string result =
       target == "LEASE" ? d.pick({"EQUAL", "NOT_EQUAL"}) : d.pick({"EQUAL", "NOT_EQUAL", "LESS", "GREATER"});
@@ -50,7 +74,9 @@ Json draw_etcd_comparison(const Draw& d) {
   if (target == "CREATE") return with(compare, {{"create_revision", d.near(key.created)}});
   if (target == "MOD") return with(compare, {{"mod_revision", d.near(key.modified)}});
   if (target == "LEASE")
-    return with(compare, {{"lease", std::to_string(d.chance(500) ? key.lease : d.lease())}});
+    return with(
+        compare,
+        {{"lease", std::to_string(d.chance(500) ? etcd_lease(d, key.lease) : etcd_lease(d, d.lease()))}});
   return with(compare, {{"value", d.chance(500) ? key.value.substr(0, 30) : "7"}});
 }
 
@@ -96,13 +122,14 @@ Request draw_etcd_reads(Draw& d) {
   const Json txn = draw_etcd_txn(d, none, 0);
   model::List steps = model::list_of(txn, "success");
   if (d.chance(400))
-    steps.push_back(object({{"request_range", with(draw_etcd_read(d), {{"revision", d.old_revision()}})}}));
+    steps.push_back(
+        object({{"request_range", with(draw_etcd_read(d), {{"revision", old_etcd_revision(d)}})}}));
   return {"POST /v3/kv/txn", {}, with(txn, {{"success", steps}})};
 }
 
 // So that the end of a lease, and a deletion, have more keys than a low ceiling permits an entry.
 Request draw_etcd_leased_keys(Draw& d) {
-  const std::string lease = std::to_string(d.lease());
+  const std::string lease = std::to_string(etcd_lease(d, d.lease()));
   model::List steps;
   for (const char* key : {"a", "ab", "b", "b/c"})
     steps.push_back(object({{"request_put", object({{"key", key}, {"value", "held"}, {"lease", lease}})}}));
@@ -118,15 +145,23 @@ Request draw_etcd_grant(Draw& d) {
 }
 
 Request about_an_etcd_lease(const Draw& d, const std::string& verb) {
-  return {"POST /v3/lease/" + verb, {}, object({{"ID", std::to_string(d.lease())}, {"keys", d.chance(700)}})};
+  return {"POST /v3/lease/" + verb,
+          {},
+          object({{"ID", std::to_string(etcd_lease(d, d.lease()))}, {"keys", d.chance(700)}})};
+}
+
+// A node that lacks an import renews such a lease with two entries, but the model knows one for a request.
+Request draw_etcd_renewal(Draw& d) {
+  const int64_t id = etcd_lease(d, d.lease());
+  return {"POST /v3/lease/keepalive", {}, object({{"ID", std::to_string(id == kImportedLease ? 7 : id)}})};
 }
 
 // The keys a and b/c stand for those of candidates.
 Request draw_election(Draw& d) {
   const std::string key = d.pick({"a", "b/c"});
   const Json leader = object({{"key", key},
-                              {"rev", d.near(d.key_in("etcd", key).created)},
-                              {"lease", std::to_string(d.chance(700) ? 0 : d.lease())}});
+                              {"rev", d.near(etcd_key(d, key).created)},
+                              {"lease", std::to_string(d.chance(700) ? 0 : etcd_lease(d, d.lease()))}});
   const int64_t kind = d.number(4);
   if (kind == 0) return {"POST /v3/election/leader", {}, object({{"name", "b"}})};
   if (kind == 1) return {"POST /v3/lock/unlock", {}, object({{"key", key}})};
@@ -135,7 +170,21 @@ Request draw_election(Draw& d) {
           object({{"leader", leader}, {"value", "me"}})};
 }
 
+// Like draw_etcd_grant(), it grants no id again in a world with restores.
+Request draw_etcd_import(Draw& d) {
+  const std::string space = d.pick({"etcd", "shop.etcd"});
+  Json body = object();
+  if (d.chance(500)) {
+    const int64_t present = d.state().numbering(space).shown(d.model.revision());
+    body = with(body, {{"compacted_revision", std::max<int64_t>(present - 20 + d.number(3) * 500, 1)}});
+  }
+  const Json lease = object({{"etcd_id", model::lease_text(kImportedLease)}, {"ttl_seconds", d.seconds()}});
+  if (!d.profile.restores) body = with(body, {{"leases", model::List{lease}}});
+  return {"POST /api/v1/namespaces/{namespace}/etcd", {{"namespace", space}}, body};
+}
+
 constexpr Choice kEtcdChoices[] = {
+    {2, draw_etcd_import},
     {4, draw_etcd_whole_read},
     {4, [](Draw& d) { return Request{"POST /v3/kv/put", {}, draw_etcd_put(d, d.key())}; }},
     {1,
@@ -146,11 +195,13 @@ constexpr Choice kEtcdChoices[] = {
     {2, draw_etcd_reads},
     {2, draw_etcd_leased_keys},
     {1,
-     [](Draw& d) { return Request{"POST /v3/kv/compaction", {}, object({{"revision", d.old_revision()}})}; }},
+     [](Draw& d) {
+       return Request{"POST /v3/kv/compaction", {}, object({{"revision", old_etcd_revision(d)}})};
+     }},
     {2, draw_election},
     {2, draw_etcd_grant},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "revoke"); }},
-    {1, [](Draw& d) { return about_an_etcd_lease(d, "keepalive"); }},
+    {1, draw_etcd_renewal},
     {1, [](Draw& d) { return about_an_etcd_lease(d, "timetolive"); }},
 };
 

@@ -52,8 +52,9 @@ void Watcher::connect() {
   const bool is_socket = request.args.contains("Upgrade");
   const std::string next = std::to_string(seen_ + 1);
   if (seen_ > 0 && request.is_etcd()) {
+    const std::string start = std::to_string(model_.state().numbering("etcd").shown(seen_) + 1);
     request.body = model::object(
-        {{"create_request", model::with(request.body.get("create_request"), {{"start_revision", next}})}});
+        {{"create_request", model::with(request.body.get("create_request"), {{"start_revision", start}})}});
   } else if (seen_ > 0 && (is_socket || (request.args.contains("namespace") && tape_.chance(500)))) {
     request.args["from_revision"] = next;
   } else if (seen_ > 0) {
@@ -182,7 +183,7 @@ void Watcher::take_etcd_result(const model::Json& result) {
   if (model::flag_of(result, "canceled")) {
     begin_again();
   } else if (seen_ == 0 || !model::flag_of(result, "created")) {
-    reach(model::number_of(result.get("header"), "revision"));
+    reach(model_.state().numbering("etcd").index_of(model::number_of(result.get("header"), "revision")));
   }
 }
 
