@@ -39,7 +39,7 @@ SHARING = {
     r"(full_)?failover_drills:|haproxy(_names)?_under_load:": {"alone": True},
     # The 5,000 scripts of one transaction must end within the default time limit.
     r"redis_libraries:.*flows": {"alone": True},
-    r"full_etcd_kubernetes:": {"alone": True},
+    r"full_etcd_kubernetes(_move)?:": {"alone": True},
     r"full_containers:|newer_debian:": {"alone": True, "timeout": 3 * HOUR},
     # The CPU time of a container that is killed can't be measured.
     rf"({'|'.join(ON_MACHINES)}):": {"lock": "machines", "min_load": 0.7},

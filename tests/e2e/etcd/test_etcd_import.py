@@ -47,7 +47,7 @@ class Import(Case):
             self.assertNotIn("error", theirs.ask("put", put))
         report, said = self._import(OK, address, "--namespace", "moved")
         self.assertEqual([report[name] for name in ("copied", "verified", "leases", "differences")], [20_003, 20_003, 3, []])
-        self.assertIn("must be stopped before the import and restarted after", said)
+        self.assertEqual(report["restart"], [])
         contents = [[(one["key"], one.get("value"), one.get("lease")) for one in client.ask("range", EVERYTHING)["kvs"]]
                     for client in (theirs, ours)]
         self.assertTrue(contents[0] == contents[1])
@@ -59,7 +59,7 @@ class Import(Case):
         self.assertIn("--replace", said)
         theirs.ask("delete", {"key": b"empty"})
         report, said = self._import(OK, address, "--namespace", "moved", "--replace")
-        self.assertEqual((report["copied"], report["other_keys"]), (1, 1))
+        self.assertEqual((report["copied"], report["other_keys"], [one["kind"] for one in report["differences"]]), (1, 1, ["extra"]))
         theirs.ask("put", {"key": b"large", "value": b"v" * 2_000_000})
         report, said = self._import(ERROR, address, "--prefix", "lar")
         self.assertEqual([(one["kind"], one["key"]) for one in report["differences"]], [("not_copied", "large")])

@@ -50,6 +50,8 @@ class ControlPlane:
         self._running = contextlib.ExitStack()
         self._server: Optional[Program] = None
         self._server_flags: tuple[str, ...] = ()
+        self._storage_flags: tuple[str, ...] = ()
+        self._controllers: list[Program] = []
         # For everything that runs kubectl: it must never reach a cluster of the developer's.
         self.environment = clean_environment({"KUBECONFIG": str(self.kubeconfig), "KUBECACHEDIR": str(self.directory / "cache"),
                                               "PATH": f"{programs}:{os.environ['PATH']}"})
@@ -65,27 +67,38 @@ class ControlPlane:
         tokens.write_text(f"{self._api.token},admin,admin,system:masters\n")
         self._write_kubeconfig()
         self._server_flags = (
-            *storage, f"--cert-dir={self.directory}",
+            f"--cert-dir={self.directory}",
             "--bind-address=127.0.0.1", f"--secure-port={self._api.port}", "--advertise-address=127.0.0.1",
             "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24", f"--token-auth-file={tokens}",
             "--authorization-mode=RBAC", "--service-account-issuer=https://kubernetes.default.svc",
             f"--service-account-key-file={account_key}", f"--service-account-signing-key-file={account_key}",
             f"--feature-gates={','.join(FEATURE_GATES)}", "--disable-admission-plugins=TaintNodesByCondition")
-        self.restart_api_server()
-        common = (f"--kubeconfig={self.kubeconfig}", "--secure-port=0", "--leader-elect=false")
-        # The machines send no heartbeats, so the controller that expects them is off, like the taint that it would remove.
-        self._run("kube-controller-manager", *common, f"--service-account-private-key-file={account_key}",
-                  f"--root-ca-file={self.certificate}", "--controllers=*,-node-lifecycle-controller",
-                  "--horizontal-pod-autoscaler-sync-period=2s", "--horizontal-pod-autoscaler-downscale-stabilization=5s")
-        self._run("kube-scheduler", *common)
+        self.restart_api_server(*storage)
+        self.restart_controllers()
         self.kubectl("create", "namespace", NAMESPACE)
         account = f"/api/v1/namespaces/{NAMESPACE}/serviceaccounts/default"
         wait_for("the controllers to work", lambda: self.request("GET", account).status == 200, START_SECONDS)
 
-    def restart_api_server(self) -> None:
+    def restart_controllers(self) -> None:
+        for program in self._controllers:
+            program.kill()
+        common = (f"--kubeconfig={self.kubeconfig}", "--secure-port=0", "--leader-elect=false")
+        # The machines send no heartbeats, so the controller that expects them is off, like the taint that it would remove.
+        self._controllers = [
+            self._run("kube-controller-manager", *common, f"--service-account-private-key-file={self.directory / 'accounts.key'}",
+                      f"--root-ca-file={self.certificate}", "--controllers=*,-node-lifecycle-controller",
+                      "--horizontal-pod-autoscaler-sync-period=2s", "--horizontal-pod-autoscaler-downscale-stabilization=5s"),
+            self._run("kube-scheduler", *common)]
+
+    def stop_api_server(self) -> None:
         if self._server is not None:
             self._server.kill()
-        server = self._server = self._run("kube-apiserver", *self._server_flags)
+
+    def restart_api_server(self, *storage: str) -> None:
+        """`storage`: its flags for another store than the last one."""
+        self.stop_api_server()
+        self._storage_flags = storage or self._storage_flags
+        server = self._server = self._run("kube-apiserver", *self._storage_flags, *self._server_flags)
         wait_for("the API server to be ready", lambda: self._is_ready(server), START_SECONDS)
 
     def watch(self, path: str) -> Iterator[Any]:

@@ -34,7 +34,7 @@ void add_audit_commands(const Verb& top);
 void add_policy_commands(const Verb& top);
 // probe-responder, site probe-key
 void add_probe_commands(const Verb& top);
-// etcd import
+// etcd import, export
 void add_etcd_commands(const Verb& top);
 // redis import, export
 void add_redis_commands(const Verb& top);

@@ -1,132 +1,219 @@
-// patronusctl etcd import: moves from a running etcd to the cluster.
-#include <algorithm>
+// patronusctl etcd import and export: copies between a running etcd and the cluster.
 #include <cstdlib>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
-#include "core/state/kv/key_ops.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
 #include "io/base/values/url.h"
+#include "io/contract/applications/activity.h"
+#include "io/contract/keys/namespaces.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/consequences.h"
 #include "io/programs/patronusctl/client/verbs.h"
-#include "io/programs/patronusctl/etcd/importer.h"
+#include "io/programs/patronusctl/etcd/check.h"
+#include "io/programs/patronusctl/etcd/cluster_side.h"
+#include "io/programs/patronusctl/etcd/copier.h"
+#include "io/programs/patronusctl/etcd/etcd_side.h"
+#include "io/programs/patronusctl/moving/target.h"
 
 namespace patronus::ctl {
-namespace from_etcd {
+namespace etcd_move {
 namespace {
 
-struct ImportGiven {
+struct MoveArguments {
   std::string endpoint;
-  ImportWish wish;
+  TargetOptions target{MovedProtocol::kEtcd};
+  MoveOptions options;
+  bool checks = false;
+  bool follows = false;
   std::string user;
   TlsFiles tls;
 };
 
-constexpr const char* kStopClients =
-    "Revisions differ afterwards, so etcd's clients must be stopped before the import and restarted after "
-    "it.";
-constexpr size_t kMismatchesShown = 50;
-
-// As etcdctl takes it: of a list the first, and TLS if there is a file for it. Returns the error, or nullopt.
-std::optional<std::string> read_endpoint(const ImportGiven& given, RawConnection::Options& options) {
+// As etcdctl takes it: of a list the first, and TLS if there is a file for it.
+RawConnection::Options read_endpoint(const MoveArguments& given, Duration timeout) {
   const Url url(ascii_lower(trimmed(std::string_view(given.endpoint).substr(0, given.endpoint.find(',')))));
   const bool has_files = !(given.tls.ca + given.tls.certificate).empty();
-  if (url.scheme == "http" && has_files) return "certificates need an endpoint that begins with https://";
-  options.has_tls = url.scheme == "https" || has_files;
+  if (url.scheme == "http" && has_files)
+    throw Stop{kUsage, "certificates need an endpoint that begins with https://"};
   const std::optional<Address> address = url.bare_address(2379);
   if (!address || (!url.scheme.empty() && url.scheme != "http" && url.scheme != "https"))
-    return "ENDPOINT is an address such as 10.0.0.1:2379 or https://etcd1:2379";
-  options.address = address->text();
-  options.name = "etcd at " + options.address;
-  return std::nullopt;
+    throw Stop{kUsage, "ENDPOINT is an address such as 10.0.0.1:2379 or https://etcd1:2379"};
+  return {"etcd at " + address->text(),
+          address->text(),
+          url.scheme == "https" || has_files,
+          given.tls,
+          timeout,
+          true};
 }
 
-void print_as_text(const ImportReport& report) {
-  for (size_t i = 0; i < std::min(report.mismatches.size(), kMismatchesShown); ++i) {
-    const Difference& one = report.mismatches[i];
-    print_line(for_terminal("key " + one.shown_key() + ": " + one.reason));
-  }
-  if (report.mismatches.size() > kMismatchesShown) print_line("and more; -o json lists all");
-  print_line("keys: " + std::to_string(report.copied) + " copied, " + std::to_string(report.unchanged) +
-             " there already, " + std::to_string(report.expired) + " expired meanwhile, " +
-             std::to_string(report.verified) + " verified; leases: " + std::to_string(report.leases) +
-             "; differences: " + std::to_string(report.mismatches.size()));
-}
-
-// Prints what helps, and returns the exit code.
-int judge_import(const ImportReport& report, const std::string& ns) {
-  const std::string clear = "patronusctl namespace clear " + ns;
-  if (report.others > 0)
-    print_warning("keys that the namespace has and etcd lacks: " + std::to_string(report.others) +
-                  "; if nobody else uses it, run " + clear + " and import again");
-  judge_differences(report.mismatches, "etcd has changed during the copy; stop its clients");
-  print_error(
-      "restart the clients with the cluster's addresses; a client that remembers a revision from etcd would "
-      "miss changes");
-  return kOk;
-}
-
-int import_from_etcd(Cluster& cluster, const Connection& connection, const ImportGiven& given) {
-  RawConnection::Options options{{}, {}, false, given.tls, connection.request_timeout(), true};
-  std::optional<std::string> fault = read_endpoint(given, options);
-  if (!fault) fault = namespace_fault(given.wish.ns);
-  if (fault) throw Stop{kUsage, *fault};
-  const size_t colon = given.user.find(':');
-  const char* secret =
-      std::getenv("ETCDCTL_PASSWORD");  // NOLINT(concurrency-mt-unsafe): no thread changes the environment
-  const std::string password = colon != std::string::npos ? given.user.substr(colon + 1)
+EtcdSide connect_to_etcd(const RawConnection::Options& options, const std::string& user) {
+  const size_t colon = user.find(':');
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
+  const char* secret = std::getenv("ETCDCTL_PASSWORD");
+  const std::string password = colon != std::string::npos ? user.substr(colon + 1)
                                : secret != nullptr        ? secret
                                                           : "";
-  print_warning(kStopClients);
-  ImportReport report;
+  return {options, user.substr(0, colon), password};
+}
+
+std::string connected_clients(Cluster& cluster, const std::string& ns) {
+  const std::string application = attempt(cluster, to(contract::kGetNamespace, ns))->application;
+  if (application.empty()) return "";
+  const auto clients =
+      attempt(cluster, to(contract::kGetApplicationClients, application).query("limit", "1000"));
+  std::set<std::string> hosts;
+  for (const contract::ConnectedClient& client : clients->items) {
+    if (client.protocol == "etcd") hosts.insert(client.address.substr(0, client.address.rfind(':')));
+  }
+  return hosts.empty() ? ""
+                       : "the clients that are still connected to the cluster, from " +
+                             shown(std::vector(hosts.begin(), hosts.end()));
+}
+
+// `are_compacted`: the destination tells clients that the revisions which they remember are compacted.
+std::vector<std::string> clients_to_restart(const CopyReport& report, bool are_compacted) {
+  std::vector<std::string> clients;
+  if (!are_compacted) {
+    clients.emplace_back(
+        "every client that watches keys or remembers a revision; it would miss changes without an error");
+    if (report.has_kubernetes)
+      clients.emplace_back(
+          "Kubernetes: first the API servers, then the controller managers, schedulers, kubelets and all "
+          "other controllers");
+  }
+  if (report.candidates > 0) {
+    clients.push_back("clients that hold or wait for a lock or an election (" +
+                      counted(report.candidates, "key") + "); they recognize their key by its revision");
+  }
+  return clients;
+}
+
+void print_report(const CopyReport& report, const MoveOptions& options) {
+  print_differences(report.differences);
+  for (const std::string& clients : report.restart) print_line(for_terminal("restart " + clients));
+  // An interrupted copy has compared only a part.
+  const bool is_unknown = !report.is_finished && report.differences.empty();
+  print_line("keys: " + std::to_string(report.copied) + " copied, " + std::to_string(report.unchanged) +
+             " there already, " + (options.mirrors ? std::to_string(report.deleted) + " deleted, " : "") +
+             std::to_string(report.expired) + " expired meanwhile, " + std::to_string(report.verified) +
+             " verified; leases: " + std::to_string(report.leases) +
+             "; differences: " + (is_unknown ? "unknown" : std::to_string(report.differences.size())));
+}
+
+void warn_of_unfinished_upgrade(const ClusterSide& ours, const CopyReport& report) {
+  print_warning(
+      "the cluster's upgrade is not finished, so its revisions were not raised above etcd's; restart all "
+      "clients, or run "
+      "patronusctl upgrade finish and import again");
+  if (report.leases > 0)
+    print_warning(
+        "until then, an application can renew the leases only if its token was in PATRONUS_TOKEN for this "
+        "import");
+  if (ours.foreign_leases() > 0) {
+    print_warning("another application uses the ids of " + counted(ours.foreign_leases(), "lease") +
+                  ", so this one can't renew them; after the upgrade, import again with --replace");
+  }
+}
+
+int copy_and_report(Cluster& cluster, const RawConnection::Options& address, const MoveArguments& given,
+                    const std::string& ns) {
+  const bool imports = given.target.imports;
+  ClusterSide ours(cluster, ns);
+  CopyReport report;
   std::optional<Stop> stop;
   try {
-    Source source(options, given.user.substr(0, colon), password);
-    import_keys(source, cluster, given.wish, report);
+    EtcdSide theirs = connect_to_etcd(address, given.user);
+    imports ? copy_keys(theirs, ours, given.options, report) : copy_keys(ours, theirs, given.options, report);
     report.is_finished = true;
+    report.restart = clients_to_restart(report, ours.has_raised_revisions());
+    if (std::string connected = imports ? "" : connected_clients(cluster, ns); !connected.empty())
+      report.restart.push_back(std::move(connected));
   } catch (Stop& thrown) {
     stop = std::move(thrown);
     if (!stop->message.empty()) print_error(stop->message);
-    if (report.copied == 0 && report.mismatches.empty()) return stop->code;
+    if (report.copied + report.deleted == 0 && report.differences.empty()) return stop->code;
   }
-  cluster.format() == Format::kJson ? print_line(contract::to_json(report)) : print_as_text(report);
+  if (!imports && ours.etcd_revision() != 0) report.revision = ours.etcd_revision();
+  cluster.format() == Format::kJson ? print_line(contract::to_json(report))
+                                    : print_report(report, given.options);
   flush_output();
-  if (!stop) warn_if_open(cluster, {given.wish.ns});
-  if (!stop) return judge_import(report, given.wish.ns);
-  throw Stop{stop->code, "the copy is not finished; the same command continues with the rest"};
+  if (stop) throw Stop{stop->code, "the copy is not finished; the same command continues with the rest"};
+  if (imports) warn_if_open(cluster, {ns});
+  if (imports && !ours.has_raised_revisions()) warn_of_unfinished_upgrade(ours, report);
+  judge_differences(
+      report.differences,
+      std::string(imports ? "etcd" : "the namespace") + " has changed during the copy; stop its clients",
+      given.target.app || given.options.mirrors);
+  return kOk;
+}
+
+int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArguments& typed) {
+  if (typed.follows) {
+    throw Stop{kUsage,
+               "--follow is only for Redis; stop the etcd clients that write, and copy without it. --check "
+               "estimates how long that takes"};
+  }
+  MoveArguments given = typed;
+  given.options.replaces = given.options.replaces || given.options.mirrors;
+  given.options.confirm = [&](const std::string& step) { return may_go_on(cluster, step); };
+  const bool imports = given.target.imports;
+  const RawConnection::Options address = read_endpoint(given, connection.request_timeout());
+  const MoveTarget target = resolve_target(cluster, given.target);
+  if (given.checks) {
+    EtcdSide theirs = connect_to_etcd(address, given.user);
+    return print_check((imports ? check_import : check_export)(cluster, target, theirs, given.options),
+                       cluster.format());
+  }
+  if (!imports && target.finding.code == "namespace_missing") throw Stop{kError, target.finding.message};
+  if (target.is_doubtful()) print_warning(target.finding.message);
+  return copy_and_report(cluster, address, given, target.ns);
 }
 
 }  // namespace
-}  // namespace from_etcd
+}  // namespace etcd_move
 
 void add_etcd_commands(const Verb& top) {
-  auto& given = top.keep<from_etcd::ImportGiven>();
-  const Verb etcd = top.group("etcd", "Moves keys from a running etcd to the cluster.");
-  etcd.add(
-      "import",
-      std::string("Copies the keys and leases of an etcd into the cluster, then compares both sides. ") +
-          from_etcd::kStopClients +
-          " Exit code 1 if something can't be copied, 6 if keys exist with other values or etcd has changed.",
-      {from_etcd::import_from_etcd, given},
-      {{"ENDPOINT", given.endpoint, "the address of etcd: host:2379, or https://host:2379 for TLS"},
-       Option("--namespace", given.wish.ns,
-              "the namespace to copy the keys into; choose the namespace of the clients' token")
-           .with_default(),
-       {"--prefix", given.wish.prefix, "copies only the keys that begin with it, and their leases"},
-       {"--replace", given.wish.replaces, "overwrites keys that exist in the namespace"},
-       {"--etcd-user", given.user, "NAME:PASSWORD; the password may also be in ETCDCTL_PASSWORD"},
-       {"--etcd-ca", given.tls.ca, "the CA file that verifies etcd's certificate [the system's CAs]"},
-       {"--etcd-cert", given.tls.certificate, "file of a client certificate, if etcd asks for one"},
-       Option("--etcd-key", given.tls.key, "file of the client certificate's private key")
-           .needs("--etcd-cert")});
+  const Verb group = top.group("etcd", "Moves keys between a running etcd and the cluster.");
+  for (const bool imports : {true, false}) {
+    auto& given = top.keep<etcd_move::MoveArguments>();
+    given.target.imports = imports;
+    group.add(
+        imports ? "import" : "export",
+        std::string(imports ? "Copies the keys and leases of an etcd into the cluster"
+                            : "Copies the keys and leases of a namespace to an etcd") +
+            ", then compares both sides. Stop the clients that write first. Exit code 1 if something can't "
+            "be "
+            "copied, 6 if keys exist with other values or the source has changed. With --app, also 6 if the "
+            "destination has keys that the source lacks.",
+        {etcd_move::move_etcd_keys, given},
+        {{"ENDPOINT", given.endpoint, "the address of etcd: host:2379, or https://host:2379 for TLS"},
+         Option("--app", given.target.app, "the application whose etcd keys are copied").type_name("NAME"),
+         {"--namespace", given.target.ns, "instead of --app: the namespace in the cluster [etcd]"},
+         {"--prefix", given.options.prefix, "only the keys that begin with it, and their leases"},
+         {"--check", given.checks,
+          "changes nothing; reports what won't work, and how long the copy will take"},
+         {"--replace", given.options.replaces, "overwrites keys that exist at the destination"},
+         {"--mirror", given.options.mirrors,
+          "like --replace, and deletes keys that only the destination has"},
+         Option("--follow", given.follows).under(""),
+         {"--etcd-user", given.user, "NAME:PASSWORD; the password may also be in ETCDCTL_PASSWORD"},
+         {"--etcd-ca", given.tls.ca, "the CA file that verifies etcd's certificate [the system's CAs]"},
+         {"--etcd-cert", given.tls.certificate, "file of a client certificate, if etcd asks for one"},
+         Option("--etcd-key", given.tls.key, "file of the client certificate's private key")
+             .needs("--etcd-cert")});
+  }
 }
 
 }  // namespace patronus::ctl

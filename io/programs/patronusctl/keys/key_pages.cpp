@@ -6,7 +6,7 @@
 namespace patronus::ctl {
 
 void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
-               const std::function<void(const contract::KeyItem&)>& take) {
+               const std::function<void(const contract::KeyItem&)>& take, bool shows_progress) {
   KeyProgress progress;
   size_t count = 0;
   std::string cursor;
@@ -21,7 +21,7 @@ void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
     }
     if (page.status != 200) throw Stop{explain(page)};
     for (const contract::KeyItem& item : page->items) take(item);
-    progress.tell(count += page->items.size(), "read");
+    if (shows_progress) progress.tell(count += page->items.size(), "read");
     cursor = page->cursor;
     if (revision != nullptr) *revision = shown(page->revision);
   } while (!cursor.empty());

@@ -32,6 +32,6 @@ class KeyProgress {
 
 // Calls `take` with each key. With `revision`, all pages are of one revision, which is stored there.
 void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
-               const std::function<void(const contract::KeyItem&)>& take);
+               const std::function<void(const contract::KeyItem&)>& take, bool shows_progress = true);
 
 }  // namespace patronus::ctl

@@ -1,0 +1,60 @@
+// A namespace of the cluster, over the HTTP API.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/contract/keys/etcd_imports.h"
+#include "io/contract/keys/keys.h"
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/etcd/side.h"
+
+namespace patronus::ctl::etcd_move {
+
+class ClusterSide final : public Side {
+ public:
+  ClusterSide(Cluster& cluster, std::string ns) : cluster_(cluster), ns_(std::move(ns)) {}
+
+  // After prepare(): false if the cluster's version is too low to raise revisions and keep leases apart.
+  [[nodiscard]] bool has_raised_revisions() const { return has_raised_revisions_; }
+  // Only then: how many of the leases belong to another application.
+  [[nodiscard]] size_t foreign_leases() const { return foreign_leases_; }
+  // What etcd's clients saw when the last read began; 0 if the nodes' release doesn't report it.
+  [[nodiscard]] uint64_t etcd_revision() const { return etcd_revision_; }
+
+  [[nodiscard]] std::string name() const override { return "the cluster"; }
+  void for_each_key(const std::string& prefix, Read read, const Visit& visit) override;
+  [[nodiscard]] uint64_t snapshot_revision() const override;
+  [[nodiscard]] std::optional<std::vector<uint64_t>> leases() override;
+  [[nodiscard]] std::optional<int64_t> lease_seconds(uint64_t lease) override;
+
+  [[nodiscard]] std::optional<std::string> check_key(const MovedKey& key) const override;
+  void prepare(uint64_t source_revision) override;
+  void add_leases(std::span<const MovedLease> leases) override;
+  [[nodiscard]] std::optional<WriteRefusal> write(std::span<const MovedKey> keys) override;
+  void remove(std::span<const std::string> keys) override;
+
+ private:
+  void note_lease(const contract::EtcdLease& lease);
+  [[nodiscard]] std::string stored_lease(uint64_t lease) const;
+  [[nodiscard]] MovedKey key_of(const contract::KeyItem& item, Read read);
+  void grant_as_caller(const MovedLease& lease);
+
+  Cluster& cluster_;
+  std::string ns_;
+  std::string snapshot_revision_;
+  uint64_t etcd_revision_ = 0;
+  // Of the leases that have another id in the HTTP API.
+  std::map<uint64_t, std::string> stored_ids_;
+  std::map<std::string, uint64_t> etcd_ids_;
+  bool has_raised_revisions_ = false;
+  size_t foreign_leases_ = 0;
+};
+
+}  // namespace patronus::ctl::etcd_move
