@@ -33,7 +33,10 @@ class ChangeLog : public StateComponent {
   ChangeList to_watch(std::string_view ns, Index seen) const;
   KeptChanges& kept() { return kept_; }
   const KeptChanges& kept() const { return kept_; }
-  void expire(const Stamp& stamp) { kept_.expire(stamp.lease_ms); }
+  void expire(const Stamp& stamp) {
+    kept_.expire(stamp.lease_ms);
+    feed_.set_time(stamp.lease_ms);
+  }
   // Visits at least the namespaces whose changes or compactions are later than this revision. Returns false
   // if it can't tell which those are.
   [[nodiscard]] bool for_each_changed(Index after,

@@ -1,9 +1,13 @@
 // Tells this node's clients that cache keys which keys have changed. Unlike a history it is not part of the
 // state and has no gaps. It has only the namespaces that somebody follows, and apply() never reads it.
+// It also counts the expired keys of all namespaces.
 #pragma once
 
+#include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -30,6 +34,8 @@ class KeyFeed {
   [[nodiscard]] bool follows(std::string_view ns) const { return followed_.contains(ns); }
 
   void add(std::string_view ns, const Item& item, bool is_requested) {
+    if (!is_requested && item && item.expires_lease_ms() != 0 && item.expires_lease_ms() <= lease_ms_)
+      count_expired(ns);
     if (follows(ns)) changes_.push_back({++last_, std::string(ns), item, is_requested});
   }
   void add_all_keys(std::string_view ns) { add(ns, {}, false); }
@@ -42,10 +48,32 @@ class KeyFeed {
   [[nodiscard]] bool empty() const { return changes_.empty(); }
   [[nodiscard]] std::vector<Change> take() { return std::exchange(changes_, {}); }
 
+  // The time of the entry whose changes follow.
+  void set_time(int64_t lease_ms) { lease_ms_ = std::max(lease_ms_, lease_ms); }
+  // How many keys of the namespace have expired since this object was created.
+  [[nodiscard]] uint64_t expired(std::string_view ns) const {
+    const auto at = expired_.find(ns);
+    return at == expired_.end() ? 0 : at->second;
+  }
+
  private:
+  // Clients can use any number of namespaces. With more of them, all counts begin again.
+  static constexpr size_t kCountedNamespacesMax = 65'536;
+
+  void count_expired(std::string_view ns) {
+    auto at = expired_.find(ns);
+    if (at == expired_.end()) {
+      if (expired_.size() == kCountedNamespacesMax) expired_.clear();
+      at = expired_.emplace(ns, 0).first;
+    }
+    ++at->second;
+  }
+
   std::multiset<std::string, std::less<>> followed_;
   std::vector<Change> changes_;
   uint64_t last_ = 0;
+  int64_t lease_ms_ = 0;
+  std::map<std::string, uint64_t, std::less<>> expired_;
 };
 
 }  // namespace patronus

@@ -1,6 +1,7 @@
 #include "io/services/redis/node_info.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -82,18 +83,23 @@ Fields keyspace_fields(const Asked& asked) {
   return fields;
 }
 
-uint64_t evicted_keys(const Asked& asked) {
+// The sum over the databases that the caller may read.
+uint64_t sum_of_databases(const Asked& asked, const std::function<uint64_t(std::string_view ns)>& count_of) {
   uint64_t all = 0;
   for (int64_t database = 0; database < limits::kRedisDatabases; ++database) {
     const std::string ns = redis_database(asked.session.first_namespace, database);
-    const uint64_t evicted = asked.server.gateway.store().kv().evicted(ns);
-    if (evicted > 0 && may_read(asked, ns)) all += evicted;
+    if (const uint64_t count = count_of(ns); count > 0 && may_read(asked, ns)) all += count;
   }
   return all;
 }
 
 Fields stats_fields(const Asked& asked, const activity::Gathered& all,
                     const std::vector<activity::CommandCount>& commands) {
+  const StateView& store = asked.server.gateway.store();
+  const uint64_t expired =
+      sum_of_databases(asked, [&](std::string_view ns) { return store.change_log().feed().expired(ns); });
+  const uint64_t evicted =
+      sum_of_databases(asked, [&](std::string_view ns) { return store.kv().evicted(ns); });
   activity::CommandCount sum;
   for (const activity::CommandCount& command : commands) sum.add(command);
   return {{"total_connections_received", std::to_string(all.sum(&activity::RedisReport::accepted))},
@@ -102,7 +108,8 @@ Fields stats_fields(const Asked& asked, const activity::Gathered& all,
           {"total_net_input_bytes", std::to_string(sum.bytes_in)},
           {"total_net_output_bytes", std::to_string(sum.bytes_out)},
           {"rejected_connections", std::to_string(all.sum(&activity::RedisReport::refused))},
-          {"evicted_keys", std::to_string(evicted_keys(asked))},
+          {"expired_keys", std::to_string(expired)},
+          {"evicted_keys", std::to_string(evicted)},
           {"keyspace_hits", std::to_string(sum.hits)},
           {"keyspace_misses", std::to_string(sum.misses)},
           {"tracking_total_keys", std::to_string(all.sum(&activity::RedisReport::tracked_keys))},

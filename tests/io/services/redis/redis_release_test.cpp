@@ -117,6 +117,17 @@ TEST_F(RedisRelease, EachHelpThatAnErrorRecommendsExists) {
   EXPECT_TRUE(has(say("CLIENT HELP"), "+NO-TOUCH (ON|OFF)\r\n"));
 }
 
+TEST_F(RedisRelease, InfoCountsTheExpiredKeysOfTheCallersDatabases) {
+  log_in(2, make_token("shop", UserRole::kOperator, {}, "shop"));
+  (void)say(
+      "SET a 1 PX 100\r\nSET deleted 1 PX 100\r\nDEL deleted\r\nSET later 1 EX 100\r\nSELECT 5\r\nSET b 1 PX "
+      "100");
+  EXPECT_EQ(info("expired_keys"), 0);
+  pass(std::chrono::seconds(1));
+  EXPECT_EQ(info("expired_keys"), 2);
+  EXPECT_EQ(info("expired_keys", 2), 0);
+}
+
 TEST_F(RedisRelease, InfoHasThePeakOfTheClustersQuota) {
   ASSERT_TRUE(node_.write(PutOp{"other", "k", Blob(std::string(limits::kMiB, 'v')), "", {}}));
   settle();
