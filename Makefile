@@ -375,7 +375,7 @@ fuzz-tapes: build-sim ## let libFuzzer drive whole simulated clusters; TAPES=--h
 	@$(BUILD) fuzz-tapes tape_fuzz
 	@fuzz/tapes.py build-fuzz-tapes/tape_fuzz $(DEV)/patronus-sim $(TAPES)
 
-run: ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, ETCD=1, DEMO=1, INSTALL=0
+run: ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, SENTINEL=1, ETCD=1, DEMO=1, INSTALL=0
 	@deploy/deps.sh build dev run
 	@$(call provide,dev,$(NODES),build/ has the programs of the development build. For production use make package or make dist.)
 	@deploy/local.sh run

@@ -3,6 +3,7 @@
 #   DETACH=1  run returns once all nodes are ready        FRESH=1  run begins with empty data
 #   PLAIN=1   run also opens plain HTTP on 8081-8083      REDIS=1  run also serves Redis clients: 6380, and nodes on 6381-6383
 #   ETCD=1    run also serves etcd's gRPC clients: 2379, and nodes on 2381-2383
+#   SENTINEL=1  like REDIS=1, and the nodes also have Sentinel ports: 26381-26383
 #   ADMIN_EMAIL, ADMIN_PASSWORD  run makes the first administrator
 #   DEMO=1  run also makes sites and policies, with responders behind simulated lines
 #   FORCE=1  restart takes a node down although another one is not ready
@@ -107,6 +108,7 @@ ports_of() {
   echo $((8442 + number)) $((7442 + number))
   if [ -e .run/plain ]; then echo $((8080 + number)); fi
   if [ -e .run/redis ]; then echo $((6380 + number)); fi
+  if [ -e .run/sentinel ]; then echo $((26380 + number)); fi
   if [ -e .run/etcd ]; then echo $((2380 + number)); fi
 }
 
@@ -133,12 +135,13 @@ launch() {
 }
 
 launch_node() {
-  local node=$1 number plain=off redis=off etcd=off archive=()
+  local node=$1 number plain=off redis=off sentinel=off etcd=off archive=()
   is_running "$node" && return 0
   number=$(number_of "$node")
   mkdir -p ".run/$node"
   if [ -e .run/plain ]; then plain="127.0.0.1:$((8080 + number))"; fi
   if [ -e .run/redis ]; then redis="127.0.0.1:$((6380 + number))"; fi
+  if [ -e .run/sentinel ]; then sentinel="127.0.0.1:$((26380 + number))"; fi
   if [ -e .run/etcd ]; then etcd="127.0.0.1:$((2380 + number))"; fi
   if [ -e .run/backup-targets ]; then archive=(PATRONUS_BACKUP_TARGETS="$(cat .run/backup-targets)"); fi
   launch "$node" ".run/$node/log" env -u PATRONUS_CONFIG -u PATRONUS_CLUSTER_SECRET -u PATRONUS_BACKUP_TARGETS \
@@ -148,7 +151,7 @@ launch_node() {
     PATRONUS_PEER_ADDR="127.0.0.1:$((7442 + number))" PATRONUS_PEERS="$peers" PATRONUS_PEER_CA=.run/tls/ca.crt PATRONUS_TLS_CRL=.run/tls/ca.crl \
     PATRONUS_CLUSTER_SECRET_FILE=.run/tls/cluster-secret PATRONUS_DATA_DIR=".run/$node/raft" PATRONUS_DB_PATH=".run/$node/dashboard.db" \
     PATRONUS_REDIS_URL=redis://127.0.0.1:6380 PATRONUS_ETCD_URL=https://127.0.0.1:2379 \
-    PATRONUS_ETCD_ADDR="$etcd" PATRONUS_CTL_COMMAND="$ctl_command" build/patronusd
+    PATRONUS_SENTINEL_ADDR="$sentinel" PATRONUS_ETCD_ADDR="$etcd" PATRONUS_CTL_COMMAND="$ctl_command" build/patronusd
 }
 
 launch_haproxy() {
@@ -337,6 +340,7 @@ EOT
     echo "  Redis        redis://NAME:TOKEN@127.0.0.1:6380, nodes on 6381 to 6383"
     echo "  Redis token  build/patronusctl app add NAME --redis"
   fi
+  if [ -e .run/sentinel ]; then echo "  Sentinel     127.0.0.1:26381 to 26383, master name mymaster"; fi
   if [ -e .run/etcd ]; then
     echo "  etcd         etcdctl --endpoints 127.0.0.1:2379 --user NAME:TOKEN, nodes on 2381 to 2383"
     echo "  etcd token   build/patronusctl app add NAME --etcd"
@@ -415,7 +419,8 @@ run() {
   mkdir -p .run
   if [ -d .run/dashboard1/raft ]; then had_data=1; fi
   if [ -n "${PLAIN:-}" ]; then touch .run/plain; else rm -f .run/plain; fi
-  if [ -n "${REDIS:-}" ]; then touch .run/redis; else rm -f .run/redis; fi
+  if [ -n "${REDIS:-}${SENTINEL:-}" ]; then touch .run/redis; else rm -f .run/redis; fi
+  if [ -n "${SENTINEL:-}" ]; then touch .run/sentinel; else rm -f .run/sentinel; fi
   if [ -n "${ETCD:-}" ]; then touch .run/etcd; else rm -f .run/etcd; fi
   check_all_ports
   if [ -n "${DETACH:-}" ]; then start_cluster "$had_data"; else run_in_foreground "$had_data"; fi

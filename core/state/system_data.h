@@ -95,6 +95,8 @@ inline constexpr auto kSystemData = [] {
       {"_redis_index", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // The scripts of Redis clients.
       {"_redis_scripts", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
+      // Where each member has its Sentinel port, by its id.
+      {"_sentinel_addresses", 4, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // The ids of the tickets that WebSockets have used.
       {"_socket-tickets", 1, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // For each token that was used, the time in milliseconds, in decimal digits.
@@ -143,6 +145,7 @@ inline constexpr std::string_view kHeldNamespace = listed_namespace("_redis_held
 inline constexpr std::string_view kHoldersNamespace = listed_namespace("_redis_holders");
 inline constexpr std::string_view kIndexNamespace = listed_namespace("_redis_index");
 inline constexpr std::string_view kScriptsNamespace = listed_namespace("_redis_scripts");
+inline constexpr std::string_view kSentinelAddressNamespace = listed_namespace("_sentinel_addresses");
 inline constexpr std::string_view kUsedTickets = listed_namespace("_socket-tickets");
 inline constexpr std::string_view kTokenUseNamespace = listed_namespace("_token_uses");
 inline constexpr std::string_view kApiTokenNamespace = listed_namespace("_tokens");

@@ -30,7 +30,7 @@ struct Job;
 // Identifies a byte stream. The driver assigns the number and never reuses it.
 using ConnId = uint64_t;
 
-enum class ListenPort : uint8_t { kPeer, kHttp, kRedis, kEtcd };
+enum class ListenPort : uint8_t { kPeer, kHttp, kRedis, kEtcd, kSentinel };
 
 // The other end of an accepted stream.
 struct Remote {

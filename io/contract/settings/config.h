@@ -49,8 +49,9 @@ struct Config {
   std::optional<Address> listen_https;  // uses https_tls
   std::optional<TlsPaths> https_tls;
   std::optional<Address> listen_plain;
-  std::optional<Address> listen_redis;  // uses https_tls, unless it is a loopback address
-  size_t redis_own_port = 0;            // instead of the one that `live` switches on; 0: that one
+  std::optional<Address> listen_redis;     // uses https_tls, unless it is a loopback address
+  std::optional<Address> listen_sentinel;  // like listen_redis
+  size_t redis_own_port = 0;               // instead of the one that `live` switches on; 0: that one
   bool redis_reads_stale = false;
   // Uses https_tls if there is one. On a loopback address clients may also do without.
   std::optional<Address> listen_etcd;
@@ -149,6 +150,9 @@ struct Config {
         {"REDIS_READS", setting::either(redis_reads_stale, "linearizable", "stale"),
          "linearizable: a Redis read sees every earlier write; stale: a read may miss the latest writes, but "
          "needs no other node"},
+        {"SENTINEL_ADDR", port(listen_sentinel),
+         "the address of a port that acts as a Redis Sentinel, such as 0.0.0.0:26379. It uses TLS with the "
+         "HTTPS certificate, except on a loopback address"},
         {"ETCD_ADDR", port(listen_etcd),
          "the address for etcd's gRPC clients, such as 0.0.0.0:2379. It uses TLS with the HTTPS certificate; "
          "a loopback address also accepts clients without TLS"},

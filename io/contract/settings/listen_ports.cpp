@@ -191,6 +191,7 @@ void read_listen_ports(Reading& in, Config& config) {
   read_https(in, config);
   read_plain(in, config);
   config.listen_redis = read_client_port(in, "REDIS_ADDR", "6379");
+  config.listen_sentinel = read_client_port(in, "SENTINEL_ADDR", "26379");
   config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
   config.has_own_redis_address = is_given(in, "REDIS_ADDR");
   config.has_own_etcd_address = is_given(in, "ETCD_ADDR");

@@ -170,7 +170,7 @@ struct RedisReport {
   uint64_t refused = 0;
   uint64_t per_second = 0;  // commands
   uint64_t killed = 0;
-  std::string list = {};  // of CLIENT LIST
+  std::string list = {};  // of CLIENT LIST; or '>' and the place of a cursor
   std::vector<MonitorLine> lines = {};
   bool has_lost_lines = false;
   uint64_t tracking = 0;  // clients

@@ -28,6 +28,8 @@ ConnId Driver::accepted(ListenPort listen_port, const Remote& remote) {
   if (listen_port == ListenPort::kPeer) return links_.accept(conn, now_.mono, remote.ip) ? conn : 0;
   if (listen_port == ListenPort::kRedis) {
     redis_.accept(conn, services_.accounts.needs_no_password ? api::without_password(remote) : remote, now_);
+  } else if (listen_port == ListenPort::kSentinel) {
+    redis_.accept_at_sentinel_port(conn, remote, now_);
   } else if (listen_port == ListenPort::kEtcd) {
     etcd_.accept(conn, services_.accounts.needs_no_password ? api::without_password(remote) : remote, now_);
   } else {

@@ -67,6 +67,7 @@ Driver::Driver(DriverOptions options, Ports& ports)
   });
   services_.cluster.activity = &activity_;
   services_.cluster.redis_address = redis_.address();
+  services_.cluster.sentinel_address = redis_.sentinel_address();
   services_.cluster.etcd_address = std::move(options.etcd_address);
   services_.accounts.needs_no_password = options.needs_no_password;
   // A key can be revoked without a change that follow_deny_list() notices.

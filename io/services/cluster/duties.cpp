@@ -35,6 +35,8 @@ void keep_placement(ClusterService& node, DutyHost& host) {
   if (!node.state.members().is_wanted(node.self, node.core.context().boot.incarnation)) return;
   std::optional<BatchOp> change = missing_record(node.state, kZoneNamespace, node.self, node.zone);
   if (!change) change = missing_record(node.state, kEtcdAddressNamespace, node.self, node.etcd_address);
+  if (!change)
+    change = missing_record(node.state, kSentinelAddressNamespace, node.self, node.sentinel_address);
   // Without waiting for its turn: a script may add an application as soon as the node is ready.
   host.write_if_any(missing_record(node.state, kRedisAddressNamespace, node.self, node.redis_address));
   if (!change && node.core.knows_as_leader()) change = outdated_placement(node.state);

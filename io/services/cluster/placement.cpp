@@ -53,6 +53,7 @@ std::optional<BatchOp> outdated_placement(const StateView& store) {
   for (const auto& [ns, prefix] : {std::pair{kZoneNamespace, std::string_view()},
                                    {kEtcdAddressNamespace, ""},
                                    {kRedisAddressNamespace, ""},
+                                   {kSentinelAddressNamespace, ""},
                                    {kConfigNamespace, kWeightKeyPrefix}}) {
     const ListQuery all{std::string(ns), std::string(prefix), "", 2 * limits::kMembersMax, false};
     for (const auto& item : store.list(all).items) {

@@ -33,6 +33,7 @@ struct ClusterService : View {
   BalancerWatch balancers = {};
   // At which clients reach this node; empty if it serves none.
   std::string redis_address = {};
+  std::string sentinel_address = {};
   std::string etcd_address = {};
   Instant next_report = {};       // to the other nodes
   Instant maintenance_ends = {};  // of an operator's drain

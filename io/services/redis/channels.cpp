@@ -47,16 +47,17 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
                                           const std::vector<std::string>& names) const {
   const Session& session = one.session;
   const size_t count_max =
-      session.is_known() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
+      one.gets_messages() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
   if (one.subscriptions.size() + names.size() > count_max)
     return "ERR a connection has at most " + std::to_string(count_max) + " subscriptions";
+  const size_t bytes_max =
+      one.gets_messages() ? limits::kRedisChannelBytesMax : limits::kRedisSentinelChannelBytesMax;
   size_t more = 0;
   for (const std::string& name : names) {
-    if (name.size() > limits::kRedisChannelBytesMax)
-      return "ERR a channel has at most " + std::to_string(limits::kRedisChannelBytesMax) + " bytes";
+    if (name.size() > bytes_max) return "ERR a channel has at most " + std::to_string(bytes_max) + " bytes";
     if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
   }
-  if (!session.is_known()) return {};
+  if (!one.gets_messages()) return {};
   if (gateway_.store().version() < protocol::kCollections) return std::string(kNeedsUpgrade);
   const auto found = listening_.find(session.first_namespace);
   const Listening all = found == listening_.end() ? Listening{} : found->second;
@@ -78,7 +79,7 @@ void Server::change_subscriptions(ConnId conn, Conn& one, Task&& task, Now now) 
   const std::string error = subscribes ? subscription_obstacle(one, kind, change.names) : "";
   if (!error.empty()) return run(conn, one, Task::failed(task.info, error), true, now);
   for (const std::string& name : change.names) {
-    if (subscribes && !one.session.is_known()) break;
+    if (subscribes && !one.gets_messages()) break;
     const uint64_t note = set_subscribed(conn, {one.session.first_namespace, kind, name}, subscribes, now);
     if (change.first_note == 0) change.first_note = note;
     change.last_note = std::max(change.last_note, note);
@@ -107,13 +108,13 @@ void Server::confirm_subscriptions(ConnId conn, Conn& one) {
       one.subscriptions.erase({kind, name});
     } else {
       one.subscriptions.emplace(kind, name);
-      if (is_sentinel_channel(name)) failovers_.listeners.insert(conn);
+      if (one.is_at_sentinel_port || is_sentinel_channel(name)) failovers_.listeners.insert(conn);
     }
     if (kind == ChannelKind::kShard) one.shard_channels += one.subscriptions.size() - before;
     reply(&name);
   }
   count(one, {.info = change.info}, reply_at);
-  tracker_.note_subscriber(one);
+  if (!one.is_at_sentinel_port) tracker_.note_subscriber(one);
 }
 
 void Server::end_subscriptions(ConnId conn, Conn& one, Now now) {
@@ -198,7 +199,7 @@ void Server::serve_messages(Now now) {
 
 bool Server::is_behind_messages(const Conn& one) const {
   const auto own = backlog_.find(one.session.first_namespace);
-  if (own == backlog_.end() || one.has_waited || !one.session.is_known()) return false;
+  if (own == backlog_.end() || one.has_waited || !one.gets_messages()) return false;
   if (!one.subscriptions.empty()) return one.has_commands() || is_draining_;
   return one.has_published && one.has_commands() && own->second > limits::kRedisNewsEnough;
 }

@@ -111,6 +111,8 @@ struct Connection {
   [[nodiscard]] bool has_gathered() const { return gathering && gathering->result; }
   [[nodiscard]] bool has_commands() const { return !tasks.empty() || reader.buffered_bytes() > 0; }
   [[nodiscard]] std::string_view no_leader() const { return was_served ? kNoLeader : kLoading; }
+  // Otherwise it gets only the events of a Sentinel, and the cluster doesn't know its subscriptions.
+  [[nodiscard]] bool gets_messages() const { return session.is_known() && !is_at_sentinel_port; }
   [[nodiscard]] ReplyWriter out() { return {output, session.protocol}; }
 
   ConnectionTable::Place& place;  // its output is `long_output`, and what the port has not sent yet
@@ -119,6 +121,7 @@ struct Connection {
   activity::Client client;  // it has a ledger while the session is known
   // The time and the applied entry at which its token was last found valid. One check covers a pipeline.
   std::optional<std::pair<Instant, Index>> confirmed;
+  bool is_at_sentinel_port = false;
   bool needs_no_password = false;
   bool was_served = false;  // the cluster has answered one of its commands
   std::string output;

@@ -40,6 +40,11 @@ void Server::accept(ConnId conn, const Remote& remote, Now now) {
   conns_.emplace(conn, std::move(one));
 }
 
+void Server::accept_at_sentinel_port(ConnId conn, const Remote& remote, Now now) {
+  accept(conn, remote, now);
+  conns_.at(conn)->is_at_sentinel_port = true;
+}
+
 void Server::received(ConnId conn, std::string_view bytes, Now now) {
   const auto at = conns_.find(conn);
   if (at == conns_.end()) return;
@@ -207,6 +212,7 @@ void Server::flush_one(ConnId conn, Now now) {
 void Server::close_listener() {
   if (std::exchange(is_draining_, true)) return;
   ports_.stop_listening(ListenPort::kRedis);
+  if (options_.sentinel_address.port != 0) ports_.stop_listening(ListenPort::kSentinel);
   std::vector<ConnId> all;
   for (const auto& [conn, one] : conns_) all.push_back(conn);
   // Sorted, because the order of a hash table must not influence what happens: simulations are repeatable.

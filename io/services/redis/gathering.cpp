@@ -54,7 +54,8 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
   for (const activity::Client* client : ledger->clients()) {
     if (client->protocol != activity::Protocol::kRedis) continue;
     Conn& one = *conns_.at(client->conn);
-    if (one.is_killed || !filter->selects(one, options_.address, query.client, now.mono)) continue;
+    const Address& local = one.is_at_sentinel_port ? options_.sentinel_address : options_.address;
+    if (one.is_killed || !filter->selects(one, local, query.client, now.mono)) continue;
     ++report.connected;
     if (one.blocked) ++report.blocked;
     const Session& session = one.session;
@@ -62,7 +63,7 @@ void Server::report_part(const activity::Query& query, const NodeId& asker, cons
     if (session.tracking.has_listener() && tracked.insert(session.first_namespace).second)
       tracker_.report(session.first_namespace, report);
     if (query.topic == Topic::kRedisList && report.list.size() < limits::kRedisListBytesMax)
-      report.list += describe_client(one, options_.address, now.mono, gateway_.meter());
+      report.list += describe_client(one, local, now.mono, gateway_.meter());
     if (query.topic != Topic::kRedisKill) continue;
     ++report.killed;
     // The client that has sent the command gets its reply first.

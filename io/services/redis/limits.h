@@ -27,6 +27,8 @@ inline constexpr size_t kRedisSubscriptionOverheadBytes = 512;
 inline constexpr size_t kRedisSubscriptionBytesMax = 16 * kMiB;
 inline constexpr size_t kRedisPatternBytesMax = kMiB;    // among them; each message is compared with all
 inline constexpr size_t kRedisSentinelChannelsMax = 32;  // of one without a login
+// Messages repeat the pattern, also for clients without a login.
+inline constexpr size_t kRedisSentinelChannelBytesMax = 64;
 inline constexpr Duration kRedisFailoverLook =
     std::chrono::milliseconds(250);  // while a client listens for one
 // Unread; then it is disconnected. More messages may come while it reads the largest.

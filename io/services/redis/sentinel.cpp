@@ -1,6 +1,7 @@
 #include "io/services/redis/sentinel.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -18,7 +19,7 @@ std::string in_two_words(const Address& address) { return address.host + " " + s
 void tell_listener(Connection& one, std::string_view channel, const std::string& text) {
   for (const auto& [kind, name] : one.subscriptions) {
     const bool is_pattern = kind == ChannelKind::kPattern;
-    if (kind == ChannelKind::kShard || !is_sentinel_channel(name)) continue;
+    if (kind == ChannelKind::kShard || !(one.is_at_sentinel_port || is_sentinel_channel(name))) continue;
     if (is_pattern ? !glob_matches(name, channel) : name != channel) continue;
     ReplyWriter out = one.out();
     out.push(is_pattern ? 4 : 3);
@@ -29,14 +30,29 @@ void tell_listener(Connection& one, std::string_view channel, const std::string&
   }
 }
 
-struct Master {
-  NodeId id;
-  Address address;
-};
+// The members that have recorded an address in this namespace.
+std::map<NodeId, Address> member_addresses(const Gateway& gateway, std::string_view ns) {
+  std::map<NodeId, Address> all;
+  for (const Member& member : gateway.store().members().configuration().members) {
+    const std::optional<KeyView> stored = gateway.store().get(ns, member.id);
+    if (const std::optional<Address> address = stored ? parse_address(stored->value) : std::nullopt)
+      all.emplace(member.id, *address);
+  }
+  return all;
+}
+
+// Some clients replace their own list of Sentinels by this one, so it has ports of the kind that they use.
+std::map<NodeId, Address> other_sentinels(const Gateway& gateway, bool at_sentinel_port) {
+  std::map<NodeId, Address> others =
+      member_addresses(gateway, at_sentinel_port ? kSentinelAddressNamespace : kRedisAddressNamespace);
+  others.erase(gateway.self());
+  return others;
+}
 
 // A node that can't serve names no master, so that the client asks the next one.
 std::optional<Master> master_for(const Asked& asked) {
   const ServerView& server = asked.server;
+  if (server.own.is_at_sentinel_port) return common_master(server.gateway, server.now);
   if (!server.serves) return std::nullopt;
   return Master{server.gateway.self(), server.address};
 }
@@ -77,7 +93,8 @@ void tell_master_address(const Asked& asked) {
 }
 
 void list_sentinels(const Asked& asked) {
-  const std::map<NodeId, Address> others = other_sentinels(asked.server.gateway);
+  const std::map<NodeId, Address> others =
+      other_sentinels(asked.server.gateway, asked.server.own.is_at_sentinel_port);
   asked.out.array(others.size());
   for (const auto& [id, address] : others)
     reply_fields(
@@ -108,43 +125,55 @@ constexpr Subcommand kSentinelSubcommands[] = {
 void answer_sentinel(const Asked& asked) { answer_subcommand(asked, kSentinelSubcommands); }
 
 bool is_sentinel_channel(std::string_view name) {
-  constexpr size_t kBytesMax = 64;  // messages repeat the pattern, also for clients without a login
   const size_t sign = name.starts_with("[-+]") ? 4 : name.starts_with('+') || name.starts_with('-') ? 1 : 0;
   const bool is_event = sign > 0 && sign < name.size() && name[sign] >= 'a' && name[sign] <= 'z';
-  return name.size() <= kBytesMax && (is_event || name == "switch-master");
+  return name.size() <= limits::kRedisSentinelChannelBytesMax && (is_event || name == "switch-master");
 }
 
-std::map<NodeId, Address> other_sentinels(const Gateway& gateway) {
-  std::map<NodeId, Address> others;
-  for (const Member& member : gateway.store().members().configuration().members) {
-    const std::optional<KeyView> stored = gateway.store().get(kRedisAddressNamespace, member.id);
-    const std::optional<Address> address = stored ? parse_address(stored->value) : std::nullopt;
-    if (address && member.id != gateway.self()) others.emplace(member.id, *address);
+std::optional<Master> common_master(const Gateway& gateway, Now now) {
+  if (!gateway.vouches(now) || gateway.is_draining() || gateway.leader().empty()) return std::nullopt;
+  const std::map<NodeId, Address> all = member_addresses(gateway, kRedisAddressNamespace);
+  auto chosen = all.find(gateway.leader());
+  if (chosen == all.end()) {
+    chosen = std::ranges::find_if(all, [&](const auto& member) {
+      return member.first == gateway.self() || !gateway.is_silent(member.first, now);
+    });
   }
-  return others;
+  return chosen == all.end() ? std::nullopt : std::optional(Master{chosen->first, chosen->second});
 }
 
-// A client may use any node as its master, so the loss of each one is a failover.
 void Server::announce_failover(Now now) {
   failovers_.next_look = now.mono + limits::kRedisFailoverLook;
   if (!gateway_.vouches(now) || gateway_.is_draining() || gateway_.leader().empty()) return;
-  std::map<NodeId, Address> heard = other_sentinels(gateway_);
+  if (const std::optional<Master> master = common_master(gateway_, now)) {
+    const std::optional<Master> earlier = std::exchange(failovers_.master, master);
+    if (earlier && earlier->address != master->address)
+      announce_switch(true, earlier->address, master->address);
+  }
+  // A client of the Redis port may use any node as its master, so the loss of each one is a failover.
+  std::map<NodeId, Address> heard = other_sentinels(gateway_, false);
   std::erase_if(heard, [&](const auto& other) { return gateway_.is_silent(other.first, now); });
   // One look is not enough, since a new leader has heard nobody at first.
   const auto earlier = std::exchange(failovers_.heard_before, std::exchange(failovers_.heard, heard));
   for (const auto& [id, address] : earlier) {
-    if (heard.contains(id) || failovers_.heard_before.contains(id)) continue;
-    for (const ConnId conn : failovers_.listeners) {
-      Conn& one = *conns_.at(conn);
-      gateway_.meter().add(limits::kRedisDeliveryWork + one.subscriptions.size() * limits::kRedisFindWork);
-      const auto tell = [&, old = in_two_words(address)](std::string_view name) {
-        tell_listener(one, "+sdown", "master " + std::string(name) + " " + old);
-        tell_listener(one, "+switch-master",
-                      std::string(name) + " " + old + " " + in_two_words(options_.address));
-      };
-      one.session.master.empty() ? void(std::ranges::for_each(kMasterNames, tell)) : tell(one.session.master);
-      touch(conn, one);
-    }
+    if (!heard.contains(id) && !failovers_.heard_before.contains(id))
+      announce_switch(false, address, options_.address);
+  }
+}
+
+void Server::announce_switch(bool at_sentinel_port, const Address& from, const Address& to) {
+  for (const ConnId conn : failovers_.listeners) {
+    Conn& one = *conns_.at(conn);
+    if (one.is_at_sentinel_port != at_sentinel_port) continue;
+    gateway_.meter().add(limits::kRedisDeliveryWork + one.subscriptions.size() * limits::kRedisFindWork);
+    const auto tell = [&](std::string_view name) {
+      const std::string old = std::string(name) + " " + in_two_words(from);
+      // A leader that has handed over is not down.
+      if (!at_sentinel_port) tell_listener(one, "+sdown", "master " + old);
+      tell_listener(one, "+switch-master", old + " " + in_two_words(to));
+    };
+    one.session.master.empty() ? void(std::ranges::for_each(kMasterNames, tell)) : tell(one.session.master);
+    touch(conn, one);
   }
 }
 

@@ -34,14 +34,16 @@
 #include "io/services/redis/holder.h"
 #include "io/services/redis/limits.h"
 #include "io/services/redis/memory_peaks.h"
+#include "io/services/redis/sentinel.h"
 #include "io/services/redis/tracker.h"
 
 namespace patronus::redis {
 
 struct Options {
   std::string version = {};
-  bool reads_are_stale = false;  // answer reads from this node's state, without asking the leader
-  Address address = {};          // at which clients reach this node
+  bool reads_are_stale = false;   // answer reads from this node's state, without asking the leader
+  Address address = {};           // at which clients reach this node
+  Address sentinel_address = {};  // the same for its Sentinel port, if it has one
 };
 
 class Server final : public ClientServer, private Gateway::Codec {
@@ -50,6 +52,7 @@ class Server final : public ClientServer, private Gateway::Codec {
          activity::Activity& activity, Metrics& metrics);
 
   void accept(ConnId conn, const Remote& remote, Now now) override;
+  void accept_at_sentinel_port(ConnId conn, const Remote& remote, Now now);
   void received(ConnId conn, std::string_view bytes, Now now) override;
   void end_of_input(ConnId conn, Now now) override;
   void written(ConnId conn, size_t bytes, Now now) override;
@@ -73,6 +76,9 @@ class Server final : public ClientServer, private Gateway::Codec {
 
   // At which clients reach this node; empty if it serves none.
   std::string address() const { return options_.address.port == 0 ? "" : options_.address.text(); }
+  std::string sentinel_address() const {
+    return options_.sentinel_address.port == 0 ? "" : options_.sentinel_address.text();
+  }
   void set_address(Address address) { options_.address = std::move(address); }
   // Unanswered requests to the core.
   size_t unanswered() const { return unanswered_; }
@@ -116,6 +122,7 @@ class Server final : public ClientServer, private Gateway::Codec {
     std::set<ConnId> listeners;
     std::map<NodeId, Address> heard;  // at the last look
     std::map<NodeId, Address> heard_before;
+    std::optional<Master> master;  // that the Sentinel port has named at the last look
     Instant next_look;
   };
   using Channel = std::tuple<std::string, ChannelKind, std::string>;  // application, kind, name
@@ -275,6 +282,8 @@ class Server final : public ClientServer, private Gateway::Codec {
 
   // sentinel.cpp
   void announce_failover(Now now);
+  // To the listeners at the Sentinel port, or to those at the Redis port.
+  void announce_switch(bool at_sentinel_port, const Address& from, const Address& to);
 
   // connections.cpp
   void touch(ConnId conn, Conn& one);

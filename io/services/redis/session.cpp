@@ -171,7 +171,7 @@ void answer_hello(const Greeting& greeting, Connection& client, protocol::Versio
   session.protocol = greeting.protocol.value_or(session.protocol);
   ReplyWriter out = client.out();
   if (greeting.client_name) session.name = *greeting.client_name;
-  out.map(7);
+  out.map(client.is_at_sentinel_port ? 6 : 7);
   // Some clients read them by their position.
   for (const std::string_view text : {"server", "redis", "version"}) out.text(text);
   out.text(redis_version(cluster));
@@ -179,7 +179,13 @@ void answer_hello(const Greeting& greeting, Connection& client, protocol::Versio
   out.number(session.protocol);
   out.text("id");
   out.number(static_cast<int64_t>(session.id));
-  for (const std::string_view text : {"mode", "standalone", "role", "master", "modules"}) out.text(text);
+  out.text("mode");
+  out.text(client.is_at_sentinel_port ? "sentinel" : "standalone");
+  if (!client.is_at_sentinel_port) {
+    out.text("role");
+    out.text("master");
+  }
+  out.text("modules");
   out.array(0);
 }
 

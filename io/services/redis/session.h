@@ -91,7 +91,7 @@ class Tracker;
 struct ServerView {
   const Gateway& gateway;
   std::string_view version;
-  const Address& address;
+  const Address& address;  // of the port that the client uses
   size_t clients_max = 0;
   Duration uptime{};
   bool serves = false;  // clients should use this node

@@ -49,9 +49,20 @@ struct Task {
   void fail(std::string_view why) { *this = failed(info, why); }
   [[nodiscard]] bool is(Handling handling) const { return own != nullptr && own->handling == handling; }
   [[nodiscard]] bool blocks() const { return info->has(kBlocks); }
+  // One of the few commands that a subscriber can send in RESP2, where messages look like replies.
+  [[nodiscard]] bool suits_subscriber() const {
+    return is(Handling::kSubscribe) || is(Handling::kUnsubscribe) || is(Handling::kQuit) ||
+           is(Handling::kReset) || info->name == "ping";
+  }
   // It looks at many keys.
   [[nodiscard]] bool lists() const { return info->name == "keys" || info->name == "scan"; }
 };
+
+// The error for any other command of such a subscriber.
+[[nodiscard]] inline std::string not_for_subscribers(const CommandInfo& command) {
+  return "ERR Can't execute '" + std::string(command.name) +
+         "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+}
 
 // What a command with these flags is, or a transaction with those of all its commands.
 [[nodiscard]] constexpr TaskKind kind_of(uint8_t flags) {

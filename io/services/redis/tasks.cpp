@@ -8,23 +8,18 @@
 #include "io/node/operations/no_password.h"
 #include "io/node/version_one/refusals.h"
 #include "io/services/redis/sentinel.h"
+#include "io/services/redis/sentinel_port.h"
 #include "io/services/redis/server.h"
 
 namespace patronus::redis {
 namespace {
-
-// The few commands that a subscriber can send in version 2, where messages look like replies.
-bool suits_subscriber(const Task& task) {
-  return task.is(Handling::kSubscribe) || task.is(Handling::kUnsubscribe) || task.is(Handling::kQuit) ||
-         task.is(Handling::kReset) || task.info->name == "ping";
-}
 
 // Clients of a Sentinel introduce themselves, ask, and listen for a failover, often without a login.
 bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
   if (task.is(Handling::kSubscribe)) return std::ranges::all_of(words.subspan(1), is_sentinel_channel);
   if (task.info->name == "client")
     return !is_word(words[1], "list") && !is_word(words[1], "info") && !is_word(words[1], "kill");
-  return task.is(Handling::kAnswerAll) || (!one.subscriptions.empty() && suits_subscriber(task));
+  return task.is(Handling::kAnswerAll) || (!one.subscriptions.empty() && task.suits_subscriber());
 }
 
 std::string too_large() {
@@ -41,6 +36,8 @@ std::string too_large_for_an_entry(const Task& task) {
 }  // namespace
 
 void Server::understand(const Request& request, Conn& one, Task& task, Now now) {
+  if (one.is_at_sentinel_port)
+    return request.is_too_large ? task.fail(too_large()) : understand_as_sentinel(request.words, one, task);
   Session& session = one.session;
   const std::span<std::string_view> own = request.words;
   const bool sets_events = own.size() == 4 && is_word(own[0], "config") && is_word(own[1], "set") &&
@@ -71,11 +68,8 @@ void Server::understand(const Request& request, Conn& one, Task& task, Now now) 
   const int64_t database = one.transaction.database().value_or(session.database);
   if (const auto refusal = is_for_all ? std::nullopt : obstacle(gateway_, session, *task.info, database, now))
     return task.fail(*refusal);
-  if (session.protocol == 2 && !one.subscriptions.empty() && !suits_subscriber(task)) {
-    return task.fail(
-        "ERR Can't execute '" + std::string(task.info->name) +
-        "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
-  }
+  if (session.protocol == 2 && !one.subscriptions.empty() && !task.suits_subscriber())
+    return task.fail(not_for_subscribers(*task.info));
   if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
     return task.fail(kNoLeader);
   if (one.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
@@ -230,7 +224,7 @@ void Server::answer_own(Conn& one, const NodeCommand& command, Words words, Repl
   };
   const ServerView view{gateway_,
                         options_.version,
-                        options_.address,
+                        one.is_at_sentinel_port ? options_.sentinel_address : options_.address,
                         table_.limits().redis.connections,
                         now.mono - started_,
                         gateway_.vouches(now) && !gateway_.is_draining(),

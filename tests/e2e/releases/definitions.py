@@ -16,7 +16,7 @@ FREE = {"kChunkRows", "kListBytesMax", "kListSkippedMax", "kLockWaitersShown", "
         "kRedisCursorLooksMax", "kRequestWork", "kChangedElementWork",
         "kKeptChangesMs", "kKeptEarlierChanges", "kKeptValuesShare", "kBytesMax", "kKeptChangeBytes",
         "kKeptChangesFreedAtOnce", "kUnusedKeyBytes", "kCarriedKeyBytes", "kTriedChangeBytes", "kMemoryOverheadBytes",
-        "kRowKeyOverheadBytes",
+        "kRowKeyOverheadBytes", "kCountedNamespacesMax",
         "kRowNumbersBytesMax", "kUsualNumbersBytes", "kHeightMax", "kStep"}
 NEVER_ENCODED = {"EditOutcome"}
 

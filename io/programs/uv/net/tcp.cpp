@@ -59,7 +59,7 @@ TcpStreams::~TcpStreams() { shut_down(); }
 
 void TcpStreams::shut_down() {
   for (const ListenPort listen_port :
-       {ListenPort::kPeer, ListenPort::kHttp, ListenPort::kRedis, ListenPort::kEtcd})
+       {ListenPort::kPeer, ListenPort::kHttp, ListenPort::kRedis, ListenPort::kEtcd, ListenPort::kSentinel})
     stop_listening(listen_port);
   for (const auto& [conn, stream] : std::exchange(streams_, {})) release(stream);
   while (!finishing_.empty()) release(finishing_.begin()->second);

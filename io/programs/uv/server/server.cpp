@@ -86,6 +86,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
   options.redis.version = options.version;
   options.redis.reads_are_stale = config.redis_reads_stale;
   options.redis.address = for_clients(config, config.listen_redis.value_or(Address{}));
+  if (config.listen_sentinel) options.redis.sentinel_address = for_clients(config, *config.listen_sentinel);
   if (config.listen_etcd) options.etcd_address = for_clients(config, *config.listen_etcd).text();
   options.needs_no_password = config.needs_no_password;
   options.secrets = cluster_secrets_of(config);
@@ -145,7 +146,9 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   streams_ = std::make_unique<TlsStreams>(loop_.get(), listener, *names_);
   const size_t connections =
       config_.http_connections +
-      (config_.listen_redis || !config_.has_own_redis_address ? config_.redis_connections : 0) +
+      (config_.listen_redis || config_.listen_sentinel || !config_.has_own_redis_address
+           ? config_.redis_connections
+           : 0) +
       (config_.listen_etcd || !config_.has_own_etcd_address ? config_.etcd_connections : 0);
   const DescriptorBudget descriptors =
       descriptor_budget(raise_descriptor_limit(descriptors_for(connections)), connections);

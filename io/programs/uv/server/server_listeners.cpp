@@ -36,6 +36,11 @@ bool Server::listen() {
     open(ListenPort::kRedis, *config_.listen_redis, !plain, "PATRONUS_REDIS_ADDR",
          plain ? "the Redis protocol" : "the Redis protocol with TLS");
   }
+  if (config_.listen_sentinel) {
+    const bool plain = config_.listen_sentinel->is_loopback();
+    open(ListenPort::kSentinel, *config_.listen_sentinel, !plain, "PATRONUS_SENTINEL_ADDR",
+         plain ? "Sentinel" : "Sentinel with TLS");
+  }
   if (config_.listen_etcd)
     open(ListenPort::kEtcd, *config_.listen_etcd, config_.https_tls.has_value(), "PATRONUS_ETCD_ADDR",
          "etcd's gRPC API");

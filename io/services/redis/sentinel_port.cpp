@@ -1,0 +1,106 @@
+#include "io/services/redis/sentinel_port.h"
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/state/redis/text.h"
+#include "io/services/redis/node_info.h"
+#include "io/services/redis/sentinel.h"
+
+namespace patronus::redis {
+namespace {
+
+// In RESP2, messages look like replies, so a subscriber can send only a few commands.
+bool is_subscriber(const Connection& client) {
+  return client.session.protocol == 2 && !client.subscriptions.empty();
+}
+
+void answer_ping(const Asked& asked) {
+  const Words words = asked.words;
+  if (words.size() > 2) return asked.out.error(wrong_word_count("ping"));
+  if (!is_subscriber(asked.server.own))
+    return words.size() == 1 ? asked.out.simple("PONG") : asked.out.text(words[1]);
+  asked.out.array(2);
+  asked.out.text("pong");
+  asked.out.text(words.size() == 2 ? words[1] : "");
+}
+
+// Anybody may ask, so it tells nothing about applications or about the node's release.
+void answer_sentinel_info(const Asked& asked) {
+  const Gateway& gateway = asked.server.gateway;
+  Fields masters{{"sentinel_masters", "0"}};
+  if (const std::optional<Master> master = common_master(gateway, asked.server.now)) {
+    masters = {{"sentinel_masters", std::to_string(kMasterNames.size())}};
+    const size_t sentinels = std::max<size_t>(gateway.store().kv().count(kSentinelAddressNamespace), 1);
+    for (size_t number = 0; number < kMasterNames.size(); ++number) {
+      masters.emplace_back("master" + std::to_string(number),
+                           "name=" + std::string(kMasterNames[number]) + ",status=ok,address=" +
+                               master->address.text() + ",slaves=0,sentinels=" + std::to_string(sentinels));
+    }
+  }
+  const InfoSection sections[] = {{"Server",
+                                   {{"redis_version", std::string(redis_version(gateway.store().version()))},
+                                    {"redis_mode", "sentinel"},
+                                    {"run_id", run_id(gateway, gateway.self())},
+                                    {"tcp_port", std::to_string(asked.server.address.port)}}},
+                                  {"Sentinel", std::move(masters)}};
+  reply_sections(asked, sections);
+}
+
+void answer_sentinel_role(const Asked& asked) {
+  asked.out.array(2);
+  asked.out.text("sentinel");
+  asked.out.array(kMasterNames.size());
+  for (const std::string_view name : kMasterNames) asked.out.text(name);
+}
+
+void answer_sentinel_client(const Asked& asked) {
+  constexpr auto kOffered = std::to_array<std::string_view>({"getname", "help", "id", "setinfo", "setname"});
+  if (std::ranges::any_of(kOffered, [&](std::string_view name) { return is_word(asked.words[1], name); }))
+    return answer_client(asked);
+  asked.out.error(
+      "ERR unknown subcommand: the Sentinel port has only CLIENT GETNAME, ID, SETINFO and SETNAME");
+}
+
+// These differ from the commands of the Redis port.
+constexpr NodeCommand kSentinelCommands[] = {
+    {{"client", nullptr, -2, 0, kNoKeys, {}}, Handling::kAnswer, answer_sentinel_client},
+    {{"info", nullptr, -1, 0, kNoKeys, {}}, Handling::kAnswer, answer_sentinel_info},
+    {{"ping", nullptr, -1, 0, kNoKeys, {}}, Handling::kAnswer, answer_ping},
+    {{"role", nullptr, 1, 0, kNoKeys, {}}, Handling::kAnswer, answer_sentinel_role},
+};
+constexpr auto kSharedCommands = std::to_array<std::string_view>(
+    {"auth", "hello", "psubscribe", "punsubscribe", "quit", "reset", "sentinel", "subscribe", "unsubscribe"});
+
+// Null if the port has no such command.
+const NodeCommand* find_sentinel_command(std::string_view name) {
+  for (const NodeCommand& command : kSentinelCommands) {
+    if (is_word(name, command.info.name)) return &command;
+  }
+  const bool is_shared =
+      std::ranges::any_of(kSharedCommands, [&](std::string_view each) { return is_word(name, each); });
+  return is_shared ? find_node_command(name) : nullptr;
+}
+
+}  // namespace
+
+void understand_as_sentinel(Words words, Connection& client, Task& task) {
+  task.own = find_sentinel_command(words[0]);
+  if (task.own == nullptr) {
+    return task.fail(
+        "ERR unknown command '" + std::string(words[0].substr(0, 128)) +
+        "': this is the Sentinel port; SENTINEL GET-MASTER-ADDR-BY-NAME mymaster returns the address "
+        "for other commands");
+  }
+  task.info = &task.own->info;
+  if (!task.info->takes(words.size())) return task.fail(wrong_word_count(task.info->name));
+  if (is_subscriber(client) && !task.suits_subscriber()) return task.fail(not_for_subscribers(*task.info));
+  client.client.last_command = task.info->name;
+  task.read = words;
+}
+
+}  // namespace patronus::redis

@@ -1,0 +1,13 @@
+// The optional port that acts only as a Sentinel. It has no commands for keys, and none of the applications'
+// channels, whether or not the client has logged in.
+#pragma once
+
+#include "io/services/redis/connection.h"
+#include "io/services/redis/task.h"
+
+namespace patronus::redis {
+
+// Fills in an empty task. It never needs another node, except to check a password.
+void understand_as_sentinel(Words words, Connection& client, Task& task);
+
+}  // namespace patronus::redis
