@@ -234,6 +234,7 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
     result.restored = static_cast<int64_t>(restored->begun.snapshot.value);
     if (!restored->begun.selection.empty()) result.restored_spaces.emplace();
     for (const RestoredNamespace& one : restored->begun.selection) result.restored_spaces->insert(one.to);
+    result.restore_began_ms = restored->began_lease_ms;
     result.restores_lifetimes =
         has_staged(state.staging(), [](const StagedRow& row) { return row.ttl_ms != 0 || row.lease; });
     result.restores_settings =

@@ -35,6 +35,7 @@ struct LogEntry {
   int64_t restored = 0;
   std::optional<std::set<std::string>> restored_spaces = {};  // if it replaces only these
   bool restores_lifetimes = false;
+  int64_t restore_began_ms = 0;  // in lease time
   bool restores_settings = false;
   bool is_third = false;
   bool is_fourth = false;

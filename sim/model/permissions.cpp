@@ -201,6 +201,8 @@ constexpr Row kRows[] = {
     {kOperator, kOfSpace,   "redis",  "EXPIREAT PERSIST PEXPIRE PEXPIREAT SORT"},
     {kViewer,   kOfSpace,   "redis",  "HEXISTS HGET HGETALL HKEYS HLEN HMGET HRANDFIELD HSCAN HSTRLEN HVALS"},
     {kOperator, kOfSpace,   "redis",  "HDEL HINCRBY HINCRBYFLOAT HMSET HSET HSETNX"},
+    {kViewer,   kOfSpace,   "redis",  "HEXPIRETIME HPEXPIRETIME HPTTL HTTL"},
+    {kOperator, kOfSpace,   "redis",  "HEXPIRE HEXPIREAT HPERSIST HPEXPIRE HPEXPIREAT"},
     {kViewer,   kOfSpace,   "redis",  "SCARD SDIFF SINTER SINTERCARD SISMEMBER SMEMBERS SMISMEMBER"},
     {kViewer,   kOfSpace,   "redis",  "SRANDMEMBER SSCAN SUNION"},
     {kOperator, kOfSpace,   "redis",  "SADD SDIFFSTORE SINTERSTORE SMOVE SPOP SREM SUNIONSTORE"},

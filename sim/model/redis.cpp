@@ -62,11 +62,8 @@ Json redis_getdel(const Redis& r) {
 
 Json redis_expire(const Redis& r) {
   if (r.key() == nullptr) return to_json(0);
-  const int64_t old = r.end_ms();
   const int64_t wanted = r.now_ms() + std::max<int64_t>(r.number(2), 0) * (r.words[0] == "EXPIRE" ? 1000 : 1);
-  const bool is_unmet = (r.has("NX") && old != 0) || (r.has("XX") && old == 0) ||
-                        (r.has("GT") && (old == 0 || wanted <= old)) ||
-                        (r.has("LT") && old != 0 && wanted >= old);
+  const bool is_unmet = !r.permits_end(r.end_ms(), wanted);
   if (!is_unmet) r.end_at(wanted);
   return to_json(is_unmet ? 0 : 1);
 }
@@ -187,6 +184,11 @@ int64_t Redis::wanted_end_ms() const {
                                    [](const auto& word) { return word == "EX" || word == "PX"; });
   return option == words.end() ? 0
                                : now_ms() + whole_number(option[1]).value() * (*option == "EX" ? 1000 : 1);
+}
+
+bool Redis::permits_end(int64_t old_ms, int64_t wanted_ms) const {
+  if (old_ms == 0) return !has("XX") && !has("GT");
+  return !has("NX") && (!has("GT") || wanted_ms > old_ms) && (!has("LT") || wanted_ms < old_ms);
 }
 
 void Redis::change(const std::string& value, size_t plain_max) const {

@@ -36,6 +36,8 @@ struct Redis {
   }
   // What the option EX or PX says; 0 without them.
   int64_t wanted_end_ms() const;
+  // Whether the options NX, XX, GT and LT permit the change; 0 is never.
+  bool permits_end(int64_t old_ms, int64_t wanted_ms) const;
   // A change of the value keeps its type and its end.
   void change(const std::string& value, size_t plain_max) const;
   // The most bytes of a plain value that a command sets.

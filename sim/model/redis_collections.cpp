@@ -56,9 +56,29 @@ Json redis_hset(const Redis& r) {
   const bool is_new = element_named(key, r.words[2]) == nullptr;
   if (is_new) key.elements.push_back({key.added++, r.words[2]});
   element_named(key, r.words[2])->value = r.words[3];
+  element_named(key, r.words[2])->expires_ms = 0;
   store_collection(r, key);
   return to_json(is_new ? 1 : 0);
 }
+
+// HPEXPIRE key milliseconds [condition] FIELDS 1 name; HPERSIST key FIELDS 1 name; HPTTL key FIELDS 1 name
+Json redis_field_time(const Redis& r) {
+  Key key = collection_of(r, "hash");
+  Element* field = element_named(key, r.words.back());
+  if (field == nullptr) return to_json(-2);
+  const int64_t old = field->expires_ms;
+  if (r.words[0] != "HPEXPIRE" && old == 0) return to_json(-1);
+  if (r.words[0] == "HPTTL") return r.run.time_left(old, 1, 0);
+  const int64_t wanted = r.words[0] == "HPERSIST" ? 0 : r.now_ms() + r.number(2);
+  if (!r.permits_end(old, wanted)) return to_json(0);
+  field->expires_ms = wanted;
+  const bool is_past = wanted != 0 && wanted <= r.now_ms();
+  if (is_past) std::erase_if(key.elements, [&](const Element& one) { return one.name == r.words.back(); });
+  store_collection(r, key);
+  return to_json(is_past ? 2 : 1);
+}
+
+Json redis_fields_time(const Redis& r) { return to_json(List{redis_field_time(r)}); }
 
 Json redis_sadd(const Redis& r) {
   Key key = collection_of(r, "set");
@@ -178,10 +198,12 @@ int64_t element_bytes(const Key& key) {
               : kind == "zset" ? 20 + name
               : kind == "list" ? 1 + bytes_for(one.number, 8)
                                : 4 + bytes_for(one.number, 8) + counted(name) + counted(value));
+    if (one.expires_ms != 0) bytes += 22 + name;
   }
   for (const auto& [name, group] : key.groups) {
     bytes += 106 + std::ssize(name);
-    for (const auto& [consumer, seen_ms] : group.consumers) bytes += 50 + std::ssize(consumer);
+    for (const auto& [consumer, times] : group.consumers)
+      bytes += (times.active_ms ? 58 : 50) + std::ssize(consumer);
     for (const auto& [id, pending] : group.pending)
       bytes += 107 + 2 * (bytes_for(id, 8) + std::ssize(pending.consumer));
   }
@@ -199,6 +221,9 @@ const RedisCommands& later_redis_commands() {
        [](const Redis& r) {
          return list_elements(r, "hash", [](const Element& e) { return List{bulk(e.name), bulk(e.value)}; });
        }},
+      {"HPEXPIRE", redis_fields_time},
+      {"HPERSIST", redis_fields_time},
+      {"HPTTL", redis_fields_time},
       {"SADD", redis_sadd},
       {"SREM", [](const Redis& r) { return remove_element(r, "set"); }},
       {"SMEMBERS",

@@ -25,6 +25,25 @@ struct InGroup {
   bool has_group() const { return key.groups.contains(group_name); }
   ConsumerGroup& group() { return key.groups.at(group_name); }
   void store() const { r.run.put(r.space, name, key); }
+  void touch(const std::string& name_of_consumer, bool is_served) {
+    const auto [at, is_new] = group().consumers.try_emplace(name_of_consumer);
+    Consumer& consumer = at->second;
+    if (r.run.state.is_fourth)
+      consumer.active_ms = is_served ? r.run.wall_ms
+                           : is_new  ? -1
+                                     : consumer.active_ms.value_or(consumer.seen_ms);
+    consumer.seen_ms = r.run.wall_ms;
+  }
+  // The consumer has asked in vain. True if that is recorded. The clock of its node decides whether a known
+  // consumer's poll becomes an entry.
+  bool note_poll(const std::string& consumer) {
+    const auto known = group().consumers.find(consumer);
+    const bool is_due = known == group().consumers.end() ||
+                        (r.run.is_entry && r.run.wall_ms - known->second.seen_ms >= 5'000);
+    if (!r.run.state.is_fourth || !is_due) return false;
+    touch(consumer, false);
+    return true;
+  }
   // Null if it was trimmed.
   Json fields(int64_t id) const {
     const auto entry = std::ranges::find(key.elements, id, &Element::number);
@@ -84,6 +103,7 @@ Json redis_xreadgroup(const Redis& r) {
       if (!r.has("NOACK")) group.pending[one.number] = {consumer, r.run.wall_ms, 1};
       entries.push_back(in.entry(one.number));
     }
+    if (entries.empty() && in.note_poll(consumer)) in.store();
     if (entries.empty()) return {};
   } else {
     for (auto& [id, pending] : group.pending) {
@@ -92,7 +112,7 @@ Json redis_xreadgroup(const Redis& r) {
       entries.push_back(in.entry(id));
     }
   }
-  group.consumers[consumer] = r.run.wall_ms;
+  in.touch(consumer, r.words.back() == ">" && !r.has("NOACK"));
   in.store();
   return to_json(List{to_json(List{Json("$" + in.name), to_json(entries)})});
 }
@@ -121,10 +141,10 @@ Json redis_xautoclaim(const Redis& r) {
       continue;
     }
     next->second = {r.words[3], r.run.wall_ms, next->second.deliveries + 1};
-    group.consumers[r.words[3]] = r.run.wall_ms;
+    in.touch(r.words[3], true);
     claimed.push_back(in.entry(next++->first));
   }
-  if (!claimed.empty() || !deleted.empty()) in.store();
+  if (!claimed.empty() || in.note_poll(r.words[3]) || !deleted.empty()) in.store();
   const Json cursor = next == group.pending.end() ? Json("$0-0") : id_reply(next->first);
   return to_json(List{cursor, to_json(claimed), to_json(deleted)});
 }

@@ -24,13 +24,18 @@ void Model::restore(const LogEntry& entry, Execution& run) const {
           (key.lease != 0 && !run.state.leases.contains(key.lease)))
         continue;
       if (key.expires_ms != 0) key.expires_ms += run.lease_ms - snapshot.lease_ms;
+      bool has_expiry = key.expires_ms != 0;
+      for (Element& field : key.elements) {
+        if (field.expires_ms != 0) field.expires_ms += entry.restore_began_ms - snapshot.lease_ms;
+        has_expiry = has_expiry || field.expires_ms != 0;
+      }
       const Key* now = run.find(space, name);
       const auto content = [](const Key& one) {
         return std::tie(one.value, one.type, one.expires_ms, one.lease, one.elements, one.added, one.last_id,
                         one.groups);
       };
       const bool is_equal =
-          now != nullptr && content(*now) == content(key) && (!run.state.is_third || key.expires_ms == 0);
+          now != nullptr && content(*now) == content(key) && (!run.state.is_third || !has_expiry);
       restored[name] = is_equal ? *now : run.put(space, name, key);
     }
     run.state.spaces.at(space) = restored;

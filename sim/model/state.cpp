@@ -108,6 +108,20 @@ void Execution::expire(const std::set<int64_t>& overdue_leases) {
     return (key.expires_ms != 0 && key.expires_ms <= lease_ms) ||
            (key.lease != 0 && !state.leases.contains(key.lease));
   });
+  const auto has_ended = [&](const Element& field) {
+    return field.expires_ms != 0 && field.expires_ms <= lease_ms;
+  };
+  erase_keys(*this, [&](const Key& key) {
+    return key.kind() == "hash" && std::ranges::all_of(key.elements, has_ended);
+  });
+  for (const auto& [space, keys] : state.spaces) {
+    for (const auto& [name, key] : keys) {
+      if (held.contains(space) || std::ranges::none_of(key.elements, has_ended)) continue;
+      Key shortened = key;
+      std::erase_if(shortened.elements, has_ended);
+      put(space, name, std::move(shortened));
+    }
+  }
 }
 
 void Execution::audit(std::string action, std::string object, Json detail) {

@@ -37,6 +37,7 @@ struct Element {
   int64_t number = 0;  // the arrival of a field, the position in a list, a score, or the id in a stream
   std::string name = {};
   std::string value = {};
+  int64_t expires_ms = 0;  // of a field, in lease time; 0: never
   friend bool operator==(const Element&, const Element&) = default;
 };
 struct PendingEntry {
@@ -45,13 +46,18 @@ struct PendingEntry {
   int64_t deliveries = 0;
   friend bool operator==(const PendingEntry&, const PendingEntry&) = default;
 };
+struct Consumer {
+  int64_t seen_ms = 0;
+  std::optional<int64_t> active_ms = {};  // from protocol version 4 on; -1: never
+  friend bool operator==(const Consumer&, const Consumer&) = default;
+};
 // Its number, count and times only decide whether a restore finds the stream unchanged.
 struct ConsumerGroup {
   int64_t number = 0;
   int64_t last_delivered = 0;
   int64_t entries_read = 0;
-  std::map<std::string, int64_t> consumers = {};  // and when each was last served
-  std::map<int64_t, PendingEntry> pending = {};   // by id
+  std::map<std::string, Consumer> consumers = {};
+  std::map<int64_t, PendingEntry> pending = {};  // by id
   friend bool operator==(const ConsumerGroup&, const ConsumerGroup&) = default;
 };
 struct Key {

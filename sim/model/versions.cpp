@@ -13,6 +13,8 @@ bool needs_third_version(const Words& command) {
   return is_group_command(command) || command[0] == "SETBIT" || command[0] == "BITCOUNT";
 }
 
+bool needs_fourth_version(const Words& command) { return command[0].starts_with("HP"); }
+
 }  // namespace
 
 bool needs_upgrade(const Request& request) {
@@ -31,7 +33,8 @@ bool lacks_version_before_rights(const State& state, const Rights& rights, Reque
   while (!request.commands.empty() && refusal_of(rights, request) != 0) request.commands.pop_back();
   if (request.commands.empty()) return false;
   return (!state.is_upgraded && needs_upgrade(request)) ||
-         (!state.is_third && std::ranges::any_of(request.commands, needs_third_version));
+         (!state.is_third && std::ranges::any_of(request.commands, needs_third_version)) ||
+         (!state.is_fourth && std::ranges::any_of(request.commands, needs_fourth_version));
 }
 
 bool needs_site_routing(const Request& request) {

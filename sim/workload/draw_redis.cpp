@@ -77,6 +77,16 @@ constexpr const char* kGroupShapes[] = {
     "XGROUP DELCONSUMER :t g c|d",
 };
 
+// From protocol version 4 on.
+constexpr const char* kFieldExpiryShapes[] = {
+    "HSET :h name value",
+    "HSET :h name value",
+    "HPEXPIRE :h milliseconds|milliseconds|0 NX|XX|GT|LT||| FIELDS 1 name",
+    "HPEXPIRE :h milliseconds FIELDS 1 name",
+    "HPERSIST|HPTTL :h FIELDS 1 name",
+    "HGETALL :h",
+};
+
 // Mostly the id of an entry that is pending somewhere.
 std::string draw_pending_id(const Draw& d) {
   model::Words ids{"1-1"};
@@ -118,10 +128,11 @@ model::Words draw_redis_command(const Draw& d) {
   model::Words command;
   const bool is_later = d.chance(d.state().is_upgraded ? 550 : 100);
   const bool is_bitmap = d.state().is_third && d.chance(120);
-  std::istringstream shape(is_bitmap                                 ? d.pick_of(kBitmapShapes)
-                           : d.chance(d.state().is_third ? 250 : 10) ? d.pick_of(kGroupShapes)
-                           : is_later                                ? d.pick_of(kLaterRedisShapes)
-                                                                     : d.pick_of(kRedisShapes));
+  std::istringstream shape(is_bitmap                                  ? d.pick_of(kBitmapShapes)
+                           : d.chance(d.state().is_fourth ? 250 : 10) ? d.pick_of(kFieldExpiryShapes)
+                           : d.chance(d.state().is_third ? 250 : 10)  ? d.pick_of(kGroupShapes)
+                           : is_later                                 ? d.pick_of(kLaterRedisShapes)
+                                                                      : d.pick_of(kRedisShapes));
   for (std::string part; shape >> part;) {
     model::Words choices{""};
     for (const char c : part) c == '|' ? void(choices.emplace_back()) : choices.back().push_back(c);

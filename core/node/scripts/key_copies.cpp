@@ -10,6 +10,7 @@
 #include "core/base/number_text.h"
 #include "core/base/work.h"
 #include "core/node/scripts/limits.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/collections/long_string.h"
 #include "core/state/redis/redis_ops.h"
 
@@ -89,7 +90,8 @@ std::vector<KnownKey> copy_wanted_keys(const redis::Overlay& keys, std::string_v
   size_t bytes = 0;
   keys.for_each(ns, question.key, [&](const KeyView& one, bool exists) {
     keys.state().meter().add(limits::kLookedKeyWork + work_of_bytes(one.key.size()));
-    if (exists && !one.lease) {
+    // Only its fields tell whether a hash has expired with them.
+    if (exists && !one.lease && first_field_end(one) == 0) {
       std::optional<KnownKey> whole =
           question.wanted == Wanted::kValues ? whole_copy(keys, ns, one.key) : std::nullopt;
       copies.push_back(whole ? std::move(*whole) : head_copy(one));

@@ -1,10 +1,12 @@
-// Removes keys that nobody sees any more, a limited number in each entry.
+// Removes keys and fields that nobody sees any more, a limited number in each entry.
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/leases/lease_ends.h"
 #include "core/state/kv/leases/leases.h"
 #include "core/state/kv/long_deletion.h"
@@ -12,6 +14,9 @@
 
 namespace patronus {
 namespace {
+
+// To remove so many bytes of a field counts as much as to remove a key.
+constexpr size_t kFieldBytesPerKey = 4 * limits::kKiB;
 
 // The first of the namespace's keys that have expired, but no more than `count_max`.
 std::vector<Item> expired_in(const std::string& ns, size_t count_max, const Keys& keys) {
@@ -72,6 +77,46 @@ size_t end_expired_lease(LeaseId id, size_t left, bool& may_exceed, Transaction&
   return fits ? count + 1 : 0;
 }
 
+// Removes the fields of a hash that have expired, and the key with its last field. Returns how much of
+// `count_max` that takes: at least 1, and more for a large field.
+size_t remove_fields(const std::string& ns, const Item& item, size_t count_max, Transaction& keys) {
+  KeyView one = item.view();
+  if (!keys.keys().get(ns, one.key)) {
+    keys.remove(ns, one.key);
+    return 1;
+  }
+  CollectionHead head = CollectionHead::of(one.head);
+  const Collection before = keys.keys().elements().of(head.id);
+  const size_t ended = before.ended_by(keys.keys().lease_ms() - head.epoch_ms);
+  const auto tell = [&](char group, const char* event) {
+    if (keys.terms().news != nullptr && wants_key_events(keys.keys()))
+      keys.terms().news->push_back({News::Kind::kKeyEvent, ns, std::string(one.key), event, group});
+  };
+  if (ended > 0) tell('h', "hexpired");
+  if (ended == before.size()) {
+    keys.remove(ns, one.key);
+    tell('g', "del");
+    return 1;
+  }
+  Collection after = before;
+  size_t taken = 0;
+  before.by_end.for_each(0, ended, false, [&](const Tree::Entry& end) {
+    const std::string_view row = end.key.substr(kFieldTimeBytes);
+    taken += 1 + before.rows.find(row).value_or("").size() / kFieldBytesPerKey;
+    keys.keys().meter().add(limits::kRedisChangeWork);
+    after.erase_row(row);
+    return taken < count_max;
+  });
+  head.size = after.size();
+  head.bytes = after.cost();
+  head.note_field_times(after);
+  const std::string encoded = head.encoded();
+  one.head = encoded;
+  keys.put_elements(head.id, std::move(after));
+  keys.put_shortened(ns, one);
+  return std::clamp<size_t>(taken, 1, count_max);
+}
+
 // Leases that end in steps get equal parts. Returns how many of `count_max` are left.
 size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys, bool may_exceed = false) {
   const std::vector<Item> expired = expired_in(ns, count_max, keys.keys());
@@ -82,6 +127,11 @@ size_t remove_some(const std::string& ns, size_t count_max, Transaction& keys, b
     } else {
       left -= remove_key(ns, item->key(), std::min(left, count_max / expired.size()), keys);
     }
+  }
+  while (left > 0 && !keys.keys().space(ns).by_field_end.empty()) {
+    const Item first = *keys.keys().space(ns).by_field_end.begin();
+    if (first_field_end(first.view()) > keys.keys().lease_ms()) break;
+    left -= remove_fields(ns, first, left, keys);
   }
   return left;
 }

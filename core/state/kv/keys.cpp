@@ -215,6 +215,10 @@ void Keys::count_in(Spaces::iterator space, const Item& item, const KeyView& one
     adjust<size_t>(keys.cleared_count, 1, adds);
     adjust<size_t>(cleared_count_, 1, adds);
   }
+  if (const int64_t end_ms = first_field_end(one); end_ms != 0) {
+    if (adds) keys.by_field_end.insert(item);
+    if (!adds) keys.by_field_end.erase({end_ms, one.key});
+  }
   if (one.lease) adjust<size_t>(keys.leased_count, 1, adds);
   if (one.lease && adds) attachments_.insert({ns, item});
   if (one.lease && !adds) attachments_.erase({one.lease, ns, one.key});
@@ -307,6 +311,10 @@ void Keys::update_due(std::string_view ns, Space& keys, bool is_full) {
   const Eviction eviction = is_full ? registry_.settings(ns).eviction : Eviction::kNone;
   const bool must_evict = eviction == Eviction::kOldest ? keys.items.size() > keys.leased_count
                                                         : eviction == Eviction::kExpiring && due != 0;
+  if (!keys.by_field_end.empty()) {
+    const int64_t field_ms = first_field_end(keys.by_field_end.begin()->view());
+    due = due == 0 ? field_ms : std::min(due, field_ms);
+  }
   if (keys.clearing || must_evict) due = 1;
   if (keys.hold) due = 0;
   if (due == keys.due_lease_ms) return;

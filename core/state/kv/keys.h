@@ -21,6 +21,7 @@
 #include "core/raft/entry.h"
 #include "core/state/component.h"
 #include "core/state/kv/collections/elements.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/item.h"
 #include "core/state/kv/key_range.h"
 #include "core/state/kv/key_rows.h"
@@ -47,6 +48,11 @@ struct Space {
     static Lead lead(const Key& key) { return Lead(static_cast<uint64_t>(std::max<int64_t>(key.first, 0))); }
     static bool may_change(const Item& item) { return item.awaits_moment(); }
   };
+  struct ByFieldEnd {
+    using Key = ByExpiry::Key;
+    static Key of(const Item& item) { return {first_field_end(item.view()), item.key()}; }
+    static Lead lead(const Key& key) { return ByExpiry::lead(key); }
+  };
   struct ByAge {
     using Key = std::pair<Index, std::string_view>;
     static Key of(const Item& item) { return {item.mod_revision(), item.key()}; }
@@ -55,9 +61,10 @@ struct Space {
   };
 
   SortedList<Item, ByKey> items;
-  SortedList<Item, ByExpiry> expiring;  // those with a time to live
-  SortedList<Item, ByAge> by_age;       // those without a lease, only for Eviction::kOldest
-  bool keeps_ages = false;              // writes add to that
+  SortedList<Item, ByExpiry> expiring;        // those with a time to live
+  SortedList<Item, ByFieldEnd> by_field_end;  // hashes with fields that expire
+  SortedList<Item, ByAge> by_age;             // those without a lease, only for Eviction::kOldest
+  bool keeps_ages = false;                    // writes add to that
   size_t leased_count = 0;
   size_t bytes = 0;        // in the quota
   size_t lease_bytes = 0;  // of its locks, and of the leases of those who write only there
@@ -146,7 +153,14 @@ class Keys : public CustomComponent {
 
   // Of the last entry; from 1, because a key that expires at 0 never does.
   int64_t lease_ms() const { return lease_ms_; }
-  void expire(const Stamp& stamp) { lease_ms_ = std::max<int64_t>(stamp.lease_ms, 1); }
+  void expire(const Stamp& stamp) {
+    lease_ms_ = std::max<int64_t>(stamp.lease_ms, 1);
+    shortened_.clear();
+  }
+  // The hashes from which this entry has removed expired fields, with their namespaces. They have the entry's
+  // revision, although none of its commands has written them.
+  using Named = std::vector<std::pair<std::string, Item>>;
+  const Named& shortened() const { return shortened_; }
   std::optional<NextExpiry> next_expiry() const;
 
   // Space::by_age is built or dropped in steps when a namespace's eviction changes (keys_by_age.cpp).
@@ -259,6 +273,7 @@ class Keys : public CustomComponent {
   Elements elements_;
   Attachments attachments_;
   Due due_;
+  Named shortened_;
   Registry::ByName<Hold> holds_;
   Registry::ByName<std::string> unordered_;  // namespaces, from this key on
   Registry registry_;

@@ -74,6 +74,12 @@ class Transaction {
   // Replaces the elements of a collection. Before the commit, a key gets a head that describes them.
   void put_elements(uint64_t id, Collection after);
 
+  // The same as put() for a hash that has lost expired fields (Keys::shortened()).
+  void put_shortened(std::string_view ns, const KeyView& content) {
+    put(ns, content);
+    keys_.shortened_.emplace_back(ns, steps_.back().after);
+  }
+
   // Commits if the changes fit the quotas, or if they don't make anything grow. Otherwise it rolls back, and
   // returns the refusal. `ns` is the namespace that may have grown.
   [[nodiscard]] std::optional<WriteResult> commit(std::string_view ns, Share share) {

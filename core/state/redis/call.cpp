@@ -5,6 +5,7 @@
 
 #include "core/base/mutant.h"
 #include "core/base/number_text.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/collections/stream_rows.h"
 #include "core/state/kv/leases/leases.h"
 #include "core/state/redis/holdings.h"
@@ -39,6 +40,11 @@ Ranks Ranks::between(int64_t first, int64_t last, size_t size) {
   return first > last ? Ranks{} : Ranks{static_cast<size_t>(first), static_cast<size_t>(last) + 1};
 }
 
+bool Object::has_ended(std::string_view payload) const {
+  const int64_t time_ms = ended_ms == 0 ? 0 : TimedPayload::of(payload).time_ms;
+  return time_ms != 0 && time_ms <= ended_ms;
+}
+
 Call::Call(Overlay& overlay, const Context& its_context, std::string& reply)
     : keys(overlay),
       context(its_context),
@@ -47,6 +53,7 @@ Call::Call(Overlay& overlay, const Context& its_context, std::string& reply)
       meter_(keys.has_state() ? &keys.state().meter() : nullptr) {
   // A read shows a key until an entry is past its time, since a later read on another node may.
   keys.set_horizon(context.is_in_log && !MUTANT(kKeepExpired) ? context.now.lease_ms : 0);
+  out.set_short_reals(is_redis_74());
 }
 
 void Call::execute(Words words) {
@@ -127,18 +134,46 @@ std::string Call::space(int64_t database, Action action) const {
 Value Call::find(std::string_view ns, std::string_view key) {
   spend(limits::kRedisFindWork, key.size());
   Value value = key.empty() ? Value() : keys.find(ns, key);
+  if (!value.elements.by_end.empty()) {
+    check_time_of_script(ns, value);
+    if (value.elements.ended_by(ended_ms(value)) == value.elements.size()) value = {};
+  }
   ++(value ? hits_ : misses_);
   if (context.notes_reads && command_ != nullptr && !command_->has(kWrites) && ns == ns_ && !key_fault(key))
     reads.push_back({static_cast<uint8_t>(context.database), std::string(key)});
   return value;
 }
 
-Object Call::open(std::string_view key, ValueType type, Value value) {
+int64_t Call::ended_ms(const Value& value) const {
+  if (value.elements.by_end.empty()) return 0;
+  const CollectionHead head = CollectionHead::of(value.item.view().head);
+  const int64_t now_ms =
+      context.is_in_log || !keys.has_state() ? context.now.lease_ms : keys.state().lease_ms();
+  return head.first_time_ms != 0 && head.first_time_ms <= now_ms - head.epoch_ms ? now_ms - head.epoch_ms : 0;
+}
+
+// A script's entry is applied after the script's time. It must not see a field that has expired in between,
+// since a read may have missed that field already. The error differs from what the script has got, so the
+// script runs again. The hashes that it has written itself were checked then.
+void Call::check_time_of_script(std::string_view ns, const Value& value) const {
+  if (!context.is_in_log || !keys.has_state()) return;
+  const KeyView one = value.item.view();
+  const std::optional<Hold>& hold = keys.state().space(ns).hold;
+  const CollectionHead head = CollectionHead::of(one.head);
+  if (head.first_time_ms == 0 || !one.mod_revision || (hold && hold->revision == one.mod_revision)) return;
+  const int64_t state_ms = hold ? hold->lease_ms : keys.state().lease_ms();
+  if (value.elements.ended_by(state_ms - head.epoch_ms) > value.elements.ended_by(ended_ms(value)))
+    fail("TRYAGAIN a field has expired during the script");
+}
+
+Object Call::open(std::string_view key, ValueType type, Value value) const {
   if (!value) return {key, type};
   const KeyView one = value.item.view();
   if (one.type != type) fail(kWrongType);
-  return {key,      type, true, CollectionHead::of(one.head), std::move(value.elements), one.expires_lease_ms,
-          one.lease};
+  const int64_t ended = ended_ms(value);
+  return {
+      key,       type, true, CollectionHead::of(one.head), std::move(value.elements), one.expires_lease_ms,
+      one.lease, ended};
 }
 
 size_t Call::length(const Object& object) const {
@@ -176,6 +211,8 @@ void Call::save(Object& object, std::string_view event) {
     if (object.head.id == 0) object.head.id = keys.new_collection_id();
     object.head.size = length(object);
     object.head.bytes = object.elements.cost();
+    if (object.type == ValueType::kHash && context.version >= protocol::kFieldExpiry)
+      object.head.note_field_times(object.elements);
     const std::string head = object.head.encoded();
     spend(kStoreWork);
     put({.key = object.key,

@@ -67,9 +67,15 @@ struct Object {
   Collection elements = {};
   int64_t expires_lease_ms = 0;
   LeaseId lease{};
+  // The fields of a hash with times up to this one have expired, and only wait for their removal. 0: none
+  // has.
+  int64_t ended_ms = 0;
 
-  [[nodiscard]] size_t size() const { return elements.size(); }
-  [[nodiscard]] bool empty() const { return elements.empty(); }
+  [[nodiscard]] size_t size() const {
+    return elements.size() - (ended_ms == 0 ? 0 : elements.ended_by(ended_ms));
+  }
+  [[nodiscard]] bool empty() const { return size() == 0; }
+  [[nodiscard]] bool has_ended(std::string_view payload) const;
 };
 
 // Ranks from `first` to before `end`.
@@ -114,6 +120,8 @@ class Call {
   [[nodiscard]] size_t count() const { return words_.size(); }
   [[nodiscard]] Words from(size_t at) const { return words_.subspan(at); }
   [[nodiscard]] std::string_view name() const { return command_->name; }
+  // False in earlier clusters and for their entries, which follow Redis 7.0.
+  [[nodiscard]] bool is_redis_74() const { return context.version >= protocol::kRedis74; }
   // False beyond the last word, and for an option that the command lacks in the cluster's version.
   [[nodiscard]] bool is(size_t at, std::string_view word) const {
     return at < count() && is_word(words_[at], word) && command_->has_option(word, context.version);
@@ -133,7 +141,7 @@ class Call {
   [[nodiscard]] Value find(std::string_view ns, std::string_view key);
   // These fail if the key has another type.
   [[nodiscard]] Object open(std::string_view key, ValueType type) { return open(key, type, find(key)); }
-  [[nodiscard]] static Object open(std::string_view key, ValueType type, Value value);
+  [[nodiscard]] Object open(std::string_view key, ValueType type, Value value) const;
   // Its size for clients: a stream also has the rows of its consumer groups.
   [[nodiscard]] size_t length(const Object& object) const;
   // When the key expires or its lease ends, in lease time; 0: never.
@@ -185,6 +193,9 @@ class Call {
 
  private:
   void run(Words words);
+  // Object::ended_ms of this value.
+  [[nodiscard]] int64_t ended_ms(const Value& value) const;
+  void check_time_of_script(std::string_view ns, const Value& value) const;
 
   std::string& reply_;
   WorkMeter* meter_;  // null in a script's process

@@ -62,7 +62,7 @@ std::vector<Tree::Entry> entries_of(Call& c, const Tree& tree, Ranks ranks, bool
   return entries;
 }
 
-void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, EntryWriter write) {
+void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, const EntryWriter& write) {
   ranks.end = std::min(ranks.end, tree.size());
   if (ranks.size() == 0) return;
   if (c.context.step_work == 0 || !c.replies_in_steps(work_to_list(c, tree, ranks))) {
@@ -84,11 +84,11 @@ void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, Entr
 }
 
 std::vector<Named> all_named(Call& c, const Object& object) {
-  c.spend(object.size());
+  c.spend(object.elements.size());
   std::vector<Named> all;
   all.reserve(object.size());
-  object.elements.rows.for_each(0, object.size(), false, [&](const Tree::Entry& row) {
-    all.push_back(Collection::named(row));
+  object.elements.rows.for_each(0, object.elements.size(), false, [&](const Tree::Entry& row) {
+    if (const Named one = Collection::named(row); !object.has_ended(one.payload)) all.push_back(one);
     return true;
   });
   return all;
@@ -96,7 +96,8 @@ std::vector<Named> all_named(Call& c, const Object& object) {
 
 Tree::Value find_named(Call& c, const Object& object, std::string_view name) {
   c.spend(limits::kRedisFindWork, name.size());
-  return object.elements.find(name);
+  const Tree::Value payload = object.elements.find(name);
+  return payload && object.has_ended(*payload) ? std::nullopt : payload;
 }
 
 void put_named(Call& c, Object& object, std::string_view name, std::string_view payload) {
@@ -161,6 +162,8 @@ std::vector<Named> random_named(Call& c, const Object& object, int64_t count) {
   const auto wanted = static_cast<size_t>(std::abs(count));
   if (object.empty() || (count > 0 && wanted >= object.size())) return all_named(c, object);
   c.spend(std::min<uint64_t>(wanted, limits::kRedisWorkMax) * limits::kRedisFindWork);
+  // Ranks in the tree include the fields that have expired.
+  const std::vector<Named> alive = object.ended_ms == 0 ? std::vector<Named>() : all_named(c, object);
   std::vector<Named> drawn;
   std::set<size_t> taken;
   for (size_t i = 0; i < wanted; ++i) {
@@ -168,17 +171,22 @@ std::vector<Named> random_named(Call& c, const Object& object, int64_t count) {
     const size_t bound = count < 0 ? object.size() : object.size() - wanted + i + 1;
     size_t rank = c.random_below(bound);
     if (count > 0 && !taken.insert(rank).second) taken.insert(rank = bound - 1);
-    drawn.push_back(Collection::named(object.elements.rows.at(rank)));
+    drawn.push_back(alive.empty() ? Collection::named(object.elements.rows.at(rank)) : alive[rank]);
   }
   return drawn;
 }
 
-int64_t read_random_count(const Call& c, std::string_view with_payloads) {
-  const int64_t count = c.integer(2);
+int64_t read_signed_count(const Call& c, size_t at) {
+  const int64_t count = c.integer(at);
   if (count < -kLargestCount) {
     fail("ERR value is out of range, value must between " + std::to_string(-kLargestCount) + " and " +
          std::to_string(kLargestCount));
   }
+  return count;
+}
+
+int64_t read_random_count(const Call& c, std::string_view with_payloads) {
+  const int64_t count = read_signed_count(c, 2);
   if (c.count() > 4 || (c.count() == 4 && !c.is(3, with_payloads))) fail(kSyntaxError);
   if (c.count() == 4 && std::abs(count) > kLargestCount / 2) fail("ERR value is out of range");
   return count;

@@ -21,8 +21,8 @@ inline constexpr size_t kSmallCollection = 512;
 [[nodiscard]] std::vector<Tree::Entry> entries_of(Call& c, const Tree& tree, Ranks ranks,
                                                   bool backwards = false);
 // Ends the command's reply with these entries. That may take several steps (Call::rest).
-using EntryWriter = void (*)(Call& c, const Tree::Entry& entry);
-void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, EntryWriter write);
+using EntryWriter = std::function<void(Call& c, const Tree::Entry& entry)>;
+void end_reply_with(Call& c, const Tree& tree, Ranks ranks, bool backwards, const EntryWriter& write);
 [[nodiscard]] std::vector<Named> all_named(Call& c, const Object& object);
 [[nodiscard]] Tree::Value find_named(Call& c, const Object& object, std::string_view name);
 void put_named(Call& c, Object& object, std::string_view name, std::string_view payload);
@@ -35,6 +35,8 @@ void remove_ranks(Call& c, Object& object, Ranks ranks, bool removes_others = fa
 
 // As SRANDMEMBER draws them: different ones, or with a negative count perhaps the same several times.
 [[nodiscard]] std::vector<Named> random_named(Call& c, const Object& object, int64_t count);
+// A number that can be negated.
+[[nodiscard]] int64_t read_signed_count(const Call& c, size_t at);
 // The count of such a command, which is the third word. `with_payloads`: the last word may be this option.
 [[nodiscard]] int64_t read_random_count(const Call& c, std::string_view with_payloads = {});
 

@@ -156,6 +156,7 @@ std::span<const Family> families() {
                                     Family{"bitmap", bitmap_commands()},
                                     Family{"hyperloglog", hyperloglog_commands()},
                                     Family{"hash", hash_commands()},
+                                    Family{"hash", field_expiry_commands()},
                                     Family{"set", set_commands()},
                                     Family{"list", list_commands()},
                                     Family{"sorted-set", sorted_set_commands()},

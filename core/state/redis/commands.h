@@ -92,6 +92,7 @@ std::span<const CommandInfo> string_commands();
 std::span<const CommandInfo> bitmap_commands();
 std::span<const CommandInfo> hyperloglog_commands();
 std::span<const CommandInfo> hash_commands();
+std::span<const CommandInfo> field_expiry_commands();
 std::span<const CommandInfo> set_commands();
 std::span<const CommandInfo> list_commands();
 std::span<const CommandInfo> sorted_set_commands();

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kNumberedGroupRows = "\xf1";
 constexpr size_t kGroupNumberBytes = 8;
+constexpr int64_t kPollsNotedEveryMs = 5'000;
 // That one command removes with their group or consumer. Each has two rows.
 constexpr size_t kPendingRemovedMax = 50'000;
 static_assert(2 * kPendingRemovedMax * limits::kRedisChangeWork < limits::kRedisWorkMax);
@@ -37,6 +38,13 @@ GroupPosition group_position_in(const Tree& rows, const std::string& prefix) {
 }
 
 int64_t take_wall_ms(Reader& in) { return std::max<int64_t>(in.i64(), 0); }
+
+// Before protocol::kRedis74, a consumer has one time.
+Consumer consumer_in(std::string_view name, std::string_view value) {
+  Reader in(value);
+  const int64_t seen_ms = take_wall_ms(in);
+  return {name, seen_ms, in.remaining() > 0 ? std::max<int64_t>(in.i64(), -1) : seen_ms};
+}
 
 PendingEntry pending_entry_in(StreamId id, std::string_view value) {
   Reader in(value);
@@ -153,6 +161,7 @@ uint64_t ConsumerGroup::entries_up_to(StreamId id) const {
   if (id > head.last) return kUnknownReads;
   const size_t length = c_->length(*stream_);
   if (id == head.last || length == 0) return head.added;
+  if (c_->is_redis_74() && id != StreamId{} && id < head.last_deleted) return kUnknownReads;
   const StreamId first = first_id(*c_, *stream_);
   if (id > first || has_gap_from(first)) return kUnknownReads;
   return head.added - length + (id == first ? 1 : 0);
@@ -160,23 +169,29 @@ uint64_t ConsumerGroup::entries_up_to(StreamId id) const {
 
 GroupPosition ConsumerGroup::advanced(const GroupPosition& from, StreamId id) const {
   c_->spend(limits::kRedisFindWork);
-  if (from.entries_read != kUnknownReads && !has_gap_from(id)) return {id, from.entries_read + 1};
+  // Redis 7.0 misses the entries that were deleted or trimmed before the group got them.
+  const bool is_next =
+      c_->is_redis_74() ? from.last_delivered >= first_id(*c_, *stream_) && !has_gap_from(from.last_delivered)
+                        : !has_gap_from(id);
+  if (from.entries_read != kUnknownReads && is_next) return {id, from.entries_read + 1};
   return {id, stream_->head.added == 0 ? from.entries_read : entries_up_to(id)};
 }
 
 std::optional<uint64_t> ConsumerGroup::lag() const {
   if (stream_->head.added == 0) return 0;
   const auto [last, counted] = position();
+  if (c_->is_redis_74()) {
+    const size_t length = c_->length(*stream_);
+    if (length == 0 || std::max(last, stream_->head.last_deleted) < first_id(*c_, *stream_)) return length;
+  }
   const uint64_t read = counted != kUnknownReads && !has_gap_from(last) ? counted : entries_up_to(last);
   return read == kUnknownReads ? std::nullopt : std::optional(stream_->head.added - read);
 }
 
 std::vector<Consumer> ConsumerGroup::consumers() const {
   std::vector<Consumer> found;
-  for (const Tree::Entry& row : entries_of(*c_, rows(), ranks_of(prefix_ + 'c'))) {
-    Reader in(row.value);
-    found.push_back({row.key.substr(prefix_.size() + 1), take_wall_ms(in)});
-  }
+  for (const Tree::Entry& row : entries_of(*c_, rows(), ranks_of(prefix_ + 'c')))
+    found.push_back(consumer_in(row.key.substr(prefix_.size() + 1), row.value));
   return found;
 }
 
@@ -185,12 +200,26 @@ bool ConsumerGroup::has_consumer(std::string_view consumer) const {
   return rows().find((prefix_ + 'c').append(consumer)).has_value();
 }
 
-void ConsumerGroup::touch_consumer(std::string_view consumer) {
+void ConsumerGroup::touch_consumer(std::string_view consumer, bool is_served) {
   check_group_name(consumer);
   if (!has_consumer(consumer)) c_->notify('t', "xgroup-createconsumer", stream_->key);
   std::string value;
   Writer(value).i64(c_->context.now.wall_ms);
-  put_row(*c_, *stream_, (prefix_ + 'c').append(consumer), value);
+  const std::string row = (prefix_ + 'c').append(consumer);
+  if (c_->is_redis_74()) {
+    const Tree::Value old = rows().find(row);
+    Writer(value).i64(is_served ? c_->context.now.wall_ms : old ? consumer_in(consumer, *old).active_ms : -1);
+  }
+  put_row(*c_, *stream_, row, value);
+}
+
+bool ConsumerGroup::note_poll(std::string_view consumer) {
+  if (!c_->is_redis_74()) return false;
+  c_->spend(limits::kRedisFindWork, consumer.size());
+  const Tree::Value old = rows().find((prefix_ + 'c').append(consumer));
+  if (old && idle_since(*c_, consumer_in(consumer, *old).seen_ms) < kPollsNotedEveryMs) return false;
+  touch_consumer(consumer, false);
+  return true;
 }
 
 size_t ConsumerGroup::remove_consumer(std::string_view consumer) {

@@ -5,7 +5,7 @@
 //   name of the row                         value
 //   0xf0, the group's name                  its number
 //   0xf1, number                            the last delivered id, and how many entries were read
-//   0xf1, number, 'c', consumer             when the consumer was last served
+//   0xf1, number, 'c', consumer             when the consumer last asked, and when it last got an entry
 //   0xf1, number, 'o', consumer, entry id   nothing: it is the index of what a consumer owns
 //   0xf1, number, 'p', entry id             of a pending entry: time and number of its deliveries, and its
 //   owner
@@ -40,6 +40,7 @@ struct GroupPosition {
 struct Consumer {
   std::string_view name;
   int64_t seen_ms = 0;
+  int64_t active_ms = 0;  // -1: it has never got an entry
 };
 struct PendingEntry {
   StreamId id;
@@ -76,8 +77,12 @@ class ConsumerGroup {
   // In the order of their names.
   [[nodiscard]] std::vector<Consumer> consumers() const;
   [[nodiscard]] bool has_consumer(std::string_view consumer) const;
-  // Records that it was served now. A new consumer is created, and announced to subscribers.
-  void touch_consumer(std::string_view consumer);
+  // Records that it has asked now, and whether it has got entries. A new consumer is created, and announced
+  // to subscribers.
+  void touch_consumer(std::string_view consumer, bool is_served);
+  // For a consumer that has asked in vain. True if that has changed the stream: the consumer is new, or was
+  // last seen some seconds ago. So most such polls need no entry of the log.
+  [[nodiscard]] bool note_poll(std::string_view consumer);
   // With its pending entries. Returns how many those were.
   size_t remove_consumer(std::string_view consumer);
 

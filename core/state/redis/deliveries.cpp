@@ -25,6 +25,7 @@ constexpr size_t kCountAfterWaiting = 1'000;  // unless it names one, as in Redi
 constexpr int64_t kAutoclaimCount = 100;
 constexpr int64_t kAutoclaimCountMax = INT64_MAX / 16;
 constexpr int64_t kAutoclaimLooksPerCount = 10;
+constexpr std::string_view kUnbalanced = "unbalanced";  // the error depends on the cluster's version
 
 // What is left of those limits. The first entry always fits, and none after one that didn't.
 class DeliveryRoom {
@@ -74,20 +75,19 @@ void reply_entries_with(Call& c, const Object& stream, const std::vector<StreamI
 // or kLastId for new entries.
 StreamId read_group_start(Call& c, const GroupRead& is, size_t number, bool has_waited) {
   const std::string_view key = is.keys[number];
+  has_waited = has_waited && !c.is_redis_74();
   Value value = c.find(key);
   if (has_waited && (!value || value.item.view().type != ValueType::kStream)) fail(kStreamIsGone);
-  Object stream = Call::open(key, ValueType::kStream, std::move(value));
+  Object stream = c.open(key, ValueType::kStream, std::move(value));
   if (!ConsumerGroup::find(c, stream, is.group)) {
     if (has_waited) fail(kGroupIsGone);
-    fail("NOGROUP No such key '" + std::string(key) + "' or consumer group '" + std::string(is.group) +
-         "' in XREADGROUP with GROUP option");
+    fail(no_group_to_read(key, is.group));
   }
-  if (is.ids[number] == "$") {
-    fail(
-        "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "
-        "consumer "
-        "by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty "
-        "result set.");
+  if (const std::string id(is.ids[number]); id == "$" || (id == "+" && c.is_redis_74())) {
+    fail("ERR The " + id +
+         " ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by "
+         "specifying a proper ID, or use the > ID to get new messages. The " +
+         id + " ID would just return an empty result set.");
   }
   return is.ids[number] == ">" ? kLastId : read_id(is.ids[number]);
 }
@@ -134,7 +134,7 @@ void wait_in_groups(Call& c, const GroupRead& is) {
 
 void xreadgroup(Call& c) {
   const GroupRead is = GroupRead::of(c.from(0));
-  if (!is.error.empty()) fail(is.error);
+  if (!is.error.empty()) fail(is.error == kUnbalanced ? unbalanced_streams(c) : std::string(is.error));
   check_group_name(is.consumer);
   const bool has_waited = c.context.waiter && is_waiting(c.keys.state(), *c.context.waiter);
   const size_t count_max = is.count > 0 ? std::min(is.count, kDeliveredEntriesMax)
@@ -154,10 +154,15 @@ void xreadgroup(Call& c) {
         starts[i] == kLastId ? deliver_new(c, stream, group, is, count_max, room)
                              : deliver_again(c, stream, group, is.consumer, starts[i], count_max, room);
     // An empty list would tell the consumer that it has no pending entries left.
-    if (ids.empty() && (starts[i] == kLastId || room.is_exceeded())) continue;
+    const bool is_left_out = ids.empty() && (starts[i] == kLastId || room.is_exceeded());
+    if (is_left_out && !c.is_redis_74()) continue;
     delivers = delivers || !ids.empty();
     creates_consumer = creates_consumer || (!delivers && !group.has_consumer(is.consumer));
-    group.touch_consumer(is.consumer);
+    if (is_left_out) {
+      if (group.note_poll(is.consumer)) c.save(stream, "");
+      continue;
+    }
+    group.touch_consumer(is.consumer, starts[i] == kLastId && is.needs_ack);
     c.save(stream, "");
     served.emplace_back(std::move(stream), std::move(ids));
   }
@@ -198,10 +203,16 @@ class Claim {
     if (old ? idle_since(c_, old->delivered_ms) < idle_ms_min : !is_forced) return true;
     if (!wants_only_ids && !room_.take(*fields)) return false;
     const uint64_t count = (old ? old->deliveries : 1) + (wants_only_ids ? 0 : 1);
-    if (claimed.empty()) group_.touch_consumer(c_[3]);
+    if (claimed.empty()) group_.touch_consumer(c_[3], true);
     group_.set_pending({id, c_[3], delivered_ms, deliveries.value_or(count)});
     claimed.push_back(id);
     return true;
+  }
+  // Stores the stream if anything has changed.
+  void save(bool has_moved) {
+    const bool is_new = claimed.empty() && c_.is_redis_74() && !group_.has_consumer(c_[3]);
+    if (is_new && changes() == 0) c_.count_as_adding();
+    if ((claimed.empty() && group_.note_poll(c_[3])) || has_moved || changes() > 0) c_.save(stream_, "");
   }
   [[nodiscard]] size_t changes() const { return claimed.size() + deleted.size(); }
   void reply_claimed() { wants_only_ids ? reply_ids(c_, claimed) : reply_entries_with(c_, stream_, claimed); }
@@ -268,7 +279,7 @@ void xclaim(Call& c) {
   for (const StreamId id : ids) {
     if (!claim.take(id)) break;
   }
-  if (advances || claim.changes() > 0) c.save(stream, "");
+  claim.save(advances);
   claim.reply_claimed();
 }
 
@@ -308,7 +319,7 @@ void xautoclaim(Call& c) {
     if (!claim.take(*next)) break;
     next = pending_from({*next, true});
   }
-  if (claim.changes() > 0) c.save(stream, "");
+  claim.save(false);
   c.out.array(3);
   c.text(id_text(next.value_or(StreamId{})));
   claim.reply_claimed();
@@ -358,7 +369,7 @@ GroupRead GroupRead::of(Words words) {
     } else if (!is_word(option, "streams") || rest.empty()) {
       is.error = kSyntaxError;
     } else if (rest.size() % 2 == 1) {
-      is.error = "ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.";
+      is.error = kUnbalanced;
     } else if (!has_group) {
       is.error = "ERR Missing GROUP option for XREADGROUP";
     } else {
@@ -367,6 +378,11 @@ GroupRead GroupRead::of(Words words) {
     }
   }
   return is;
+}
+
+std::string no_group_to_read(std::string_view key, std::string_view group) {
+  return "NOGROUP No such key '" + std::string(key) + "' or consumer group '" + std::string(group) +
+         "' in XREADGROUP with GROUP option";
 }
 
 std::string queue_of_group(std::string_view key, std::string_view group) {

@@ -11,7 +11,7 @@
 
 namespace patronus::redis {
 
-// For a consumer that was blocked.
+// For a consumer that was blocked, before protocol::kRedis74.
 inline constexpr std::string_view kStreamIsGone = "UNBLOCKED the stream key no longer exists";
 inline constexpr std::string_view kGroupIsGone =
     "NOGROUP the consumer group this client was blocked on no longer exists";
@@ -30,6 +30,8 @@ struct GroupRead {
   [[nodiscard]] static GroupRead of(Words words);
 };
 
+// The error if the stream or its group doesn't exist.
+[[nodiscard]] std::string no_group_to_read(std::string_view key, std::string_view group);
 // The name under which a group's consumers have their places (holdings.h), instead of the stream's key.
 [[nodiscard]] std::string queue_of_group(std::string_view key, std::string_view group);
 // For how many of the waiting consumers the entries suffice, if all have this GroupRead::count.

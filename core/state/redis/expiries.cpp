@@ -7,20 +7,6 @@
 namespace patronus::redis {
 namespace {
 
-constexpr int64_t kMsPerSecond = 1'000;
-
-struct ExpireOptions {
-  bool nx = false;
-  bool xx = false;
-  bool gt = false;
-  bool lt = false;
-
-  // A key that never expires counts as one that expires last.
-  [[nodiscard]] bool permit(int64_t old_ms, int64_t new_ms) const {
-    return old_ms == 0 ? !xx && !gt : !nx && (!gt || new_ms > old_ms) && (!lt || new_ms < old_ms);
-  }
-};
-
 ExpireOptions read_expire_options(const Call& c) {
   ExpireOptions is;
   for (size_t i = 3; i < c.count(); ++i) {

@@ -8,6 +8,20 @@
 
 namespace patronus::redis {
 
+inline constexpr int64_t kMsPerSecond = 1'000;
+
+struct ExpireOptions {
+  bool nx = false;
+  bool xx = false;
+  bool gt = false;
+  bool lt = false;
+
+  // A key that never expires counts as one that expires last.
+  [[nodiscard]] bool permit(int64_t old_ms, int64_t new_ms) const {
+    return old_ms == 0 ? !xx && !gt : !nx && (!gt || new_ms > old_ms) && (!lt || new_ms < old_ms);
+  }
+};
+
 // In seconds or milliseconds, from now on or since 1970.
 struct TimeUnit {
   bool is_seconds = true;

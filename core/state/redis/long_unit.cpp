@@ -39,8 +39,13 @@ constexpr Work kEvictionWork = 80;         // of a key
 // Both runs see the same keys, time and rights, so they do the same.
 class LongUnit final : public LongJob {
  public:
-  LongUnit(RedisOp op, FixedRights rights, const Stamp& now, uint64_t seed)
-      : op_(std::move(op)), rights_(std::move(rights)), now_(now), seed_(seed), pass_(first_pass()) {
+  LongUnit(RedisOp op, FixedRights rights, const Stamp& now, uint64_t seed, Keys::Named shortened)
+      : op_(std::move(op)),
+        rights_(std::move(rights)),
+        now_(now),
+        seed_(seed),
+        shortened_(std::move(shortened)),
+        pass_(first_pass()) {
     tried_.reserve(unit().commands.size() / kBytesForChange);
     tried_.pass_cleared_keys();
   }
@@ -92,6 +97,7 @@ class LongUnit final : public LongJob {
   FixedRights rights_;
   Stamp now_;
   uint64_t seed_;
+  Keys::Named shortened_;  // by its first entry
   Phase phase_ = Phase::kTrying;
   Pass pass_;
   std::string reply_;
@@ -229,6 +235,10 @@ void LongUnit::write_some(Transaction& keys) {
       result_.id = change.ns;
       result_.number += count;
     }
+    // These have the write's own revision, so the clearing would leave them.
+    for (const auto& [ns, item] : shortened_) {
+      if (ns == change.ns && keys.keys().find(ns, item.key())) keys.remove(ns, item.key());
+    }
     keys.commit();
     keys.clear_earlier(change.ns, {});
   }
@@ -315,8 +325,8 @@ WriteResult run_staged(RedisOp op, Transaction& keys) {
   const Stamp now = unit.ran ? unit.ran->now : Stamp{keys.keys().lease_ms(), keys.terms().wall_ms};
   const uint64_t seed = unit.ran ? unit.ran->seed : seed_of(keys.terms().at, 0);
   std::vector<std::string> held = rights.readable;
-  keys.continue_with(std::move(held),
-                     std::make_unique<LongUnit>(std::move(op), std::move(rights), now, seed));
+  keys.continue_with(std::move(held), std::make_unique<LongUnit>(std::move(op), std::move(rights), now, seed,
+                                                                 keys.keys().shortened()));
   return {};
 }
 

@@ -7,13 +7,14 @@
 
 namespace patronus::redis {
 
-std::string dump_value(const Value& value) {
+std::string dump_value(const Value& value, int64_t clock_ms) {
   const KeyView one = value.item.view();
   std::string bytes(1, static_cast<char>(one.type));
   if (!one.is_collection()) return bytes.append(one.value);
   // Ids differ between an overlay and the state.
   CollectionHead head = CollectionHead::of(one.head);
   head.id = 1;
+  head.delay_fields(clock_ms);
   head.size = value.elements.size();  // as undump_value() sets it
   Writer out(bytes);
   out.bytes(head.encoded());
@@ -25,8 +26,8 @@ std::string dump_value(const Value& value) {
   return bytes;
 }
 
-std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id,
-                                  protocol::Version version) {
+std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id, protocol::Version version,
+                                  int64_t clock_ms) {
   Reader in(bytes);
   key.type = static_cast<ValueType>(in.u8());
   if (!in.ok() || key.type > kLastValueType) return std::nullopt;
@@ -46,8 +47,13 @@ std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t 
         !elements.add_row(key.type, row, version))
       return std::nullopt;
   }
-  if (head.id == 0 || (elements.empty() && !may_have_no_elements(key.type))) return std::nullopt;
-  head = {id, elements.size(), elements.cost(), head.added, head.last, head.last_deleted};
+  if (!head.suits(key.type, version) || (elements.empty() && !may_have_no_elements(key.type)))
+    return std::nullopt;
+  head.id = id;
+  head.size = elements.size();
+  head.bytes = elements.cost();
+  head.delay_fields(-clock_ms);
+  if (head.first_time_ms != 0) head.note_field_times(elements);
   const std::string encoded = head.encoded();
   key.head = encoded;
   return Value{Item(key), std::move(elements)};

@@ -29,11 +29,13 @@ struct Value {
   explicit operator bool() const { return static_cast<bool>(item); }
 };
 
-// Type and content, for DUMP and for a script's process.
-[[nodiscard]] std::string dump_value(const Value& value);
+// Type and content, for DUMP and for a script's process. In the bytes, the fields of a hash expire by a
+// clock that is `clock_ms` ahead of lease time.
+[[nodiscard]] std::string dump_value(const Value& value, int64_t clock_ms = 0);
 // `key` has the name and the lifetime, and `id` is for a collection. nullopt if the bytes are no value.
 [[nodiscard]] std::optional<Value> undump_value(std::string_view bytes, KeyView key, uint64_t id,
-                                                protocol::Version version = protocol::kNewest);
+                                                protocol::Version version = protocol::kNewest,
+                                                int64_t clock_ms = 0);
 // The work of that.
 [[nodiscard]] Work work_to_undump(std::string_view bytes, protocol::Version version);
 

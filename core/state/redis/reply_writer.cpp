@@ -67,10 +67,14 @@ void ReplyWriter::push(size_t size) { header(protocol_ < 3 ? '*' : '>', size); }
 
 void ReplyWriter::null_array() { out_ += protocol_ < 3 ? "*-1\r\n" : "_\r\n"; }
 
+std::string ReplyWriter::text_of(double value) const {
+  return has_short_reals_ ? short_real_text(value) : real_text(value);
+}
+
 void ReplyWriter::real(double value) {
-  if (protocol_ < 3) return text(real_text(value));
+  if (protocol_ < 3) return text(text_of(value));
   out_ += ',';
-  out_ += real_text(value);
+  out_ += text_of(value);
   out_ += kLineEnd;
 }
 

@@ -44,12 +44,16 @@ class ReplyWriter {
 
   [[nodiscard]] int protocol() const { return protocol_; }
   void set_protocol(int protocol) { protocol_ = protocol; }
+  // Without it, numbers with a fraction have 17 digits, as in Redis 7.0.
+  void set_short_reals(bool are_short) { has_short_reals_ = are_short; }
+  [[nodiscard]] std::string text_of(double value) const;
 
  private:
   void header(char type, uint64_t value);
 
   std::string& out_;
   int protocol_;
+  bool has_short_reals_ = true;
 };
 
 }  // namespace patronus::redis

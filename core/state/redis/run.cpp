@@ -56,7 +56,8 @@ void run_commands(Call& call, const Unit& unit) {
 // Runs the units of an entry. Each is committed or refused by itself.
 class EntryRun {
  public:
-  EntryRun(const RedisOp& op, Transaction& keys) : op_(op), keys_(keys), changes_(&keys.keys()) {}
+  EntryRun(const RedisOp& op, Transaction& keys)
+      : op_(op), keys_(keys), changes_(&keys.keys()), written_(keys.keys().shortened()) {}
 
   WriteResult run();
 

@@ -67,11 +67,15 @@ struct ScanOptions {
   size_t count = 10;
   Pattern pattern{"*"};
   std::optional<std::string_view> type = {};
+  bool has_values = true;
 };
 
 ScanOptions read_scan_options(const Call& c, size_t at) {
   ScanOptions options;
   for (; at < c.count(); at += 2) {
+    for (; c.is(at, "novalues"); ++at) options.has_values = false;
+    if (at == c.count()) break;
+    if (c.is_redis_74() && is_word(c[at], "novalues")) fail("ERR NOVALUES option can only be used in HSCAN");
     if (at + 1 == c.count()) fail(kSyntaxError);
     if (c.is(at, "count")) {
       if (c.integer(at + 1) < 1) fail(kSyntaxError);
@@ -233,6 +237,10 @@ void scan_collection(Call& c, ValueType type, std::vector<Named> (*in_order)(Cal
     const std::string first = row_name(*cursor == 0 ? 0 : *cursor - 1).substr(8 - kElementHashBytes);
     std::string_view last;
     rows.for_each(rows.rank(first), rows.size(), false, [&](const Tree::Entry& row) {
+      if (object.has_ended(Collection::named(row).payload)) {
+        c.spend(1);
+        return true;
+      }
       const std::string_view hash = row.key.substr(0, kElementHashBytes);
       if (found.size() >= options.count && hash != last) {
         for (const char byte : hash) next = next << 8U | static_cast<uint8_t>(byte);
@@ -250,10 +258,11 @@ void scan_collection(Call& c, ValueType type, std::vector<Named> (*in_order)(Cal
   });
   c.out.array(2);
   c.text(std::to_string(next));
-  c.out.array(found.size() * (reply_payload == nullptr ? 1 : 2));
+  const bool has_payloads = reply_payload != nullptr && options.has_values;
+  c.out.array(found.size() * (has_payloads ? 2 : 1));
   for (const Named& one : found) {
     c.text(one.name);
-    if (reply_payload != nullptr) reply_payload(c, one.payload);
+    if (has_payloads) reply_payload(c, one.payload);
   }
 }
 

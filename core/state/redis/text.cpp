@@ -122,6 +122,30 @@ std::string real_text(double value) {
           std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, 17).ptr};
 }
 
+std::string short_real_text(double value) {
+  constexpr double kLargestWhole = 0x1p62;
+  if (std::isnan(value)) return "nan";
+  if (std::isinf(value) || value == 0) return real_text(value);
+  if (std::abs(value) <= kLargestWhole && value == std::trunc(value))
+    return std::to_string(static_cast<int64_t>(value));
+  std::array<char, 32> buffer{};
+  const auto written = [&](std::chars_format format) {
+    return std::string(buffer.data(),
+                       std::to_chars(buffer.data(), buffer.data() + buffer.size(), value, format).ptr);
+  };
+  const std::string scientific = written(std::chars_format::scientific);
+  const size_t mark = scientific.find('e');
+  std::string digits = scientific.substr(0, mark);
+  std::erase(digits, '.');
+  int size_of_power = 0;
+  std::from_chars(scientific.data() + mark + 2, scientific.data() + scientific.size(), size_of_power);
+  const int power = scientific[mark + 1] == '-' ? -size_of_power : size_of_power;
+  const int last_power = power + 1 - static_cast<int>(digits.size()) + (value < 0 ? 1 : 0);
+  if (last_power >= 0 && last_power < 8) return digits.append(static_cast<size_t>(last_power), '0');
+  if (last_power < 0 && (last_power > -7 || size_of_power < 4)) return written(std::chars_format::fixed);
+  return scientific.substr(0, mark + 2) + std::to_string(size_of_power);
+}
+
 std::optional<Decimal> Decimal::of(std::string_view text) {
   if (std::ssize(text) > kDecimalDigitsMax) return std::nullopt;
   Decimal number;

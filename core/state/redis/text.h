@@ -21,6 +21,8 @@ namespace patronus::redis {
 [[nodiscard]] std::optional<double> real_number(std::string_view text);
 // With 17 digits, as Redis writes scores.
 [[nodiscard]] std::string real_text(double value);
+// With as few digits as give the same number, in the notation that Redis chooses from 7.2 on.
+[[nodiscard]] std::string short_real_text(double value);
 
 // A number with 17 decimal places. Redis adds those in `long double`, which differs between processors.
 class Decimal {

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "core/base/bytes.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/rows.h"
 
 namespace patronus::redis {
@@ -39,16 +40,18 @@ std::string whole_position(uint64_t number) {
 }  // namespace
 
 std::string Field::encoded() const {
-  std::string payload;
+  std::string payload = TimedPayload::prefix(time_ms);
   Writer(payload).varint(arrival);
   payload += value;
   return payload;
 }
 
-Field Field::of(std::string_view payload) {
-  Reader in(payload);
+Field Field::of(std::string_view payload, protocol::Version version) {
+  const TimedPayload timed =
+      version >= protocol::kFieldExpiry ? TimedPayload::of(payload) : TimedPayload{0, payload};
+  Reader in(timed.rest);
   const uint64_t arrival = in.varint();
-  return {arrival, in.raw(in.remaining())};
+  return {arrival, in.raw(in.remaining()), timed.time_ms};
 }
 
 uint64_t score_order(double score) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/protocol.h"
 #include "core/state/kv/collections/collection.h"
 
 namespace patronus::redis {
@@ -14,9 +15,10 @@ namespace patronus::redis {
 struct Field {
   uint64_t arrival = 0;
   std::string_view value;
+  int64_t time_ms = 0;  // TimedPayload::time_ms
 
   [[nodiscard]] std::string encoded() const;
-  [[nodiscard]] static Field of(std::string_view payload);
+  [[nodiscard]] static Field of(std::string_view payload, protocol::Version version);
 };
 
 // A number whose order is that of the scores. Both zeros have the same.

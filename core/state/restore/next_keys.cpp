@@ -5,17 +5,18 @@
 #include <vector>
 
 #include "core/base/mutant.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/collections/stream_rows.h"
 #include "core/state/kv/leases/leases.h"
 
 namespace patronus {
 namespace {
 
-// A key that expires gets its time anew, so it is never the same.
+// A key that expires, or whose fields do, gets its time anew, so it is never the same.
 bool has_same_content(const KeyView& old, const Elements& old_elements, const KeyView& one,
                       const Elements& elements) {
   if (old.type != one.type || old.content_type != one.content_type || old.lease != one.lease ||
-      old.expires_lease_ms != 0 || one.expires_lease_ms != 0)
+      old.expires_lease_ms != 0 || one.expires_lease_ms != 0 || first_field_end(one) != 0)
     return false;
   if (!one.is_collection()) return old.value == one.value;
   CollectionHead head = CollectionHead::of(old.head);
@@ -27,7 +28,8 @@ bool has_same_content(const KeyView& old, const Elements& old_elements, const Ke
 
 NextKeys::NextKeys(Keys& present, const Restoration& restoration)
     : next_collection_(restoration.first_collection),
-      moment_(std::make_shared<Moment>(Moment{Moment::kUnknown})) {
+      moment_(std::make_shared<Moment>(Moment{Moment::kUnknown})),
+      began_lease_ms_(restoration.began_lease_ms) {
   keys_.restored_ = *moment_;
   keys_.is_copied_ = false;
   present.changed_.emplace();
@@ -104,6 +106,7 @@ void NextKeys::add_key(const StagedRow& row, const Keys& present) {
   CollectionHead head = CollectionHead::of(one.head);
   const uint64_t staged_id = head.id;
   if (next_collection_) head.id = (*next_collection_)++;
+  head.delay_fields(began_lease_ms_);
   const std::string encoded_head = head.encoded();
   one.head = encoded_head;
   const Item item = put(ns, one, present);
@@ -185,8 +188,11 @@ Item NextKeys::put(std::string_view ns, KeyView one, const Keys& present) {
   std::string encoded_head;
   if (one.is_collection()) {
     CollectionHead head = CollectionHead::of(one.head);
-    head.size = length_of(one.type, keys_.elements().of(head.id));
-    head.bytes = keys_.elements().of(head.id).cost();
+    const Collection& elements = keys_.elements().of(head.id);
+    head.size = length_of(one.type, elements);
+    head.bytes = elements.cost();
+    // The elements come after the key.
+    if (head.first_time_ms != 0 && !elements.empty()) head.note_field_times(elements);
     one.head = encoded_head = head.encoded();
   }
   const Space& space = present.space(ns);

@@ -75,6 +75,7 @@ class NextKeys {
   std::set<std::string, std::less<>> replaced_;
   std::optional<uint64_t> next_collection_;  // the id for the next staged one
   std::shared_ptr<Moment> moment_;           // far in the future until the last entry
+  int64_t began_lease_ms_;                   // staged fields expire relative to it
   uint64_t next_piece_ = 1;
   std::map<std::string, std::string, std::less<>> unseen_;  // present namespaces, from this key on
   std::optional<std::string> next_space_;       // those from this name on haven't been in `unseen_` yet

@@ -42,11 +42,13 @@ size_t RetiredKeys::free_part(Keys& keys) {
     Collection& collection = keys.elements_.all_.begin()->second.collection;
     collection.rows.give_up(nodes_);
     collection.by_score.give_up(nodes_);
+    collection.by_end.give_up(nodes_);
     return free_first(keys.elements_.all_);
   }
   if (!keys.spaces_.empty()) {
     Space& space = keys.spaces_.begin()->second;
     if (!space.by_age.empty()) return space.by_age.drop_some();
+    if (!space.by_field_end.empty()) return space.by_field_end.drop_some();
     if (!space.expiring.empty()) return space.expiring.drop_some();
     return space.items.empty() ? free_first(keys.spaces_) : space.items.drop_some();
   }

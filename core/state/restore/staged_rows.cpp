@@ -95,7 +95,7 @@ std::optional<StagedRow> StagedReader::next() {
                        : row.ns == kStagedTables
                            ? is_staged_table_row(row.key) && !has_lifetime && is_bytes
                            : !namespace_fault(row.ns) && !key_fault(row.key, version_) &&
-                                 (is_bytes || CollectionHead::of(row.value).id != 0);
+                                 (is_bytes || CollectionHead::of(row.value).suits(row.type, version_));
   const bool is_settings = version_ >= protocol::kRestoredSettings && row.ns == kSettingsNamespace &&
                            !has_lifetime && is_bytes && !namespace_fault(row.key) &&
                            deserialized<NamespaceSettings>(row.value);

@@ -14,7 +14,7 @@ WriteResult Staging::apply(const RestoreOp& op, const std::string& by, Index at,
                            protocol::Version version, size_t quota, uint64_t next_collection) {
   WriteResult result;
   if (const auto* begun = std::get_if<BeginRestoreOp>(&op)) {
-    result.outcome = begin(*begun, by, at, stamp, next_collection);
+    result.outcome = begin(*begun, by, at, stamp, version, next_collection);
     result.number = last() ? last()->next_piece : 0;
   } else if (const auto* rows = std::get_if<StageRowsOp>(&op)) {
     result.outcome = stage(*rows, stamp, version, quota);
@@ -27,7 +27,7 @@ WriteResult Staging::apply(const RestoreOp& op, const std::string& by, Index at,
 }
 
 Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
-                       uint64_t next_collection) {
+                       protocol::Version version, uint64_t next_collection) {
   const bool is_staging = last() && last()->stage == RestoreStage::kStaging;
   if (last() && last()->begun.id == op.id) {
     if (!is_staging) return Outcome::kRestoreOver;
@@ -49,6 +49,7 @@ Outcome Staging::begin(const BeginRestoreOp& op, const std::string& by, Index at
   restoration.since = at;
   restoration.began_wall_ms = stamp.wall_ms;
   restoration.stepped_lease_ms = stamp.lease_ms;
+  if (version >= protocol::kFieldExpiry) restoration.began_lease_ms = stamp.lease_ms;
   if (!op.selection.empty()) restoration.first_collection = next_collection + limits::kRestoreCollectionGap;
   if (restoration.first_collection.value_or(0) > limits::kCounterMax / 2) return Outcome::kRefused;
   last_.put({}, std::move(restoration));

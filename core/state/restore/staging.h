@@ -40,6 +40,8 @@ struct Restoration {
   RestoreCounts counts;
   // Only with a selection: the staged collections get ids from this one on, since the others' ids remain.
   std::optional<uint64_t> first_collection = {};
+  // From protocol::kFieldExpiry on: the times to live of the restored fields count from then.
+  int64_t began_lease_ms = 0;
 
   void serialize(auto& ar) {
     begun.serialize_head(ar);
@@ -56,7 +58,17 @@ struct Restoration {
     ar(revision);
     ar(ended_wall_ms);
     ar(counts);
-    if (ar.has(protocol::kPartialRestores)) ar.last(first_collection);
+    // That time follows a 0, which no first_collection is.
+    std::optional<uint64_t> next = began_lease_ms != 0 ? std::optional<uint64_t>(0) : first_collection;
+    if (ar.has(protocol::kPartialRestores)) ar.last(next);
+    if (next == 0U) {
+      ar.needs(protocol::kFieldExpiry);
+      ar.time(began_lease_ms);
+      ar.check(began_lease_ms != 0);
+      ar.last(first_collection);
+    } else if (next != first_collection) {
+      first_collection = next;
+    }
     if (!first_collection) return;
     ar(begun.selection, limits::kRestoredNamespacesMax, 8);
     ar.check(!begun.selection.empty() && !selection_fault(begun.selection) && *first_collection > 0 &&
@@ -99,7 +111,7 @@ class Staging : public TableComponent<Staging> {
 
  private:
   Outcome begin(const BeginRestoreOp& op, const std::string& by, Index at, const Stamp& stamp,
-                uint64_t next_collection);
+                protocol::Version version, uint64_t next_collection);
   Outcome stage(const StageRowsOp& op, const Stamp& stamp, protocol::Version version, size_t quota);
   Outcome drop(const DropStagedOp& op, const Stamp& stamp);
   void abandon(const Stamp& stamp);

@@ -1,5 +1,4 @@
 // The table `redis` of scripts.
-#include <cmath>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,8 +39,7 @@ std::string_view read_words(lua_State* lua, std::vector<std::string_view>& words
   for (int i = 1; i <= count; ++i) {
     if (lua_type(lua, i) == LUA_TNUMBER) {
       const double number = lua_tonumber(lua, i);
-      const bool is_plain = std::abs(number) < 1e15 && number == std::floor(number) && !std::signbit(number);
-      push_text(lua, is_plain ? std::to_string(whole_number(number)) : redis::real_text(number));
+      push_text(lua, redis::short_real_text(number == 0 ? 0 : number));
       lua_replace(lua, i);
     }
     if (lua_type(lua, i) != LUA_TSTRING)

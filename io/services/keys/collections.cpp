@@ -59,7 +59,7 @@ contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
   if (type == ValueType::kHash) {
     const Collection::Named field = Collection::named(row);
     one.field = shown(field.name);
-    one.value = shown(redis::Field::of(field.payload).value);
+    one.value = shown(redis::Field::of(field.payload, protocol::kNewest).value);
   } else if (type == ValueType::kSet) {
     one.member = shown(Collection::named(row).name);
   } else if (type == ValueType::kSortedSet) {

@@ -162,7 +162,8 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
     return {};
   if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes ||
-      !version_has_type(target_.version, row->type))
+      !version_has_type(target_.version, row->type) ||
+      (row->is_collection() && !CollectionHead::of(row->head).suits(row->type, target_.version)))
     return Error::unsupported("it has keys that this cluster can store only once all its nodes are upgraded");
   const int64_t ttl_ms =
       row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
@@ -178,10 +179,17 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   ++keys_;
   if (!is_whole()) ++selected->second;
   if (row->lease) ++leased_;
-  if (row->is_collection()) collections_.insert(CollectionHead::of(row->head).id);
-  if (MUTANT(kRestoreExpiring))
-    return put({name.ns, row->key, row->content_type, row->stored(), 0, {}, row->type});
-  return put({name.ns, row->key, row->content_type, row->stored(), ttl_ms, row->lease, row->type});
+  std::string_view stored = row->stored();
+  std::string staged_head;
+  if (row->is_collection()) {
+    CollectionHead head = CollectionHead::of(row->head);
+    collections_.insert(head.id);
+    // Like ttl_ms, the times of fields are staged as what was left of them.
+    head.delay_fields(-decoder_.end()->base.stamp.lease_ms);
+    if (head.first_time_ms != 0) stored = staged_head = head.encoded();
+  }
+  if (MUTANT(kRestoreExpiring)) return put({name.ns, row->key, row->content_type, stored, 0, {}, row->type});
+  return put({name.ns, row->key, row->content_type, stored, ttl_ms, row->lease, row->type});
 }
 
 uint64_t* RestoreSource::left_out_as(const KeyView& row) {

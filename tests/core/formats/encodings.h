@@ -76,6 +76,7 @@ class Story {
     if (version >= 3) consume_in_group();
     if (version >= 3) store_bits();
     if (version >= 3) use_site_agents();
+    if (version >= 4) expire_fields();
 #endif
     apply(EntryKind::kCommand, "\x01 malformed");
   }
@@ -266,6 +267,18 @@ class Story {
     run({"BITFIELD", "bitmap", "INCRBY", "i13", "3", "-5"});
     run({"SETBIT", "zeros", "4294967295", "0"});
     run({"PFADD", "visitors", "a", "an element of many bytes"});
+  }
+  // Each entry takes 100 ms, so the first field ends with the last command.
+  void expire_fields() {
+    const auto run = [&](std::initializer_list<std::string_view> words) {
+      std::string packed;
+      redis::pack(packed, words);
+      write(RedisOp{"app", false, 2, {{0, Blob(packed)}}});
+    };
+    run({"HSET", "fields", "ends", "1", "stays", "2"});
+    run({"HPEXPIRE", "fields", "200", "FIELDS", "1", "ends"});
+    run({"HEXPIRE", "fields", "9000", "FIELDS", "1", "stays"});
+    run({"HINCRBY", "fields", "stays", "1"});
   }
   void use_site_agents() {
     for (const std::string id : {"joined", "revoked"})

@@ -122,9 +122,9 @@ class StateReports : public WithAndWithoutRestarts {
   [[nodiscard]] bool last_restore_is(const Restoration& wanted) const {
     const auto fields = [](const Restoration& one) {
       const auto& [op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
-                   first_collection] = one;
+                   first_collection, began_lease_ms] = one;
       return std::tie(op, by, since, began, stepped, stage, first, next, rows, hash, revision, end, counts,
-                      first_collection);
+                      first_collection, began_lease_ms);
     };
     return fields(store.staging().last().value()) == fields(wanted);
   }

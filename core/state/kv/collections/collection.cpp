@@ -1,10 +1,12 @@
 #include "core/state/kv/collections/collection.h"
 
+#include <algorithm>
 #include <array>
 
 #include "core/base/bytes.h"
 #include "core/base/hash.h"
 #include "core/base/limits.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/kv/collections/long_string.h"
 
 namespace patronus {
@@ -47,6 +49,10 @@ std::string CollectionHead::encoded() const {
   std::string text;
   Writer out(text);
   for (const uint64_t number : {id, size, bytes, added}) out.varint(number);
+  if (first_time_ms != 0) {
+    for (const int64_t ms : {epoch_ms, first_time_ms}) out.varint(static_cast<uint64_t>(ms));
+    return text;
+  }
   if (last == StreamId{}) return text;
   for (const uint64_t number : {last.ms, last.sequence, last_deleted.ms, last_deleted.sequence})
     out.varint(number);
@@ -57,11 +63,29 @@ CollectionHead CollectionHead::of(std::string_view bytes) {
   Reader in(bytes);
   CollectionHead head{in.varint(), in.varint(), in.varint(), in.varint()};
   if (in.remaining() > 0) {
-    head.last = {in.varint(), in.varint()};
-    head.last_deleted = {in.varint(), in.varint()};
+    const StreamId next{in.varint(), in.varint()};
+    if (in.remaining() > 0) {
+      head.last = next;
+      head.last_deleted = {in.varint(), in.varint()};
+    } else {
+      head.epoch_ms = static_cast<int64_t>(next.ms);
+      head.first_time_ms = static_cast<int64_t>(next.sequence);
+      if (head.epoch_ms < -limits::kStampMax || head.epoch_ms > limits::kStampMax || head.first_time_ms < 1 ||
+          head.first_time_ms > kFieldTimeMax)
+        in.fail();
+    }
   }
   return in.done() && head.id <= limits::kCounterMax && head.bytes <= limits::kCounterMax ? head
                                                                                           : CollectionHead{};
+}
+
+void CollectionHead::note_field_times(const Collection& hash) {
+  first_time_ms = hash.by_end.empty() ? 0 : time_in_end_key(hash.by_end.at(0).key);
+  bytes += hash.by_end.bytes();
+}
+
+void CollectionHead::delay_fields(int64_t ms) {
+  epoch_ms = std::clamp(epoch_ms + ms, -limits::kStampMax, limits::kStampMax);
 }
 
 uint64_t CollectionHead::id_of(std::string_view bytes) { return Reader(bytes).varint(); }
@@ -91,11 +115,14 @@ Tree::Value Collection::find(std::string_view name) const {
 
 bool Collection::put(std::string_view name, std::string_view payload) {
   const ElementRow row(name);
-  if (name.size() <= kShortNameBytesMax) {
+  const bool is_short = name.size() <= kShortNameBytesMax;
+  if (!is_short && rows.find(row.name()) && !find(name)) return false;
+  remove_end(row.name());
+  add_end(row.name(), payload);
+  if (is_short) {
     rows.put(row.name(), payload);
     return true;
   }
-  if (rows.find(row.name()) && !find(name)) return false;
   std::string value;
   Writer(value).bytes(name);
   rows.put(row.name(), value.append(payload));
@@ -103,7 +130,29 @@ bool Collection::put(std::string_view name, std::string_view payload) {
 }
 
 bool Collection::erase(std::string_view name) {
-  return (name.size() <= kShortNameBytesMax || find(name)) && rows.erase(ElementRow(name).name());
+  if (name.size() > kShortNameBytesMax && !find(name)) return false;
+  const ElementRow row(name);
+  remove_end(row.name());
+  return rows.erase(row.name());
+}
+
+void Collection::erase_row(std::string_view row) {
+  remove_end(row);
+  rows.erase(row);
+}
+
+size_t Collection::ended_by(int64_t time_ms) const {
+  return time_ms <= 0 || by_end.empty() ? 0 : by_end.rank(field_end_key(time_ms + 1));
+}
+
+void Collection::add_end(std::string_view row, std::string_view payload) {
+  if (const int64_t time_ms = TimedPayload::of(payload).time_ms) by_end.put(field_end_key(time_ms, row), {});
+}
+
+void Collection::remove_end(std::string_view row) {
+  const Tree::Value value = by_end.empty() ? std::nullopt : rows.find(row);
+  const int64_t time_ms = value ? TimedPayload::of(named({row, *value}).payload).time_ms : 0;
+  if (time_ms != 0) by_end.erase(field_end_key(time_ms, row));
 }
 
 bool Collection::add_row(ValueType type, const Tree::Entry& row, protocol::Version version) {
@@ -116,6 +165,7 @@ bool Collection::add_row(ValueType type, const Tree::Entry& row, protocol::Versi
       if (one.payload.size() != kScoreBytes) return false;
       by_score.put(score_key(one.payload, one.name), {});
     }
+    if (type == ValueType::kHash) add_end(row.key, one.payload);
   }
   if (type == ValueType::kLongString &&
       (row.key.size() != kStringPartNameBytes || row.value.empty() || row.value.size() > kStringPartBytes))

@@ -2,7 +2,8 @@
 // the collection by an id. Each element is a row under that id (elements.h):
 //
 //   type         name of the row                    value
-//   hash         of the field                       the order in which it was added, and its value
+//   hash         of the field                       the order in which it was added, and its value (also
+//                                                   when it expires: field_ends.h)
 //   set          of the member                      nothing
 //   sorted set   of the member                      the score
 //   list         a position (redis/values.h)        the element
@@ -44,6 +45,10 @@ struct StreamId {
   friend auto operator<=>(const StreamId&, const StreamId&) = default;
 };
 
+inline constexpr int64_t kFieldTimeMax = 4 * limits::kStampMax;
+
+struct Collection;
+
 // KeyView::head, decoded.
 struct CollectionHead {
   uint64_t id = 0;
@@ -52,6 +57,18 @@ struct CollectionHead {
   uint64_t added = 0;  // fields of a hash, or entries of a stream, since it was created; a string's length
   StreamId last = {};
   StreamId last_deleted = {};
+  // Of a hash with fields that expire (field_ends.h).
+  int64_t epoch_ms = 0;
+  int64_t first_time_ms = 0;  // 0: none does
+
+  // Whether a key of this type can have it in a cluster of this version.
+  [[nodiscard]] bool suits(ValueType type, protocol::Version version) const {
+    return id != 0 && (first_time_ms == 0 || (type == ValueType::kHash && version >= protocol::kFieldExpiry));
+  }
+  // Sets `first_time_ms`, and adds the index of the times to `bytes`.
+  void note_field_times(const Collection& hash);
+  // All fields expire so much later.
+  void delay_fields(int64_t ms);
 
   [[nodiscard]] std::string encoded() const;
   // The id is 0 if the bytes are no head.
@@ -70,6 +87,7 @@ struct Collection {
 
   Tree rows;
   Tree by_score;  // of a sorted set: the keys are score and member. It follows from the rows
+  Tree by_end;    // of a hash: the keys are time and row of the fields that expire. It follows from them too
 
   [[nodiscard]] size_t size() const { return rows.size(); }
   [[nodiscard]] bool empty() const { return rows.empty(); }
@@ -84,8 +102,17 @@ struct Collection {
   // False, and nothing changes, if another name has the same row.
   [[nodiscard]] bool put(std::string_view name, std::string_view payload);
   bool erase(std::string_view name);
+  // The row must exist.
+  void erase_row(std::string_view row);
+  // How many fields have this time or an earlier one.
+  [[nodiscard]] size_t ended_by(int64_t time_ms) const;
   // Adds a row that was read. False if a collection of this type can't have it.
   [[nodiscard]] bool add_row(ValueType type, const Tree::Entry& row, protocol::Version version);
+
+ private:
+  // Keep by_end in step with the rows.
+  void add_end(std::string_view row, std::string_view payload);
+  void remove_end(std::string_view row);
 };
 
 // As Redis calls it.

@@ -102,6 +102,13 @@ size_t count_ones(std::string_view bytes) {
 }
 
 void bitcount(Call& c) {
+  // Redis 7.0 checks the words only if the key exists.
+  if (c.is_redis_74() && c.count() > 2) {
+    if (c.count() == 3 || c.count() > 5) fail(kSyntaxError);
+    (void)c.integer(2);
+    (void)c.integer(3);
+    (void)read_position_bits(c, 4);
+  }
   const StoredString bitmap(c, c[1]);
   if (!bitmap.exists()) return c.number(0);
   if (c.count() == 3 || c.count() > 5) fail(kSyntaxError);
@@ -146,6 +153,13 @@ std::optional<size_t> first_bit(const StoredString& bitmap, uint64_t bit, Ranks 
 void bitpos(Call& c) {
   const auto bit = static_cast<uint64_t>(c.integer(2));
   if (bit > 1) fail("ERR The bit argument must be 1 or 0.");
+  // As for BITCOUNT.
+  if (c.is_redis_74() && c.count() > 3) {
+    if (c.count() > 6) fail(kSyntaxError);
+    (void)c.integer(3);
+    (void)read_position_bits(c, 5);
+    if (c.count() > 4) (void)c.integer(4);
+  }
   const StoredString bitmap(c, c[1]);
   if (!bitmap.exists()) return c.out.number(bit == 0 ? 0 : -1);
   if (c.count() > 6) fail(kSyntaxError);

@@ -17,6 +17,12 @@ namespace {
 struct GroupOptions {
   bool makes_stream = false;
   uint64_t entries_read = kUnknownReads;
+
+  // A group can't have read more entries than the stream has had.
+  [[nodiscard]] GroupPosition position(const Call& c, const Object& stream, StreamId last) const {
+    const bool is_limited = c.is_redis_74() && entries_read != kUnknownReads;
+    return {last, is_limited ? std::min(entries_read, stream.head.added) : entries_read};
+  }
 };
 
 GroupOptions read_group_options(const Call& c) {
@@ -58,7 +64,7 @@ void xgroup_create(Call& c) {
   if (c.count() > 8) fail_subcommand(c, "XGROUP");
   const StreamId last = c[4] == "$" ? stream.head.last : read_id(c[4]);
   if (ConsumerGroup::find(c, stream, c[3])) fail("BUSYGROUP Consumer Group name already exists");
-  ConsumerGroup::create(c, stream, c[3], {last, is.entries_read});
+  ConsumerGroup::create(c, stream, c[3], is.position(c, stream, last));
   c.save(stream, "xgroup-create");
   c.out.ok();
 }
@@ -72,7 +78,7 @@ void xgroup_setid(Call& c) {
                         : c[4] == "-" ? StreamId{}
                         : c[4] == "+" ? kLastId
                                       : read_id(c[4]);
-  group.set_position({last, is.entries_read});
+  group.set_position(is.position(c, stream, last));
   c.save(stream, "xgroup-setid");
   c.out.ok();
 }
@@ -90,7 +96,7 @@ void xgroup_createconsumer(Call& c) {
   Object stream = open_for_xgroup(c);
   ConsumerGroup group = group_of_subcommand(c, stream);
   if (group.has_consumer(c[4])) return c.number(0);
-  group.touch_consumer(c[4]);
+  group.touch_consumer(c[4], false);
   c.save(stream, "");
   c.number(1);
 }
@@ -173,10 +179,12 @@ void xinfo_consumers(Call& c) {
   const std::vector<Consumer> consumers = group.consumers();
   c.out.array(consumers.size());
   for (const Consumer& consumer : consumers) {
-    c.out.map(3);
+    c.out.map(c.is_redis_74() ? 4 : 3);
     reply_field(c, "name").text(consumer.name);
     reply_field(c, "pending").number(group.pending_count(consumer.name));
     reply_field(c, "idle").out.number(idle_since(c, consumer.seen_ms));
+    if (c.is_redis_74())
+      reply_field(c, "inactive").out.number(consumer.active_ms < 0 ? -1 : idle_since(c, consumer.active_ms));
   }
 }
 
@@ -251,9 +259,10 @@ void reply_full_groups(Call& c, Object& stream, size_t count_max) {
     const std::vector<Consumer> consumers = group.consumers();
     reply_field(c, "consumers").out.array(consumers.size());
     for (const Consumer& consumer : consumers) {
-      c.out.map(4);
+      c.out.map(c.is_redis_74() ? 5 : 4);
       reply_field(c, "name").text(consumer.name);
       reply_field(c, "seen-time").out.number(consumer.seen_ms);
+      if (c.is_redis_74()) reply_field(c, "active-time").out.number(consumer.active_ms);
       reply_pending_list(c, group, consumer.name, count_max);
     }
   }

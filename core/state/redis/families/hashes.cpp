@@ -17,13 +17,16 @@ Object open_hash(Call& c) { return c.open(c[1], ValueType::kHash); }
 
 std::optional<std::string_view> field_value(Call& c, const Object& hash, std::string_view name) {
   const Tree::Value payload = find_named(c, hash, name);
-  return payload ? std::optional(Field::of(*payload).value) : std::nullopt;
+  return payload ? std::optional(Field::of(*payload, c.context.version).value) : std::nullopt;
 }
 
-// True if the field is new.
+// True if the field is new. As in Redis, only an increment keeps the field's time to live.
 bool put_field(Call& c, Object& hash, std::string_view name, std::string_view value) {
   const Tree::Value old = find_named(c, hash, name);
-  put_named(c, hash, name, Field{old ? Field::of(*old).arrival : hash.head.added++, value}.encoded());
+  Field field = old ? Field::of(*old, c.context.version) : Field{hash.head.added++, {}};
+  field.value = value;
+  if (!c.name().starts_with("hincr")) field.time_ms = 0;
+  put_named(c, hash, name, field.encoded());
   return !old;
 }
 
@@ -31,11 +34,14 @@ std::vector<Named> fields_in_order(Call& c, const Object& hash) {
   std::vector<Named> all = all_named(c, hash);
   if (all.size() > kSmallCollection) return all;
   c.spend(all.size() * limits::kRedisFindWork);
-  std::ranges::stable_sort(all, {}, [](const Named& one) { return Field::of(one.payload).arrival; });
+  std::ranges::stable_sort(
+      all, {}, [&](const Named& one) { return Field::of(one.payload, c.context.version).arrival; });
   return all;
 }
 
-void reply_field_value(Call& c, std::string_view payload) { c.text(Field::of(payload).value); }
+void reply_field_value(Call& c, std::string_view payload) {
+  c.text(Field::of(payload, c.context.version).value);
+}
 
 void hset(Call& c) {
   if (c.count() % 2 == 1) fail(wrong_word_count(c.name()));
@@ -94,28 +100,24 @@ void hstrlen(Call& c) {
   c.number(field_value(c, hash, c[2]).value_or("").size());
 }
 
-void reply_row_name(Call& c, const Tree::Entry& row) { c.text(Collection::named(row).name); }
-void reply_row_value(Call& c, const Tree::Entry& row) {
-  reply_field_value(c, Collection::named(row).payload);
-}
-void reply_row(Call& c, const Tree::Entry& row) {
-  reply_row_name(c, row);
-  reply_row_value(c, row);
-}
-
 void hgetall(Call& c) {
   const Object hash = open_hash(c);
   const bool with_names = c.name() != "hvals";
   const bool with_values = c.name() != "hkeys";
   with_names&& with_values ? c.out.map(hash.size()) : c.out.array(hash.size());
-  if (hash.size() > kSmallCollection) {
-    const EntryWriter write = !with_values ? reply_row_name : !with_names ? reply_row_value : reply_row;
-    return end_reply_with(c, hash.elements.rows, {0, hash.size()}, false, write);
+  const auto reply = [with_names, with_values](Call& call, const Named& field) {
+    if (with_names) call.text(field.name);
+    if (with_values) reply_field_value(call, field.payload);
+  };
+  if (hash.size() <= kSmallCollection) {
+    for (const Named& field : fields_in_order(c, hash)) reply(c, field);
+    return;
   }
-  for (const Named& field : fields_in_order(c, hash)) {
-    if (with_names) c.text(field.name);
-    if (with_values) reply_field_value(c, field.payload);
-  }
+  end_reply_with(
+      c, hash.elements.rows, {0, hash.elements.size()}, false,
+      [reply, times = Object{.key = {}, .ended_ms = hash.ended_ms}](Call& call, const Tree::Entry& row) {
+        if (const Named field = Collection::named(row); !times.has_ended(field.payload)) reply(call, field);
+      });
 }
 
 void hrandfield(Call& c) {
@@ -149,7 +151,8 @@ constexpr CommandInfo kHashCommands[] = {
     {"hmget", hmget, -3, kReads, kOneKey, "Returns the values of several fields", kSince2},
     {"hmset", hset, -4, kAdds, kOneKey, "Sets fields", kSince2},
     {"hrandfield", hrandfield, -2, kReads, kOneKey, "Returns any fields", kSince2, "withvalues"},
-    {"hscan", hscan, -3, kReads, kOneKey, "Lists fields and values, some at a time", kSince2, "match count"},
+    {"hscan", hscan, -3, kReads, kOneKey, "Lists fields and values, some at a time", kSince2,
+     "match count novalues@4"},
     {"hset", hset, -4, kAdds, kOneKey, "Sets fields and counts the new ones", kSince2},
     {"hsetnx", hsetnx, 4, kAdds, kOneKey, "Sets a field if it doesn't exist", kSince2},
     {"hstrlen", hstrlen, 3, kReads, kOneKey, "Returns the size of a field's value", kSince2},

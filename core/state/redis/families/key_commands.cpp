@@ -141,13 +141,16 @@ void flush_databases(Call& c) {
   c.out.ok();
 }
 
+// A dump has wall time, which means the same in another cluster.
+int64_t wall_ahead_ms(const Call& c) { return c.context.now.wall_ms - c.context.now.lease_ms; }
+
 void dump_key(Call& c) {
   const Value value = c.find(c[1]);
   if (!value) return c.out.null();
   // The bytes of a string count once, with the reply.
   c.spend(value.elements.size() * limits::kRedisVisitWork,
           value.item.view().is_string() ? 0 : value.elements.rows.bytes());
-  const std::string bytes = dump_value(value);
+  const std::string bytes = dump_value(value, wall_ahead_ms(c));
   c.text(bytes + row_name(hash64(bytes)));
 }
 
@@ -176,7 +179,7 @@ void restore_key(Call& c) {
   const uint64_t id = c.keys.new_collection_id();
   if (!is_known) fail(kWrongDump);
   const std::optional<Value> value =
-      undump_value(bytes, {.key = c[1], .expires_lease_ms = end_ms}, id, c.context.version);
+      undump_value(bytes, {.key = c[1], .expires_lease_ms = end_ms}, id, c.context.version, wall_ahead_ms(c));
   if (!value) fail(kWrongDump);
   if (value->item.view().type == ValueType::kStream && c.context.version >= protocol::kLargeElements &&
       !has_whole_entries(c, value->elements))
@@ -186,7 +189,7 @@ void restore_key(Call& c) {
     KeyView content = value->item.view();
     std::string head;
     if (content.type == ValueType::kStream) {
-      Object stream = Call::open(c[1], content.type, *value);
+      Object stream = c.open(c[1], content.type, *value);
       stream.head.size = c.length(stream);
       content.head = head = stream.head.encoded();
     }

@@ -218,7 +218,7 @@ void lpos(Call& c) {
   for (size_t i = 3; i < c.count(); i += 2) {
     if (i + 1 == c.count()) fail(kSyntaxError);
     if (c.is(i, "rank")) {
-      rank = c.integer(i + 1);
+      rank = c.is_redis_74() ? read_signed_count(c, i + 1) : c.integer(i + 1);
       if (rank == 0) {
         fail(
             "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use "

@@ -61,9 +61,10 @@ std::optional<std::string> look_up(Call& c, std::string_view pattern, std::strin
   if (!value || !(has_field ? value.item.view().type == ValueType::kHash : value.item.view().is_string()))
     return std::nullopt;
   if (!has_field) return StoredString(c, {}, value).read(0, string_size(value.item.view()));
-  const Tree::Value payload = value.elements.find(pattern.substr(arrow + 2));
-  if (!payload) return std::nullopt;
-  const std::string_view found = Field::of(*payload).value;
+  const Object hash = c.open({}, ValueType::kHash, value);
+  const Tree::Value payload = hash.elements.find(pattern.substr(arrow + 2));
+  if (!payload || hash.has_ended(*payload)) return std::nullopt;
+  const std::string_view found = Field::of(*payload, c.context.version).value;
   c.spend(limits::kRedisFindWork, found.size());
   return std::string(found);
 }
@@ -86,8 +87,11 @@ void sort_elements(Call& c, std::vector<std::string_view>& elements, const SortO
   std::vector<std::tuple<double, std::optional<std::string>, std::string_view>> keyed;
   for (const std::string_view element : elements) {
     std::optional<std::string> weight = look_up(c, is.by.value_or("#"), element);
-    if (weight && !is.is_alpha) weight->erase(std::min(weight->find('\0'), weight->size()));  // as in Redis
-    const std::optional<double> score = is.is_alpha || weight.value_or("").empty() ? 0 : real_number(*weight);
+    // Redis 7.0 ends a number at a zero byte, and takes an empty text for 0.
+    const bool is_lenient = weight && !is.is_alpha && !c.is_redis_74();
+    if (is_lenient) weight->erase(std::min(weight->find('\0'), weight->size()));
+    const bool is_zero = is.is_alpha || !weight || (is_lenient && weight->empty());
+    const std::optional<double> score = is_zero ? 0 : real_number(*weight);
     if (!score) fail("ERR One or more scores can't be converted into double");
     keyed.emplace_back(*score, is.is_alpha ? std::move(weight) : std::nullopt, element);
   }
@@ -100,7 +104,7 @@ void sort_key(Call& c) {
   Value value = c.find(c[1]);
   const ValueType type = value ? value.item.view().type : ValueType::kList;
   const bool is_sortable = type == ValueType::kSet || type == ValueType::kSortedSet;
-  const Object source = Call::open(c[1], is_sortable ? type : ValueType::kList, std::move(value));
+  const Object source = c.open(c[1], is_sortable ? type : ValueType::kList, std::move(value));
   std::vector<std::string_view> elements = elements_to_sort(c, source);
   // A set has no order to keep.
   if (is.keeps_order && type == ValueType::kSet) {

@@ -67,7 +67,7 @@ OpenRange open_range(Call& c, size_t key_at, RangeBy by, bool is_swapped = false
   c.spend(2 * limits::kRedisFindWork);
   const Ranks ranks =
       ranks_in(c, value.elements.by_score, by, key_at + (is_swapped ? 2 : 1), key_at + (is_swapped ? 1 : 2));
-  return {Call::open(c[key_at], ValueType::kSortedSet, std::move(value)), ranks};
+  return {c.open(c[key_at], ValueType::kSortedSet, std::move(value)), ranks};
 }
 
 struct RangeOptions {

@@ -86,11 +86,16 @@ void zscore(Call& c) {
 }
 
 void zrank(Call& c) {
+  if (c.count() > (c.is_redis_74() ? 4U : 3U)) fail(wrong_word_count(c.name()));
+  const bool with_score = c.count() == 4;
+  if (with_score && !c.is(3, "withscore")) fail(kSyntaxError);
   const Object set = open_sorted(c, c[1]);
   const Tree::Value payload = find_named(c, set, c[2]);
-  if (!payload) return c.out.null();
+  if (!payload) return with_score ? c.out.null_array() : c.out.null();
+  if (with_score) c.out.array(2);
   const size_t rank = set.elements.by_score.rank(Collection::score_key(*payload, c[2]));
   c.number(c.name() == "zrank" ? rank : set.size() - 1 - rank);
+  if (with_score) c.out.real(score_in(*payload));
 }
 
 void zrandmember(Call& c) {
@@ -164,7 +169,7 @@ void zscan(Call& c) {
   scan_collection(
       c, ValueType::kSortedSet,
       [](Call& call, const Object& set) { return scored_members(call, set, {0, set.size()}); },
-      [](Call& call, std::string_view payload) { call.text(real_text(score_in(payload))); });
+      [](Call& call, std::string_view payload) { call.text(call.out.text_of(score_in(payload))); });
 }
 
 constexpr CommandInfo kSortedSetCommands[] = {
@@ -195,9 +200,9 @@ constexpr CommandInfo kSortedSetCommands[] = {
     {"zpopmax", zpop, -2, kWrites, kOneKey, "Removes and returns the highest members", kSince2},
     {"zpopmin", zpop, -2, kWrites, kOneKey, "Removes and returns the lowest members", kSince2},
     {"zrandmember", zrandmember, -2, kReads, kOneKey, "Returns any members", kSince2, "withscores"},
-    {"zrank", zrank, 3, kReads, kOneKey, "Returns how many members are lower", kSince2},
+    {"zrank", zrank, -3, kReads, kOneKey, "Returns how many members are lower", kSince2, "withscore@4"},
     {"zrem", zrem, -3, kWrites, kOneKey, "Removes members", kSince2},
-    {"zrevrank", zrank, 3, kReads, kOneKey, "Returns how many members are higher", kSince2},
+    {"zrevrank", zrank, -3, kReads, kOneKey, "Returns how many members are higher", kSince2, "withscore@4"},
     {"zscan", zscan, -3, kReads, kOneKey, "Lists members and scores, some at a time", kSince2, "match count"},
     {"zscore", zscore, 3, kReads, kOneKey, "Returns a score", kSince2},
 };

@@ -50,8 +50,7 @@ Combination read_combination(Call& c, size_t at) {
   for (const std::string_view key : c.from(at).first(keys)) {
     Value value = c.find(key);
     const bool is_plain = value && value.item.view().type == ValueType::kSet;
-    is.sources.push_back(
-        {Call::open(key, is_plain ? ValueType::kSet : ValueType::kSortedSet, std::move(value))});
+    is.sources.push_back({c.open(key, is_plain ? ValueType::kSet : ValueType::kSortedSet, std::move(value))});
   }
   at += keys;
   if (c.name() == "zintercard") {

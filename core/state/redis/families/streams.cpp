@@ -75,6 +75,12 @@ void fail_subcommand(const Call& c, std::string_view command) {
        std::string(command) + " HELP.");
 }
 
+std::string unbalanced_streams(const Call& c) {
+  const std::string name = c.is_redis_74() ? "'" + std::string(c.name()) + "'" : "XREAD";
+  return "ERR Unbalanced " + name + " list of streams: for each stream key an ID or '" +
+         (name == "'xreadgroup'" ? ">" : "$") + "' must be specified.";
+}
+
 size_t words_of_entry(std::string_view packed) {
   return std::min<size_t>(Reader(packed).varint(), packed.size());
 }
@@ -292,8 +298,7 @@ ReadOptions read_xread_options(const Call& c) {
       fail(kSyntaxError);
     }
   }
-  if ((c.count() - is.keys_at) % 2 == 1)
-    fail("ERR Unbalanced XREAD list of streams: for each stream key an ID or '$' must be specified.");
+  if ((c.count() - is.keys_at) % 2 == 1) fail(unbalanced_streams(c));
   return is;
 }
 
@@ -311,7 +316,11 @@ void xread(Call& c) {
           "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "
           "option.");
     if (text == "$") text = id_text(stream.head.last);
-    const size_t first = rank_of_id(stream, read_id(text), true);
+    // + is the last entry; if there is none, it waits for the next one.
+    const bool wants_last = text == "+" && c.is_redis_74();
+    if (wants_last) text = id_text(stream.head.last);
+    const size_t first =
+        wants_last ? std::max<size_t>(c.length(stream), 1) - 1 : rank_of_id(stream, read_id(text), true);
     if (first < c.length(stream)) found.emplace_back(std::move(stream), first);
   }
   if (found.empty()) {
@@ -347,6 +356,8 @@ void xsetid(Call& c) {
   }
   Object stream = open_stream(c, c[1]);
   if (!stream.exists) fail(kNoSuchKey);
+  if (c.is_redis_74() && last < stream.head.last_deleted)
+    fail("ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (rank_of_id(stream, last, true) < c.length(stream))
     fail("ERR The ID specified in XSETID is smaller than the target stream top item");
   if (added && *added < c.length(stream))

@@ -39,6 +39,8 @@ struct IdRange {
 void reply_entry(Call& c, const Tree::Entry& entry);
 // Writes the name of a field of a map. Its value follows.
 Call& reply_field(Call& c, std::string_view name);
+// The error of XREAD and XREADGROUP.
+[[nodiscard]] std::string unbalanced_streams(const Call& c);
 [[noreturn]] void fail_subcommand(const Call& c, std::string_view command);
 
 }  // namespace patronus::redis
