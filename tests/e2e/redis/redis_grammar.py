@@ -50,6 +50,9 @@ hdel $H <$many>
 hincrby $H $member $integer
 hincrbyfloat $H $member $step
 hrandfield $H [$picks [withvalues]]
+3 (hexpire $H $seconds|hpexpire $H $ms|hexpireat $H $at|hpexpireat $H $ms_at) [(nx|xx|gt|lt)] fields #$member
+3 (httl|hpttl|hexpiretime|hpexpiretime|hpersist) $H fields #$member
+hscan $H 0 [count $count] novalues
 2 (hscan $H|sscan $E|zscan $Z) 0 [match $pattern] [count $count]
 4 sadd $E {$member}
 (sadd|sadd|srem) $E <$many>
@@ -79,6 +82,7 @@ zadd $Z <$score $many>
 2 zadd lex ({0 $member}|{0 $member}|<0 $many>)
 zincrby $Z $score $member
 2 (zcard $Z|(zscore|zrank|zrevrank) $Z $member|zmscore $Z {$member})
+(zrank|zrevrank) $Z $member withscore
 zrem $Z ({$member}|<$many>)
 (zcount $Z $bound $bound|zlexcount lex $edge $edge)
 3 (zrange|zrangestore $Z) $Z ($index $index|$bound $bound byscore [limit $index $index]) [rev] [withscores]
@@ -99,7 +103,7 @@ xadd $X (maxlen [=] $count|minid [=] $id) $new_id $member $value
 xtrim $X (maxlen [=] $count|minid [=] $id) [limit $count]
 xdel $X {$id}
 3 (xrange|xrevrange) $X $id_bound $id_bound [count $count]
-2 xread [count $count] [block 1] streams ($X ($id|$)|$X $X $id $id)
+2 xread [count $count] [block 1] streams ($X ($id|$|+)|$X $X $id $id)
 xsetid $X $id [entriesadded $count] [maxdeletedid $id]
 2 (xlen $X|xinfo groups $X|xinfo stream $X [full [count $count]])
 2 eval $script 2 $K $F $member $integer
@@ -117,11 +121,11 @@ SCRIPTS = (
 LONG = b"long" * 80
 MEMBERS = (*b"a b c d ab B 0 1 2 3 10 -7 2.5 m17 m400".split(), b"", b"\xff\r\n", b"a\x01", LONG, LONG + b"1", LONG * 9)
 INTEGERS = b"0 1 -1 5 -20 1000 9223372036854775807 -9223372036854775808".split()
-SCORES = b"0 1 1 2 3 -1 -2.5 0.125 1e3 7 12 4503599627370496 inf -inf +inf".split()
+SCORES = b"0 1 1 2 3 -1 -2.5 0.125 1e3 7 12 4503599627370496 0.1 -1e-7 1.5e21 inf -inf +inf".split()
 # Wrong in most places. A positive number could be a time that ends during the test, so those are apart.
 JUNK = (*b"x 0 -1 -2 1.5x nan 01 +1 ( [ - + 99999999999999999999 nx xx count limit withscores match left rev".split(), b" 1", b"1 ")
 NUMBERS = b"1 2 3 1.5 1e2 inf 4294967296 9223372036854775807 -9223372036854775808".split()
-TIMED = frozenset(b"set setex psetex getex expire pexpire expireat pexpireat".split())
+TIMED = frozenset(b"set setex psetex getex expire pexpire expireat pexpireat hexpire hpexpire hexpireat hpexpireat".split())
 # A huge count would keep Redis busy, or fill its memory.
 SIZED = frozenset(b"setrange srandmember hrandfield zrandmember".split()) | BIT_SIZED
 BRACKETS = {"[": "]", "(": ")", "{": "}", "<": ">"}

@@ -61,7 +61,7 @@ def is_brief(words: Words) -> bool:
 def parts(reply: Reply, name: bytes = b"") -> Iterator[tuple[Reply, bool]]:
     """All that is in a reply, each with whether it is a time. `name` is the word before the reply, or before its list."""
     if not isinstance(reply.value, list):
-        yield reply, reply.kind == ":" and name in (b"idle", b"seen-time")
+        yield reply, reply.kind == ":" and name in (b"idle", b"inactive", b"seen-time", b"active-time")
         return
     yield Reply(reply.kind, len(reply.value)), False
     is_pending_entry = [part.kind for part in reply.value] in (["$", "$", ":", ":"], ["$", ":", ":"])

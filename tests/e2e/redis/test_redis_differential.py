@@ -1,4 +1,5 @@
-"""Random commands get the same replies from Debian's Redis 7.0 and from a node, and leave the same data.
+"""Random commands get the same replies from a node as from the current Redis and Valkey, and leave the same data.
+Where those two disagree, either reply is right.
 REDIS_COMMANDS says how many are sent in each version of the protocol, and REDIS_SEED which."""
 
 from __future__ import annotations
@@ -11,14 +12,12 @@ from typing import Callable, Iterator, Optional
 
 from case import Case, main
 from cluster import Cluster
-from offsite import Program
 from ports import Ports
-from programs import require_program
 from redis_grammar import Grammar
 from redis_grammar_bits import BIT_FORMS
 from redis_groups import GROUP_FORMS, agree_but_for_times, changes_only_groups, is_promised_for_groups
+from redis_references import References, start_reference
 from redis_wire import Reply, Wire, Words
-from waiting import wait_for
 
 COMMANDS = int(os.environ.get("REDIS_COMMANDS", "2500"))
 SEED = int(os.environ.get("REDIS_SEED", "1"))
@@ -31,6 +30,7 @@ SUMS = frozenset(b"incrbyfloat hincrbyfloat".split())
 BLOCKING = frozenset(b"blpop brpop brpoplpush blmove blmpop bzpopmin bzpopmax bzmpop xread xreadgroup".split())
 # The error that is allowed in a time, in its unit: the servers don't run a command at the same moment.
 TIMES = {b"ttl": 60, b"expiretime": 60, b"pttl": 60_000, b"pexpiretime": 60_000}
+FIELD_TIMES = {b"h" + name: error for name, error in TIMES.items()}
 CONTENTS = {b"string": b"get", b"hash": b"hgetall", b"set": b"smembers", b"list": b"lrange 0 -1",
             b"zset": b"zrange 0 -1 withscores", b"stream": b"xinfo stream full count 0"}
 
@@ -47,6 +47,13 @@ def without_tree(reply: Reply) -> Reply:
                               for name, part in zip(names, reply.value)])
 
 
+def without_fields_of_redis_8(reply: Reply) -> Reply:
+    if not isinstance(reply.value, list):
+        return reply
+    later = {at for at, part in enumerate(reply.value) if part.kind == "$" and re.match(rb"idmp-|[pi]ids-|nacked-count", part.value or b"")}
+    return Reply(reply.kind, [without_fields_of_redis_8(part) for at, part in enumerate(reply.value) if not later & {at, at - 1}])
+
+
 def without_negative_zero(reply: Reply) -> Reply:
     if isinstance(reply.value, list):
         return Reply(reply.kind, [without_negative_zero(part) for part in reply.value])
@@ -59,6 +66,7 @@ def without_negative_zero(reply: Reply) -> Reply:
 KNOWN: tuple[tuple[bytes, Callable[[Reply], Reply]], ...] = (
     (rb"b?z.*|eval", without_negative_zero),
     (rb"xinfo", without_tree),
+    (rb"xinfo", without_fields_of_redis_8),
     (rb"object", lambda reply: Reply(":", b"1") if reply.kind == ":" else reply),  # Redis shares small numbers
 )
 
@@ -76,6 +84,8 @@ def agree(words: Words, ours: Reply, theirs: Reply) -> bool:
         return ours == theirs
     if name in TIMES:
         return min(int(ours.value), int(theirs.value)) >= 0 and abs(int(ours.value) - int(theirs.value)) <= TIMES[name]
+    if name in FIELD_TIMES:
+        return len(ours.value) == len(theirs.value) and all(agree([name[1:]], *both) for both in zip(ours.value, theirs.value))
     if name in (b"xinfo", b"xpending"):
         return agree_but_for_times(ours, theirs)
     if name == b"hgetall":
@@ -102,8 +112,9 @@ def shown(what: object) -> str:
 class Pair:
     """A connection to each server."""
 
-    def __init__(self, ours: Wire, theirs: Wire) -> None:
+    def __init__(self, ours: Wire, theirs: References) -> None:
         self.ours, self.theirs = ours, theirs
+        self.disagreements = 0  # between Redis and Valkey, after which their data may differ
         self.mismatches: list[str] = []
         self.succeeded: set[bytes] = set()
 
@@ -118,19 +129,28 @@ class Pair:
         if not holds:
             self.mismatches.append(f"{shown(words)}\n    Patronus: {shown(ours)}\n    Redis:    {shown(theirs)}")
 
+    def judge(self, words: Words, ours: Reply, redis: Reply, valkey: Reply, where: str = "") -> None:
+        """If both refuse a command with different texts, any error is right."""
+        is_disputed = not agree(words, as_patronus(words, valkey), redis)
+        is_refused = ours.kind == redis.kind == valkey.kind == "-"
+        self.disagreements += is_disputed and not is_refused
+        self.expect(agree(words, ours, redis) or agree(words, ours, valkey) or (is_disputed and is_refused),
+                    (where, words), ours, (redis, valkey) if is_disputed else redis)
+
     def run(self, *words: bytes) -> None:
-        ours, theirs = self.count_on_a_copy(words[1]) if words[0] == b"pfcount" and len(words) == 2 else self.both(*words)
+        if words[0] == b"pfcount" and len(words) == 2:
+            return self.count_on_a_copy(words)
+        ours, theirs = self.both(*words)
         if "-" not in (ours.kind, theirs.kind) and words[0] in PICKS | SCANS | SUMS:
             (self.pick if words[0] in PICKS else self.scan if words[0] in SCANS else self.add)(words, ours, theirs)
         else:
-            self.expect(agree(words, ours, theirs), words, ours, theirs)
+            self.judge(words, ours, theirs, self.theirs.second)
 
-    def count_on_a_copy(self, key: bytes) -> tuple[Reply, Reply]:
+    def count_on_a_copy(self, words: Words) -> None:
         """PFCOUNT of one key writes the count into Redis's value, and doesn't in Patronus."""
-        self.theirs.ask(b"copy", key, b"counted")
-        theirs = self.theirs.ask(b"pfcount", b"counted")
+        self.theirs.ask(b"copy", words[1], b"counted")
+        self.judge(words, self.ours.ask(*words), self.theirs.ask(b"pfcount", b"counted"), self.theirs.second)
         self.theirs.ask(b"del", b"counted")
-        return self.ours.ask(b"pfcount", key), theirs
 
     def pick(self, words: Words, ours: Reply, theirs: Reply) -> None:
         """Redis has what Patronus has picked, and then loses the same members."""
@@ -140,9 +160,10 @@ class Pair:
         if len(words) > 2 and int(words[2]) > 0:
             self.expect(len(set(picked[::step])) == len(picked[::step]), words, ours, "no member twice")
         if name == b"spop":
-            if set(picked) != set(texts(theirs)):
-                self.theirs.ask(b"sadd", words[1], *texts(theirs))
-                self.expect(int(self.theirs.ask(b"srem", words[1], *picked).value) == len(picked), words, ours, "other members")
+            for wire, popped in zip(self.theirs.wires, (texts(theirs), texts(self.theirs.second))):
+                if set(picked) != set(popped):
+                    wire.ask(b"sadd", words[1], *popped)
+                    self.expect(int(wire.ask(b"srem", words[1], *picked).value) == len(picked), words, ours, "other members")
         elif name == b"randomkey":
             self.expect(set(picked) <= set(texts(self.theirs.ask(b"keys", b"*"))), words, ours, "other keys")
         elif picked:
@@ -154,6 +175,7 @@ class Pair:
     def scan(self, words: Words, ours: Reply, theirs: Reply) -> None:
         """Cursors and pages differ, but not what a whole scan finds."""
         at = 1 if words[0] == b"scan" else 2
+        has_pairs = words[0] == b"hscan" and b"novalues" not in words
 
         def whole(wire: Wire, page: Reply) -> list[object]:
             found = list(page.value[1].value)
@@ -161,9 +183,11 @@ class Pair:
                 page = wire.ask(*words[:at], page.value[0].value, *words[at + 1:])
                 found += page.value[1].value
             found = as_patronus(words, Reply("*", found)).value
-            return [*sorted(set(pairs(found)))] if words[0] in (b"hscan", b"zscan") else [*sorted(set(found))]
+            if words[0] == b"zscan":  # Redis gives the scores of a large set 17 digits here
+                return [*sorted({(member, float(score.value)) for member, score in pairs(found)})]
+            return [*sorted(set(pairs(found)))] if has_pairs else [*sorted(set(found))]
 
-        mine, other = whole(self.ours, ours), whole(self.theirs, theirs)
+        mine, other = whole(self.ours, ours), whole(self.theirs.wires[0], theirs)
         self.expect(mine == other, words, mine, other)
 
     def add(self, words: Words, ours: Reply, theirs: Reply) -> None:
@@ -171,26 +195,33 @@ class Pair:
         if ours != theirs:
             self.expect(ours.kind == theirs.kind and math.isclose(float(ours.value), float(theirs.value), rel_tol=1e-15, abs_tol=1e-15),
                         words, ours, theirs)
-            self.theirs.ask(*((b"set", words[1], ours.value, b"keepttl") if len(words) == 3 else (b"hset", *words[1:3], ours.value)))
+            if len(words) == 3:
+                self.theirs.ask(b"set", words[1], ours.value, b"keepttl")
+                return
+            end = self.theirs.ask(b"hpexpiretime", words[1], b"fields", b"1", words[2]).value[0].value
+            self.theirs.ask(b"hset", *words[1:3], ours.value)
+            if int(end) > 0:
+                self.theirs.ask(b"hpexpireat", words[1], end, b"fields", b"1", words[2])
 
     def transaction(self, commands: list[list[bytes]], end: bytes) -> None:
         self.run(b"multi")
         for words in commands:
-            queued = self.both(*words)
-            self.expect(queued[0] == queued[1], ("in MULTI", words), *queued)
-        ours, theirs = self.both(end)
-        if not (isinstance(ours.value, list) and isinstance(theirs.value, list) and len(ours.value) == len(theirs.value)):
-            self.expect(ours == theirs, (end, commands), ours, theirs)
+            self.judge([b"multi", *words], *self.both(*words), self.theirs.second)
+        replies = *self.both(end), self.theirs.second
+        if not all(isinstance(one.value, list) and len(one.value) == len(commands) for one in replies):
+            self.judge([end, *(b" ".join(words) for words in commands)], *replies)
             return
-        for words, mine, other in zip(commands, ours.value, theirs.value):
-            self.expect(agree(words, mine, other), ("in EXEC", words), mine, other)
+        for words, *three in zip(commands, *(one.value for one in replies)):
+            if not self.disagreements:
+                self.judge(words, *three, "in EXEC")
 
     def pipeline(self, commands: list[list[bytes]]) -> None:
         self.ours.send(*commands)
-        self.theirs.send(*commands)
         for words in commands:
-            ours, theirs = self.ours.read(), self.theirs.read()
-            self.expect(agree(words, ours, theirs), ("in a pipeline", words), ours, theirs)
+            # Valkey 9.1 can stall in a pipeline that has a blocking command.
+            ours, theirs = self.ours.read(), self.theirs.ask(*words)
+            if not self.disagreements:
+                self.judge(words, ours, theirs, self.theirs.second, "in a pipeline")
 
     def compare_data(self) -> None:
         for database in (b"3", b"2", b"1", b"0"):
@@ -201,9 +232,12 @@ class Pair:
                 reader.insert(2 if reader[0] == b"xinfo" else 1, key)
                 self.run(*reader)
                 self.run(b"pttl", key)
+                if reader[0] == b"hgetall":
+                    fields = texts(self.theirs.ask(b"hkeys", key))
+                    self.run(b"hpttl", key, b"fields", b"%d" % len(fields), *fields)
 
 
-def is_promised(words: Words, redis: Optional[Wire]) -> bool:
+def is_promised(words: Words, redis: Optional[References]) -> bool:
     """False if Redis doesn't say what the reply is. Without `redis` the command is one of several, and its key may have any type."""
     name = words[0]
     if not is_promised_for_groups(words) or (name in PICKS | SCANS | SUMS and redis is None):
@@ -221,6 +255,9 @@ def is_promised(words: Words, redis: Optional[Wire]) -> bool:
     # Redis calls an infinite timeout negative, since its conversion overflows.
     if name in BLOCKING and {b"inf", b"9223372036854775807"} & set(words):
         return False
+    # Both servers cut such an index to 32 bits.
+    if name == b"lset" and {b"4294967296", b"9223372036854775807", b"-9223372036854775808"} & set(words):
+        return False
     # The order of members by their names is only defined if all have the same score.
     if name == b"zadd" and words[1:2] == [b"lex"]:
         return set(words[2::2]) <= {b"0"}
@@ -230,25 +267,19 @@ def is_promised(words: Words, redis: Optional[Wire]) -> bool:
 class ComparingCase(Case):
     @contextlib.contextmanager
     def servers(self) -> Iterator[Pair]:
-        """Starts a node and Redis."""
-        server = require_program("redis-server")
+        """Starts a node, Redis and Valkey."""
         ports = Ports()
         self.addCleanup(ports.release)
-        our_port, their_port = ports.take(), ports.take()
+        our_port, redis_port, valkey_port = ports.take(), ports.take(), ports.take()
         cluster = Cluster(size=1)
         cluster.nodes[0].environment["PATRONUS_REDIS_ADDR"] = f"127.0.0.1:{our_port}"
         with cluster.start():
-            redis = Program([server, "--bind", "127.0.0.1", "--port", str(their_port), "--save", "", "--hz", "500"], {"LC_ALL": "C"},
-                            cluster.directory / "redis.log", cluster.directory)
-            self.addCleanup(redis.kill)
-            wait_for("Redis to listen", lambda: "Ready to accept" in redis.tail())
+            start_reference(self, "redis", redis_port, cluster.directory)
+            start_reference(self, "valkey", valkey_port, cluster.directory)
             made = cluster.nodes[0].post("/api/v1/tokens", {"name": "app", "role": "operator"})
-            pair = Pair(Wire(our_port), Wire(their_port))
+            pair = Pair(Wire(our_port), References(Wire(redis_port), Wire(valkey_port)))
             self.addCleanup(pair.ours.close)
             self.addCleanup(pair.theirs.close)
-            version = re.search(rb"redis_version:(\S+)", pair.theirs.ask(b"info", b"server").value)
-            if version is None or not version[1].startswith(b"7.0."):
-                self.skipTest("the replies are those of Redis 7.0, and redis-server is another version")
             self.assertEqual(pair.ours.ask(b"auth", b"app", made.json()["token"].encode()), Reply("+", b"OK"))
             yield pair
 
@@ -263,6 +294,7 @@ class ComparingCase(Case):
                     if not pair.mismatches:
                         pair.compare_data()
                     self.assertFalse(bool(pair.mismatches), "\n" + "\n".join(pair.mismatches[:10]))
+                    self.assertEqual(pair.disagreements, 0)
 
 
 class Differential(ComparingCase):
@@ -278,13 +310,13 @@ class Differential(ComparingCase):
                     self._round(of_bits, pair)
         self.assertFalse(bool(pair.mismatches), f"with REDIS_SEED={SEED}:\n" + "\n".join(pair.mismatches[:40]))
         self.assertGreater(len(pair.succeeded), 130)
-        self.saw(f"{4 * COMMANDS} random commands of {len(pair.succeeded)} names, with the same replies and data as Redis")
+        self.saw(f"{4 * COMMANDS} random commands of {len(pair.succeeded)} names, with the same replies and data as Redis or Valkey")
 
     def _round(self, grammar: Grammar, pair: Pair) -> None:
-        """Ends at the first mismatch, since the data may differ from then on."""
+        """Ends at the first mismatch, since the data may differ from then on. Where Redis and Valkey disagree, it begins again without keys."""
         dice, known = grammar.random, len(pair.mismatches)
 
-        def command(redis: Optional[Wire], may_block: bool = True) -> list[bytes]:
+        def command(redis: Optional[References], may_block: bool = True) -> list[bytes]:
             while True:
                 words = grammar.command()
                 # A spoiled command might wait for ever, or have a member in the place of a key.
@@ -309,8 +341,12 @@ class Differential(ComparingCase):
                 pair.run(*command(pair.theirs))
             if len(pair.mismatches) > known:
                 break
+            if pair.disagreements:
+                pair.disagreements = 0
+                pair.run(b"flushall")
         else:
             pair.compare_data()
+        pair.disagreements = 0
         pair.run(b"flushall")
 
 

@@ -15,6 +15,7 @@ from ports import Ports
 from programs import require_program
 from proxy import Mode
 from redis_uses import PROGRAMS, Use, UsesCase
+from redis_references import start_reference
 from redis_wire import Reply, Wire
 from waiting import wait_for
 
@@ -103,12 +104,7 @@ class Tracking(UsesCase):
     def test_same_as_redis(self):
         self.start(Cluster(size=1))
         port = self.ports.take()
-        redis = Program([require_program("redis-server"), "--bind", "127.0.0.1", "--port", str(port), "--save", ""], {},
-                        self.cluster.directory / "redis.log", self.cluster.directory)
-        self.stack.callback(redis.kill)
-        wait_for("Redis to listen", lambda: "Ready to accept" in redis.tail())
-        if "version=7.0." not in redis.log.read_text():
-            self.skipTest("the replies are those of Redis 7.0, and redis-server is another version")
+        start_reference(self, "redis", port, self.cluster.directory)
         dice, told = random.Random(1), 0
         # Redis sends a null in the client's version, whatever the target's is.
         for protocols in ((2, 2), (3, 3)):

@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import Callable, Optional
 
 import redis
+import version_four
 import version_three
 from case import main
 from client import Unreachable
@@ -146,14 +147,19 @@ class FromLatestRelease(Ctl):
         node.program = None
         node.start()
 
-    def check_what_needs_version_three(self, old: Node, new: Node, earlier: version_three.Replies) -> None:
+    def check_what_needs_a_later_version(self, old: Node, new: Node, earlier: Optional[version_three.Replies]) -> None:
         """Scripts run at the leader, so each program leads once."""
-        for leader in (old, new):
+        for seed, leader in enumerate((old, new)):
             wait_for(f"{leader} to lead", lambda: leader.is_leader() or not new.post(
                 "/api/v1/admin/force-election", {"target": leader.name}))
             self.cluster.wait_ready()
-            self.assertEqual(version_three.replies_of(old, self.clients.token), earlier)
-            version_three.check_refused(new, self.clients.token, earlier)
+            if earlier:
+                self.assertEqual(version_three.replies_of(old, self.clients.token), earlier)
+                version_three.check_refused(new, self.clients.token, earlier)
+                continue
+            for node in (old, new):
+                version_four.check_refused(node, self.clients.token)
+                version_four.send_random_commands(node, self.clients.token, seed)
         self.wait_compared()
 
     def test_members_change_in_a_mixed_cluster(self) -> None:
@@ -196,8 +202,8 @@ class FromLatestRelease(Ctl):
             self.replace(third, None, kills=False)
             wait_for("unknown links to count as working", lambda: third.status()["failure_tolerance"] == 1)
             # Once the upgrade is held, the node with the other program is a canary, and doesn't lead.
-            if earlier:
-                self.check_what_needs_version_three(second, third, earlier)
+            if old_version >= 2:
+                self.check_what_needs_a_later_version(second, third, earlier)
             self.assertEqual(self.upgrade("hold"), mixed)
             self.replace(first, None, kills=True)
             self.replace(second, self.old, kills=True)
@@ -218,6 +224,7 @@ class FromLatestRelease(Ctl):
             self.assertEqual(self.upgrade("finish"), (new_version, "done"))
             for node in cluster.nodes:
                 version_three.check_served(node, self.clients.token)
+                version_four.check_served(node, self.clients.token)
             self.wait_compared()
             self.old_ctl("user", "list")
 
