@@ -39,6 +39,10 @@ def fill(client: Any) -> None:
     client.xreadgroup("workers", "busy", {"stream": ">"}, count=1200)
     client.xclaim("stream", "workers", "late", 0, ["2-2", "2-3"], idle=2 * HOUR_MS)
     client.xgroup_createconsumer("stream", "workers", "idle")
+    # Its group has read more entries than it still has.
+    for number in range(1, 11):
+        client.xadd("capped", {"n": number}, id=number, maxlen=2, approximate=False)
+    client.xgroup_create("capped", "workers", "9", entries_read=9)
 
 
 class Move(MoveCase):

@@ -23,7 +23,8 @@ class GroupCopy {
         replaces_(replaces),
         hooks_(hooks),
         results_(group.size()),
-        has_draft_(group.size()) {
+        has_draft_(group.size()),
+        has_end_(group.size()) {
     std::random_device device;
     prefix_ = std::string(kDraftPrefix) + std::to_string(device()) + "-" + std::to_string(device()) + ":";
   }
@@ -34,6 +35,8 @@ class GroupCopy {
     if (type == ValueType::kBytes && !group_[at].is_read_in_ranges())
       return set_string(at, std::move(piece.front().front()));
     if (type == ValueType::kStream && is_of_group(piece.front())) {
+      // Servers lower a group's count of read entries to the stream's count, so that comes first.
+      end_stream(at);
       for (const Element& element : piece)
         queue(at, group_command(element, draft(at), to_.has_stream_counters()));
       return keep_draft(at);
@@ -135,6 +138,8 @@ class GroupCopy {
 
   // An empty stream is created by an entry that is trimmed at once.
   void end_stream(size_t at) {
+    if (has_end_[at]) return;
+    has_end_[at] = true;
     const Reply& info = group_[at].stream;
     if (!has_draft_[at]) {
       queue(at, {"XADD", draft(at), "MAXLEN", "0", "0-1", "", ""});
@@ -154,6 +159,7 @@ class GroupCopy {
   const CopyHooks& hooks_;
   std::vector<Written> results_;
   std::vector<bool> has_draft_;
+  std::vector<bool> has_end_;  // of streams
   std::string prefix_;
   Commands commands_;
   std::vector<size_t> owners_;  // of the commands: positions in the group
