@@ -223,7 +223,7 @@ void Auditor::after_commit(const Entry& entry, const Applied& applied, const Sto
     const Command command = decode_command(entry.payload.view()).value();
     describe_command(command, applied.result, result);
     if (const auto* imported = std::get_if<ImportEtcdOp>(&command.op);
-        imported != nullptr && !imported->leases.empty())
+        imported != nullptr && !imported->leases.empty() && !result.lacked_quota)
       result.chosen_id =
           to_hex(state.registry().etcd_numbering(imported->ns).stored_id(imported->leases[0].id).value);
   }

@@ -47,8 +47,9 @@ bool knows_lease(const Responder& client, LeaseId lease) {
   if (!lease) return true;
   const std::optional<LeaseView> found = client.store().leases().lease(client.numbering().stored_id(lease));
   if (!found) return false;
-  const bool is_limited = found->scope && !found->scope->namespaces.empty();
-  return is_limited ? found->scope->names(client.ns) : client.ns == kSharedEtcdNamespace;
+  const std::optional<LeaseScope>& scope = found->scope;
+  if (!scope || scope->is_open) return client.ns == kSharedEtcdNamespace;
+  return scope->names(client.ns) || scope->owner == client.ns;
 }
 
 bool knows_numbers(const Responder& client, const BatchOp& batch) {

@@ -313,7 +313,7 @@ class Differential(ComparingCase):
         self.saw(f"{4 * COMMANDS} random commands of {len(pair.succeeded)} names, with the same replies and data as Redis or Valkey")
 
     def _round(self, grammar: Grammar, pair: Pair) -> None:
-        """Ends at the first mismatch, since the data may differ from then on. Where Redis and Valkey disagree, it begins again without keys."""
+        """Ends at the first mismatch, since the data may differ afterwards. Where Redis and Valkey disagree, it deletes all keys."""
         dice, known = grammar.random, len(pair.mismatches)
 
         def command(redis: Optional[References], may_block: bool = True) -> list[bytes]:

@@ -9,15 +9,13 @@ from pathlib import Path
 
 from case import main
 from cluster import Cluster
-from offsite import Program, installed, node_js
+from offsite import installed, node_js
 from operators import run_at
 from ports import Ports
-from programs import require_program
 from proxy import Mode
 from redis_uses import PROGRAMS, Use, UsesCase
 from redis_references import start_reference
 from redis_wire import Reply, Wire
-from waiting import wait_for
 
 STEPS = 3000  # of the comparison
 KEYS = ("a:1", "a:2", "b:1", "ab")

@@ -56,7 +56,8 @@ TEST(ScriptEngine, FetchesTheTextForAnInterpreterThatLacksIt) {
   for (size_t i = 0; i <= limits::kLuaInterpretersMax; ++i) {
     leader.caller = i < limits::kLuaInterpretersMax ? std::to_string(i) : "token";
     EXPECT_EQ(leader.run({"evalsha", digest, "0"}), ":1\r\n");
-    EXPECT_EQ(leader.questions, 1U);
+    // The leader must also confirm that a new caller may see the script.
+    EXPECT_EQ(leader.questions, i < limits::kLuaInterpretersMax ? 2U : 1U);
   }
 }
 

@@ -75,7 +75,7 @@ TEST_F(RedisConsumers, TheEndOfTheStreamOrGroupEndsAllWaitsWithOneEntry) {
     // FLUSHDB needs more than its first allowance of work. No consumer sends its command again.
     EXPECT_EQ(core_requests_ - before, command == "FLUSHDB" ? 2U : 1U) << command;
     for (const ConnId conn : {2U, 3U, 4U, 5U})
-      EXPECT_TRUE(heard(conn).starts_with(command[0] == 'X' ? "-NOGROUP the consumer" : "-UNBLOCKED "))
+      EXPECT_TRUE(heard(conn).starts_with(command[0] == 'S' ? "-WRONGTYPE " : "-NOGROUP No such key 's'"))
           << command;
   }
   pass(7s);
@@ -91,6 +91,8 @@ TEST_F(RedisConsumers, AnEntryForAClientThatHasLeftStaysPending) {
 }
 
 TEST_F(RedisConsumers, APollThatFindsNothingIsNoEntryOfTheLog) {
+  // A consumer's first poll creates it.
+  (void)say("XREADGROUP GROUP g c STREAMS s >\r\nXREADGROUP GROUP g c2 STREAMS s >");
   const uint64_t before = applied();
   EXPECT_EQ(plain(say("XREADGROUP GROUP g c STREAMS s >\r\nXAUTOCLAIM s g c 1000 0")), "*-1 *3 0-0 *0 *0");
   wait_as(2, "BLOCK 50");
