@@ -14,7 +14,7 @@ SCRIPT = b"for i = 1, 5000 do redis.call('GET', 'k' .. i) end"
 # The collections h, s, y, z, l and x have SIZE elements, which is about what one command may change; sets of half as many are
 # called s2 and z2. With a $, a case gets a copy to change. v is the largest string, and k0 and so on are SIZE small ones.
 # In the stream g, the group `all` has 40,000 pending entries, and `many` has 5,000 consumers.
-# bits is a bitmap of 32 MiB that has only ones, and p a dense HyperLogLog.
+# bits is a bitmap of 32 MiB that has only ones, and p a dense HyperLogLog. Half of the fields of the hash e expire.
 # An & follows commands that prepare a case, or are part of its transaction.
 CASES = """
 append $v2 @half; decr n; decrby n 2; get v; getdel $v; getex $v EX 1000; getrange v 0 -1; getset $v @value; incr n; incrby n 2
@@ -29,6 +29,9 @@ sort_ro l ALPHA; !dump z; !restore t 0 @value; memory|help; memory|usage z; !obj
 !object|idletime z; object|refcount z
 hdel $h @members; hexists h m1; hget large f; hgetall h; hincrby h m1 1; hincrbyfloat h m2 1; hkeys h; hlen h; hmget h @members
 hmset t @scored; hrandfield h -100000 WITHVALUES; hscan h 0 COUNT 10000; hset t @scored; hsetnx t f @value; hstrlen large f; hvals h
+hexpire $h 1000 FIELDS 50000 @expiring; hexpireat $h 2000000000 FIELDS 50000 @expiring; hpexpire $h 1000000 FIELDS 50000 @expiring
+hpexpireat $h 2000000000000 FIELDS 50000 @expiring; hpersist $e FIELDS 50000 @expiring; httl e FIELDS 50000 @expiring
+hpttl e FIELDS 50000 @expiring; hexpiretime e FIELDS 50000 @expiring; hpexpiretime e FIELDS 50000 @expiring
 sadd t @members; scard s; sdiff s s2; sdiffstore t s s2; sinter s s2; sintercard 2 s s; sinterstore t s s2; sismember s @value
 smembers s; smismember s @members; smove $s2 s m1; spop $s 80000; srandmember s -100000; srem $s @members; sscan s 0 COUNT 10000
 sunion s2 s2; sunionstore t s2 s2
@@ -55,7 +58,7 @@ subscribe @channels & unsubscribe; ssubscribe @channels & sunsubscribe; psubscri
 pubsub|channels *; pubsub|help; pubsub|numpat; pubsub|numsub @members; pubsub|shardchannels *; pubsub|shardnumsub @members
 multi & mset @pairs & discard; multi & @reads & exec; watch @watched; watch @watched & unwatch
 !auth @half; client LIST; command; config GET *; echo @value; hello 3; info; ping @value; role; select 1; sentinel MASTERS; time
-slowlog GET -1; monitor; wait 0 0; quit; reset; multi; mset @new & flushdb; mset @new & flushall
+slowlog GET -1; monitor; wait 0 0; waitaof 0 0 0; readonly; readwrite; quit; reset; multi; mset @new & flushdb; mset @new & flushall
 """
 # A ! marks those that are always refused. These two leave a state in which the client's closing PING has no usual reply.
 FOLLOWED_BY = {"redis multi": "discard", "redis reset": "auth @token"}
@@ -77,6 +80,7 @@ class RedisCases:
         self.token = cluster.application("app")
         self.words = {
             "@keys": numbered("k{}", SIZE), "@pairs": numbered("k{} w", 10_000), "@new": numbered("new{0} new{0}", 10_000),
+            "@expiring": numbered("m{}", 50_000),
             "@members": numbered("m{}", 90_000), "@scored": numbered("{0} m{0}", 90_000), "@ids": numbered("{}-1", 90_000),
             "@absent": numbered("none{}", 1000), "@channels": numbered("m{}", 10_000), "@patterns": numbered("*p{}", 900),
             "@watched": numbered("k{}", 4096), "@value": [LARGEST_VALUE.decode()], "@half": ["w" * (len(LARGEST_VALUE) // 2)],
@@ -88,6 +92,8 @@ class RedisCases:
             client.fill(head, map(pattern.format, range(SIZE)))
         client.fill("ZADD y", map("0 m{}".format, range(SIZE)))
         client.fill("SADD s2", numbered("m{}", SIZE // 2))
+        client.do("COPY", "h", "e")
+        client.do("HEXPIRE", "e", 100_000, "FIELDS", 50_000, *numbered("m{}", 50_000))
         client.do("ZRANGESTORE", "z2", "z", 1, SIZE // 2)
         client.send(b"".join(command("XADD", "x", f"{number}-1", "f", "v") for number in range(SIZE)))
         client.send(b"".join(command("XADD", "g", f"{number}-1", "f", "v") for number in range(40_000)))
