@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/base/limits.h"
@@ -136,7 +137,7 @@ void judge_survey(const Survey& survey, const Side& source, const MoveOptions& o
     report.warning("writers", "clients are writing to " + source.name() + "; stop them before the copy");
   const auto short_leases =
       static_cast<size_t>(std::ranges::count_if(survey.lease_seconds, [&](int64_t seconds) {
-        return static_cast<uint64_t>(seconds) <= report.estimated_seconds;
+        return std::cmp_less_equal(seconds, report.estimated_seconds);
       }));
   if (short_leases > 0) {
     report.warning("leases",

@@ -25,7 +25,7 @@ CutoverRequests::CutoverRequests() : is_terminal_(isatty(STDIN_FILENO) != 0) {
 bool CutoverRequests::has_terminal() const { return is_terminal_ && tcgetpgrp(STDIN_FILENO) == getpgrp(); }
 
 std::string CutoverRequests::prompt() const {
-  const std::string by_signal = "run kill -USR1 " + std::to_string(getpid());
+  std::string by_signal = "run kill -USR1 " + std::to_string(getpid());
   if (!has_terminal()) return by_signal;
   tcflush(STDIN_FILENO, TCIFLUSH);
   return "press Enter, or " + by_signal;

@@ -49,6 +49,7 @@ void check_source_features(Cluster& cluster, const MoveTarget& target, Side& ser
   }
   std::vector<std::string> libraries;
   const Reply functions = server.read_one({"FUNCTION", "LIST"});
+  libraries.reserve(functions.items.size());
   for (const Reply& library : functions.items) libraries.push_back(library.field("library_name").text);
   if (!libraries.empty())
     report.warning("function_libraries",
