@@ -5,6 +5,7 @@
 
 #include "core/base/number_text.h"
 #include "core/state/accounts/api_token.h"
+#include "core/state/kv/collections/field_ends.h"
 #include "core/state/redis/call.h"
 #include "io/services/redis/limits.h"
 #include "sim/checkers/worker_checker.h"
@@ -171,16 +172,18 @@ void Cacher::read() {
   const std::string ns = redis_database(session.token.redis_space, session.database);
   const auto& items = truth_.keys.space(ns).items;
   if (items.empty()) return;
-  const std::string key(items.after(tape_.choose(static_cast<uint32_t>(items.size())))->key());
-  // DUMP returns a value of any type, with all its elements.
-  const Cached asked{{"DUMP", key}};
+  const KeyView item = items.after(tape_.choose(static_cast<uint32_t>(items.size())))->view();
+  const std::string key(item.key);
+  // DUMP returns a value of any type, with all its elements. But it has the expiry of fields in wall time.
+  const bool is_hash = item.type == ValueType::kHash;
+  const Cached asked{{is_hash ? "HGETALL" : "DUMP", key}};
   if (!session.cache.emplace(key, asked).second) return;
   session.asked = asked;
   std::vector<model::Words> commands;
   if (session.mode == "OPTIN") commands.push_back({"CLIENT", "CACHING", "YES"});
   // The model allows scripts of other clients only in the workers' database. A script's entry has the
   // replies that it got, and the workers' stream grows beyond a simulated segment of the log.
-  if (ns == kWorkerSpace && key != kWorkerStream && tape_.chance(500)) {
+  if (ns == kWorkerSpace && key != kWorkerStream && !is_hash && tape_.chance(500)) {
     commands.push_back({"EVAL", kDumpScript, "1", key});
   } else if (tape_.chance(300)) {
     commands.insert(commands.end(), {{"MULTI"}, asked.command, {"EXEC"}});
@@ -202,6 +205,13 @@ std::string Cacher::true_reply(const model::Words& command) const {
   return reply;
 }
 
+// A key may have become a hash with fields that expire before its DUMP was read.
+bool Cacher::is_comparable(const model::Words& command) const {
+  const std::optional<KeyView> item =
+      truth_.keys.get(redis_database(session_->token.redis_space, session_->database), command[1]);
+  return command[0] != "DUMP" || !item || first_field_end(*item) == 0;
+}
+
 void Cacher::check() {
   Line& line = session_->target.talk ? session_->target : session_->data;
   const Host& host = *hosts_[line.node];
@@ -217,7 +227,8 @@ void Cacher::check() {
     throw Violation("cache", host.name() + " is cut off, and keeps the connection of a client that caches");
   for (auto& [key, cached] : session_->cache) {
     // A process that stands still can't tell its clients anything.
-    if (!cached.reply || host.is_frozen() || *cached.reply == true_reply(cached.command)) {
+    if (!cached.reply || host.is_frozen() || !is_comparable(cached.command) ||
+        *cached.reply == true_reply(cached.command)) {
       cached.stale.reset();
       continue;
     }

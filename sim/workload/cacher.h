@@ -84,6 +84,7 @@ class Cacher {
   // Throws a Violation.
   void check();
   [[nodiscard]] std::string true_reply(const model::Words& command) const;
+  [[nodiscard]] bool is_comparable(const model::Words& command) const;
   void note(const std::string& what);
 
   const Profile& profile_;
