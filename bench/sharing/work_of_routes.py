@@ -18,7 +18,7 @@ CASES = """
 GET /; GET /.well-known/jwks.json; GET /assets/{version}/{file}; GET /health; GET /health/leader; GET /health/live
 GET /health/ready?verbose; GET /health/weight; GET /metrics; GET /version; GET openapi.json; GET /pki/ca.crl refused
 GET /pki/ca.crt refused; GET /_patronus/login refused; GET /_patronus/logout refused; POST /_patronus/logout refused
-GET /_patronus/host; GET access-points
+GET /_patronus/host; POST /_patronus/recheck connections; GET access-points
 GET state?limit=1000; GET state/{namespace}?limit=1000&meta; GET state/{namespace}/watch?from_revision=1; POST state/watch watches
 PUT state/{namespace}/{key} value; GET state/{namespace}/{key}; DELETE state/{namespace}/{key} new_key
 POST state/{namespace}/batch batch; POST redis/{namespace}/write members; POST redis/{namespace}/read all_members
@@ -29,6 +29,8 @@ GET namespaces?limit=1000; PUT namespaces/{namespace} grants; GET namespaces/{na
 POST namespaces/{namespace}/etcd etcd_leases; GET namespaces/{namespace}/etcd?limit=1000
 GET applications?limit=1000; POST applications application; GET applications/{name}; PUT applications/{name} login_rules
 GET activity; GET applications/{name}/activity; GET applications/{name}/clients?limit=1000; GET applications/{name}/slow
+GET applications/{name}/access?limit=1000; GET users/{id}/access?limit=1000; GET auth/personal-tokens
+POST auth/personal-tokens personal_token; DELETE auth/personal-tokens/{id} new_personal_token
 GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
 GET sites?limit=1000&sort=name; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site
 DELETE sites/{id} new; POST sites/import site_file; POST sites/change all_sites
@@ -220,6 +222,25 @@ class RouteCases:
 
     def application(self) -> Any:
         return {"name": self.name(), "redis": True, "etcd": True} | dict(self.login_rules())
+
+    def personal_token(self) -> Any:
+        for token in self.admin("GET", "/auth/personal-tokens")["items"]:
+            self.admin("DELETE", f"/auth/personal-tokens/{token['id']}")
+        self.admin("PUT", "/applications/a0", {"hosts": [{"host": "a0.example.org"}]})
+        self.new_session()
+        return {"name": self.name(), "applications": ["a0"]}
+
+    def new_personal_token(self) -> None:
+        body = self.personal_token()
+        client = self.cluster.http(self.headers["Authorization"].removeprefix("Bearer "))
+        self.ids["auth"] = client.do("POST", API + "/auth/personal-tokens", body)["id"]
+
+    def connections(self) -> bytes:
+        hosts = self.login_rules()
+        self.admin("PUT", "/applications/a1", hosts)
+        self.headers = {"Content-Type": "text/plain"}
+        line = f"anonymous {hosts['hosts'][0]['host']} GET - - - /\n".encode()
+        return line * ((32 << 10) // len(line))
 
     def certificate(self) -> Any:
         return {"key": f"{next(self.numbers):064}"}

@@ -217,6 +217,8 @@ enum class Mutant {
   kPruneLogAfterBase,      // retention removes the segment that continues the oldest base
   kNoBaseAfterSwitch,      // no base follows a switch of the cluster secret
   kReplayWholeSegments,    // a replay to a time applies the rest of the segment too
+  kReuseUsernames,         // a new user gets the username of another one
+  kKeepPersonalTokens,     // they outlast the reset of their user's password
 };
 
 #ifdef PATRONUS_MUTANTS

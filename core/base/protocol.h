@@ -70,5 +70,11 @@ inline constexpr Version kRedis74 = 4;           // the commands, options and re
 inline constexpr Version kFieldExpiry = 4;       // a field of a hash may have a time to live
 inline constexpr Version kSteppedCommands = 4;  // a command whose data is too much for an entry runs in steps
 inline constexpr Version kEtcdImports = 4;      // an import raises revisions, and keeps leases apart
+inline constexpr Version kUsernames = 4;        // each user has a name for applications
+inline constexpr Version kPersonalTokens = 4;   // and records of the use of applications
+inline constexpr Version kLoginConditions = 4;  // rules by method, network and second factor; HTTPS upstreams
+inline constexpr Version kAuditedAccess = 4;    // records of access have the change itself, with names
+inline constexpr Version kWholeRemovals =
+    4;  // invitations end with their user, and locks with their application
 
 }  // namespace patronus::protocol

@@ -33,6 +33,7 @@ Audited audit_update(const UpdateUserOp& op, const WriteResult& result);
 Audited audit_factors(const ChangeFactorsOp& op, const WriteResult& result);
 Audited audit_provider_user(const PutProviderUserOp& op, const WriteResult& result);
 Audited audit_login(const OpenSessionOp& op, const WriteResult& result);
+Audited audit_use(const UseApplicationOp& op, const WriteResult& result);
 Audited audit_end(const EndSessionsOp& op, const WriteResult& result);
 Audited audit_refresh(const RefreshSessionOp& op, const WriteResult& result);
 Audited audit_correction(const CorrectTimeOp& op, const WriteResult& result);
@@ -107,6 +108,15 @@ inline constexpr std::tuple kOperations = [] {
       Operation<CorrectTimeOp>{kAdmin, "accounts", audit_correction},
       Operation<ChangeFactorsOp>{kViewer, "accounts", audit_factors},
       Operation<PutProviderUserOp>{kAdmin, "accounts", audit_provider_user},
+      // describe_access_change() has the details of these three.
+      Operation<AddPersonalTokenOp>{
+          kViewer, "accounts",
+          [](const auto& op, auto&) { return audited("personal_token.create", op.user_id); }},
+      Operation<RevokePersonalTokensOp>{
+          kViewer, "accounts",
+          [](const auto& op, auto&) { return audited("personal_token.revoke", op.user_id); }},
+      // The role is the kind of its records, which have a space of their own.
+      Operation<UseApplicationOp>{kMember, kNotListed, audit_use},
 
       Operation<AdmitNodeOp>{kAdmin, "nodes",
                              [](const auto& op, auto&) {

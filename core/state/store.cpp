@@ -7,7 +7,9 @@
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/raft/configuration.h"
+#include "core/state/accounts/usernames.h"
 #include "core/state/applications/application_writes.h"
+#include "core/state/audit/access_changes.h"
 #include "core/state/audit/audit.h"
 #include "core/state/kv/writes.h"
 #include "core/state/operation_table.h"
@@ -33,6 +35,14 @@ WriteResult apply_operation(std::tuple<Components...>& components, const Op& op,
   };
   (try_it(std::get<Components>(components)), ...);
   return result;
+}
+
+void revoke_created_tokens(const std::string& user_id, Transaction& keys) {
+  for (const std::string& id : keys.keys().registry().tokens_created_by(user_id)) {
+    keys.keys().meter().add(limits::kChangedRowWork);
+    keys.remove(kApiTokenNamespace, id);
+  }
+  keys.commit();
 }
 
 }  // namespace
@@ -79,6 +89,8 @@ Applied Store::apply(const Entry& entry) {
       const std::string changes = of_tables != nullptr && version() >= protocol::kAuditedValues
                                       ? describe_changes(tables(), *of_tables)
                                       : std::string();
+      const std::string access =
+          version() >= protocol::kAuditedAccess ? describe_access_change(command->op, accounts(), kv()) : "";
       applied.result = execute(*command, entry.stamp, applied);
       of<ChangeLog>().follow(version());
       of<Tables>().follow(version());
@@ -88,6 +100,7 @@ Applied Store::apply(const Entry& entry) {
         if (!applied.audit_record)
           applied.audit_record = audit_of(*command, applied.result, entry.stamp, version());
         if (applied.audit_record && !changes.empty()) applied.audit_record->add_changes(changes);
+        if (applied.audit_record && !access.empty()) applied.audit_record->detail = access;
         if (applied.audit_record) of<Tables>().note(AuditRecord(*applied.audit_record));
         applied.x_request_id = std::move(command->x_request_id);
       }
@@ -206,6 +219,9 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
   if (account != nullptr && std::holds_alternative<ExpireSessionsOp>(*account) &&
       terms.version >= protocol::kNamespaces)
     tidy_up(keys);
+  if (const Outcome name = account != nullptr ? check_username(*account, kv()) : Outcome::kOk;
+      name != Outcome::kOk)
+    return refused(name);
   of<Tables>().count_work_in(&meter());
   WriteResult result = std::visit(
       [&](const auto& op) {
@@ -226,6 +242,13 @@ WriteResult Store::execute_once(const Command& command, const Stamp& stamp, cons
         }
       },
       command.op);
+  if (result.outcome == Outcome::kOk && version() >= protocol::kUsernames) {
+    if (account != nullptr) settle_username(*account, result, of<Accounts>(), keys);
+    if (std::holds_alternative<RaiseVersionOp>(command.op)) name_all_users(of<Accounts>(), keys);
+    if (const auto* deletion = std::get_if<DeleteUserOp>(account);
+        deletion != nullptr && deletion->revokes_tokens)
+      revoke_created_tokens(deletion->id, keys);
+  }
   const bool concerns_tables =
       std::holds_alternative<TableOp>(command.op) || std::holds_alternative<SiteAgentOp>(command.op) ||
       std::holds_alternative<RestoreOp>(command.op) || std::holds_alternative<RaiseVersionOp>(command.op);

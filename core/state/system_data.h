@@ -77,7 +77,7 @@ inline constexpr auto kSystemData = [] {
       {"_leases", 1, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // Locks with their waiters.
       {"_locks", 1, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
-      // The codes that logins to applications have used.
+      // The codes that logins to applications have used, and the logout tokens of the provider.
       {"_login-codes", 1, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
       // The settings of namespaces.
       {"_namespaces", 2, kNoSecrets, kFromDatabase, kNotForked, kAudited},
@@ -105,6 +105,8 @@ inline constexpr auto kSystemData = [] {
       {"_tokens", 1, kCredentials, kFromDatabase, kNotForked, kAudited},
       // An operator's hold of an upgrade. It is a key, because the oldest version must be able to store it.
       {"_upgrade", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
+      // All usernames that were ever given (accounts/usernames.h).
+      {"_usernames", 4, kNoSecrets, kFromDatabase, kNotForked, kNotAudited},
       // Each member's zone, by its id, so that it is known while the member is down.
       {"_zones", 2, kNoSecrets, kFromSnapshot, kForked, kNotAudited},
   });
@@ -150,6 +152,7 @@ inline constexpr std::string_view kUsedTickets = listed_namespace("_socket-ticke
 inline constexpr std::string_view kTokenUseNamespace = listed_namespace("_token_uses");
 inline constexpr std::string_view kApiTokenNamespace = listed_namespace("_tokens");
 inline constexpr std::string_view kUpgradeNamespace = listed_namespace("_upgrade");
+inline constexpr std::string_view kUsernameNamespace = listed_namespace("_usernames");
 inline constexpr std::string_view kZoneNamespace = listed_namespace("_zones");
 
 }  // namespace patronus

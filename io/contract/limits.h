@@ -91,6 +91,10 @@ inline constexpr Duration kLoginCodeRemembered = 10min;  // after its use
 inline constexpr Duration kLoginAttemptLife = 24h;  // until a browser that was sent to the dashboard returns
 // Encoded. Longer ones lead to the application's first page.
 inline constexpr size_t kReturnPathBytesMax = 7'680;
+inline constexpr size_t kRecheckBytesMax = 32 * kKiB;     // of the lines in one request
+inline constexpr Duration kApplicationUsePrecision = 1h;  // of the time of a user's last use in the state
+inline constexpr int64_t kPersonalTokenSeconds = int64_t{30} * 86'400;
+inline constexpr int64_t kPersonalTokenSecondsMax = int64_t{366} * 86'400;
 // A code is still remembered when a delayed request brings it again.
 static_assert(kLoginCodeRemembered >= 5 * kLoginCodeLife);
 static_assert(kSocketTicketRemembered >= 5 * kSocketTicketLife);

@@ -6,6 +6,7 @@ namespace patronus::api {
 
 // Each is in the file of its resource.
 std::span<const Operation> access_point_operations();
+std::span<const Operation> access_report_operations();
 std::span<const Operation> activity_operations();
 std::span<const Operation> admin_operations();
 std::span<const Operation> agent_admin_operations();
@@ -14,6 +15,7 @@ std::span<const Operation> application_check_operations();
 std::span<const Operation> application_login_operations();
 std::span<const Operation> application_logout_operations();
 std::span<const Operation> application_operations();
+std::span<const Operation> application_recheck_operations();
 std::span<const Operation> archive_operations();
 std::span<const Operation> backup_target_operations();
 std::span<const Operation> kit_operations();
@@ -54,6 +56,7 @@ std::span<const Operation> page_operations();
 std::span<const Operation> pair_operations();
 std::span<const Operation> password_operations();
 std::span<const Operation> path_operations();
+std::span<const Operation> personal_token_operations();
 std::span<const Operation> policy_operations();
 std::span<const Operation> proof_operations();
 std::span<const Operation> provider_login_operations();
@@ -111,6 +114,9 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"users", user_operations},
                                    {"users", token_operations},
                                    {"applications", application_check_operations},
+                                   {"applications", application_recheck_operations},
+                                   {"applications", personal_token_operations},
+                                   {"applications", access_report_operations},
                                    {"applications", application_login_operations},
                                    {"applications", application_logout_operations},
                                    {"applications", application_operations},

@@ -7,6 +7,7 @@
 #include "core/state/kv/key_rows.h"
 #include "core/state/kv/limits.h"
 #include "core/state/restore/staged_rows.h"
+#include "io/protocols/auth/tokens/invitation.h"
 #include "sim/checkers/finished.h"
 #include "sim/workload/generator.h"
 #include "sim/workload/http_text.h"
@@ -139,6 +140,10 @@ void Auditor::describe_command(const Command& command, const WriteResult& result
     to.chosen_number = result.outcome == patronus::Outcome::kNotFound ? 1 : 0;
   const auto* account = std::get_if<AccountOp>(&command.op);
   const auto* user = account == nullptr ? nullptr : std::get_if<CreateUserOp>(account);
+  const auto* update = std::get_if<UpdateUserOp>(account);
+  if (user != nullptr || (update != nullptr && update->password))
+    to.planned =
+        model::object({{"inviter", auth::inviter_in(user != nullptr ? user->password : *update->password)}});
   if (user != nullptr && user->first && result.outcome == patronus::Outcome::kOk)
     to.founder = model::object(
         {{"email", kSimEmail}, {"name", user->name}, {"role", "admin"}, {"password", kSimPassword}});

@@ -26,6 +26,7 @@ Json user_item(const State& state, const std::string& id) {
   return object({{"id", id},
                  {"email", fields.get("email")},
                  {"name", fields.get("name")},
+                 {"username", fields.get("username")},
                  {"role", fields.get("role")},
                  {"groups", groups},
                  {"disabled", flag_of(fields, "disabled")},
@@ -61,10 +62,14 @@ Response create_user(Execution& run) {
 }
 
 Response change_user(Execution& run) {
-  Json fields = existing_user(run).fields;
   const Json& changes = run.request.body;
+  if (run.is_entry && has(changes, "username") &&
+      run.state.usernames.emplace(in_lower_case(text_of(changes, "username")), run.arg("id")).first->second !=
+          run.arg("id"))
+    refuse(409, "username_taken");
+  Json fields = existing_user(run).fields;
   std::string detail;
-  for (const std::string name : {"email", "name", "role", "disabled", "password"}) {
+  for (const std::string name : {"email", "name", "username", "role", "disabled", "password"}) {
     if (!has(changes, name)) continue;
     // See log_in().
     if (name == "email") fields = with(fields, {{"until " + text_of(fields, "email"), run.revision}});
@@ -73,16 +78,24 @@ Response change_user(Execution& run) {
     detail += detail.empty() ? "" : ", ";
     detail += name == "disabled" && !flag_of(changes, name) ? "enabled" : name;
     if (name == "email" || name == "role") detail += " " + in_lower_case(text_of(changes, name));
+    if (name == "username") detail += " " + text_of(changes, name);
   }
   put_user(run, run.arg("id"), fields);
-  if (flag_of(fields, "disabled") || has(changes, "password")) end_sessions(run, run.arg("id"));
-  run.audit("user.update", run.arg("id"), Json(detail));
+  if (flag_of(fields, "disabled") || has(changes, "password")) end_logins(run, run.arg("id"));
+  run.audit("user.update", run.arg("id"), detail_beginning(run, detail));
   return user_response(200, run.arg("id"));
 }
 
 // Instead of a password, the user has the revision at which the link was made.
 Response invite(Execution& run, const std::string& id) {
-  put_user(run, id, with(run.state.users.at(id).fields, {{"password", Json()}, {"invited", run.revision}}));
+  // A token passes the responsibility on to its creator, if its node finds one.
+  const std::string inviter = text_of(run.planned, "inviter");
+  if (run.is_entry && run.credential.kind == Credential::Kind::kSession &&
+      inviter != run.credential.principal && run.state_at(run.credential.since).is_fourth)
+    refuse(500, "the invitation doesn't name its inviter");
+  put_user(run, id,
+           with(run.state.users.at(id).fields,
+                {{"password", Json()}, {"invited", run.revision}, {"inviter", inviter}}));
   return {.later = [id](const State& state) -> Response {
     if (!state.users.contains(id)) return {404, object({{"code", "not_found"}})};
     return {201, object({{"user", user_item(state, id)},
@@ -102,9 +115,18 @@ Response invite_again(Execution& run) {
   if (run.arg("id") == run.credential.principal) refuse(409, "own_account");
   // A user who is disabled while the request is under way gets the link.
   if (is_disabled && !run.is_entry) refuse(409, "user_disabled");
-  end_sessions(run, run.arg("id"));
-  run.audit("user.update", run.arg("id"), Json("password"));
+  end_logins(run, run.arg("id"));
+  run.audit("user.update", run.arg("id"), detail_beginning(run, "password"));
   return invite(run, run.arg("id"));
+}
+
+Json check_inviter(const State& state, const Request& request) {
+  const auto invited = state.users.find(request.args.at("_user"));
+  const std::string id = invited == state.users.end() ? "" : text_of(invited->second.fields, "inviter");
+  const Json inviter = state.users.contains(id) ? state.users.at(id).fields : object();
+  if (!id.empty() && (text_of(inviter, "role") != "admin" || flag_of(inviter, "disabled")))
+    refuse(401, "unauthorized");
+  return object();
 }
 
 // The link was made for `_user` at the revision `_invited`.
@@ -114,6 +136,7 @@ Response accept_invitation(Execution& run) {
   const Json fields = run.state.users.at(id).fields;
   if (number_of(fields, "invited") != run.number_arg("_invited") || flag_of(fields, "disabled"))
     refuse(401, "unauthorized");
+  run.plan(check_inviter);
   if (has(run.request.body, "password")) {
     put_user(run, id, with(fields, {{"password", run.request.body.get("password")}, {"invited", 0}}));
     run.done.audit.push_back({run.revision, id, "user.password", id, Json("")});
@@ -121,11 +144,22 @@ Response accept_invitation(Execution& run) {
   return user_response(200, id);
 }
 
+// Also those that these tokens have created.
+void revoke_tokens_of(State& state, const std::string& creator) {
+  for (const auto& [id, token] : Rows(state.tokens)) {
+    if (text_of(token.fields, "created_by") == creator && state.tokens.erase(id) > 0)
+      revoke_tokens_of(state, id);
+  }
+}
+
 Response delete_user(Execution& run) {
-  existing_user(run);
+  const Json user = existing_user(run).fields;
   run.state.users.erase(run.arg("id"));
-  end_sessions(run, run.arg("id"));
-  run.audit("user.delete", run.arg("id"));
+  end_logins(run, run.arg("id"));
+  if (run.has_arg("revoke_tokens")) revoke_tokens_of(run.state, run.arg("id"));
+  const std::string who =
+      text_of(user, "email") + ", " + text_of(user, "role") + ", username " + text_of(user, "username");
+  run.audit("user.delete", run.arg("id"), detail_beginning(run, run.state.is_fourth ? who : ""));
   return {204};
 }
 
@@ -231,6 +265,8 @@ Json check_databases(const State& state, const Request& request) {
   return object();
 }
 
+std::string token_words(const Json& token) { return text_of(token, "name") + ", " + text_of(token, "role"); }
+
 Response create_token(Execution& run) {
   const Json& wanted = run.request.body;
   if (has(wanted, "expires_at") && run.number_arg("_expires_ms") <= run.node_wall_ms)
@@ -240,13 +276,15 @@ Response create_token(Execution& run) {
               with(wanted, {{"created_by", run.credential.principal},
                             {"created_ms", run.chosen_number},
                             {"expires_ms", run.number_arg("_expires_ms")}}));
-  run.audit("token.create", run.chosen_id, Json(text_of(wanted, "name") + ", " + text_of(wanted, "role")));
+  run.audit("token.create", run.chosen_id, detail_beginning(run, token_words(wanted)));
   return {201, with(token_item(run.chosen_id, run.state.tokens.at(run.chosen_id)), {{"token", anything()}})};
 }
 
 Response revoke_token(Execution& run) {
-  if (run.state.tokens.erase(run.arg("id")) == 0) refuse(404, "not_found");
-  run.audit("token.revoke", run.arg("id"));
+  const auto token = run.state.tokens.extract(run.arg("id"));
+  if (token.empty()) refuse(404, "not_found");
+  run.audit("token.revoke", run.arg("id"),
+            detail_beginning(run, run.state.is_fourth ? token_words(token.mapped().fields) : ""));
   return {204};
 }
 
@@ -273,8 +311,11 @@ Response list_audit(Execution& run) {
     const bool is_wanted = (!run.has_arg("user") || record->user == run.arg("user")) &&
                            (!run.has_arg("action") || record->action == run.arg("action"));
     const bool is_listed = !run.has_arg("_below") || record->revision < run.number_arg("_below");
-    if (is_wanted && is_listed && record->revision <= run.revision)
-      items.emplace_back("", with(audit_item(*record), {{"at", anything()}}));
+    if (!is_wanted || !is_listed || record->revision > run.revision) continue;
+    const auto user = run.state.users.find(record->user);
+    const Json name = user != run.state.users.end() ? user->second.fields.get("email") : anything();
+    items.emplace_back("", with(audit_item(*record),
+                                {{"at", anything()}, {"user_name", name}, {"object_name", anything()}}));
   }
   return {200, with(run.page(items), {{"revision", run.revision}})};
 }
@@ -318,6 +359,10 @@ Json token_item(const std::string& id, const Row& token) {
                  {"created_at", anything()},
                  {"created_by", fields.get("created_by")},
                  {"expires_at", fields.get("expires_at")}});
+}
+
+Json detail_beginning(const Execution& run, const std::string& text) {
+  return run.state.is_fourth ? beginning_with(text) : Json(text);
 }
 
 Response user_response(int status, const std::string& id) {

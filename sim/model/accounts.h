@@ -10,9 +10,17 @@ namespace patronus::sim::model {
 
 // accounts.cpp
 Json token_item(const std::string& id, const Row& token);
+// Of an audit record. From protocol version 4 on, it also tells what the write has replaced or ended.
+Json detail_beginning(const Execution& run, const std::string& text);
 Response user_response(int status, const std::string& id);
 size_t end_sessions(Execution& run, const std::string& user, const std::string& except = {});
 Response open_session(Execution& run, const std::string& user);
+
+// personal_tokens.cpp: ends the user's sessions and personal tokens.
+void end_logins(Execution& run, const std::string& user);
+
+// usernames.cpp: gives a username to each user who has none, the oldest first.
+void name_users(State& state);
 
 // factors.cpp
 List factor_kinds(const Json& user);

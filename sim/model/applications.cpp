@@ -28,7 +28,7 @@ Json application_fields(const Json& settings, const Json& plan) {
   for (const char* name :
        {"quota_bytes", "history_bytes", "connections_max", "work_percent", "script_seconds"})
     fields = with(fields, {{name, settings.get(name)}});
-  return fields;
+  return with(fields, {{"hosts", list_of(settings, "hosts")}});
 }
 
 // Also those that consist only of tokens. Their revisions are 0.
@@ -94,7 +94,6 @@ Json application_item(const State& state, const Rules& rules, const std::string&
                            {"adopted", row.modified != 0},
                            {"etcd", !etcd_space.empty()},
                            {"etcd_namespace", etcd_space.empty() ? Json() : Json(etcd_space)},
-                           {"hosts", List()},
                            {"usage", usage_item(state, rules, name, row.fields)},
                            {"created_at", row.modified == 0 ? Json() : beginning_with("")},
                            {"mod_revision", row.modified}});
@@ -102,7 +101,13 @@ Json application_item(const State& state, const Rules& rules, const std::string&
 
 Response application_response(const Execution& run, const Row& row, bool with_tokens) {
   return {.later = [=, name = run.arg("name"), rules = run.rules](const State& state) -> Response {
-    const Json item = application_item(state, rules, name, row);
+    Json item = application_item(state, rules, name, row);
+    List warnings;
+    for (const std::string& space : owned_spaces(name, row.fields)) {
+      if (state.settings.contains(space) && !flag_of(state.settings.at(space).fields, "private"))
+        warnings.push_back(beginning_with(space + " has settings of its own and is not private"));
+    }
+    if (with_tokens && !warnings.empty()) item = with(item, {{"warnings", warnings}});
     List tokens;
     for (const auto& [id, token] : tokens_of(state, name))
       tokens.push_back(with(token_item(id, token), {{"last_used_at", anything()}}));
@@ -229,7 +234,8 @@ Json issue_token(Execution& run, const std::string& name, const Json& plan) {
                  {"token", anything()},
                  {"token_id", run.chosen_id},
                  {"replaced", List()},
-                 {"lost_grants", List()}});
+                 {"lost_grants", List()},
+                 {"warnings", anything()}});
 }
 
 Json plan_addition(const State& state, const Request& request) {
@@ -360,6 +366,8 @@ Response remove_application(Execution& run) {
   for (const std::string& space : owned_spaces(name, row.fields)) {
     deleted += std::exchange(run.state.spaces.at(space), {}).size();
     run.state.settings.erase(space);
+    std::erase_if(run.state.locks,
+                  [&](const auto& one) { return run.state.is_fourth && one.first.starts_with(space + "/"); });
     run.done.clearings.emplace(space, run.revision);
   }
   run.state.applications.erase(name);

@@ -110,8 +110,8 @@ Response remove_all_factors(Execution& run) {
   if (!run.state.users.contains(id)) refuse(404, "not_found");
   run.put_row(run.state.users, id,
               with(run.state.users.at(id).fields, {{"totp", ""}, {"passkeys", List()}, {"codes", 0}}));
-  end_sessions(run, id);
-  run.audit("user.update", id, Json("factors removed"));
+  end_logins(run, id);
+  run.audit("user.update", id, detail_beginning(run, "factors removed"));
   return user_response(200, id);
 }
 

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
+#include "sim/model/accounts.h"
 #include "sim/model/redis.h"
 #include "sim/model/versions.h"
 #include "sim/world/violation.h"
@@ -23,8 +24,8 @@ const std::map<std::string_view, Operation>& all_operations() {
     std::map<std::string_view, Operation> all;
     for (const auto operations :
          {key_operations(), lease_operations(), etcd_operations(), etcd_import_operations(),
-          account_operations(), factor_operations(), table_operations(), namespace_operations(),
-          cluster_operations(), application_operations()}) {
+          account_operations(), factor_operations(), personal_token_operations(), table_operations(),
+          namespace_operations(), cluster_operations(), application_operations()}) {
       for (const Operation& operation : operations) all.emplace(operation.action, operation);
     }
     return all;
@@ -210,6 +211,7 @@ void Model::commit(const LogEntry& entry, int64_t now_ms) {
   next.is_third = entry.is_third;
   next.is_fourth = entry.is_fourth;
   next.is_upgraded = entry.is_upgraded;
+  if (next.is_fourth) name_users(next);
   take_usage(entry, next);
   halfway_ = entry.halfway;
   wall_offset_ms_ = std::max(wall_offset_ms_, entry.wall_ms - now_ms);
@@ -404,14 +406,9 @@ void Model::check(Call& call, const Response& response, int64_t now_ms) const {
     }
   }
   check_admission(call, 0, now_ms);
-  const State& known = *at(oldest_known(call)).state;
-  const bool is_too_new =
-      (!known.is_upgraded && (needs_upgrade(call.request) || names_wide_key(call.request))) ||
-      (!known.is_third && call.request.action.find("/applications") != std::string::npos &&
-       writes(call.request)) ||
-      (!known.is_fourth && call.request.action.ends_with("}/etcd")) ||
-      (!known.is_third && needs_site_routing(call.request));
-  if (is_too_new && text_of(response.body, "code") == "upgrade_pending") return;
+  if (text_of(response.body, "code") == "upgrade_pending" &&
+      is_too_new(*at(oldest_known(call)).state, call.request))
+    return;
   int64_t past = past_revision_of(call.request);
   if (call.request.is_etcd()) past = state().numbering(*spaces_of(call.request).begin()).index_of(past);
   const bool is_compacted =

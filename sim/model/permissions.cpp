@@ -44,6 +44,7 @@ constexpr Row kRows[] = {
     {kNobody,   kNone,      "POST",   "/api/v1/auth/recover"},
     {kNobody,   kAll,       "GET POST", "/_patronus/logout"},
     {kNobody,   kAll,       "GET",    "/_patronus/host"},
+    {kNobody,   kAll,       "POST",   "/_patronus/recheck"},
     {kMember,   kAll,       "GET",    "/api/v1/auth/me"},
     {kMember,   kUnlimited, "GET",    "/api/v1/auth/check"},
     {kMember,   kUsers,     "POST",   "/api/v1/auth/logout /api/v1/auth/change-password"},
@@ -51,6 +52,8 @@ constexpr Row kRows[] = {
     {kViewer,   kUsers,     "POST",   "/api/v1/ws/ticket"},
     {kMember,   kUsers,     "GET DELETE", "/api/v1/auth/sessions"},
     {kMember,   kUsers,     "DELETE", "/api/v1/auth/sessions/{id}"},
+    {kMember,   kUsers,     "GET POST", "/api/v1/auth/personal-tokens"},
+    {kMember,   kUnlimited, "DELETE", "/api/v1/auth/personal-tokens/{id}"},
 
     // Other kinds of login. The routes for nobody check a signature, code or secret.
     {kNobody,   kAll,       "GET",    "/api/v1/auth/methods /api/v1/auth/sso/callback"},
@@ -74,7 +77,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/tokens/{id}/certificates"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
-    {kAdmin,    kUnlimited, "GET",    "/api/v1/audit"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/audit /api/v1/users/{id}/access /api/v1/applications/{name}/access"},
 
     // Applications. A token that is limited to namespaces may also read its own.
     {kViewer,   kAll,       "GET",    "/api/v1/applications /api/v1/activity"},

@@ -160,9 +160,11 @@ struct State {
   std::map<std::string, Lock> locks;  // by "namespace/name"
   int64_t last_fencing_token = 0;
   Rows users;
-  std::map<std::string, std::string> sessions;  // the user of each
-  std::map<int64_t, std::string> devices;       // by revision: the session that has confirmed the login
+  std::map<std::string, std::string> sessions;   // the user of each
+  std::map<int64_t, std::string> devices;        // by revision: the session that has confirmed the login
+  std::map<std::string, std::string> usernames;  // in lower case, with the user who has or had each
   Rows tokens;
+  Rows personal_tokens;
   Rows sites;
   Rows policies;
   friend bool operator==(const State&, const State&) = default;
@@ -285,6 +287,7 @@ std::span<const Operation> etcd_operations();
 std::span<const Operation> etcd_import_operations();
 std::span<const Operation> account_operations();
 std::span<const Operation> factor_operations();
+std::span<const Operation> personal_token_operations();
 std::span<const Operation> table_operations();
 std::span<const Operation> namespace_operations();
 std::span<const Operation> cluster_operations();

@@ -15,6 +15,25 @@ bool needs_third_version(const Words& command) {
 
 bool needs_fourth_version(const Words& command) { return command[0].starts_with("HP"); }
 
+bool needs_site_routing(const Request& request) {
+  const auto routes = [](const Json& policy) { return has(policy, "source_tag") || has(policy, "priority"); };
+  const auto lacks_a_cost = [](const Json& site) {
+    return has(site, "endpoints") && std::ranges::any_of(list_of(site, "endpoints"), [](const Json& line) {
+             return has(line, "cost_unknown");
+           });
+  };
+  return routes(request.body) || lacks_a_cost(request.body) ||
+         request.action == "POST /api/v1/sites/change" ||
+         (has(request.body, "sites") && std::ranges::any_of(list_of(request.body, "sites"), lacks_a_cost)) ||
+         (has(request.body, "policies") && std::ranges::any_of(list_of(request.body, "policies"), routes));
+}
+
+bool names_wide_key(const Request& request) {
+  const std::string text = describe(request);
+  return std::ranges::any_of(
+      wide_keys(), [&](const auto& key) { return text.find(shown(Json(key))) != std::string::npos; });
+}
+
 }  // namespace
 
 bool needs_upgrade(const Request& request) {
@@ -37,23 +56,15 @@ bool lacks_version_before_rights(const State& state, const Rights& rights, Reque
          (!state.is_fourth && std::ranges::any_of(request.commands, needs_fourth_version));
 }
 
-bool needs_site_routing(const Request& request) {
-  const auto routes = [](const Json& policy) { return has(policy, "source_tag") || has(policy, "priority"); };
-  const auto lacks_a_cost = [](const Json& site) {
-    return has(site, "endpoints") && std::ranges::any_of(list_of(site, "endpoints"), [](const Json& line) {
-             return has(line, "cost_unknown");
-           });
-  };
-  return routes(request.body) || lacks_a_cost(request.body) ||
-         request.action == "POST /api/v1/sites/change" ||
-         (has(request.body, "sites") && std::ranges::any_of(list_of(request.body, "sites"), lacks_a_cost)) ||
-         (has(request.body, "policies") && std::ranges::any_of(list_of(request.body, "policies"), routes));
-}
-
-bool names_wide_key(const Request& request) {
-  const std::string text = describe(request);
-  return std::ranges::any_of(
-      wide_keys(), [&](const auto& key) { return text.find(shown(Json(key))) != std::string::npos; });
+bool is_too_new(const State& state, const Request& request) {
+  const bool changes_application =
+      request.action.find("/applications") != std::string::npos && !request.action.starts_with("GET");
+  const bool is_of_fourth = request.action.ends_with("}/etcd") ||
+                            request.action == "POST /api/v1/auth/personal-tokens" ||
+                            has(request.body, "username") || request.args.contains("revoke_tokens");
+  return (!state.is_upgraded && (needs_upgrade(request) || names_wide_key(request))) ||
+         (!state.is_third && (changes_application || needs_site_routing(request))) ||
+         (!state.is_fourth && is_of_fourth);
 }
 
 }  // namespace patronus::sim::model

@@ -10,7 +10,7 @@ namespace patronus::sim::model {
 [[nodiscard]] bool needs_upgrade(const Request& request);
 // A Redis command is too new for the cluster, and the caller may run it and all commands before it.
 [[nodiscard]] bool lacks_version_before_rights(const State& state, const Rights& rights, Request request);
-[[nodiscard]] bool needs_site_routing(const Request& request);
-[[nodiscard]] bool names_wide_key(const Request& request);
+// A node with this state may answer "upgrade_pending".
+[[nodiscard]] bool is_too_new(const State& state, const Request& request);
 
 }  // namespace patronus::sim::model

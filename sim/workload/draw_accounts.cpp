@@ -54,10 +54,18 @@ Request draw_user_change(Draw& d) {
   Json changes = object();
   if (d.chance(200)) changes = with(changes, {{"email", draw_email(d)}});
   if (d.chance(200)) changes = with(changes, {{"name", d.pick({"Somebody", "Nobody"})}});
+  if (d.state().is_fourth && d.chance(150))
+    changes = with(changes, {{"username", d.pick({"ann", "Bo", "cy-sim", "zed", "ZED"})}});
   if (!d.has_fixed_role(id) && d.chance(700)) changes = with(changes, {{"role", draw_role(d)}});
   if (d.chance(300)) changes = with(changes, {{"disabled", d.chance(400)}});
   if (d.chance(150)) changes = with(changes, {{"password", new_password(d)}});
   return d.idempotent(d.with_condition({"PUT /api/v1/users/{id}", {{"id", id}}, changes}, d.state().users));
+}
+
+Request draw_user_removal(Draw& d) {
+  Request request{"DELETE /api/v1/users/{id}", {{"id", draw_user_id(d)}}};
+  if (d.state().is_fourth && d.chance(500)) request.args["revoke_tokens"] = "1";
+  return d.idempotent(d.with_condition(request, d.state().users));
 }
 
 Request draw_password_change(Draw& d) {
@@ -91,11 +99,7 @@ Request draw_audit_search(Draw& d) {
 constexpr Choice kAccountChoices[] = {
     {2, draw_new_user},
     {4, draw_user_change},
-    {1,
-     [](Draw& d) {
-       return d.idempotent(
-           d.with_condition({"DELETE /api/v1/users/{id}", {{"id", draw_user_id(d)}}}, d.state().users));
-     }},
+    {1, draw_user_removal},
     {1, [](Draw& d) { return Request{"GET /api/v1/users/{id}", {{"id", d.id_in(d.state().users)}}}; }},
     {1, [](Draw& d) { return d.paged({"GET /api/v1/users"}); }},
     {3, draw_invitation},

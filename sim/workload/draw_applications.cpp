@@ -29,6 +29,11 @@ Json draw_application_settings(const Draw& d, const std::string& name, bool is_n
   Json body = object();
   if (name == "shop" && (is_new || d.chance(300))) body = with(body, {{"redis", d.chance(850)}});
   if (is_new || d.chance(300)) body = with(body, {{"etcd", d.chance(600)}});
+  if (d.chance(800)) {
+    const Json host =
+        object({{"host", name + ".apps.example"}, {"upstreams", model::List()}, {"rules", model::List()}});
+    body = with(body, {{"hosts", model::List{host}}});
+  }
   if (d.chance(400))
     body = with(body, {{"history_bytes", d.chance(200) ? 0 : d.number(d.profile.fills_quota ? 450 : 3'000)}});
   if (d.profile.small_quotas && d.chance(850))
@@ -116,7 +121,22 @@ Request draw_as_an_application(Draw& d) {
   return draw_from(d, d.chance(150) ? lease_choices() : key_choices());
 }
 
+// A new token needs a recent login, so they are left out if clocks may be far off.
+Request draw_personal_token_request(Draw& d) {
+  const std::string path = " /api/v1/auth/personal-tokens";
+  const model::Rows& tokens = d.state().personal_tokens;
+  if (d.profile.time_may_be_corrected() || d.chance(150)) return as_a_user(d, {"GET" + path}, d.chance(700));
+  if (tokens.size() >= 4 || d.chance(tokens.empty() ? 30 : 400))
+    return as_a_user(d, {"DELETE" + path + "/{id}", {{"id", d.id_in(tokens)}}}, true);
+  const Json body = object(
+      {{"name", d.pick({"laptop", "ci"})}, {"applications", model::List{Json(draw_application_name(d))}}});
+  Request request = as_a_user(d, {"POST" + path, {}, body}, d.chance(600));
+  if (request.body == body) request.args["_user"] = d.caller->principal;
+  return request;
+}
+
 constexpr Choice kKindsOfApplicationRequests[] = {
+    {12, draw_personal_token_request},
     {3, draw_addition},
     {3, draw_application_change},
     {2, draw_rotation},

@@ -311,7 +311,8 @@ void Generator::learn(Client& client, const model::Call& call, const model::Resp
     if (model::has(fields, "etcd_namespace"))
       credentials_.back().etcd_space = model::text_of(fields, "etcd_namespace");
   };
-  if (call.request.action == "POST /api/v1/tokens" && response.status == 201)
+  // The model refuses a personal token everywhere, like an API token that has ended.
+  if (call.request.action.ends_with("tokens") && response.status == 201)
     keep_token(model::text_of(body, "id"), call.request.body);
   if (const std::string id = model::text_of(body, "token_id"); model_.state().tokens.contains(id))
     keep_token(id, model_.state().tokens.at(id).fields);

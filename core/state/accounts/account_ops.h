@@ -12,6 +12,7 @@
 #include "core/base/limits.h"
 #include "core/base/types.h"
 #include "core/state/accounts/login_state.h"
+#include "core/state/accounts/user_access.h"
 #include "core/state/rights/role.h"
 
 namespace patronus {
@@ -24,7 +25,8 @@ struct CreateUserOp {
   std::string name;
   UserRole role = UserRole::kViewer;
   std::string password;
-  bool first = false;  // only if there is no user yet
+  bool first = false;         // only if there is no user yet
+  std::string username = {};  // empty: it is derived from the address (usernames.h)
 
   void serialize(auto& ar) {
     ar(id, limits::kAccountIdBytesMax);
@@ -33,6 +35,7 @@ struct CreateUserOp {
     serialize_role(ar, role);
     ar(password, limits::kStoredPasswordBytesMax);
     ar(first);
+    ar.added(protocol::kUsernames, username, limits::kUsernameBytesMax);
   }
   friend bool operator==(const CreateUserOp&, const CreateUserOp&) = default;
 };
@@ -46,6 +49,10 @@ struct UpdateUserOp {
   std::optional<std::string> password;  // set by an administrator; ends all sessions of the user
   std::optional<Index> expected;        // mod_revision
   bool drops_factors = false;           // also ends all sessions of the user
+  std::string username = {};            // empty: it stays
+
+  // The user's sessions and personal tokens.
+  [[nodiscard]] bool ends_logins() const { return disabled.value_or(false) || password || drops_factors; }
 
   void serialize(auto& ar) {
     ar(id, limits::kAccountIdBytesMax);
@@ -57,6 +64,7 @@ struct UpdateUserOp {
     ar(password, limits::kStoredPasswordBytesMax);
     ar(expected);
     ar.added(protocol::kCompanyLogin, drops_factors);
+    ar.added(protocol::kUsernames, username, limits::kUsernameBytesMax);
   }
   friend bool operator==(const UpdateUserOp&, const UpdateUserOp&) = default;
 };
@@ -64,10 +72,12 @@ struct DeleteUserOp {
   static constexpr uint8_t kTag = 2;
   std::string id;
   std::optional<Index> expected;
+  bool revokes_tokens = false;  // Registry::tokens_created_by() the user
 
   void serialize(auto& ar) {
     ar(id, limits::kAccountIdBytesMax);
     ar(expected);
+    ar.added(protocol::kWholeRemovals, revokes_tokens);
   }
   friend bool operator==(const DeleteUserOp&, const DeleteUserOp&) = default;
 };
@@ -100,6 +110,7 @@ struct OpenSessionOp {
   std::string agent;
   // A session that another one has confirmed begins and ends no later than that one.
   LoginProof proof = {};
+  bool has_provider_factor = false;  // the provider has reported a second factor
 
   void serialize(auto& ar) {
     ar(id, limits::kAccountIdBytesMax);
@@ -111,6 +122,7 @@ struct OpenSessionOp {
     ar(address, limits::kSessionAddressBytesMax);
     ar(agent, limits::kSessionAgentBytesMax);
     ar.added(protocol::kCompanyLogin, proof);
+    ar.added(protocol::kLoginConditions, has_provider_factor);
   }
   friend bool operator==(const OpenSessionOp&, const OpenSessionOp&) = default;
 };
@@ -223,7 +235,8 @@ struct PutProviderUserOp {
   ProviderAccount account;
   std::string email;
   std::string name;
-  std::optional<UserRole> role;  // nullopt: the user exists, and keeps the role
+  std::optional<UserRole> role;    // nullopt: the user exists, and keeps the role
+  bool is_email_doubtful = false;  // the user may have chosen it, so it yields no plain username
 
   void serialize(auto& ar) {
     ar(id, limits::kAccountIdBytesMax);
@@ -231,13 +244,64 @@ struct PutProviderUserOp {
     ar(email, limits::kEmailBytesMax);
     ar(name, limits::kUserNameBytesMax);
     ar.compact(role, UserRole::kMember);
+    ar.added(protocol::kUsernames, is_email_doubtful);
     ar.needs(protocol::kCompanyLogin);
   }
   friend bool operator==(const PutProviderUserOp&, const PutProviderUserOp&) = default;
 };
 
+// At the user's limit, tokens that have expired make room.
+struct AddPersonalTokenOp {
+  static constexpr uint8_t kTag = 13;
+  std::string user_id;
+  PersonalToken token;
+
+  void serialize(auto& ar) {
+    ar(user_id, limits::kAccountIdBytesMax);
+    ar(token);
+    ar.needs(protocol::kPersonalTokens);
+  }
+  friend bool operator==(const AddPersonalTokenOp&, const AddPersonalTokenOp&) = default;
+};
+struct RevokePersonalTokensOp {
+  static constexpr uint8_t kTag = 14;
+  std::string user_id;
+  std::string id;  // empty: all
+
+  void serialize(auto& ar) {
+    ar(user_id, limits::kAccountIdBytesMax);
+    ar(id, limits::kAccountIdBytesMax);
+    ar.needs(protocol::kPersonalTokens);
+  }
+  friend bool operator==(const RevokePersonalTokensOp&, const RevokePersonalTokensOp&) = default;
+};
+
+// Records that a user has logged in to an application, or still uses it. The audit log gets logins, and the
+// uses of personal tokens.
+struct UseApplicationOp {
+  static constexpr uint8_t kTag = 15;
+  std::string user_id;
+  std::string application;  // empty for a host that is only in the setting app_hosts
+  std::string host;
+  std::string address = {};   // of the client, if it is known
+  std::string token_id = {};  // of a personal token
+  bool is_login = false;
+
+  void serialize(auto& ar) {
+    ar(user_id, limits::kAccountIdBytesMax);
+    ar(application, limits::kNamespaceBytesMax);
+    ar(host, limits::kAddressBytesMax);
+    ar(address, limits::kSessionAddressBytesMax);
+    ar(token_id, limits::kAccountIdBytesMax);
+    ar(is_login);
+    ar.needs(protocol::kPersonalTokens);
+  }
+  friend bool operator==(const UseApplicationOp&, const UseApplicationOp&) = default;
+};
+
 using AccountOp = std::variant<CreateUserOp, UpdateUserOp, DeleteUserOp, SetPasswordOp, OpenSessionOp,
                                RefreshSessionOp, EndSessionsOp, TouchSessionsOp, ExpireSessionsOp,
-                               AddSigningKeyOp, CorrectTimeOp, ChangeFactorsOp, PutProviderUserOp>;
+                               AddSigningKeyOp, CorrectTimeOp, ChangeFactorsOp, PutProviderUserOp,
+                               AddPersonalTokenOp, RevokePersonalTokensOp, UseApplicationOp>;
 
 }  // namespace patronus

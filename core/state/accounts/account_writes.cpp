@@ -45,6 +45,7 @@ WriteResult Accounts::execute(const UpdateUserOp& op, Index at, const Stamp&) {
     ++changed.password_version;
   }
   if (op.drops_factors) changed.login.factors = {};
+  if (op.ends_logins() && !MUTANT(kKeepPersonalTokens)) changed.access.tokens.clear();
   changed.mod_revision = at;
   const bool sessions_end =
       changed.disabled || op.drops_factors || (op.password.has_value() && !MUTANT(kKeepSessionsOnReset));
@@ -117,9 +118,15 @@ WriteResult Accounts::execute(const OpenSessionOp& op, Index, const Stamp& stamp
     (void)sessions_.erase(oldest->id);
   }
   sessions_.put(session);
-  if (login != who->login) {
+  const bool has_provider_factor =
+      op.has_provider_factor || (op.proof.kind == LoginProof::Kind::kConfirmed &&
+                                 std::ranges::count(who->access.factor_sessions, op.proof.id) > 0);
+  if (login != who->login || has_provider_factor) {
     User changed = *who;
     changed.login = std::move(login);
+    std::vector<std::string>& ids = changed.access.factor_sessions;
+    std::erase_if(ids, [&](const std::string& id) { return !sessions_.contains(id) || id == op.id; });
+    if (has_provider_factor) ids.push_back(op.id);
     put(std::move(changed));
   }
   return done(op.id, 1);

@@ -12,7 +12,8 @@ constexpr size_t kAccountOverheadBytes = 256;  // map nodes and indexes
 
 size_t bytes_of(const User& user) {
   return kAccountOverheadBytes + 2 * (user.id.size() + user.email.size()) + user.name.size() +
-         user.password.size() + (user.login == LoginState{} ? 0 : 2 * serialized(user.login).size());
+         user.password.size() + (user.login == LoginState{} ? 0 : 2 * serialized(user.login).size()) +
+         (user.access == UserAccess{} ? 0 : serialized(user.access).size());
 }
 bool is_id(std::string_view id) { return !id.empty() && id.size() <= limits::kAccountIdBytesMax; }
 bool is_active_admin(const User& user) { return user.role == UserRole::kAdmin && !user.disabled; }
@@ -83,6 +84,7 @@ void Accounts::put(User user) {
   if (is_active_admin(user)) ++admins_;
   by_email_.emplace(user.email, user.id);
   if (const auto& account = user.login.provider) by_subject_[{account->issuer, account->subject}] = user.id;
+  for (const PersonalToken& token : user.access.tokens) by_personal_token_[token.id] = user.id;
   const std::string id = user.id;
   users_.put(id, std::move(user));
 }
@@ -92,6 +94,7 @@ void Accounts::unlink(const User& user) {
   if (is_active_admin(user)) --admins_;
   if (!MUTANT(kKeepOldAddress)) by_email_.erase(user.email);
   if (const auto& account = user.login.provider) by_subject_.erase({account->issuer, account->subject});
+  for (const PersonalToken& token : user.access.tokens) by_personal_token_.erase(token.id);
 }
 
 uint64_t Accounts::end_sessions_of(const std::string& user_id, std::string_view but_not) {

@@ -32,6 +32,12 @@ struct User {
   Index create_revision;
   Index mod_revision;
   LoginState login = {};
+  UserAccess access = {};
+
+  // Null if the user has none with this id. It may have expired.
+  [[nodiscard]] const PersonalToken* personal_token(std::string_view token_id) const;
+  // For a session of this user.
+  [[nodiscard]] bool has_shown_factor(std::string_view session_id) const;
 
   // Everything but the id, which is the row's key.
   void serialize(auto& ar) {
@@ -44,7 +50,11 @@ struct User {
     ar.time(created_wall_ms);
     ar(create_revision);
     ar(mod_revision);
-    ar.last_struct(login);
+    if (!ar.has(protocol::kUsernames)) return ar.last_struct(login);
+    if (!ar.continues(login != LoginState{} || access != UserAccess{})) return;
+    ar(login);
+    ar.last_struct(access);
+    ar.check(login != LoginState{} || access != UserAccess{});
   }
 };
 
@@ -78,6 +88,7 @@ class Accounts : public TableComponent<Accounts> {
   const User* user(std::string_view id) const { return users_.find(id); }
   const User* user_by_email(std::string_view email) const;
   const User* user_of_provider(const std::string& issuer, const std::string& subject) const;
+  const User* user_of_personal_token(std::string_view token_id) const;
   std::optional<Session> session(std::string_view id) const { return sessions_.find(id); }
   // The same without copying it.
   std::optional<SessionView> session_view(std::string_view id) const { return sessions_.view(id); }
@@ -96,6 +107,8 @@ class Accounts : public TableComponent<Accounts> {
   Outcome check(const Authority& authority, const Stamp& stamp) const;
 
   WriteResult apply(const AccountOp& op, Index at, const Stamp& stamp);
+  // For usernames.h, which keeps them unique. The user exists.
+  void set_username(const std::string& id, std::string name);
 
   // Ends all sessions except `but_not`, for a restore. Returns how many ended.
   uint64_t end_all_sessions(std::string_view but_not) { return sessions_.erase_all(but_not); }
@@ -125,6 +138,9 @@ class Accounts : public TableComponent<Accounts> {
   WriteResult execute(const CorrectTimeOp& op, Index at, const Stamp& stamp);
   WriteResult execute(const ChangeFactorsOp& op, Index at, const Stamp& stamp);
   WriteResult execute(const PutProviderUserOp& op, Index at, const Stamp& stamp);
+  WriteResult execute(const AddPersonalTokenOp& op, Index at, const Stamp& stamp);
+  WriteResult execute(const RevokePersonalTokensOp& op, Index at, const Stamp& stamp);
+  WriteResult execute(const UseApplicationOp& op, Index at, const Stamp& stamp);
 
   // Stores a new or changed record, and what is derived from it.
   void put(User user);
@@ -139,6 +155,7 @@ class Accounts : public TableComponent<Accounts> {
   RowTable<RowKind::kUser, std::map<std::string, User, std::less<>>> users_;
   std::map<std::string, std::string, std::less<>> by_email_;               // email to id
   std::map<std::pair<std::string, std::string>, std::string> by_subject_;  // issuer and subject to id
+  std::map<std::string, std::string, std::less<>> by_personal_token_;      // its id to the user's
   size_t admins_ = 0;                                                      // enabled
   size_t bytes_ = 0;
 };

@@ -64,7 +64,7 @@ struct RotateApplicationOp {
   friend bool operator==(const RotateApplicationOp&, const RotateApplicationOp&) = default;
 };
 
-// Deletes an application with its tokens, and the keys, histories and settings of its namespaces. The
+// Deletes an application with its tokens, and the keys, histories, locks and settings of its namespaces. The
 // result's number is that of the keys.
 struct RemoveApplicationOp {
   static constexpr uint8_t kTag = 2;

@@ -8,6 +8,7 @@
 
 #include "core/base/archive.h"
 #include "core/base/limits.h"
+#include "core/state/kv/writes.h"
 
 namespace patronus {
 namespace {
@@ -105,6 +106,10 @@ WriteResult change(const RemoveApplicationOp& op, Transaction& keys) {
     deleted += count;
     // The namespace won't be private any more, and even an empty one has values in its history.
     count > 0 ? keys.clear(ns) : keys.end_history(ns);
+  }
+  if (keys.terms().version >= protocol::kWholeRemovals) {
+    size_t left = limits::kRemovedLocksMax;
+    for (const std::string& ns : namespaces) left -= drop_locks(ns, left, keys);
   }
   for (const std::string& id : token_ids_of(op.name, keys.keys())) keys.remove(kApiTokenNamespace, id);
   for (const std::string& ns : namespaces) keys.erase(kSettingsNamespace, ns);

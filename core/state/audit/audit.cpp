@@ -164,6 +164,7 @@ Audited audit_update(const UpdateUserOp& op, const WriteResult&) {
   std::vector<std::string> changes;
   if (op.email) changes.push_back("email " + *op.email);
   if (op.name) changes.emplace_back("name");
+  if (!op.username.empty()) changes.push_back("username " + op.username);
   if (op.role) changes.push_back("role " + std::string(role_text(*op.role)));
   if (op.disabled) changes.emplace_back(*op.disabled ? "disabled" : "enabled");
   if (op.password) changes.emplace_back("password");
@@ -196,6 +197,11 @@ Audited audit_login(const OpenSessionOp& op, const WriteResult&) {
       ", confirmed in session " + op.proof.id.substr(0, limits::kAccountIdBytesMax)};
   return audited("session.open", op.id,
                  "from " + op.address + ways.at(static_cast<size_t>(op.proof.kind) - 1), op.user_id);
+}
+
+Audited audit_use(const UseApplicationOp& op, const WriteResult&) {
+  if (!op.is_login && op.token_id.empty()) return std::nullopt;
+  return audited("app.login", op.application.empty() ? op.host : op.application, "", op.user_id);
 }
 
 // If it did nothing, it is not recorded, or any user could fill the audit log with such requests.

@@ -8,12 +8,20 @@
 
 namespace patronus {
 
+bool AuditLog::is_full(UserRole kind) const {
+  const size_t logins = kinds_.back().size();
+  return kind == UserRole::kMember ? logins >= CEILING(kAuditRecords, limits::kAuditLoginsKept)
+                                   : size() - logins >= CEILING(kAuditRecords, limits::kAuditKept);
+}
+
 void AuditLog::add(AuditRecord record) {
   const Index index = record.index;
   PATRONUS_ASSERT(size() == 0 || rows().rbegin()->first < index, "one entry does one thing");
-  if (size() >= CEILING(kAuditRecords, limits::kAuditKept)) {
-    std::deque<Index>& most = *std::max_element(
-        kinds_.begin(), kinds_.end(), [](const auto& a, const auto& b) { return a.size() < b.size(); });
+  if (is_full(record.role)) {
+    const auto is_smaller = [](const auto& a, const auto& b) { return a.size() < b.size(); };
+    std::deque<Index>& most = record.role == UserRole::kMember
+                                  ? kinds_.back()
+                                  : *std::max_element(kinds_.begin(), kinds_.end() - 1, is_smaller);
     const AuditRecord* oldest = find(most.front());
     if (latest_of_keys(oldest->user, oldest->object) == oldest)
       of_keys_.erase({oldest->user, oldest->object});

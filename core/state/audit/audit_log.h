@@ -1,6 +1,7 @@
 // The audit log: who did what. Its size is limited. When it is full, the oldest record of the most numerous
 // kind is removed. So each kind keeps at least a third, and nobody can push out administrators' actions by
-// logging in and out, or by editing sites.
+// logging in and out, or by editing sites. Logins to applications, which have the role kMember, push out only
+// each other.
 #pragma once
 
 #include <array>
@@ -12,6 +13,7 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/protocol.h"
 #include "core/base/types.h"
 #include "core/state/accounts/account_ops.h"
 #include "core/state/row_table.h"
@@ -39,7 +41,7 @@ struct AuditRecord {
     ar(action, limits::kTableNameBytesMax);
     ar(object, limits::kAuditObjectBytesMax);
     ar(detail, limits::kAuditDetailBytesMax);
-    ar(role, UserRole::kAdmin);
+    ar(role, ar.has(protocol::kAuditedAccess) ? UserRole::kMember : UserRole::kAdmin);
   }
   friend bool operator==(const AuditRecord&, const AuditRecord&) = default;
 };
@@ -50,6 +52,8 @@ class AuditLog : public RowTable<RowKind::kAudit, std::map<Index, AuditRecord>> 
  public:
   using Records = std::map<Index, AuditRecord>;
 
+  // Whether a record of this kind would push another one out.
+  [[nodiscard]] bool is_full(UserRole kind) const;
   // Makes room if the log is full. Records must come in ascending order of their indexes.
   void add(AuditRecord record);
   // The latest record of this user's writes to keys of the namespace. Null if the log has none.
@@ -63,7 +67,7 @@ class AuditLog : public RowTable<RowKind::kAudit, std::map<Index, AuditRecord>> 
   };
 
   std::map<std::pair<std::string, std::string>, Index, ByNames> of_keys_;
-  std::array<std::deque<Index>, 3> kinds_;  // the records by role, the oldest first
+  std::array<std::deque<Index>, 4> kinds_;  // the records by role, the oldest first
 };
 
 }  // namespace patronus

@@ -36,6 +36,9 @@ WriteResult run(const LeaseOp& op, Transaction& keys);
 // Creates a lease for all who may write the namespace, or renews it if the namespace has it. kExists if the
 // id is taken by another lease. It doesn't commit.
 WriteResult adopt_lease(const GrantLeaseOp& op, std::string_view ns, Transaction& keys);
+// Removes at most `count_max` places from the queues of the namespace's locks, and returns how many. It
+// doesn't commit.
+size_t drop_locks(std::string_view ns, size_t count_max, Transaction& keys);
 // This cluster continues a lost one. So it may lack the latest locks, and must not use their tokens again.
 void skip_lost_tokens(Transaction& keys);
 

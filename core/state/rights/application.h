@@ -9,23 +9,52 @@
 #include <vector>
 
 #include "core/base/limits.h"
+#include "core/base/network.h"
+#include "core/base/protocol.h"
 #include "core/state/rights/namespace_settings.h"
 #include "core/state/rights/role.h"
 
 namespace patronus {
 
-// Who may open a path and those below it. Of a host's rules, the one with the longest path decides.
+// What a rule requires of a request. An empty list requires nothing.
+struct LoginConditions {
+  std::vector<std::string> methods = {};
+  std::vector<Network> networks = {};  // of the client
+  bool needs_factor = false;
+
+  void serialize(auto& ar) {
+    ar(methods, limits::kLoginMethodsMax, 4, limits::kLoginMethodBytesMax);
+    ar(networks, limits::kLoginNetworksMax, Network::kEncodedBytes);
+    ar(needs_factor);
+    ar.needs(protocol::kLoginConditions);
+  }
+  friend bool operator==(const LoginConditions&, const LoginConditions&) = default;
+};
+
+// Who may open a path and those below it. Of a host's rules, those with the longest path decide, and a
+// request must satisfy one of them.
 struct LoginRule {
   std::string path;
   bool is_public = false;                // no login is needed
   UserRole role = UserRole::kMember;     // the lowest
   std::vector<std::string> groups = {};  // the user must be in one of them, if there are any
+  LoginConditions conditions = {};
 
   void serialize(auto& ar) {
+    constexpr uint8_t kPublic = 1;
+    constexpr uint8_t kHasConditions = 2;
+    auto flags = static_cast<uint8_t>((is_public ? kPublic : 0) |
+                                      (conditions != LoginConditions{} ? kHasConditions : 0));
     ar(path, limits::kLoginPathBytesMax);
-    ar(is_public);
+    const bool has_flags = ar.has(protocol::kLoginConditions);
+    has_flags ? ar(flags) : ar(is_public);
+    if ((flags & kPublic) != 0 && !is_public) is_public = true;
     ar(role, UserRole::kMember);
     ar(groups, limits::kLoginGroupsMax, 4, limits::kGroupNameBytesMax);
+    if ((flags & kHasConditions) != 0) ar(conditions);
+    if (!has_flags) return;
+    ar.check(flags <= (kPublic | kHasConditions) &&
+             (flags >= kHasConditions) == (conditions != LoginConditions{}));
   }
   friend bool operator==(const LoginRule&, const LoginRule&) = default;
 };

@@ -57,6 +57,19 @@ std::optional<size_t> quota_set_in(const ClusterSettings& settings) {
 
 const ApiToken* Registry::token(std::string_view id) const { return find_in(tokens_, id); }
 
+std::vector<std::string> Registry::tokens_created_by(std::string_view user) const {
+  std::map<std::string_view, std::vector<std::string>> by_creator;
+  for (const auto& [id, one] : tokens_) by_creator[one.created_by].push_back(id);
+  std::vector<std::string> ids = std::exchange(by_creator[user], {});
+  for (size_t at = 0; at < ids.size(); ++at) {
+    const auto made = by_creator.find(ids[at]);
+    if (made == by_creator.end()) continue;
+    ids.insert(ids.end(), made->second.begin(), made->second.end());
+    by_creator.erase(made);
+  }
+  return ids;
+}
+
 const Group* Registry::group(std::string_view name) const { return find_in(groups_, name); }
 
 const NamespaceSettings& Registry::settings(std::string_view ns) const {

@@ -73,6 +73,9 @@ class Registry {
   [[nodiscard]] std::string_view application_of(const ApiToken& token) const;
   // The ids, in ascending order. It looks at all tokens.
   [[nodiscard]] std::vector<std::string> tokens_of(std::string_view application) const;
+  // The ids of the tokens that this user has created, also through other tokens that still exist. It looks at
+  // all tokens.
+  [[nodiscard]] std::vector<std::string> tokens_created_by(std::string_view user) const;
   // These know only applications that are stored, and not those that consist of tokens alone. They return
   // null or an empty name if there is none.
   [[nodiscard]] const ByName<Application>& applications() const { return applications_; }

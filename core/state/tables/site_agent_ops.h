@@ -63,6 +63,7 @@ struct InviteSitesOp {
   std::string secret_hash;
   std::vector<std::string> sites;  // ids, ascending
   int64_t life_ms = 0;
+  std::string inviter = {};  // a user's id
 
   void serialize(auto& ar) {
     ar.needs(protocol::kSiteRouting);
@@ -70,6 +71,7 @@ struct InviteSitesOp {
     ar(secret_hash, limits::kAgentSecretHashBytesMax);
     ar(sites, limits::kSitesMax, 4, limits::kTableIdBytesMax);
     ar.time(life_ms);
+    ar.added(protocol::kWholeRemovals, inviter, limits::kAccountIdBytesMax);
   }
   friend bool operator==(const InviteSitesOp&, const InviteSitesOp&) = default;
 };

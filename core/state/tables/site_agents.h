@@ -26,6 +26,7 @@ struct SiteInvitation {
   std::vector<std::string> sites;  // ids, ascending; some may have been deleted
   Index revision;
   int64_t expires_wall_ms = 0;
+  std::string inviter = {};  // a user's id
 
   [[nodiscard]] bool names(std::string_view site) const;
   void serialize(auto& ar) {
@@ -33,6 +34,9 @@ struct SiteInvitation {
     ar(sites, limits::kSitesMax, 4, limits::kTableIdBytesMax);
     ar(revision);
     ar(expires_wall_ms);
+    if (!ar.continues(!inviter.empty())) return;
+    ar(inviter, limits::kAccountIdBytesMax);
+    ar.check(!inviter.empty());
   }
   friend bool operator==(const SiteInvitation&, const SiteInvitation&) = default;
 };

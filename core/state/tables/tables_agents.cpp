@@ -43,7 +43,7 @@ WriteResult Tables::execute(const InviteSitesOp& op, Index at, const Stamp& stam
     return full;
   }
   agents_.invitations.erase_if(has_expired);
-  agents_.invitations.put(op.id, {op.secret_hash, op.sites, at, stamp.wall_ms + op.life_ms});
+  agents_.invitations.put(op.id, {op.secret_hash, op.sites, at, stamp.wall_ms + op.life_ms, op.inviter});
   return done(op.id);
 }
 

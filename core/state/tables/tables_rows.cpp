@@ -83,7 +83,7 @@ bool Tables::load(const std::string& key, Selection selection, const Loading&) {
 }
 
 bool Tables::load(Index index, AuditRecord record, const Loading& how) {
-  if (!index || index > how.applied || audit_.size() >= CEILING(kAuditRecords, kAuditKept)) return false;
+  if (!index || index > how.applied || audit_.is_full(record.role)) return false;
   record.index = index;
   audit_.add(std::move(record));
   return true;

@@ -19,8 +19,9 @@ struct Error {
 
 struct ParseLimits {
   size_t bytes_max = size_t{2} << 20U;
-  size_t depth_max = 32;        // arrays and objects open at once; never more than kDepthCeiling
-  size_t members_max = 100000;  // members of all objects and elements of all arrays together
+  size_t depth_max = 32;              // arrays and objects open at once; never more than kDepthCeiling
+  size_t members_max = 100000;        // members of all objects and elements of all arrays together
+  bool takes_large_integers = false;  // one outside int64 becomes a double
 };
 
 // picojson parses nested values by recursion, so this is the maximum depth for any caller.

@@ -259,7 +259,7 @@ class Validator {
   bool check_range(size_t begin, bool is_integer) {
     const char* const first = text_.data() + begin;
     const char* const last = text_.data() + at_;
-    if (is_integer && is_strict_) {
+    if (is_integer && is_strict_ && !limits_.takes_large_integers) {
       int64_t value = 0;
       const auto [end, ec] = std::from_chars(first, last, value);
       return (ec == std::errc() && end == last) || refuse("an integer outside the 64-bit range", begin);

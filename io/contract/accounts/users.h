@@ -14,6 +14,8 @@ namespace patronus::contract {
 
 inline constexpr Schema kNewEmail = text(1, limits::kEmailBytesMax);
 inline constexpr Schema kUserName = text(1, limits::kUserNameBytesMax);
+inline constexpr Schema kNewUsername =
+    since(protocol::kUsernames, optional(text(1, limits::kUsernameBytesMax)));
 inline constexpr Schema kNewRole{.choices = kRole.choices, .min = 1, .max = 16};
 inline constexpr Schema kLinkLife = defaulted(integer(1, limits::kInvitationSecondsMax));
 inline constexpr Schema kUserIds = list_of(text(1, limits::kAccountIdBytesMax), limits::kUsersMax);
@@ -31,12 +33,15 @@ struct User {
   bool lacks_factor = false;
   Time created_at = {};
   Index mod_revision = {};
+  std::string username = {};
 
   Object table() {
     return {"User",
             {{"id", id},
              {"email", email},
              {"name", name},
+             {"username", username, kOrNull,
+              "For applications, as Remote-Username. null: the cluster's upgrade isn't finished."},
              {"role", role, kRole},
              {"groups", groups, kLater, "The names of the user's groups."},
              {"disabled", disabled},
@@ -64,10 +69,12 @@ struct NewUser {
   std::string name = {};
   std::string role = {};
   std::string password = {};
+  std::string username = {};
 
   Object table() {
     return {{"email", email, kNewEmail},
             {"name", name, kUserName},
+            {"username", username, kNewUsername, "By default it is derived from the email address."},
             {"role", role, kNewRole},
             {"password", password}};
   }
@@ -79,10 +86,12 @@ struct UserChange {
   std::optional<std::string> role = {};
   std::optional<bool> disabled = {};
   std::optional<std::string> password = {};
+  std::string username = {};
 
   Object table() {
     return {{"email", email, optional(kNewEmail)},
             {"name", name, optional(kUserName)},
+            {"username", username, kNewUsername, "No other user can ever get the earlier one."},
             {"role", role, optional(kNewRole)},
             {"disabled", disabled, kOptional},
             {"password", password, kOptional}};
@@ -107,10 +116,12 @@ struct Invitee {
   std::string name = {};
   std::string role = {};
   int64_t ttl_seconds = limits::kInvitationSeconds;
+  std::string username = {};
 
   Object table() {
     return {{"email", email, kNewEmail},
             {"name", name, kUserName},
+            {"username", username, kNewUsername, "By default it is derived from the email address."},
             {"role", role, kNewRole},
             {"ttl_seconds", ttl_seconds, kLinkLife, "Seven days by default."}};
   }
@@ -186,6 +197,8 @@ struct AuditRecord {
   std::string action = {};
   std::string object = {};
   std::string detail = {};
+  std::string user_name = {};
+  std::string object_name = {};
 
   Object table() {
     return {"AuditRecord",
@@ -194,7 +207,10 @@ struct AuditRecord {
              {"user_id", user_id, kOrNull},
              {"action", action, "For example site.create."},
              {"object", object},
-             {"detail", detail}}};
+             {"detail", detail},
+             {"user_name", user_name, kOrNull,
+              "The email address or token name for user_id, also after the user or token was removed."},
+             {"object_name", object_name, kOrNull, "The same, if the object is a user or token."}}};
   }
 };
 

@@ -20,16 +20,30 @@ struct LoginRule {
   bool is_public = false;
   std::string role = "member";
   std::vector<std::string> groups = {};
+  // A response has all three if the rule has any condition. If a request has none of them, the conditions of
+  // the stored rule stay: clients of release 0.3.0 drop them.
+  std::optional<std::vector<std::string>> methods = {};
+  std::optional<std::vector<std::string>> networks = {};
+  std::optional<bool> second_factor = {};
 
   Object table() {
     return {
         "LoginRule",
         {{"path", path, text(1, limits::kLoginPathBytesMax),
-          "The rule is for this path and those below it. The rule with the longest path decides."},
+          "The rule is for this path and those below it. The rules with the longest path decide, and a "
+          "request must satisfy one of them."},
          {"public", is_public, kDefaulted, "No login is needed."},
          {"role", role, defaulted(kRole), "The lowest role that may open it."},
          {"groups", groups, defaulted(list_of(text(1, limits::kGroupNameBytesMax), limits::kLoginGroupsMax)),
-          "The user must be in one of these groups. Empty: no group is needed."}}};
+          "The user must be in one of these groups. Empty: no group is needed."},
+         {"methods", methods,
+          optional(list_of(text(1, limits::kLoginMethodBytesMax), limits::kLoginMethodsMax)),
+          "The request must have one of these methods; GET includes HEAD. Empty: any. If this field and the "
+          "next two are missing, the conditions of the path's present rule stay."},
+         {"networks", networks,
+          optional(list_of(text(1, limits::kAddressBytesMax), limits::kLoginNetworksMax)),
+          "The client must be in one of these networks, such as 10.0.0.0/8. Empty: anywhere."},
+         {"second_factor", second_factor, kOptional, "The login must have shown a second factor."}}};
   }
 };
 
@@ -37,15 +51,20 @@ struct LoginHost {
   std::string host = {};
   std::vector<std::string> upstreams = {};
   std::vector<LoginRule> rules = {};
+  std::string rules_from = {};
 
   Object table() {
-    return {"LoginHost",
-            {{"host", host, text(1, limits::kAddressBytesMax), "As in the application's URL."},
-             {"upstreams", upstreams,
-              defaulted(list_of(text(1, limits::kAddressBytesMax), limits::kUpstreamsMax)),
-              "The application's servers, to which the shipped HAProxy sends its requests."},
-             {"rules", rules, defaulted(at_most(limits::kLoginRulesMax)),
-              "Everybody with an account may open a path that has no rule."}}};
+    return {
+        "LoginHost",
+        {{"host", host, text(1, limits::kAddressBytesMax), "As in the application's URL."},
+         {"upstreams", upstreams,
+          defaulted(list_of(text(1, limits::kAddressBytesMax), limits::kUpstreamsMax)),
+          "The application's servers, to which the shipped HAProxy sends its requests: HOST:PORT, "
+          "https://HOST:PORT, or https+insecure://HOST:PORT, whose certificate isn't verified."},
+         {"rules", rules, defaulted(at_most(limits::kLoginRulesMax)),
+          "Everybody with an account may open a path that has no rule."},
+         {"rules_from", rules_from, optional(text(1, limits::kAddressBytesMax)),
+          "Only in requests, instead of rules: copies the rules of this present host of the application."}}};
   }
 };
 
@@ -137,6 +156,7 @@ struct Application : ApplicationSettings {
   std::optional<std::vector<ListedToken>> tokens = {};
   Time created_at = {};
   Index mod_revision = {};
+  std::vector<std::string> warnings = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
@@ -148,7 +168,9 @@ struct Application : ApplicationSettings {
              {"usage", usage, kReadOnly},
              {"tokens", tokens, optional(kReadOnly), "Only for administrators, and not in lists."},
              {"created_at", created_at, or_null(kReadOnly)},
-             {"mod_revision", mod_revision, kReadOnly, "For If-Match; 0 if it is not adopted."}},
+             {"mod_revision", mod_revision, kReadOnly, "For If-Match; 0 if it is not adopted."},
+             {"warnings", warnings, optional(kReadOnly),
+              "Where it may be more open than intended. Only for administrators, and not in lists."}},
             &table_of<ApplicationSettings>()};
   }
 };
@@ -174,16 +196,17 @@ struct ApplicationToken {
   std::string token_id = {};
   std::vector<Token> replaced = {};
   std::vector<std::string> lost_grants = {};
+  std::vector<std::string> warnings = {};
 
   Object table() {
-    return {
-        "ApplicationToken",
-        {{"name", name, "Of the application."},
-         {"user", user, "The token's name, which is the user name in Redis and etcd."},
-         {"token", token, "The secret: their password, and for Authorization: Bearer."},
-         {"token_id", token_id},
-         {"replaced", replaced, "The tokens that it replaces, with the times at which they end."},
-         {"lost_grants", lost_grants, "Namespaces with a grant for those tokens, but not for this one."}}};
+    return {"ApplicationToken",
+            {{"name", name, "Of the application."},
+             {"user", user, "The token's name, which is the user name in Redis and etcd."},
+             {"token", token, "The secret: their password, and for Authorization: Bearer."},
+             {"token_id", token_id},
+             {"replaced", replaced, "The tokens that it replaces, with the times at which they end."},
+             {"lost_grants", lost_grants, "Namespaces with a grant for those tokens, but not for this one."},
+             {"warnings", warnings, kLater, "Where a new application may be more open than intended."}}};
   }
 };
 

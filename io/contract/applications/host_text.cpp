@@ -1,7 +1,9 @@
 #include "io/contract/applications/host_text.h"
 
 #include <string_view>
+#include <utility>
 
+#include "core/base/limits.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/base/values/address.h"
@@ -37,10 +39,10 @@ std::optional<std::string> normalize_host(std::string& host) {
 std::optional<std::string> normalize_upstream(std::string& upstream) {
   constexpr const char* kInvalid = "is no address with a port, such as 10.0.0.7:3000 or wiki1.internal:3000";
   const Url url(ascii_lower(without_stray_spaces(upstream)));
-  if (url.scheme == "https") return "is for HTTPS, but the load balancer speaks plain HTTP to upstreams";
+  const bool has_tls = url.scheme == "https" || url.scheme == "https+insecure";
   // Without a scheme there is no usual port.
-  std::optional<Address> address = url.bare_address(url.scheme.empty() ? 0 : 80);
-  if (!address || (!url.scheme.empty() && url.scheme != "http")) return kInvalid;
+  std::optional<Address> address = url.bare_address(url.scheme.empty() ? 0 : has_tls ? 443 : 80);
+  if (!address || (!url.scheme.empty() && url.scheme != "http" && !has_tls)) return kInvalid;
   // HAProxy doesn't read /etc/hosts.
   if (address->host == "localhost") address->host = "127.0.0.1";
   if (std::optional<std::string> misread = misread_address(address->text())) return misread;
@@ -52,7 +54,9 @@ std::optional<std::string> normalize_upstream(std::string& upstream) {
              address->host.find_first_not_of("0123456789.") == std::string::npos) {
     return kInvalid;
   }
-  upstream = address->text();
+  std::string normal = (has_tls ? url.scheme + "://" : "") + address->text();
+  if (normal.size() > limits::kAddressBytesMax) return "is too long";
+  upstream = std::move(normal);
   return std::nullopt;
 }
 

@@ -31,6 +31,10 @@ struct Certificate {
   std::string_view token;
   std::string_view key;
 };
+// The id that the codec has made from a personal token's secret.
+struct PersonalToken {
+  std::string_view id;
+};
 // Without a leader nobody can log in or renew a token. To find out why there is none, these two make the
 // caller a viewer.
 struct RefreshToken {
@@ -40,7 +44,8 @@ struct RecoveryToken {
   std::string_view text;  // auth::recovery_token()
 };
 
-using Credentials = std::variant<Token, Sessions, Password, Certificate, RefreshToken, RecoveryToken>;
+using Credentials =
+    std::variant<Token, Sessions, Password, Certificate, PersonalToken, RefreshToken, RecoveryToken>;
 
 }  // namespace shown
 

@@ -13,6 +13,7 @@
 #include "io/contract/settings/live_settings.h"
 #include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/personal_token_text.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 
@@ -105,6 +106,9 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
 }
 
 Identification Identifier::identify(const shown::Token& token, Now now, bool stale_will_do) {
+  if (auth::is_personal_token(token.text))
+    return WrongCredentials{
+        "a personal token works only at web applications; use your login or an API token"};
   // Keys and sessions are in the state, so no token can be checked if the state is too old.
   if (!stale_will_do && !node_.vouches(now)) return too_old(now);
   return auth::is_api_token(token.text)
@@ -179,6 +183,22 @@ Identification Identifier::identify(const shown::Sessions& sessions, Now now, bo
   if (!stale_will_do) return NotYet{};
   if (!node_.vouches(now)) return CannotVouch{};
   return Nobody{};
+}
+
+Identification Identifier::identify(const shown::PersonalToken& personal, Now now, bool stale_will_do) const {
+  if (!stale_will_do && !node_.vouches(now)) return too_old(now);
+  const User* user = node_.store().accounts().user_of_personal_token(personal.id);
+  // Another node may have created it a moment ago.
+  if (user == nullptr && !stale_will_do) return NotYet{};
+  if (user == nullptr || user->disabled) return unknown("the personal token is unknown or was revoked", now);
+  if (user->personal_token(personal.id)->expires_wall_ms <= node_.cluster_stamp(now).wall_ms)
+    return unknown("the personal token has expired; create another at the dashboard", now);
+  return Caller{.user = user->id,
+                .session = std::string(personal.id),
+                .role = user->role,
+                .lacks_factor = lacks_factor(*user, node_.store().registry()),
+                .was_seen_lately = true,
+                .is_personal_token = true};
 }
 
 Identification Identifier::identify(const shown::RefreshToken& refresh, Now now, bool) const {

@@ -27,6 +27,8 @@ class Identifier {
   [[nodiscard]] Identification identify(const shown::Password& password, Now now, bool stale_will_do) const;
   [[nodiscard]] Identification identify(const shown::Certificate& certificate, Now now,
                                         bool stale_will_do) const;
+  [[nodiscard]] Identification identify(const shown::PersonalToken& personal, Now now,
+                                        bool stale_will_do) const;
   [[nodiscard]] Identification identify(const shown::RefreshToken& refresh, Now now, bool) const;
   [[nodiscard]] Identification identify(const shown::RecoveryToken& recovery, Now, bool) const;
 

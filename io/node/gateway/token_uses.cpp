@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdlib>
 #include <string_view>
+#include <utility>
 
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
@@ -23,6 +24,14 @@ int64_t stored_use(const StateView& store, const std::string& token_id) {
 int64_t TokenUses::last(const StateView& store, const std::string& token_id) const {
   const auto own = uses_.find(token_id);
   return std::max(stored_use(store, token_id), own == uses_.end() ? 0 : own->second.wall_ms);
+}
+
+bool TokenUses::may_propose(std::string name, int64_t wall_ms) {
+  if (std::abs(wall_ms - proposed_since_ms_) >= in_ms(limits::kTokenUseRetry)) {
+    proposed_.clear();
+    proposed_since_ms_ = wall_ms;
+  }
+  return proposed_.size() < limits::kUsersMax && proposed_.insert(std::move(name)).second;
 }
 
 std::optional<BatchOp> TokenUses::take_write(const StateView& store, int64_t wall_ms) {

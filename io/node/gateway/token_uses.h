@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/state/kv/key_ops.h"
@@ -19,6 +20,9 @@ class TokenUses {
   [[nodiscard]] int64_t last(const StateView& store, const std::string& token_id) const;
   // What the state lacks, or nullopt. The write also removes the records of revoked tokens.
   [[nodiscard]] std::optional<BatchOp> take_write(const StateView& store, int64_t wall_ms);
+  // For a record of a user's use of an application, which is due until its entry is applied. True at most
+  // once in kTokenUseRetry for each name.
+  [[nodiscard]] bool may_propose(std::string name, int64_t wall_ms);
 
  private:
   struct Use {
@@ -26,6 +30,8 @@ class TokenUses {
     int64_t proposed_wall_ms = 0;
   };
   std::map<std::string, Use> uses_;
+  std::set<std::string> proposed_;
+  int64_t proposed_since_ms_ = 0;
 };
 
 }  // namespace patronus

@@ -9,6 +9,7 @@
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/protocols/auth/tokens/bearer.h"
+#include "io/protocols/auth/tokens/personal_token_text.h"
 #include "io/protocols/auth/tokens/session_cookie.h"
 #include "io/protocols/http/syntax.h"
 
@@ -109,6 +110,9 @@ Who identify(Gateway& gateway, auth::Crypto& crypto, const http::Request& reques
 
 Who identify_at_application(Gateway& gateway, auth::Crypto& crypto, const http::Request& request,
                             std::string_view host, Now now, bool stale_will_do) {
+  if (const std::optional<std::string> secret = auth::personal_token_of(request))
+    return who_of(
+        gateway.identify(shown::PersonalToken{auth::personal_token_id(*secret, crypto)}, now, stale_will_do));
   if (auth::has_own_token(request)) return identify_bearer(gateway, request, now, stale_will_do);
   if (host.empty()) return Nobody{};
   const std::vector<std::string> ids = auth::application_sessions_of(request, host, crypto);

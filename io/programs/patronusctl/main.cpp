@@ -108,6 +108,7 @@ void add_commands(const Verb& top) {
   add_sso_commands(top);
   add_group_commands(top);
   add_token_commands(top);
+  add_personal_token_commands(top);
   add_key_commands(top);
   add_first_admin_command(top);
   add_probe_commands(top);

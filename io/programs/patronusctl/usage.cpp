@@ -19,7 +19,7 @@ constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
     {"Set it up", "setup init-admin balancer tls render bench"},
     {"Operate it", "node leader config upgrade secret key notify"},
     {"Log in", "login logout session"},
-    {"Manage access", "user group token sso audit"},
+    {"Manage access", "user group token personal-token sso audit"},
     {"Add applications", "app"},
     {"Work with keys", "state namespace lock"},
     {"Back up, move data", "backup snapshot redis etcd export"},

@@ -9,6 +9,7 @@
 #include "io/protocols/auth/tokens/api_token_text.h"
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/jwt.h"
+#include "io/protocols/auth/tokens/personal_token_text.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/http/syntax.h"
 
@@ -93,9 +94,17 @@ std::optional<LoginCode> read_login_code(std::string_view text, std::string_view
   return code;
 }
 
+std::optional<std::string> personal_token_of(const http::Request& request) {
+  for (const std::string_view header : request.all("authorization")) {
+    if (std::optional<std::string> token = personal_token_in(header)) return token;
+  }
+  return std::nullopt;
+}
+
 bool has_own_token(const http::Request& request) {
   const std::string* header = request.header("authorization");
   if (header == nullptr) return false;
+  if (personal_token_of(request)) return true;
   if (is_api_token(*header)) return true;  // the API also takes it without "Bearer"
   const Result<BearerToken> bearer = read_bearer(*header);
   const auto* token = bearer.if_ok();

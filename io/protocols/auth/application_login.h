@@ -55,8 +55,9 @@ struct LoginCode {
 [[nodiscard]] std::optional<LoginCode> read_login_code(std::string_view text, std::string_view url,
                                                        Crypto& crypto);
 
-// Whether the request has an access token or a program's token of this program. It may be invalid. Other
-// Authorization headers are the application's own.
+[[nodiscard]] std::optional<std::string> personal_token_of(const http::Request& request);
+// Whether the request has an access token, a personal token or a program's token of this program. It may be
+// invalid. Other Authorization headers are the application's own.
 [[nodiscard]] bool has_own_token(const http::Request& request);
 // The request's cookies without those of this program; empty if there are no others.
 [[nodiscard]] std::string cookies_of_others(const http::Request& request);

@@ -57,6 +57,13 @@ bool is_address(const std::string& email) {
          for_terminal(email) == email;
 }
 
+// By the methods of RFC 8176.
+bool has_second_factor(const Claims& claims) {
+  const Texts methods = texts_in(claim(claims, "amr"));
+  const auto has = [&](std::string_view method) { return has_text(methods, method); };
+  return has("mfa") || (has("pwd") && (has("otp") || has("hwk") || has("swk") || has("sms") || has("sc")));
+}
+
 std::string why_not(const Settings& settings, const Person& person, const std::string& domain) {
   std::string groups;
   for (const std::string& one : person.groups) groups += (groups.empty() ? "" : ", ") + one;
@@ -123,6 +130,10 @@ Result<Person> admit(const Settings& settings, const Provider& provider, const C
       settings.email_claim == "email" || provider_address(text_claim(claims, "email")) == person.email;
   if (is_meant && !is_verified(claims).value_or(true) && !settings.accept_unverified_email)
     return Error::denied("the provider has not verified the address " + person.email);
+  // An administrator who has named another claim trusts it.
+  person.is_email_doubtful = settings.email_claim == "email" &&
+                             (text_claim(claims, "email").empty() || !is_verified(claims).value_or(false));
+  person.has_factor = has_second_factor(claims);
   if (person.name.empty() || person.name.size() > limits::kUserNameBytesMax ||
       for_terminal(person.name) != person.name)
     person.name = person.email;

@@ -16,7 +16,9 @@ struct Person {
   std::string email;
   std::string name;
   Texts groups;
-  std::optional<UserRole> role;  // nullopt: no group gives one
+  std::optional<UserRole> role;    // nullopt: no group gives one
+  bool is_email_doubtful = false;  // the person may have chosen it
+  bool has_factor = false;         // this login has shown a second factor
 };
 
 // True if the ID token's claims don't suffice. Okta and others have the rest only at their userinfo endpoint.

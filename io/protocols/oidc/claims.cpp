@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "io/base/json/json.h"
+#include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/oidc/limits.h"
 
@@ -12,7 +13,7 @@ namespace patronus::oidc {
 
 Claims object_in(std::string_view text) {
   std::variant<picojson::value, json::Error> parsed =
-      json::parse(json::without_mark(text), {.depth_max = 16});
+      json::parse(json::without_mark(text), {.depth_max = 16, .takes_large_integers = true});
   auto* value = std::get_if<picojson::value>(&parsed);
   return value != nullptr && value->is<picojson::object>() ? std::move(*value) : Claims();
 }
@@ -40,7 +41,7 @@ Texts texts_in(const Claims& value) {
 std::optional<bool> flag_claim(const Claims& claims, const std::string& name) {
   const Claims& value = claim(claims, name);
   if (value.is<picojson::null>()) return std::nullopt;
-  return value.to_str() == "true" || value.to_str() == "1";
+  return ascii_lower(value.to_str()) == "true" || value.to_str() == "1";
 }
 
 bool has_text(const Texts& texts, std::string_view text) { return std::ranges::count(texts, text) > 0; }

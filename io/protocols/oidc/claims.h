@@ -19,7 +19,7 @@ using Claims = picojson::value;
 [[nodiscard]] std::string text_claim(const Claims& claims, const std::string& name);
 // A single text is a list of one.
 [[nodiscard]] Texts texts_in(const Claims& value);
-// Some providers send "true" as text.
+// Some providers send "true" or "True" as text.
 [[nodiscard]] std::optional<bool> flag_claim(const Claims& claims, const std::string& name);
 [[nodiscard]] bool has_text(const Texts& texts, std::string_view text);
 

@@ -108,4 +108,11 @@ CheckedToken check_logout_token(std::string_view token, const Recipient& to) {
   return checked;
 }
 
+int64_t logout_ms_left(const Claims& claims, int64_t wall_ms) {
+  const double issued = seconds_claim(claims, "iat").value_or(0);
+  const double end = seconds_claim(claims, "exp").value_or(issued + limits::kLogoutTokenSeconds);
+  const double left = end + 2 * limits::kProviderClockSeconds - static_cast<double>(wall_ms) / 1000;
+  return static_cast<int64_t>(std::clamp<double>(left, 1, limits::kKeyTtlSecondsMax)) * 1000;
+}
+
 }  // namespace patronus::oidc

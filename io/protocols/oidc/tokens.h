@@ -31,5 +31,7 @@ struct Recipient {
 [[nodiscard]] CheckedToken check_userinfo(std::string_view body, const Recipient& to);
 // The claims have `sub`, `sid` or both.
 [[nodiscard]] CheckedToken check_logout_token(std::string_view token, const Recipient& to);
+// For how long a node may still accept the logout token that has these claims.
+[[nodiscard]] int64_t logout_ms_left(const Claims& claims, int64_t wall_ms);
 
 }  // namespace patronus::oidc

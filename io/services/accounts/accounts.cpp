@@ -6,9 +6,11 @@
 
 #include "core/base/bytes.h"
 #include "core/base/limits.h"
+#include "core/state/accounts/usernames.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/node/gateway/identifier.h"
+#include "io/node/operations/inviters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "io/services/accounts/service.h"
@@ -37,17 +39,23 @@ std::optional<Problem> hashing_problem(const auth::PasswordDone& done) {
 
 }  // namespace
 
-contract::User user_body(const User& user, const Registry& registry) {
+contract::User user_body(const User& user, const StateView& store) {
+  const Registry& registry = store.registry();
+  // A link whose inviter is gone is shown as one that has expired.
+  const int64_t invited_until = may_still_invite(store, auth::inviter_in(user.password))
+                                    ? auth::invitation_end(user.password).value_or(0)
+                                    : user.created_wall_ms;
   contract::User body{.id = user.id,
                       .email = user.email,
                       .name = user.name,
                       .role = std::string(role_text(user.role)),
                       .disabled = user.disabled,
-                      .invited_until = {auth::invitation_end(user.password).value_or(0)},
+                      .invited_until = {invited_until},
                       .provider = user.login.provider ? user.login.provider->issuer : "",
                       .lacks_factor = lacks_factor(user, registry),
                       .created_at = {user.created_wall_ms},
-                      .mod_revision = user.mod_revision};
+                      .mod_revision = user.mod_revision,
+                      .username = user.access.username};
   for (const std::string_view group : registry.groups_of(user.id)) body.groups.emplace_back(group);
   if (user.login.factors.totp) body.factors.emplace_back("totp");
   if (!user.login.factors.passkeys.empty()) body.factors.emplace_back("passkey");
@@ -66,15 +74,15 @@ contract::Session session_body(const Session& session, std::string_view own, con
           .user_agent = session.agent};
 }
 
-http::Response user_response(int status, const User& user, const Registry& registry) {
-  http::Response response = respond_with(user_body(user, registry), status);
+http::Response user_response(int status, const User& user, const StateView& store) {
+  http::Response response = respond_with(user_body(user, store), status);
   response.headers.push_back({"ETag", etag(user.mod_revision)});
   return response;
 }
 
-http::Response users_response(const std::vector<const User*>& users, bool more, const Registry& registry) {
+http::Response users_response(const std::vector<const User*>& users, bool more, const StateView& store) {
   contract::Slice<contract::User> page{.cursor = more ? users.back()->id : ""};
-  for (const User* user : users) page.items.push_back(user_body(*user, registry));
+  for (const User* user : users) page.items.push_back(user_body(*user, store));
   return respond_with(page);
 }
 
@@ -97,7 +105,7 @@ Step empty_result(const WriteResult& result, Now) {
 Step user_result(const AccountService& node, int status, const WriteResult& result) {
   if (result.outcome != Outcome::kOk) return account_problem(result);
   const User* user = node.state.accounts().user(result.id);
-  return user == nullptr ? no_content() : user_response(status, *user, node.state.registry());
+  return user == nullptr ? no_content() : user_response(status, *user, node.state);
 }
 
 Problem no_such_user() { return Problem::not_found("not_found", "there is no such user"); }
@@ -106,6 +114,8 @@ Problem account_problem(const WriteResult& result) {
   switch (result.outcome) {
     case Outcome::kEmailTaken:
       return Problem::conflict("email_taken", "another user has this email address");
+    case Outcome::kNameTaken:
+      return Problem::conflict("username_taken", "another user has or had this username; choose another");
     case Outcome::kLastAdmin:
       return Problem::conflict("last_admin",
                                "nobody would be left to administer; make another user admin first");
@@ -154,6 +164,12 @@ void take_email(json::Fields& in, const Accounts& accounts, std::string& email) 
       email.size() > limits::kEmailBytesMax) {
     in.error("email", "is not an email address; use for example admin@example.org");
   }
+}
+
+void take_username(json::Fields& in, std::string& username) {
+  if (username.empty() || in.is_wrong("username")) return;
+  username = without_stray_spaces(username);
+  if (const auto fault = username_fault(username)) in.error("username", "is not valid: " + *fault);
 }
 
 void check_password(json::Fields& in, std::string_view field, const std::string& password,

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/state/accounts/accounts.h"
-#include "core/state/rights/registry.h"
+#include "core/state/state_view.h"
 #include "io/base/json/fields.h"
 #include "io/contract/accounts/sessions.h"
 #include "io/node/operations/call.h"
@@ -20,14 +20,14 @@
 
 namespace patronus::api {
 
-[[nodiscard]] contract::User user_body(const User& user, const Registry& registry);
+[[nodiscard]] contract::User user_body(const User& user, const StateView& store);
 // `own` is the id of the caller's session. `now` is the cluster's time.
 [[nodiscard]] contract::Session session_body(const Session& session, std::string_view own, const Stamp& now);
 
-[[nodiscard]] http::Response user_response(int status, const User& user, const Registry& registry);
+[[nodiscard]] http::Response user_response(int status, const User& user, const StateView& store);
 // `more`: more users follow on the next page.
 [[nodiscard]] http::Response users_response(const std::vector<const User*>& users, bool more,
-                                            const Registry& registry);
+                                            const StateView& store);
 [[nodiscard]] http::Response sessions_response(const std::vector<Session>& sessions, std::string_view own,
                                                const Stamp& now);
 // The answers to a write that ends sessions, and to one that has nothing to tell.
@@ -47,6 +47,8 @@ namespace patronus::api {
 [[nodiscard]] std::string email_to_store(const Accounts& accounts, std::string_view typed);
 // Replaces the field `email` by email_to_store(), and checks that.
 void take_email(json::Fields& in, const Accounts& accounts, std::string& email);
+// Checks the field `username`, if it is given.
+void take_username(json::Fields& in, std::string& username);
 // The owner is given since a new password must not contain the owner's name or address.
 void check_password(json::Fields& in, std::string_view field, const std::string& password,
                     const auth::PasswordOwner& owner);

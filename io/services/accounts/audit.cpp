@@ -1,5 +1,9 @@
 // The audit log: who changed what.
 #include <charconv>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -11,9 +15,43 @@
 namespace patronus::api {
 namespace {
 
+// Finds the names of users and tokens. For one that is gone, the record of its removal begins with the name.
+class AuditNames {
+ public:
+  explicit AuditNames(const StateView& store) : store_(store) {}
+
+  std::string of(const std::string& id) {
+    if (id.empty()) return {};
+    if (const User* user = store_.accounts().user(id)) return user->email;
+    if (const ApiToken* token = store_.api_token(id)) return token->name;
+    if (!removed_) find_removed();
+    const auto found = removed_->find(id);
+    return found == removed_->end() ? "" : std::string(found->second.substr(0, found->second.find(", ")));
+  }
+
+ private:
+  void find_removed() {
+    removed_.emplace();
+    store_.meter().add(store_.tables().audit().size() * limits::kLookedKeyWork);
+    for (const auto& [index, record] : store_.tables().audit()) {
+      if (record.action == "user.delete" || record.action == "token.revoke")
+        removed_->emplace(record.object, record.detail);
+    }
+  }
+
+  const StateView& store_;
+  std::optional<std::map<std::string_view, std::string_view>> removed_;  // details by id
+};
+
+bool is_about_an_account(std::string_view action) {
+  return action.starts_with("user.") || action.starts_with("token.") || action.starts_with("factor.") ||
+         action.starts_with("personal_token.") || action == "session.end";
+}
+
 Step audit_response(AccountService& node, const http::Request& request, const ReadResult& read, Now) {
   const PageWanted wanted = page_in(request);
   Pager<contract::AuditRecord> page(wanted, read);
+  AuditNames names(node.state);
   uint64_t below = UINT64_MAX;
   if (!wanted.after.empty())
     std::from_chars(wanted.after.data(), wanted.after.data() + wanted.after.size(), below);
@@ -23,12 +61,15 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
     if (record.index.value >= below + (MUTANT(kRepeatLastOfPage) && below != UINT64_MAX ? 1 : 0)) continue;
     if (!matches(request.param("user"), record.user) || !matches(request.param("action"), record.action))
       continue;
-    if (!page.add(std::to_string(record.index.value), {record.index,
-                                                       {record.wall_ms},
-                                                       record.user,
-                                                       record.action,
-                                                       record.object,
-                                                       record.detail_text()}))
+    if (!page.add(std::to_string(record.index.value),
+                  {record.index,
+                   {record.wall_ms},
+                   record.user,
+                   record.action,
+                   record.object,
+                   record.detail_text(),
+                   names.of(record.user),
+                   is_about_an_account(record.action) ? names.of(record.object) : ""}))
       break;
   }
   return page.response();
@@ -37,7 +78,8 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
 const Operation kAuditOperations[] = {
     {.route = contract::kListAudit,
      .id = "audit",
-     .summary = "Who changed what, the latest first; the latest 20,000 records are kept",
+     .summary = "Who changed what, the latest first; the latest 20,000 records are kept, and 10,000 logins "
+                "to applications",
      .need = Need::kAdmin,
      .query = {kConsistency,
                kMinRevision,

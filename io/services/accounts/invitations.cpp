@@ -6,6 +6,7 @@
 #include "io/base/text.h"
 #include "io/node/operations/access.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/inviters.h"
 #include "io/node/operations/operations.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/limits.h"
@@ -23,7 +24,8 @@ Step issue_invitation(AccountService& node, const Call& call, const std::string&
                       Now now, const auto& op_with) {
   if (node.state.version() < protocol::kInvitations) return upgrade_pending();
   const int64_t expires_ms = node.cluster_stamp(now).wall_ms + seconds * 1000;
-  auth::Invitation made = auth::make_invitation(user_id, expires_ms, node.crypto);
+  auth::Invitation made =
+      auth::make_invitation(user_id, expires_ms, node.crypto, inviter_for(node.state, *call.caller));
   return AccountWriter{call.caller}.write(
       op_with(std::move(made.stored)), UserRole::kAdmin,
       [&node, token = std::move(made.token), expires_ms](const WriteResult& result, Now) -> Step {
@@ -32,21 +34,24 @@ Step issue_invitation(AccountService& node, const Call& call, const std::string&
         if (user == nullptr) return no_such_user();
         const std::string& site = node.logins.settings().public_url;
         const std::string url = site.empty() ? "" : site + "/#/invitation/" + token;
-        return respond_with(contract::UserInvitation{.user = user_body(*user, node.state.registry()),
-                                                     .token = token,
-                                                     .url = url,
-                                                     .expires_at = {expires_ms}},
-                            201);
+        return respond_with(
+            contract::UserInvitation{
+                .user = user_body(*user, node.state), .token = token, .url = url, .expires_at = {expires_ms}},
+            201);
       });
 }
 
 Step invite_user(AccountService& node, Call& call, Now now) {
   contract::Invitee body;
-  const auto check = [&](json::Fields& in) { take_email(in, node.state.accounts(), body.email); };
+  const auto check = [&](json::Fields& in) {
+    take_email(in, node.state.accounts(), body.email);
+    take_username(in, body.username);
+  };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   const std::string id = auth::new_id(node.crypto);
   return issue_invitation(node, call, id, body.ttl_seconds, now, [&](std::string&& stored) {
-    return CreateUserOp{id, body.email, body.name, *role_of(body.role), std::move(stored), false};
+    return CreateUserOp{id,    body.email,   body.name, *role_of(body.role), std::move(stored),
+                        false, body.username};
   });
 }
 
@@ -86,11 +91,12 @@ Step accept_invitation(AccountService& node, Call& call, Now now) {
   if (auto problem = read_into(body, call)) return std::move(*problem);
   const std::string token(trimmed(body.token));
   const User* user = node.state.accounts().user(auth::invited_user(token));
-  if (user == nullptr || user->disabled || !auth::is_invitation_of(token, user->password, node.crypto))
+  if (user == nullptr || user->disabled || !auth::is_invitation_of(token, user->password, node.crypto) ||
+      !may_still_invite(node.state, auth::inviter_in(user->password)))
     return invitation_is_void();
   if (auth::invitation_end(user->password) <= node.cluster_stamp(now).wall_ms)
     return unauthorized("this link has expired; ask an administrator for a new one");
-  if (!body.password) return user_response(200, *user, node.state.registry());
+  if (!body.password) return user_response(200, *user, node.state);
   if (std::optional<Problem> problem = refuse_password(*body.password, *user)) return std::move(*problem);
   const auto done = [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kPreconditionFailed || result.outcome == Outcome::kUnauthorized)

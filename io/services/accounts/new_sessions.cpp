@@ -114,7 +114,7 @@ Step tokens_response(AccountService& node, const std::string& session_id, uint64
                             // A node that checks the token must know the session and the signing key.
                             static_cast<int64_t>(node.state.applied().value)};
   const std::string token = auth::sign_token(claims, signer->kid, signer->private_key, node.crypto);
-  http::Response response = respond_with(contract::Tokens{.user = user_body(*user, node.state.registry()),
+  http::Response response = respond_with(contract::Tokens{.user = user_body(*user, node.state),
                                                           .access_token = token,
                                                           .token_type = "Bearer",
                                                           .expires_in = kTokenSeconds,

@@ -93,7 +93,7 @@ Step recover_user(AccountService& node, Call& call, Now now) {
   }
   const User* user = user_with_email(node.state.accounts(), wanted.email);
   if (user == nullptr) return no_such_user();
-  if (!wanted.password) return user_response(200, *user, node.state.registry());
+  if (!wanted.password) return user_response(200, *user, node.state);
   if (auto problem = refuse_recovered(*user, wanted)) return std::move(*problem);
   UpdateUserOp op;
   op.id = user->id;

@@ -121,7 +121,9 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
   Step redeemed(const ProviderCall& call, const WebAnswer& answer, Now now) {
     tokens_ = oidc::object_in(answer.body);
     const bool is_refused = oidc::refuses_code(answer);
-    if (auto problem = node_.logins.end_guess(node_.control, guess(), !is_refused, now))
+    // Providers refuse a made-up code with many different errors.
+    const bool is_wrong_guess = is_refused || (answer.status >= 400 && answer.status <= 500);
+    if (auto problem = node_.logins.end_guess(node_.control, guess(), !is_wrong_guess, now))
       return std::move(*problem);
     if (is_refused) return refuse("the provider's code was used before, or has expired; log in again");
     if (answer.status != 200)

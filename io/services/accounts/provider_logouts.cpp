@@ -6,9 +6,12 @@
 #include <variant>
 #include <vector>
 
+#include "core/state/system_data.h"
+#include "io/base/json/base64.h"
 #include "io/base/percent.h"
 #include "io/base/text.h"
 #include "io/node/operations/responses.h"
+#include "io/protocols/auth/public_keys.h"
 #include "io/protocols/oidc/tokens.h"
 #include "io/services/accounts/new_sessions.h"
 #include "io/services/accounts/provider.h"
@@ -46,18 +49,44 @@ std::optional<EndSessionsOp> next_to_end(const Accounts& accounts, const std::st
   return std::nullopt;
 }
 
+struct ProviderLogout {
+  std::string issuer;
+  oidc::Claims claims;
+  std::string key;  // in kUsedCodes
+  int64_t remembered_ms = 0;
+};
+
+// A signature can have several spellings, so the key is made from the signed part.
+ProviderLogout logout_of(const ProviderCall& call, std::string_view token, oidc::Claims claims,
+                         int64_t wall_ms) {
+  const int64_t left_ms = oidc::logout_ms_left(claims, wall_ms);
+  return {call.provider().issuer, std::move(claims),
+          "logout." + json::base64url_encode(auth::sha256(token.substr(0, token.rfind('.')))), left_ms};
+}
+
+// Only once all sessions have ended, so that the provider can repeat a request that has failed.
+Step remember_logout(const ProviderLogout& logout) {
+  ClientWrite write;
+  write.op = BatchOp{std::string(kUsedCodes),
+                     {},
+                     {{StepKind::kPut, logout.key, Blob(), "", logout.remembered_ms}},
+                     std::nullopt};
+  return Write{std::move(write), [](const WriteResult&, Now) -> Step { return json_response(200, "{}"); }};
+}
+
 // Looks again after each entry, since one of the sessions may have confirmed another meanwhile.
-Step end_provider_sessions(AccountService& node, const std::string& issuer, const oidc::Claims& claims) {
-  std::optional<EndSessionsOp> end = next_to_end(node.state.accounts(), issuer, claims);
-  if (!end) return json_response(200, "{}");
+Step end_provider_sessions(AccountService& node, const ProviderLogout& logout) {
+  // A repeated token must not end the sessions that have begun since.
+  if (node.state.get(kUsedCodes, logout.key)) return json_response(200, "{}");
+  std::optional<EndSessionsOp> end = next_to_end(node.state.accounts(), logout.issuer, logout.claims);
+  if (!end) return remember_logout(logout);
   const bool ends_all = end->id.empty();
-  return AccountWriter{}.write(std::move(*end), UserRole::kViewer,
-                               [&node, issuer, claims, ends_all](const WriteResult& result, Now) -> Step {
-                                 if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNotFound)
-                                   return account_problem(result);
-                                 if (ends_all) return json_response(200, "{}");
-                                 return end_provider_sessions(node, issuer, claims);
-                               });
+  return AccountWriter{}.write(
+      std::move(*end), UserRole::kViewer, [&node, logout, ends_all](const WriteResult& result, Now) -> Step {
+        if (result.outcome != Outcome::kOk && result.outcome != Outcome::kNotFound)
+          return account_problem(result);
+        return ends_all ? remember_logout(logout) : end_provider_sessions(node, logout);
+      });
 }
 
 Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& from,
@@ -66,7 +95,8 @@ Step take_logout(AccountService& node, const ProviderCall& call, const Visitor& 
       token, {call.provider(), call.setup.settings.client_id, node.cluster_stamp(now).wall_ms});
   const auto* fault = std::get_if<oidc::TokenFault>(&checked);
   if (fault == nullptr)
-    return end_provider_sessions(node, call.provider().issuer, std::get<oidc::Claims>(checked));
+    return end_provider_sessions(
+        node, logout_of(call, token, std::get<oidc::Claims>(checked), node.cluster_stamp(now).wall_ms));
   // Anybody can send a token that makes this node ask the provider and write to its log.
   const Guess guess{"logout", from.client.limit_key};
   if (may_read_keys) {

@@ -28,6 +28,7 @@ struct Arrival {
   std::map<std::string, bool> groups = {};  // here, and whether the user belongs in each
   std::string user_id = {};
   int conflicts = 0;
+  bool has_factor = false;
 };
 
 Problem not_admitted(AccountService& node, const Visitor& visitor, const User* user, const std::string& why) {
@@ -73,6 +74,7 @@ Step join_groups(AccountService& node, Arrival arrival) {
   OpenSessionOp op =
       session_for(node, arrival.visitor, *user, {LoginProof::Kind::kProvider, "", 0, arrival.challenge});
   op.life_ms = std::min(op.life_ms, arrival.life_ms);
+  op.has_provider_factor = arrival.has_factor;
   set_mark(op.id, arrival.mark);
   return open_session(node, arrival.visitor, std::move(op), "this login was finished before, or has expired");
 }
@@ -88,9 +90,15 @@ std::optional<UserRole> role_to_set(const oidc::Settings& settings, const oidc::
 }  // namespace
 
 Step turn_away(const AccountService& node, const User* user, Problem refusal) {
-  if (user == nullptr || node.state.accounts().sessions_of(user->id).empty()) return refusal;
-  return AccountWriter{}.write(EndSessionsOp{user->id, "", ""}, UserRole::kViewer,
-                               [refusal](const WriteResult&, Now) { return Step(refusal); });
+  if (user == nullptr) return refusal;
+  const auto end_tokens = [&node, id = user->id, refusal](const WriteResult&, Now) -> Step {
+    const User* present = node.state.accounts().user(id);
+    if (present == nullptr || present->access.tokens.empty()) return refusal;
+    return AccountWriter{}.write(RevokePersonalTokensOp{id, ""}, UserRole::kViewer,
+                                 [refusal](const WriteResult&, Now) { return Step(refusal); });
+  };
+  if (node.state.accounts().sessions_of(user->id).empty()) return end_tokens({}, {});
+  return AccountWriter{}.write(EndSessionsOp{user->id, "", ""}, UserRole::kViewer, end_tokens);
 }
 
 Step enter_by_provider(AccountService& node, const Visitor& visitor, const ProviderCall& call,
@@ -114,6 +122,8 @@ Step enter_by_provider(AccountService& node, const Visitor& visitor, const Provi
                        email_to_store(accounts, person.email),
                        person.name,
                        role_to_set(settings, person, user)};
+  op.is_email_doubtful = person.is_email_doubtful && node.state.version() >= protocol::kUsernames;
+  arrival.has_factor = person.has_factor && node.state.version() >= protocol::kLoginConditions;
   if (user != nullptr) arrival.user_id = user->id;
   if (user != nullptr && user->login.provider == op.account && user->email == op.email &&
       user->name == op.name && op.role.value_or(user->role) == user->role) {

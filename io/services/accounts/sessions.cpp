@@ -15,7 +15,7 @@ Step get_me(AccountService& node, Call& call, Now now) {
   const Accounts& accounts = node.state.accounts();
   const std::string& session = call.caller->session;
   return respond_with(
-      contract::Me{.user = user_body(*accounts.user(call.caller->user), node.state.registry()),
+      contract::Me{.user = user_body(*accounts.user(call.caller->user), node.state),
                    .session = session_body(*accounts.session(session), session, node.cluster_stamp(now))});
 }
 

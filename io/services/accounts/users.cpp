@@ -32,19 +32,21 @@ Step list_users(AccountService& node, Call& call, Now) {
   std::vector<const User*> users = node.state.accounts().users_after(page.after, most + 1);
   const bool more = users.size() > most;
   if (more) users.pop_back();
-  return users_response(users, more, node.state.registry());
+  return users_response(users, more, node.state);
 }
 
 Step create_user(AccountService& node, Call& call, Now) {
   contract::NewUser body;
   const auto check = [&](json::Fields& in) {
     take_email(in, node.state.accounts(), body.email);
+    take_username(in, body.username);
     check_password(in, "password", body.password, {body.email, body.name});
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   AccountWriter by{call.caller};
   if (auto wrong = by.read_key(node, call)) return std::move(*wrong);
-  const CreateUserOp op{auth::new_id(node.crypto), body.email, body.name, *role_of(body.role), {}, false};
+  const CreateUserOp op{
+      auth::new_id(node.crypto), body.email, body.name, *role_of(body.role), {}, false, body.username};
   const auto created = [&node](const WriteResult& result, Now) { return user_result(node, 201, result); };
   return write_password(by, std::move(body.password), node.client_of(call.request, call.remote).limit_key, op,
                         UserRole::kAdmin, created);
@@ -52,7 +54,7 @@ Step create_user(AccountService& node, Call& call, Now) {
 
 Step get_user(AccountService& node, Call& call, Now) {
   const User* user = node.state.accounts().user(call.request.path_param("id"));
-  return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.state.registry());
+  return user == nullptr ? Step(no_such_user()) : user_response(200, *user, node.state);
 }
 
 Step change_user(AccountService& node, Call& call, Now) {
@@ -65,6 +67,7 @@ Step change_user(AccountService& node, Call& call, Now) {
   contract::UserChange changes;
   const auto check = [&](json::Fields& in) {
     if (changes.email) take_email(in, node.state.accounts(), *changes.email);
+    take_username(in, changes.username);
     if (in.has("password") && in.optional_value("password") == nullptr)
       in.error("password", "is required", json::FieldFault::kMissing);
     check_password(in, "password", changes.password.value_or(""),
@@ -79,6 +82,7 @@ Step change_user(AccountService& node, Call& call, Now) {
   }
   UpdateUserOp op{
       id, std::move(changes.email), std::move(changes.name), role, changes.disabled, std::nullopt, expected};
+  op.username = std::move(changes.username);
   const auto changed = [&node](const WriteResult& result, Now) { return user_result(node, 200, result); };
   if (!changes.password) return by.write(std::move(op), UserRole::kAdmin, changed);
   return write_password(by, std::move(*changes.password), node.client_of(call.request, call.remote).limit_key,
@@ -97,7 +101,9 @@ Step delete_user(AccountService& node, Call& call, Now) {
   if (user != nullptr) {
     if (auto last = refuse_unseen_last_admin(node.state, *user)) return std::move(*last);
   }
-  return by.write(DeleteUserOp{id, expected}, UserRole::kAdmin, empty_result);
+  const bool revokes_tokens = TRY(flag(call.request, "revoke_tokens"));
+  if (revokes_tokens && call.cluster_version < protocol::kWholeRemovals) return upgrade_pending();
+  return by.write(DeleteUserOp{id, expected, revokes_tokens}, UserRole::kAdmin, empty_result);
 }
 
 Step rotate_keys(AccountService& node, Call& call, Now) {
@@ -146,10 +152,13 @@ const Operation kUserOperations[] = {
      .handler = change_user},
     {.route = contract::kDeleteUser,
      .id = "deleteUser",
-     .summary = "Deletes a user",
+     .summary = "Deletes a user, and ends their sessions, personal tokens and invitations",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
+     .query =
+         {{"revoke_tokens", kFlag,
+           "1: also revokes the API tokens that the user has created, which GET /users/{id}/access lists."}},
      .headers = {kIfMatch, kIdempotencyKey},
      .results = {{204, "Deleted."}},
      .errors = {404, 409},

@@ -20,6 +20,7 @@
 #include "io/services/accounts/tokens.h"
 #include "io/services/applications/catalogue.h"
 #include "io/services/applications/claims.h"
+#include "io/services/applications/exposure.h"
 #include "io/services/applications/hosts.h"
 
 namespace patronus::api {
@@ -39,6 +40,7 @@ http::Response application_response(View& node, const Caller& caller, const std:
   contract::Application body = application_body(store, name, application, revision);
   if (caller.role == UserRole::kAdmin && !caller.is_confined) {
     store.meter().add(store.registry().tokens().size() * limits::kRedisFindWork);
+    body.warnings = exposures_of(store, name, application);
     body.tokens.emplace();
     for (const std::string& id : store.registry().tokens_of(name))
       body.tokens->push_back(
@@ -213,7 +215,9 @@ Step add_application(View& node, Call& call, Now now) {
   if (auto problem =
           check_namespaces(node.state, name, application, given.take_over ? Claim::kInUse : Claim::kUnused))
     return *problem;
-  contract::ApplicationToken shown{name};
+  if (has_later_features(application.hosts) && call.cluster_version < protocol::kLoginConditions)
+    return upgrade_pending();
+  contract::ApplicationToken shown{.name = name, .warnings = exposures_of(node.state, name, application)};
   NamedToken token = issue_token(node, *call.caller, application, first_token(name), shown, now);
   ApplicationOp op = PutApplicationOp{name, std::move(application), Index{}, std::move(token)};
   return Write{write_by(*call.caller, std::move(op)), [shown](const WriteResult& result, Now) -> Step {
@@ -249,6 +253,8 @@ Step set_application(View& node, Call& call, Now) {
   };
   if (auto problem = read_into(body, call, check, kApplicationBody)) return *problem;
   if (auto problem = check_namespaces(node.state, name, application, Claim::kUnused)) return *problem;
+  if (has_later_features(application.hosts) && call.cluster_version < protocol::kLoginConditions)
+    return upgrade_pending();
   return write_application(node, call, application, expected.value_or(present));
 }
 
@@ -386,8 +392,9 @@ const Operation kApplicationObjectOperations[] = {
      .handler = set_application},
     {.route = contract::kRemoveApplication,
      .id = "removeApplication",
-     .summary = "Deletes an application with its tokens and login rules, and the keys and settings of its "
-                "namespaces",
+     .summary =
+         "Deletes an application with its tokens and login rules, and the keys, locks and settings of its "
+         "namespaces",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kApplications,

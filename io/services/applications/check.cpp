@@ -1,6 +1,7 @@
 // Answers the load balancers of applications: whether a request may pass, who sent it, and where it goes.
 #include <algorithm>
 #include <array>
+#include <cstdlib>
 #include <optional>
 #include <span>
 #include <string>
@@ -9,7 +10,6 @@
 #include "core/base/limits.h"
 #include "io/base/percent.h"
 #include "io/base/values/address.h"
-#include "io/contract/accounts/group_name.h"
 #include "io/contract/limits.h"
 #include "io/node/operations/call.h"
 #include "io/node/operations/parameters.h"
@@ -17,20 +17,28 @@
 #include "io/node/operations/view.h"
 #include "io/protocols/auth/application_login.h"
 #include "io/protocols/auth/remote.h"
+#include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
 #include "io/protocols/http/syntax.h"
+#include "io/services/applications/decision.h"
 #include "io/services/applications/host_names.h"
 #include "io/services/applications/login_pages.h"
-#include "io/services/applications/login_rules.h"
+#include "io/services/applications/recheck.h"
 
 namespace patronus::api {
 namespace {
 
 // What an application learns about its user. Load balancers replace these headers in the client's request.
-// Remote-Groups is missing on purpose: a load balancer that isn't configured for it would pass on the
-// client's.
+// Remote-Groups and Remote-Username are missing on purpose: a load balancer that isn't configured for them
+// would pass on the client's.
 constexpr std::array<std::string_view, 4> kIdentity{"remote-user", "remote-email", "remote-role",
                                                     "remote-name"};
+
+// With these a client asks a framework to treat its request as one of another method.
+constexpr std::array<std::string_view, 3> kMethodOverrides{"x-http-method-override", "x-http-method",
+                                                           "x-method-override"};
+// As ?client=, for a load balancer that can put the client's address only into a header.
+constexpr std::string_view kClientInHeader = "x-real-ip";
 
 // A header that some applications could take for one that the load balancer has set. Servers for CGI, PHP and
 // Python read "Remote_Groups" and "Remote.Groups" as "Remote-Groups".
@@ -57,7 +65,10 @@ bool has_identity_header(const http::Request& request) {
 // only open a page have no Origin.
 bool is_from_another_host(const http::Request& request, const std::string& host) {
   const std::string* origin = request.header("origin");
-  if (origin == nullptr || auth::has_own_token(request)) return false;
+  // A browser repeats a password of Basic authentication by itself, as it does a cookie.
+  const std::string* authorization = request.header("authorization");
+  const bool is_explicit = auth::has_own_token(request) && !auth::credentials_of(*authorization, "basic");
+  if (origin == nullptr || is_explicit) return false;
   if (const std::string* site = request.header("sec-fetch-site")) return *site != "same-origin";
   return *origin != std::string(kHttpsScheme) + host;
 }
@@ -101,15 +112,27 @@ http::Response admission(const StateView& store, const http::Request& request, c
       const ApiToken* token = store.api_token(caller->user);
       tell("Remote-Name", token != nullptr ? token->name : std::string());
     } else if (const User* user = store.accounts().user(caller->user)) {
+      tell("Remote-Username", user->access.username);
       tell("Remote-Email", user->email);
       tell("Remote-Name", user->name);
       tell("Remote-Groups", list_text(store.registry().groups_of(user->id), ","));
     }
   }
+  tell("X-Patronus-Pass", pass_of(caller));
   tell("Cookie", auth::cookies_of_others(request));
   const std::string* authorization = request.header("authorization");
   if (authorization != nullptr && !auth::has_own_token(request)) tell("Authorization", *authorization);
   return response;
+}
+
+// git asks its user for a password only if it is offered Basic authentication. A browser would show a dialog
+// when a page's script gets that offer.
+bool takes_personal_tokens(const View& node, const http::Request& request, const std::string& host) {
+  const std::string* agent = request.header("user-agent");
+  const bool is_browser =
+      request.header("sec-fetch-site") != nullptr || (agent != nullptr && agent->starts_with("Mozilla/"));
+  return !is_browser && node.state.version() >= protocol::kPersonalTokens &&
+         node.state.registry().login_host(host) != nullptr;
 }
 
 // Only a browser that opens a page gets the cookie with which a login begins. That tells load balancers when
@@ -118,7 +141,8 @@ http::Response admission(const StateView& store, const http::Request& request, c
 Step ask_to_log_in(const View& node, const Call& call, const std::string& host) {
   const http::Request& request = call.request;
   const LiveSettings& settings = node.settings.values();
-  if (host.empty() || !opens_page(request)) {
+  // A browser would send the token again after its login, and go round in circles.
+  if (host.empty() || !opens_page(request) || auth::personal_token_of(request)) {
     Problem problem = call.unknown.value_or(unauthorized(
         "you are not logged in; open this address in a browser, or send a token in Authorization"));
     const std::string* named = request.header("x-forwarded-host");
@@ -127,6 +151,10 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
                         "', run patronusctl app add NAME --host HOST, or add this host to the setting "
                         "app_hosts (PATRONUS_APP_HOSTS)";
     http::Response response = problem_response(problem, call.origin);
+    if (takes_personal_tokens(node, request, host)) {
+      std::ranges::find(response.headers, "WWW-Authenticate", &http::Header::name)->value =
+          R"(Basic realm="Use a personal token as the password", Bearer)";
+    }
     response.headers.push_back({"Location", settings.public_url + "/"});
     return response;
   }
@@ -162,61 +190,44 @@ bool has_outdated_cookie(View& node, const http::Request& request, const std::st
          !auth::application_sessions_of(request, host, node.crypto).empty();
 }
 
-bool may_pass_at_host(const StateView& store, const Caller& caller, const http::Request& request) {
-  const ApiToken* token = caller.is_program() ? store.api_token(caller.user) : nullptr;
-  if (token == nullptr || !token->hosts) return true;
-  const std::vector<std::string_view> given = request.all("x-forwarded-host");
-  return given.size() == 1 && std::ranges::count(*token->hosts, host_in_url(given.front()).value_or("")) > 0;
+// Empty if the header is missing or repeated.
+std::string_view only_value(const http::Request& request, std::string_view name) {
+  const std::vector<std::string_view> given = request.all(name);
+  return given.size() == 1 ? given.front() : "";
 }
 
-// Why the application doesn't accept this caller; nullopt if it does.
-std::optional<Problem> caller_problem(const View& node, const Call& call, const Caller& caller,
-                                      const std::string& host, const PathRules& rules) {
-  for (const LoginRule* rule : rules.required) {
-    if (!includes(caller.role, rule->role)) {
-      return Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(rule->role)) +
-                                                 "; you have " + std::string(role_text(caller.role)));
-    }
+// The client's address is in the query, because a load balancer may pass any header of the client on.
+RequestFacts facts_of(const http::Request& request) {
+  RequestFacts facts;
+  if (const std::string* client = request.param("client"))
+    facts.client = parse_ip(*client == kClientInHeader ? only_value(request, kClientInHeader) : *client);
+  const std::string_view own = only_value(request, "x-forwarded-method");
+  if (own.empty()) return facts;
+  facts.methods.emplace_back(own);
+  for (const std::string_view name : kMethodOverrides) {
+    for (const std::string_view method : request.all(name)) facts.methods.emplace_back(method);
   }
-  if (!may_pass_at_host(node.state, caller, call.request))
-    return Problem::forbidden(
-        "forbidden", "this token doesn't name this application's host; see patronusctl token add --host");
-  const auto is_in = [&](const std::string& group) {
-    node.state.meter().add(limits::kLookedKeyWork);
-    return node.state.registry().is_in_group(caller.user, group);
+  return facts;
+}
+
+// The record of a user's use that is due; nullopt if the state has a recent one.
+std::optional<UseApplicationOp> due_use(View& node, const Caller& caller, const Visit& visit, Now now) {
+  const std::string application(node.state.registry().application_at(visit.host));
+  if (caller.is_program() || application.empty() || node.state.version() < protocol::kPersonalTokens)
+    return std::nullopt;
+  const int64_t now_ms = node.cluster_stamp(now).wall_ms;
+  const auto is_old = [&](int64_t ms) {
+    return std::abs(now_ms - ms) >= in_ms(limits::kApplicationUsePrecision);
   };
-  for (const LoginRule* rule : rules.required) {
-    if (!rule->groups.empty() && std::ranges::none_of(rule->groups, is_in))
-      return Problem::forbidden("forbidden", "this is only for the group " + list_text(rule->groups, " or "));
-  }
-  if (is_from_another_host(call.request, host))
-    return Problem::forbidden("cross_origin", "pages of other hosts can't use this login");
-  return std::nullopt;
-}
-
-// Reads the rule that the load balancer gives in ?role= and ?group=. `rule` stays empty if there is neither.
-std::optional<Problem> read_query_rule(const http::Request& request, std::optional<LoginRule>& rule) {
-  const std::string* role = request.param("role");
-  const std::string* group = request.param("group");
-  const std::optional<UserRole> least = role == nullptr ? UserRole::kMember : role_of(*role);
-  if (!least) {
-    return Problem::bad_request("bad_parameter",
-                                "role is member, viewer, operator or admin, not '" + *role + "'");
-  }
-  if (const auto fault = group == nullptr ? std::nullopt : group_name_fault(*group))
-    return Problem::bad_request("bad_parameter", "group is '" + *group + "', but " + *fault);
-  if (role != nullptr || group != nullptr)
-    rule = {"/", false, *least, group != nullptr ? std::vector{*group} : std::vector<std::string>{}};
-  return std::nullopt;
-}
-
-PathRules path_rules(const View& node, const LoginHost& host, const http::Request& request) {
-  const std::vector<std::string_view> given = request.all("x-forwarded-uri");
-  const std::string_view uri = given.size() == 1 ? given.front() : "";
-  size_t bytes = uri.size();
-  for (const LoginRule& rule : host.rules) bytes += rule.path.size();
-  node.state.meter().add(bytes * limits::kParsedByteWork);
-  return rules_for(host.rules, uri);
+  const User& user = *node.state.accounts().user(caller.user);
+  const auto use = std::ranges::find(user.access.uses, application, &ApplicationUse::application);
+  const std::string token_id = caller.is_personal_token ? caller.session : "";
+  const bool is_due = use == user.access.uses.end() || is_old(use->wall_ms) ||
+                      (caller.is_personal_token && is_old(user.personal_token(token_id)->used_wall_ms));
+  if (!is_due || !node.gateway.token_uses().may_propose(user.id + "/" + application + "/" + token_id, now_ms))
+    return std::nullopt;
+  return UseApplicationOp{user.id, application, visit.host,
+                          visit.facts.client ? visit.facts.client->address_text() : "", token_id};
 }
 
 // An application's host that X-Forwarded-Host names in any spelling; null if there is none. Load balancers
@@ -234,13 +245,7 @@ bool asks_for_upstreams(const http::Request& request) {
 }
 
 std::optional<Problem> upstreams_problem(const View& node, const Call& call, const LoginHost* host) {
-  const std::optional<Network> peer = parse_ip(call.remote.ip);
-  if (!peer || !node.settings.values().trusted_proxies.contains(*peer)) {
-    return Problem::forbidden(
-        "untrusted_balancer",
-        "the nodes tell an application's servers only to load balancers that they trust; "
-        "an administrator adds this one's address to the setting trusted_proxies");
-  }
+  if (auto problem = refuse_untrusted_balancer(node, call)) return problem;
   // With a 503 HAProxy asks another node, which may know the application already.
   if (host == nullptr || host->upstreams.empty())
     return Problem::unavailable("no_upstreams", "no application has servers for this host");
@@ -265,10 +270,11 @@ std::optional<Problem> request_problem(const View& node, const Call& call, const
   return std::nullopt;
 }
 
-Step check(View& node, Call& call, Now) {
+Step check(View& node, Call& call, Now now) {
   const http::Request& request = call.request;
-  std::optional<LoginRule> query_rule;
-  if (auto problem = read_query_rule(request, query_rule)) return std::move(*problem);
+  const Visit visit{host_in_url(only_value(request, "x-forwarded-host")).value_or(""),
+                    only_value(request, "x-forwarded-uri"), facts_of(request),
+                    TRY(rule_of_balancer(request.param("role"), request.param("group")))};
   const auto forged = [] {
     return Problem::forbidden("forbidden_header", "clients may not send Remote-* headers");
   };
@@ -280,24 +286,24 @@ Step check(View& node, Call& call, Now) {
   if (const auto problem = tells_upstreams ? upstreams_problem(node, call, stored) : std::nullopt)
     return refusal(node, request, *problem);
 
-  PathRules rules = stored != nullptr ? path_rules(node, *stored, request) : PathRules{};
-  if (query_rule) {
-    if (rules.is_public) rules = {};
-    rules.required.push_back(&*query_rule);
-  }
-  if (!rules.is_public && (!call.caller || has_outdated_cookie(node, request, host)))
-    return ask_to_log_in(node, call, host);
   const Caller* caller = call.caller ? &*call.caller : nullptr;
-  if (const auto problem =
-          caller != nullptr ? caller_problem(node, call, *caller, host, rules) : std::nullopt) {
-    if (!rules.is_public) return refusal(node, request, *problem);
-    caller = nullptr;
+  Decision decision = decide(node.state, visit, caller);
+  if (caller != nullptr && !decision.obstacle && is_from_another_host(request, host))
+    decision.obstacle = Problem::forbidden("cross_origin", "pages of other hosts can't use this login");
+  if (!decision.is_public) {
+    if (caller != nullptr ? has_outdated_cookie(node, request, host) : !decision.obstacle)
+      return ask_to_log_in(node, call, host);
+    if (decision.obstacle) return refusal(node, request, *decision.obstacle);
   }
+  if (decision.obstacle) caller = nullptr;
   // A load balancer that only copies the headers of this response would leave the client's in place.
   if (caller == nullptr && has_identity_header(request)) return forged();
   http::Response response = admission(node.state, request, caller);
   if (tells_upstreams && stored != nullptr)
     response.headers.push_back({"X-Patronus-Upstreams", list_text(stored->upstreams, ",")});
+  if (std::optional<UseApplicationOp> use =
+          caller != nullptr ? due_use(node, *caller, visit, now) : std::nullopt)
+    return Reply{std::move(response), AccountOp{std::move(*use)}};
   return response;
 }
 
@@ -333,7 +339,10 @@ const Operation kCheckOperations[] = {
          "too.",
      .need = Need::kApplication,
      .query = {{"role", kRole, "The lowest role that may use this path of the application."},
-               {"group", kText, "Only users of this group may use it, whatever their role."}},
+               {"group", kText, "Only users of this group may use it, whatever their role."},
+               {"client", kText,
+                "The client's IP address, for rules with networks. x-real-ip: it is in that header, which "
+                "the load balancer has set."}},
      .headers = {{"X-Patronus-Ask-Upstreams", kText,
                   "Asks for X-Patronus-Upstreams. It counts only from a trusted proxy, in a request without "
                   "X-Forwarded-For."}},
@@ -343,12 +352,14 @@ const Operation kCheckOperations[] = {
            "missing here.",
            {{"Remote-User", kText,
              "The id of the user, or of a program's token. Missing for a visitor of a public path."},
+            {"Remote-Username", kText, "Missing for a program's token."},
             {"Remote-Email", kText, "Missing for a token."},
             {"Remote-Role", kRole},
             {"Remote-Name", kText, "In UTF-8, without escapes."},
             {"Remote-Groups", kText, "The user's groups, separated by commas. Missing if there are none."},
             {"Cookie", kText, "The cookies that the application may see."},
             {"Authorization", kText, "The client's, unless it is a token of Patronus."},
+            {"X-Patronus-Pass", kText, "For POST /_patronus/recheck, and not for the application."},
             {"X-Patronus-Upstreams", kText,
              "The application's servers, separated by commas; only if asked for."}}},
           {401,

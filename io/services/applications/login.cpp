@@ -1,6 +1,7 @@
 // The way back from the dashboard to an application: a login code is made at the dashboard, and exchanged for
 // a cookie at the application's host. io/protocols/auth/application_login.h describes the steps.
 #include <algorithm>
+#include <memory>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
@@ -71,7 +72,7 @@ Step make_code(View& node, Call& call, Now now) {
 // The write that uses up a code. If a node dies before it answers, the load balancer repeats the request,
 // with the same id, at another one. `began_here`: this browser began the login.
 Step use_code(const View& node, const std::string& code, const std::string& request_id, bool began_here,
-              http::Response&& response) {
+              Step&& next) {
   BatchOp op{std::string(kUsedCodes), {}, {}, std::nullopt};
   if (!MUTANT(kUseCodesTwice))
     op.compare.push_back({code, CompareTarget::kExists, CompareRelation::kEqual, 0, Blob()});
@@ -80,16 +81,31 @@ Step use_code(const View& node, const std::string& code, const std::string& requ
                      in_ms(limits::kLoginCodeRemembered)});
   ClientWrite write;
   write.op = std::move(op);
-  return Write{
-      std::move(write),
-      [&node, code, request_id, response = std::move(response)](const WriteResult& result, Now) -> Step {
-        if (result.outcome == Outcome::kCompareFailed) {
-          const std::optional<KeyView> used = node.state.get(kUsedCodes, code);
-          const bool is_repeated = used && used->value == request_id;
-          return is_repeated ? response : useless_code();
-        }
-        return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
-      }};
+  return Write{std::move(write),
+               [&node, code, request_id, next = std::make_shared<Step>(std::move(next))](
+                   const WriteResult& result, Now) -> Step {
+                 if (result.outcome == Outcome::kCompareFailed) {
+                   const std::optional<KeyView> used = node.state.get(kUsedCodes, code);
+                   const bool is_repeated = used && used->value == request_id;
+                   return is_repeated ? std::move(*next) : useless_code();
+                 }
+                 return result.outcome == Outcome::kOk ? std::move(*next) : write_problem(result);
+               }};
+}
+
+// The browser gets its cookie only after the audit log has the login.
+Step record_login(const View& node, const Call& call, const std::string& user, const std::string& host,
+                  const http::Response& response) {
+  if (node.state.version() < protocol::kPersonalTokens) return response;
+  ClientWrite write;
+  write.op = AccountOp{UseApplicationOp{
+      user, std::string(node.state.registry().application_at(host)), host,
+      node.client_of(call.request, call.remote).address.substr(0, limits::kSessionAddressBytesMax), "",
+      true}};
+  return Write{std::move(write), [response](const WriteResult& result, Now) -> Step {
+                 if (result.outcome == Outcome::kNotFound) return useless_code();
+                 return result.outcome == Outcome::kOk ? Step(response) : write_problem(result);
+               }};
 }
 
 // At the application's host: exchanges a code for the application's cookie.
@@ -124,7 +140,8 @@ Step exchange_code(View& node, Call& call, Now now) {
          host_cookie(auth::kApplicationCookie, auth::make_application_cookie(session->id, host, node.crypto),
                      node.settings.values().session_life)});
   }
-  return use_code(node, code->id, call.origin.request_id, began_here, std::move(response));
+  return use_code(node, code->id, call.origin.request_id, began_here,
+                  began_here ? record_login(node, call, session->user_id, host, response) : response);
 }
 
 const Operation kApplicationLoginOperations[] = {

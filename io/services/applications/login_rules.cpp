@@ -10,6 +10,7 @@
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/contract/applications/rule_path.h"
+#include "io/protocols/http/syntax.h"
 
 namespace patronus::api {
 namespace {
@@ -41,6 +42,19 @@ std::string_view take_segment(std::string_view& path) {
   return segment;
 }
 
+bool is_control(char c) { return static_cast<unsigned char>(c) < ' '; }
+
+// For a text that begins with a segment. Programs may drop blanks and control characters, or end the name at
+// one. But none makes ".." of a name such as "...And_More".
+bool may_be_parent(std::string_view text) {
+  const auto end =
+      std::ranges::find_if(text, [](char c) { return c != '.' && c != ' ' && c != '+' && !is_control(c); });
+  const auto dots = std::count(text.begin(), end, '.');
+  const bool is_word =
+      end != text.end() && (http::is_alphanumeric(*end) || static_cast<unsigned char>(*end) >= 0x80);
+  return dots >= 2 && (!is_word || dots != end - text.begin());
+}
+
 // Whether some program may find ".." in the path, as in "/%252e%252e/", "/..%20/" or an overlong
 // "/%c0%ae%c0%ae/".
 bool may_climb(std::string_view path) {
@@ -54,10 +68,15 @@ bool may_climb(std::string_view path) {
     text = std::move(next);
   }
   // IIS decodes "%u002e".
-  if (text.find("%u") != std::string::npos) return true;
-  std::erase_if(text, [](char c) { return static_cast<unsigned char>(c) <= ' ' || c == '+'; });
-  for (size_t at = text.find(".."); at != std::string::npos; at = text.find("..", at + 1)) {
-    if (at == 0 || is_path_syntax(text[at - 1])) return true;
+  for (size_t at = text.find("%u"); at != std::string::npos; at = text.find("%u", at + 1)) {
+    const std::string_view digits = std::string_view(text).substr(at + 2, 4);
+    if (digits.size() == 4 && std::ranges::all_of(digits, [](char c) { return hex_value(c) >= 0; }))
+      return true;
+  }
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (is_path_syntax(text[at]) && !is_control(text[at]) &&
+        may_be_parent(std::string_view(text).substr(at + 1)))
+      return true;
   }
   return false;
 }
@@ -117,13 +136,43 @@ std::pair<size_t, size_t> depth_of(std::string_view rule) {
   return {rule == "/" ? 0 : static_cast<size_t>(std::ranges::count(rule, '/')), rule.size()};
 }
 
-void keep_longest(const LoginRule*& longest, const LoginRule& rule) {
-  if (longest == nullptr || longest->path.size() < rule.path.size()) longest = &rule;
+// PHP's frameworks take "/index.php/admin" for "/admin". nullopt if no script follows the first `known`
+// segments.
+std::optional<Reading> without_script(Reading reading, size_t known) {
+  std::vector<std::string>& segments = reading.segments;
+  const auto script =
+      std::find_if(segments.begin() + static_cast<ptrdiff_t>(std::min(known, segments.size())),
+                   segments.end(), [](const std::string& name) { return name.ends_with(".php"); });
+  if (script == segments.end()) return std::nullopt;
+  segments.erase(script);
+  return reading;
+}
+
+// Of two rules with the same path, a public one is kept.
+void keep_longest(const LoginRule*& longest, const LoginRule& rule, bool is_open) {
+  if (longest == nullptr || longest->path.size() < rule.path.size() + (is_open ? 1 : 0)) longest = &rule;
 }
 
 }  // namespace
 
-PathRules rules_for(const std::vector<LoginRule>& rules, std::string_view uri) {
+bool is_from_its_networks(const LoginRule& rule, const RequestFacts& facts) {
+  const std::vector<Network>& networks = rule.conditions.networks;
+  return networks.empty() || (facts.client && std::ranges::any_of(networks, [&](const Network& network) {
+                                return network.contains(*facts.client);
+                              }));
+}
+
+bool meets_conditions(const LoginRule& rule, const RequestFacts& facts) {
+  const std::vector<std::string>& methods = rule.conditions.methods;
+  const auto is_listed = [&](const std::string& method) {
+    return std::ranges::count(methods, method) > 0 ||
+           (method == "HEAD" && std::ranges::count(methods, "GET") > 0);
+  };
+  return is_from_its_networks(rule, facts) &&
+         (methods.empty() || (!facts.methods.empty() && std::ranges::all_of(facts.methods, is_listed)));
+}
+
+PathRules rules_for(const std::vector<LoginRule>& rules, std::string_view uri, const RequestFacts& facts) {
   if (rules.empty()) return {};
   const std::string_view path = uri.substr(0, uri.find('?'));
   const bool may_be_any = !path.starts_with('/') || may_climb(path);
@@ -131,24 +180,34 @@ PathRules rules_for(const std::vector<LoginRule>& rules, std::string_view uri) {
   const std::string exact =
       may_be_any ? "/" : decoded_where(path, [](int byte) { return byte == ' ' || byte >= 0x80; });
   const Reading reading = may_be_any ? Reading{{}, ""} : reading_of(path);
+  const auto is_open = [&](const LoginRule& rule) { return rule.is_public && meets_conditions(rule, facts); };
+  const auto shares_path = [](const LoginRule& rule, const LoginRule* other) {
+    return other != nullptr && rule.path == other->path;
+  };
 
   const LoginRule* certain = nullptr;
   const LoginRule* certain_with_login = nullptr;
   for (const LoginRule& rule : rules) {
     if (!is_within(exact, rule.path)) continue;
-    keep_longest(certain, rule);
-    if (!rule.is_public) keep_longest(certain_with_login, rule);
+    keep_longest(certain, rule, is_open(rule));
+    if (!rule.is_public) keep_longest(certain_with_login, rule, false);
   }
+  const bool is_certainly_open = certain != nullptr && is_open(*certain);
   const auto least_depth = depth_of(certain != nullptr ? folded(certain->path) : "/");
+  const std::optional<Reading> routed = without_script(reading, least_depth.first);
   PathRules found;
   for (const LoginRule& rule : rules) {
-    if (rule.is_public) continue;
+    if (is_open(rule) || (is_certainly_open && shares_path(rule, certain))) continue;
     const std::string loose = folded(rule.path);
-    if (&rule == certain || (depth_of(loose) >= least_depth && may_be_within(reading, loose)))
+    const bool may_apply = depth_of(loose) >= least_depth &&
+                           (may_be_within(reading, loose) || (routed && may_be_within(*routed, loose)));
+    if (shares_path(rule, certain) || may_apply) found.required.push_back(&rule);
+  }
+  found.is_public = is_certainly_open && found.required.empty();
+  for (const LoginRule& rule : rules) {
+    if (found.is_public && !rule.is_public && shares_path(rule, certain_with_login))
       found.required.push_back(&rule);
   }
-  found.is_public = certain != nullptr && found.required.empty();
-  if (found.is_public && certain_with_login != nullptr) found.required.push_back(certain_with_login);
   return found;
 }
 

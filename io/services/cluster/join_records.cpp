@@ -26,6 +26,7 @@ std::optional<StoredToken> decode_token(std::string_view bytes) {
       use.request = in.text(limits::kJoinRecordBytesMax);
       use.name = in.text(limits::kNodeIdBytesMax);
     }
+    if (in.remaining() > 0) token.inviter = in.text(limits::kAccountIdBytesMax);
   }
   const bool known = version == kVersion || version == kCountedTokenVersion;
   return known && in.done() ? std::optional(token) : std::nullopt;
@@ -50,6 +51,7 @@ std::string encode(const StoredToken& token) {
     out.bytes(use.request);
     out.bytes(use.name);
   }
+  if (!token.inviter.empty()) out.bytes(token.inviter);
   return bytes;
 }
 

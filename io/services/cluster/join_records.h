@@ -26,7 +26,8 @@ struct StoredToken {
   bool is_for_balancers = false;
   uint32_t count = 1;  // of machines that it admits
   std::vector<TokenUse> uses = {};
-  std::string code = {};  // auth::join_token_id() of its secret
+  std::string code = {};     // auth::join_token_id() of its secret
+  std::string inviter = {};  // inviters.h
 };
 [[nodiscard]] std::string encode(const StoredToken& token);
 [[nodiscard]] std::optional<StoredToken> stored_token(const StateView& store, const std::string& id);

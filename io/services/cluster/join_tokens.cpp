@@ -9,6 +9,7 @@
 #include "io/base/json/base64.h"
 #include "io/base/values/address.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/inviters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
@@ -31,7 +32,7 @@ std::string short_token_id(const std::string& code) {
 }
 
 bool is_valid_token(const View& node, const StoredToken& token, Now now) {
-  return token.expires_ms > node.cluster_stamp(now).wall_ms;
+  return token.expires_ms > node.cluster_stamp(now).wall_ms && may_still_invite(node.state, token.inviter);
 }
 
 std::optional<std::pair<std::string, StoredToken>> find_join_token(const View& node,
@@ -93,7 +94,8 @@ Step create_join_token(View& node, Call& call, Now now) {
                                                     : in_ms(limits::kJoinTokenLife);
   StoredToken stored{.expires_ms = node.cluster_stamp(now).wall_ms + life_ms,
                      .is_for_balancers = wanted.kind == InvitationKind::kBalancer,
-                     .count = static_cast<uint32_t>(wanted.count.value_or(1))};
+                     .count = static_cast<uint32_t>(wanted.count.value_or(1)),
+                     .inviter = inviter_for(node.state, *call.caller)};
   std::string id = auth::join_token_id(token.secret, node.crypto);
   if (node.state.version() >= protocol::kBalancers) stored.code = std::exchange(id, short_token_id(id));
   JoinChange change(node.state);

@@ -24,13 +24,17 @@ std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::
   std::vector<std::string> lines{
       "both certificate authorities, the cluster secret, the signing keys and all sessions"};
   size_t invitations = api::stored_tokens(state).size() + state.tables().agents().invitations.size();
+  size_t personal_tokens = 0;
   for (const User* one : state.accounts().users_after("", SIZE_MAX)) {
-    if (auth::invitation_end(one->password).value_or(0) == 0) continue;
+    const bool is_invited = auth::invitation_end(one->password).value_or(0) != 0;
+    if (!is_invited && one->access.tokens.empty()) continue;
     User user = *one;
-    user.password = no_password(user, crypto);
+    if (is_invited) user.password = no_password(user, crypto);
+    invitations += is_invited ? 1 : 0;
+    personal_tokens += std::exchange(user.access.tokens, {}).size();
     rows.put_row(row_key(RowKind::kUser, user.id), serialized(user));
-    ++invitations;
   }
+  add_count(lines, personal_tokens, "personal tokens; their users create new ones");
   add_count(lines, state.registry().tokens().size(),
             "API tokens; issue new ones with token add and app rotate");
   add_count(lines, invitations, "invitations of users, machines and sites");

@@ -46,6 +46,11 @@ class Revoker {
         lines.push_back("user " + user->email + " was removed");
       }
     }
+    // Applications may still have the accounts of users who were created later.
+    later_.kv().for_each(kUsernameNamespace, {"", kNoEnd}, SIZE_MAX, [&](const KeyView& one) {
+      if (!then_.get(kUsernameNamespace, one.key)) rows_.put_key(kUsernameNamespace, one.key, one.value);
+      return true;
+    });
     for (auto [name, group] : then_.registry().groups()) {
       const Group* later = later_.registry().group(name);
       if (!keep_common(group.users, later != nullptr ? later->users : std::vector<std::string>())) continue;
@@ -166,6 +171,8 @@ class Revoker {
       user.role = later.role;
       lines.push_back("the role of " + who + " was lowered to " + std::string(role_text(later.role)));
     }
+    if (keep_common(user.access.tokens, later.access.tokens, &PersonalToken::id))
+      lines.push_back("a personal token of " + who + " was revoked");
     Factors& factors = user.login.factors;
     const Factors& later_factors = later.login.factors;
     const bool has_lost_totp =

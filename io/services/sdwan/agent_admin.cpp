@@ -11,6 +11,7 @@
 #include "core/state/tables/site_agents.h"
 #include "io/base/json/base64.h"
 #include "io/contract/sdwan/agents.h"
+#include "io/node/operations/inviters.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/auth/tokens/site_invitation.h"
 #include "io/services/sdwan/site_agent.h"
@@ -114,7 +115,8 @@ Step invite_sites(View& node, Call& call, Now now) {
   const std::string hash = site_secret_hash(secret, node.crypto);
   const auto life_ms =
       static_cast<int64_t>(wanted.expires_in_seconds.value_or(limits::kSiteInvitationSeconds)) * 1'000;
-  InviteSitesOp op{site_invitation_id(hash), hash, std::move(ids), life_ms};
+  InviteSitesOp op{site_invitation_id(hash), hash, std::move(ids), life_ms,
+                   inviter_for(node.state, *call.caller)};
   const SiteInvitation planned{hash, op.sites, node.state.applied().next(),
                                node.cluster_stamp(now).wall_ms + life_ms};
   const contract::NewSiteInvitation body{site_invitation_view(node, op.id, planned),
@@ -129,7 +131,8 @@ Step invite_sites(View& node, Call& call, Now now) {
 Step list_site_invitations(View& node, Call&, Now now) {
   contract::List<contract::SiteInvitationView> list;
   for (const auto& [id, invitation] : node.state.tables().agents().invitations.rows()) {
-    if (invitation.expires_wall_ms > node.cluster_stamp(now).wall_ms)
+    if (invitation.expires_wall_ms > node.cluster_stamp(now).wall_ms &&
+        may_still_invite(node.state, invitation.inviter))
       list.items.push_back(site_invitation_view(node, id, invitation));
   }
   std::ranges::stable_sort(list.items, {}, [](const auto& one) { return one.expires_at.unix_ms; });

@@ -16,6 +16,7 @@
 #include "io/contract/sdwan/plan_copy.h"
 #include "io/contract/sdwan/site_agent.h"
 #include "io/node/operations/body.h"
+#include "io/node/operations/inviters.h"
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
@@ -136,7 +137,8 @@ Step claim_site(SdwanService& node, Call& call, Now now) {
   const std::string id = site_invitation_id(hash);
   const SiteInvitation* invitation = tables.agents().invitations.find(id);
   if (invitation == nullptr || !auth::equal_secret(invitation->secret_hash, hash) ||
-      invitation->expires_wall_ms <= node.cluster_stamp(now).wall_ms)
+      invitation->expires_wall_ms <= node.cluster_stamp(now).wall_ms ||
+      !may_still_invite(node.state, invitation->inviter))
     return invalid_site_invitation();
   contract::SiteClaim claim;
   const auto check = [&](json::Fields& in) {

@@ -78,6 +78,9 @@ class Story {
     if (version >= 3) use_site_agents();
     if (version >= 4) expire_fields();
 #endif
+#ifdef HAS_VERSION_4
+    for (const auto& [name, op] : version >= 4 ? access_operations() : Named<WriteOp>()) write(op);
+#endif
     apply(EntryKind::kCommand, "\x01 malformed");
   }
 

@@ -2,6 +2,8 @@
 // sources of every release, since each writes its own fixture (write_encodings.cpp).
 #pragma once
 
+#include <algorithm>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -153,6 +155,37 @@ inline void add_operations_of_version_3(Named<WriteOp>& all) {
 }
 #endif
 
+#ifdef HAS_VERSION_4
+// In this order they are also the story of a user.
+inline Named<WriteOp> access_operations() {
+  const LoginRule rule{"/path", false, UserRole::kViewer, {}, {{"GET"}, {network()}, true}};
+  const Application wiki{.hosts = {{"wiki", {"https://upstream"}, {rule}}}};
+  const PersonalToken token{"token", "name", {{"wiki", 240}}, 241, 900'000'242, true, 243};
+  return {
+      {"PutApplicationOp", ApplicationOp{PutApplicationOp{"wiki", wiki, Index{}, {}}}},
+      {"CreateUserOp",
+       AccountOp{CreateUserOp{"u5", "five", "name", UserRole::kAdmin, "password", false, "Five"}}},
+      {"OpenSessionOp",
+       AccountOp{OpenSessionOp{"s5", "u5", 1, 900'044, 900'045, "address", "agent", {}, true}}},
+      {"AddPersonalTokenOp", AccountOp{AddPersonalTokenOp{"u5", token}}},
+      {"RevokePersonalTokensOp", AccountOp{RevokePersonalTokensOp{"u5", "token"}}},
+      {"AddPersonalTokenOp", AccountOp{AddPersonalTokenOp{"u5", token}}},
+      {"UseApplicationOp", AccountOp{UseApplicationOp{"u5", "wiki", "host", "address", "token", true}}},
+      {"UpdateUserOp", AccountOp{UpdateUserOp{.id = "u5",
+                                              .email = {},
+                                              .name = {},
+                                              .role = {},
+                                              .disabled = {},
+                                              .password = {},
+                                              .expected = {},
+                                              .username = "fifth"}}},
+      {"PutProviderUserOp", AccountOp{PutProviderUserOp{
+                                "u6", {"issuer", "6"}, "six@example.org", "name", UserRole::kMember, true}}},
+      {"DeleteUserOp", AccountOp{DeleteUserOp{"u6", {}, true}}},
+      {"InviteSitesOp", SiteAgentOp{InviteSitesOp{"second", "hash", {"revoked"}, 900'233, "u5"}}}};
+}
+#endif
+
 inline Named<WriteOp> operations([[maybe_unused]] int version) {
   const Compare compare{"ckey", CompareTarget::kModRevision, CompareRelation::kGreater, 33, Blob("cvalue"),
                         "cend"};
@@ -206,6 +239,7 @@ inline Named<WriteOp> operations([[maybe_unused]] int version) {
   if (version >= 4) all.emplace_back("FinishRestoreOp", RestoreOp{FinishRestoreOp{"id", 55, 56, true, 190}});
   if (version >= 4)
     all.emplace_back("ImportEtcdOp", ImportEtcdOp{"imported", 100'000, {{LeaseId{220}, 221'000}}});
+  if (version >= 4) std::ranges::move(access_operations(), std::back_inserter(all));
 #endif
   return all;
 }

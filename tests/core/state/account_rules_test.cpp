@@ -20,9 +20,10 @@ constexpr int64_t kLifeMs = 10 * kIdleMs;
 
 // These don't compile if a field is added.
 auto fields(const User& user) {
-  const auto& [id, email, name, role, disabled, password, version, created_ms, created, changed, login] =
-      user;
-  return std::tuple(id, email, name, role, disabled, password, version, created_ms, created, changed, login);
+  const auto& [id, email, name, role, disabled, password, version, created_ms, created, changed, login,
+               access] = user;
+  return std::tuple(id, email, name, role, disabled, password, version, created_ms, created, changed, login,
+                    access.tokens, access.uses);
 }
 auto fields(const Session& session) {
   const auto& [id, user, number, began, created, end_wall, idle, seen, seen_wall, from, agent, end] = session;
@@ -119,6 +120,15 @@ TEST_P(AccountRules, ANewPasswordOrDisablingEndsTheSessions) {
   EXPECT_EQ(sessions(), Ids{});
   EXPECT_EQ(open("s", "u", 2).outcome, kUnauthorized);
   EXPECT_EQ(run(SetPasswordOp{"u", "r", 2, ""}).outcome, kUnauthorized);
+}
+
+TEST_P(AccountRules, AnUpgradeNamesTheUsersOldestFirst) {
+  run(CreateUserOp{"a", "u@y", "V", kViewer, "p", false});
+  EXPECT_EQ(accounts().user("u")->access.username, "");
+  write(RaiseVersionOp{protocol::kUsernames});
+  Ids names;
+  for (const char* id : {"root", "u", "a"}) names.push_back(accounts().user(id)->access.username);
+  EXPECT_EQ(names, (Ids{"root-x", "u", "u-y"}));
 }
 
 TEST_P(AccountRules, TheMutantsKeepAddressesAndSessions) {

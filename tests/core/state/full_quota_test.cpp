@@ -46,8 +46,7 @@ INSTANTIATE_TEST_SUITE_P(, UsedUpQuota, testing::Bool());
 TEST_P(UsedUpQuota, AuditRecordsUseNoneOfIt) {
   const auto growth_by_audit = [&] {
     const size_t before = store.bytes();
-    write(AccountOp{CreateUserOp{"u", "u@example.org", "u", UserRole::kViewer, "password", false}});
-    write(AccountOp{DeleteUserOp{"u", {}}});
+    write(AccountOp{UpdateUserOp{"admin", {}, {}, UserRole::kAdmin, {}, {}, {}}});
     return store.bytes() - before;
   };
   user("admin", UserRole::kAdmin);

@@ -203,7 +203,8 @@ void Contract::check_application_objects() {
       R"({"etcd":true,"quota_bytes":9000,"history_bytes":0,"eviction":"oldest","connections_max":5,"work_percent":50,)"
       R"("script_seconds":9,)"
       R"("hosts":[{"host":"job.example.org","upstreams":["192.0.2.1:80"],)"
-      R"("rules":[{"path":"/","public":false,"role":"viewer","groups":["staff"]}]}]})");
+      R"("rules":[{"path":"/","public":false,"role":"viewer","groups":["staff"]},)"
+      R"({"path":"/a","methods":["GET"],"networks":["10.0.0.0/8"],"second_factor":true}]}]})");
   ASSERT_EQ(api_.ask("PUT /api/v1/state/job/k", "v").status, 201);
   check("namespace", "GET /api/v1/namespaces/job", 200);
   check("applications", "GET /api/v1/applications", 200);
@@ -213,6 +214,14 @@ void Contract::check_application_objects() {
   check("applicationActivity", "GET /api/v1/applications/job/activity", 200);
   check("applicationClients", "GET /api/v1/applications/job/clients", 200);
   check("slowCommands", "GET /api/v1/applications/job/slow", 200);
+  const std::string personal = check("createPersonalToken", "POST /api/v1/auth/personal-tokens", 201,
+                                     R"({"name":"git","applications":["job"],"ttl_seconds":60})")
+                                   .text("id");
+  check("personalTokens", "GET /api/v1/auth/personal-tokens", 200);
+  check("userAccess", "GET /api/v1/users/u/access", 200);
+  check("applicationAccess", "GET /api/v1/applications/job/access", 200);
+  check("revokePersonalToken", "DELETE /api/v1/auth/personal-tokens/" + personal, 204);
+  check("recheck", "POST /_patronus/recheck", 403, "\n", "Content-Type: text/plain\r\n");
   check("adoptApplication", "POST /api/v1/applications/job/adopt", 200);
   check("rotateApplication", "POST /api/v1/applications/job/rotate", 201, R"({"overlap_seconds":60})");
   check("removeApplication", "DELETE /api/v1/applications/job", 200);

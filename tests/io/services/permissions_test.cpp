@@ -87,9 +87,15 @@ class Stage {
       const std::string body = replaced(R"({"name":"?","endpoints":[]})", "?", name);
       names_[replaced("{?}", "?", name)] = api.ask("POST /api/v1/sites", body).text("id");
     }
+    api.ask("POST /api/v1/applications", R"({"name":"wiki","hosts":[{"host":"wiki.example.org"}]})");
+    const std::string personal =
+        api.ask("POST /api/v1/auth/personal-tokens", request_for("POST /api/v1/auth/personal-tokens").body)
+            .text("token");
     admin = std::exchange(api.token, "");
     callers.emplace(api, std::vector<std::set<std::string>>{
                              {"app"}, {"etcd"}, {"ap", "apps", "etc", "jobs"}, {"a", "app", "jobs"}});
+    EXPECT_FALSE(personal.empty());
+    callers->all.push_back({"an administrator's personal token", {.is_invalid = true}, personal});
     api.recovery = {test::LoneNode::kCluster, Term{1}, Index{9}, Index{9}, 1, true, true, true, {}};
     backup::Report report;
     report.at_ms = api.node.now().wall.unix_ms;
@@ -231,8 +237,11 @@ void call_as_everybody(Stage& stage, const Request& request) {
   for (TestCaller caller : stage.callers->all) {
     // Other applications have cookies of their own.
     if (caller.is_cookie && request.route == "GET /api/v1/auth/check") caller.rights = {};
+    // The check knows a personal token, and the tests of applications cover that.
+    if (caller.secret.starts_with("patronus_pat_") && request.route == "GET /api/v1/auth/check") continue;
     const auto is_permitted = [&](const std::string& space) { return permits(caller.rights, space); };
     stage.api.remote.ip = "192.0.2." + std::to_string(++addresses);  // wrong secrets are limited by address
+    if (request.route == "POST /_patronus/recheck") stage.api.remote.ip = "127.0.0.1";  // a trusted proxy
     const Index before = stage.applied();
     const ApiAnswer response = stage.ask(request, caller.headers(), secret);
     const std::string what = request.line + " with " + caller.name + ": " + response.body.substr(0, 300);

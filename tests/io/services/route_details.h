@@ -43,6 +43,8 @@ inline std::map<std::string, Details> details_of_accounts() {
         "__Host-patronus_login={attempt}\r\n"}},
       {"GET /_patronus/logout", {"", "", "X-Forwarded-Host: app.example.org\r\n"}},
       {"POST /_patronus/logout", {"", "", "X-Forwarded-Host: app.example.org\r\n"}},
+      {"POST /_patronus/recheck", {"\n", "", "Content-Type: text/plain\r\n"}},
+      {"POST /api/v1/auth/personal-tokens", {R"({"name":"git","applications":["wiki"]})"}},
       {"POST /api/v1/users", {user + R"(,"role":"viewer"})"}},
       {"POST /api/v1/users/invitations", {R"({"email":"i@example.org","name":"I","role":"viewer"})"}},
       {"POST /api/v1/auth/invitation", {R"({"token":"{secret}"})"}},

@@ -1,12 +1,16 @@
 // Executes the operations on leases and locks (leases.h).
 #include <algorithm>
+#include <string>
+#include <utility>
 #include <variant>
+#include <vector>
 
 #include "core/base/limits.h"
 #include "core/base/mutant.h"
 #include "core/state/kv/leases/lease_ends.h"
 #include "core/state/kv/leases/leases.h"
 #include "core/state/kv/leases/lock_place.h"
+#include "core/state/kv/limits.h"
 #include "core/state/kv/writes.h"
 
 namespace patronus {
@@ -145,6 +149,13 @@ WriteResult execute(const AcquireLockOp& op, Transaction& keys) {
   return result;
 }
 
+void remove_place(std::string_view key, LeaseId lease, Transaction& keys) {
+  keys.remove(kLockNamespace, key);
+  const std::optional<StoredLease> stored = stored_lease(lease, keys);
+  if (stored && stored->lease.is_locks && Leases(keys.keys()).first_of(lease) == nullptr)
+    end_lease(lease, *stored, keys);
+}
+
 WriteResult execute(const ReleaseLockOp& op, Transaction& keys) {
   const Leases leases(keys.keys());
   const bool is_for_other = MUTANT(kReleaseForOthers) && leases.holder(op.lock);
@@ -152,10 +163,7 @@ WriteResult execute(const ReleaseLockOp& op, Transaction& keys) {
   const std::optional<KeyView> place = keys.keys().get(kLockNamespace, key);
   const bool matches = place && (!op.lease || place->lease == op.lease);
   if (!matches || (op.only_place && place->expires_lease_ms == 0)) return refused(Outcome::kLockLost);
-  keys.remove(kLockNamespace, key);
-  const std::optional<StoredLease> stored = stored_lease(place->lease, keys);
-  if (stored && stored->lease.is_locks && leases.first_of(place->lease) == nullptr)
-    end_lease(place->lease, *stored, keys);
+  remove_place(key, place->lease, keys);
   return {};
 }
 
@@ -183,6 +191,18 @@ WriteResult adopt_lease(const GrantLeaseOp& op, std::string_view ns, Transaction
   const LeaseScope scope{caller ? std::string(caller->id) : "", false, {std::string(ns)}, std::string(ns)};
   set_lease(op.id, {{op.ttl_ms, false}, scope}, op.ttl_ms, keys);
   return {};
+}
+
+size_t drop_locks(std::string_view ns, size_t count_max, Transaction& keys) {
+  std::vector<std::pair<std::string, LeaseId>> places;
+  const auto& items = keys.keys().space(kLockNamespace).items;
+  const std::string prefix = std::string(ns) + '/';
+  for (auto at = items.lower_bound(prefix);
+       at != items.end() && at->key().starts_with(prefix) && places.size() < count_max; ++at)
+    places.emplace_back(at->key(), at->lease());
+  keys.keys().meter().add(places.size() * 2 * limits::kDeletedKeyWork);
+  for (const auto& [key, lease] : places) remove_place(key, lease, keys);
+  return places.size();
 }
 
 void skip_lost_tokens(Transaction& keys) {

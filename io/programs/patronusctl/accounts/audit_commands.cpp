@@ -23,7 +23,8 @@ struct AuditGiven {
   uint64_t revision = 0;
 };
 
-// By user id, for the records of users that still exist. With many users, of the first page.
+// For nodes of release 0.3.0, whose records have no names. By user id, for users that still exist. With many
+// users, of the first page.
 std::map<std::string, std::string> emails_of_users(Cluster& cluster) {
   std::map<std::string, std::string> emails;
   if (cluster.format() == Format::kJson) return emails;
@@ -38,11 +39,17 @@ int list_records(Cluster& cluster, const AuditGiven& given) {
                            .query("user", user_id(cluster, given.user))
                            .query("action", given.action);
   const std::map<std::string, std::string> emails = emails_of_users(cluster);
-  const auto named = [&](const std::string& id) { return emails.contains(id) ? emails.at(id) : id; };
+  const auto named = [&](const std::string& id, const std::string& name) {
+    return !name.empty() ? name : emails.contains(id) ? emails.at(id) : id;
+  };
   const auto row_of = [&](const contract::AuditRecord& record) {
-    return Rows{{"REVISION", shown(record.revision)},   {"TIME", shown(record.at)},
-                {"USER", shown(named(record.user_id))}, {"ACTION", record.action},
-                {"OBJECT", named(record.object)},       {"DETAIL", record.detail}};
+    return Rows{
+        {"REVISION", shown(record.revision)},
+        {"TIME", shown(record.at)},
+        {"USER", shown(named(record.user_id, record.user_name))},
+        {"ACTION", record.action},
+        {"OBJECT", named(record.object, record.action.starts_with("token.") ? "" : record.object_name)},
+        {"DETAIL", record.detail}};
   };
   return print_list(cluster, request, row_of, given.limit);
 }
@@ -76,7 +83,7 @@ void add_audit_commands(const Verb& top) {
             {{"--user", given.user, "only what this user did, by email address or id"},
              {"--action", given.action, "only this action, such as site.create"},
              Option("--limit", given.limit, "the largest number of records to list")
-                 .range(size_t{1}, limits::kAuditKept)
+                 .range(size_t{1}, limits::kAuditKept + limits::kAuditLoginsKept)
                  .with_default()});
   audit.add("show", "Shows one audit record.", {show_record, given},
             {{"REVISION", given.revision, "the record's revision, from audit list"}});

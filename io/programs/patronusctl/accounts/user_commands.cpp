@@ -2,9 +2,12 @@
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <string>
+#include <vector>
 
 #include "io/base/values/duration.h"
+#include "io/contract/accounts/access_reports.h"
 #include "io/contract/accounts/users.h"
+#include "io/programs/patronusctl/accounts/access_commands.h"
 #include "io/programs/patronusctl/accounts/accounts.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/password_prompt.h"
@@ -19,6 +22,8 @@ struct UserGiven {
   std::string name;
   std::string role = "viewer";
   std::string expires = "7d";
+  std::string username;
+  bool revokes_tokens = false;
 
   [[nodiscard]] const std::string& name_or_email() const { return name.empty() ? user : name; }
 };
@@ -42,15 +47,19 @@ int list_users(Cluster& cluster) {
                 {"ROLE", user.role},
                 {"STATE", state_of_user(user)},
                 {"GROUPS", shown(user.groups)},
-                {"LOGIN", login_of_user(user)}};
+                {"LOGIN", login_of_user(user)},
+                {"USERNAME", shown(user.username)}};
   });
 }
 
 int add_user(Cluster& cluster, const UserGiven& given) {
   const std::string password = read_new_password("password of the new user " + given.user);
-  const auto user = call(
-      cluster, to(contract::kCreateUser).with({given.user, given.name_or_email(), given.role, password}));
-  return tell(cluster, user, "user " + given.user + " is " + given.role + ", with the id " + user->id);
+  const auto user =
+      call(cluster, to(contract::kCreateUser)
+                        .with({given.user, given.name_or_email(), given.role, password, given.username}));
+  return tell(cluster, user,
+              "user " + given.user + " is " + given.role + ", with the id " + user->id +
+                  (user->username.empty() ? "" : " and the username " + user->username));
 }
 
 // A new password doesn't lock out somebody who has added a passkey.
@@ -87,7 +96,8 @@ int print_link(const Cluster& cluster, const Answer<contract::UserInvitation>& m
 }
 
 int invite_user(Cluster& cluster, const UserGiven& given) {
-  const contract::Invitee user{given.user, given.name_or_email(), given.role, seconds_of_link(given.expires)};
+  const contract::Invitee user{given.user, given.name_or_email(), given.role, seconds_of_link(given.expires),
+                               given.username};
   return print_link(cluster, attempt(cluster, to(contract::kInviteUser).with(user)));
 }
 
@@ -117,6 +127,15 @@ int set_role(Cluster& cluster, const UserGiven& given) {
   return change_user(cluster, given, {.role = given.role}, "is " + given.role + " now");
 }
 
+int set_username(Cluster& cluster, const UserGiven& given) {
+  if (given.username.empty()) throw Stop{kUsage, "the username must not be empty"};
+  return change_user(
+      cluster, given, {.username = given.username},
+      "has the username " + given.username + "; rename their accounts in your applications too");
+}
+
+int show_access(Cluster& cluster, const UserGiven& given) { return show_user_access(cluster, given.user); }
+
 int disable_user(Cluster& cluster, const UserGiven& given) {
   return change_user(cluster, given, {.disabled = true}, "is disabled, and all their sessions have ended");
 }
@@ -125,11 +144,49 @@ int enable_user(Cluster& cluster, const UserGiven& given) {
   return change_user(cluster, given, {.disabled = false}, "may log in again");
 }
 
+struct RemovedUser {
+  bool deleted = true;
+  std::vector<contract::ListedToken> created_tokens = {};
+  bool tokens_revoked = false;
+
+  contract::Object table() {
+    return {{"deleted", deleted}, {"created_tokens", created_tokens}, {"tokens_revoked", tokens_revoked}};
+  }
+};
+
+std::vector<contract::ListedToken> tokens_created_by(Cluster& cluster, const std::string& id) {
+  const auto report = attempt(cluster, to(contract::kGetUserAccess, id).query("limit", "1"));
+  if (is_success(report)) return report->created_tokens;
+  // Earlier releases have no such report.
+  std::vector<contract::ListedToken> tokens = items_of(cluster, to(contract::kListTokens));
+  std::erase_if(tokens, [&](const contract::ListedToken& one) { return one.created_by != id; });
+  return tokens;
+}
+
 int remove_user(Cluster& cluster, const UserGiven& given) {
   const std::string id = user_id(cluster, given.user);
-  if (!may_go_on(cluster, "delete user " + given.user)) return kUsage;
-  call(cluster, to(contract::kDeleteUser, id).repeatable());
-  return print_done(cluster, "deleted", "user " + given.user + " is gone, and all their sessions");
+  const RemovedUser removed{.created_tokens = tokens_created_by(cluster, id),
+                            .tokens_revoked = given.revokes_tokens};
+  std::vector<std::string> tokens;
+  tokens.reserve(removed.created_tokens.size());
+  for (const contract::ListedToken& one : removed.created_tokens)
+    tokens.push_back(one.name + " (" + one.id + ")");
+  const bool revokes = given.revokes_tokens && !tokens.empty();
+  if (!may_go_on(cluster, "delete user " + given.user +
+                              (revokes ? ", and revoke the API tokens " + shown(tokens) : "")))
+    return kUsage;
+  HttpReply reply = call(
+      cluster,
+      to(contract::kDeleteUser, id).query("revoke_tokens", given.revokes_tokens ? "1" : "").repeatable());
+  reply.body = contract::to_json(removed);
+  tell(cluster, reply, "user " + given.user + " is gone, and all their sessions");
+  flush_output();
+  if (revokes) print_error("revoked the API tokens that they had created: " + shown(tokens));
+  if (!revokes && !tokens.empty()) {
+    print_warning("the API tokens that they have created still work: " + shown(tokens) +
+                  "; replace those whose secret they may know, with app rotate or token revoke");
+  }
+  return kOk;
 }
 
 int reset_factors(Cluster& cluster, const UserGiven& given) {
@@ -146,9 +203,11 @@ void add_user_commands(const Verb& top) {
   const auto role = [&](std::string_view name) {
     return Option(name, given.role, "member, viewer, operator or admin").one_of(contract::kRole.choices);
   };
-  const Options new_user{{"EMAIL", given.user},
-                         {"--name", given.name, "the user's name [the email address]"},
-                         role("--role").with_default()};
+  const Options new_user{
+      {"EMAIL", given.user},
+      {"--name", given.name, "the user's name [the email address]"},
+      {"--username", given.username, "the name that applications get [derived from the email address]"},
+      role("--role").with_default()};
   const Option who("USER", given.user, "the email address, or the id from user list");
   const Option expires = Option("--expires", given.expires, "how long the link works").with_default();
   const Verb user = top.group("user", "User accounts; for administrators.");
@@ -169,9 +228,21 @@ void add_user_commands(const Verb& top) {
            {set_password, given}, {who});
   user.add("role", "Gives a user another role, at once and in all sessions.", {set_role, given},
            {who, role("ROLE")});
-  user.add("disable", "Ends a user's sessions and refuses new ones.", {disable_user, given}, {who});
+  user.add("username",
+           "Changes the name by which applications know a user. Nobody else can get the earlier one.",
+           {set_username, given}, {who, {"USERNAME", given.username}});
+  user.add("access", "Shows what a user can reach, through which role or group, and the user's tokens.",
+           {show_access, given}, {who});
+  user.add("disable", "Ends a user's sessions and personal tokens, and refuses new logins.",
+           {disable_user, given}, {who});
   user.add("enable", "Lets a disabled user log in again.", {enable_user, given}, {who});
-  user.add("remove", "Deletes a user and ends their sessions.", {remove_user, given}, {who});
+  user.add("remove",
+           "Deletes a user, and ends their sessions, personal tokens and invitations. It lists the API "
+           "tokens that they have created.",
+           {remove_user, given},
+           {who,
+            {"--revoke-tokens", given.revokes_tokens,
+             "also revoke those API tokens, including those of applications that they have added"}});
 }
 
 }  // namespace patronus::ctl

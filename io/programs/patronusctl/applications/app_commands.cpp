@@ -56,11 +56,15 @@ void take_hosts(const std::vector<std::string>& names, std::vector<contract::Log
   hosts = std::move(wanted);
 }
 
+// Of several rules for "/", public ones stay as they are: they have conditions.
 void take_groups(const std::vector<std::string>& groups, std::vector<contract::LoginRule>& rules) {
-  auto root = std::ranges::find(rules, "/", &contract::LoginRule::path);
-  if (root == rules.end()) root = rules.insert(rules.begin(), {"/"});
-  root->groups = unless_none(groups);
-  if (!root->groups.empty()) root->is_public = false;
+  const auto count = std::ranges::count(rules, "/", &contract::LoginRule::path);
+  if (count == 0) rules.insert(rules.begin(), {"/"});
+  for (contract::LoginRule& rule : rules) {
+    if (rule.path != "/" || (count > 1 && rule.is_public)) continue;
+    rule.groups = unless_none(groups);
+    if (!rule.groups.empty()) rule.is_public = false;
+  }
 }
 
 // Other options override --cache and --preset.
@@ -159,7 +163,7 @@ int set_application(Cluster& cluster, const AppGiven& given) {
        "application " + given.name + ": quota " + application_quota_text(*application) + ", eviction " +
            std::string(eviction_text(application->eviction)) + "; patronusctl app show " + given.name +
            " has the rest");
-  flush_output();
+  print_warnings_of(*application);
   if (needs_token)
     print_warning("its token doesn't permit the new protocol; patronusctl app rotate " + given.name +
                   " makes one that does");
@@ -200,12 +204,7 @@ int adopt_application(Cluster& cluster, const AppGiven& given) {
   tell(cluster, application,
        given.name + " is an application, with " + counted(application->usage.keys, "key") +
            "; its tokens and the settings of its namespaces are unchanged");
-  flush_output();
-  for (const contract::OwnedNamespace& one : application->usage.namespaces) {
-    if (!one.is_private)
-      print_warning(one.name + " has settings of its own and is not private; patronusctl namespace set " +
-                    one.name + " --private changes that");
-  }
+  print_warnings_of(*application);
   return kOk;
 }
 
@@ -258,7 +257,8 @@ void add_setting_options(const Verb& verb, AppGiven& given) {
            .repeated()
            .with_commas(),
        Option("--upstream", given.upstreams,
-              "the host:port of one of its servers, for the shipped HAProxy; may be repeated")
+              "the host:port of one of its servers, or https://host:port, for the shipped HAProxy; may be "
+              "repeated")
            .repeated()
            .with_commas()});
 }

@@ -9,11 +9,12 @@
 
 namespace patronus::ctl {
 
-// list, show
+// list, show, access
 void add_app_view_commands(const Verb& app);
 // top, clients, slow
 void add_app_activity_commands(const Verb& app);
 
 [[nodiscard]] std::string application_quota_text(const contract::Application& application);
+void print_warnings_of(const contract::Application& application);
 
 }  // namespace patronus::ctl

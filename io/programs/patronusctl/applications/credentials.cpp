@@ -23,7 +23,6 @@ struct Credentials : contract::ApplicationToken {
   std::string key = {};
   std::vector<std::string> kube_apiserver_flags = {};
   std::vector<std::string> urls = {};
-  std::vector<std::string> warnings = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   contract::Object table() {
@@ -36,8 +35,7 @@ struct Credentials : contract::ApplicationToken {
              {"certificate", certificate, kOptional},
              {"key", key, kOptional},
              {"kube_apiserver_flags", kube_apiserver_flags, kOptional},
-             {"urls", urls, kOptional},
-             {"warnings", warnings}},
+             {"urls", urls, kOptional}},
             &contract::table_of<contract::ApplicationToken>()};
   }
 };

@@ -10,7 +10,9 @@
 #include "io/contract/applications/applications.h"
 #include "io/contract/applications/host_text.h"
 #include "io/contract/applications/rule_path.h"
+#include "io/contract/applications/rule_text.h"
 #include "io/contract/settings/cluster_config.h"
+#include "io/programs/patronusctl/applications/app_commands.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -22,6 +24,10 @@ struct RuleGiven {
   std::string name;
   std::string host;
   contract::LoginRule rule;
+  std::vector<std::string> methods;
+  std::vector<std::string> networks;
+  bool needs_factor = false;
+  bool keeps_others = false;
   bool dry_run = false;
 };
 
@@ -37,19 +43,6 @@ struct HostRules {
 
   contract::Object table() { return {{"items", items}}; }
 };
-
-std::string groups_text(const contract::LoginRule& rule, std::string_view separator) {
-  std::string text;
-  for (const std::string& group : rule.groups) text.append(text.empty() ? "" : separator).append(group);
-  return text;
-}
-
-std::string who_may_open(const contract::LoginRule& rule) {
-  if (rule.is_public) return "everybody, without a login";
-  if (rule.role == "member" && rule.groups.empty()) return "everybody with an account";
-  return "users" + (rule.role == "member" ? "" : " with at least the role " + rule.role) +
-         (rule.groups.empty() ? "" : " in the group " + groups_text(rule, " or "));
-}
 
 std::string stored_path(const RuleGiven& given) {
   std::string path = given.rule.path;
@@ -83,10 +76,10 @@ int print_rules(const Cluster& cluster, contract::Application application, const
   Table rows;
   for (const contract::LoginHost* host : chosen_hosts(application, given)) {
     if (std::ranges::count(host->rules, "/", &contract::LoginRule::path) == 0)
-      rows.push_back({host->host, "/", who_may_open({}) + " (no rule)"});
+      rows.push_back({host->host, "/", api::who_may_open({}) + " (no rule)"});
     for (const contract::LoginRule& rule : host->rules) {
       rules.items.push_back({rule, host->host});
-      rows.push_back({host->host, rule.path, who_may_open(rule)});
+      rows.push_back({host->host, rule.path, api::who_may_open(rule)});
     }
   }
   if (cluster.format() == Format::kJson) {
@@ -107,8 +100,18 @@ int add_rule(Cluster& cluster, const RuleGiven& given) {
   rule.path = stored_path(given);
   const auto change = [&](contract::Application& application) {
     for (contract::LoginHost* host : chosen_hosts(application, given)) {
-      std::erase_if(host->rules, [&](const contract::LoginRule& one) { return one.path == rule.path; });
+      const auto has_path = [&](const contract::LoginRule& one) { return one.path == rule.path; };
+      // Without these fields, the nodes keep the present conditions. Earlier releases refuse them.
+      const bool names_conditions = !given.methods.empty() || !given.networks.empty() || given.needs_factor ||
+                                    std::ranges::any_of(host->rules, [&](const contract::LoginRule& one) {
+                                      return has_path(one) && one.methods;
+                                    });
+      if (!given.keeps_others) std::erase_if(host->rules, has_path);
       host->rules.push_back(rule);
+      if (!names_conditions) continue;
+      host->rules.back().methods = given.methods;
+      host->rules.back().networks = given.networks;
+      host->rules.back().second_factor = given.needs_factor;
     }
   };
   const auto changed = update(cluster, to(contract::kPutApplication, given.name), change);
@@ -117,7 +120,9 @@ int add_rule(Cluster& cluster, const RuleGiven& given) {
       print_warning("there is no group " + group + " yet; patronusctl group add " + group +
                     " USER creates it");
   }
-  return print_rules(cluster, *changed, given);
+  const int code = print_rules(cluster, *changed, given);
+  print_warnings_of(*changed);
+  return code;
 }
 
 int remove_rule(Cluster& cluster, const RuleGiven& given) {
@@ -165,22 +170,36 @@ void add_rule_commands(const Verb& app) {
           .required();
   const Verb rule = app.group("rule", "Who may open which paths of a web application.");
   rule.add("list",
-           "The rules of an application. For each request, the matching rule with the longest path decides.",
+           "The rules of an application. For each request, the matching rules with the longest path decide.",
            {list_rules, given}, {name, host});
-  rule.add("add",
-           "Adds a rule, or replaces the rule for the same path. It takes effect at once, and overrides "
-           "rules for shorter paths.",
-           {add_rule, given},
-           {name, host, path,
-            Option("--role", given.rule.role, "the lowest role that may open it")
-                .one_of("member viewer operator admin")
-                .in_any_case(),
-            Option("--group", given.rule.groups, "users need one of these groups; may be repeated")
-                .repeated()
-                .with_commas(),
-            Option("--public", given.rule.is_public, "anybody may open the path, without a login")
-                .excludes("--role --group")});
-  rule.add("remove", "Removes a rule. Its paths then follow the rule for the next shorter path.",
+  rule.add(
+      "add",
+      "Adds a rule, and replaces the rules for the same path. It takes effect at once, and overrides "
+      "rules for shorter paths.",
+      {add_rule, given},
+      {name,
+       host,
+       path,
+       Option("--role", given.rule.role, "the lowest role that may open it")
+           .one_of("member viewer operator admin")
+           .in_any_case(),
+       Option("--group", given.rule.groups, "users need one of these groups; may be repeated")
+           .repeated()
+           .with_commas(),
+       Option("--public", given.rule.is_public, "anybody may open the path, without a login")
+           .excludes("--role --group"),
+       Option("--method", given.methods,
+              "only requests with one of these methods pass, such as GET; may be repeated")
+           .repeated()
+           .with_commas(),
+       Option("--network", given.networks,
+              "only clients in one of these networks pass, such as 10.0.0.0/8; may be repeated")
+           .repeated()
+           .with_commas(),
+       Option("--second-factor", given.needs_factor, "the user must have logged in with a second factor")
+           .excludes("--public"),
+       {"--also", given.keeps_others, "keep the path's other rules; a request must satisfy one of them"}});
+  rule.add("remove", "Removes the rules for a path. It then follows the rules for the next shorter path.",
            {remove_rule, given},
            {name, host, path, {"--dry-run", given.dry_run, "says what would be removed"}});
 }

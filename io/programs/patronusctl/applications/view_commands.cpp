@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "io/contract/applications/activity.h"
+#include "io/contract/applications/rule_text.h"
+#include "io/programs/patronusctl/accounts/access_commands.h"
 #include "io/programs/patronusctl/applications/app_commands.h"
 #include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -81,11 +83,12 @@ void add_login_rows(const contract::Application& application, Rows& rows) {
     rows.emplace_back("host",
                       one.host + (one.upstreams.empty() ? "" : ", served by " + shown(one.upstreams)));
     for (const contract::LoginRule& rule : one.rules) {
+      const std::string conditions = api::conditions_text(rule);
       const std::string who = rule.is_public ? "public"
                               : rule.groups.empty()
                                   ? "role " + rule.role
                                   : "role " + rule.role + ", and any group of " + shown(rule.groups);
-      rows.emplace_back("  rule", rule.path + ": " + who);
+      rows.emplace_back("  rule", rule.path + ": " + who + (conditions.empty() ? "" : ", " + conditions));
     }
   }
 }
@@ -155,11 +158,21 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
   add_key_rows("large key", survey->largest, rows);
   add_key_rows("queue", survey->queues, rows);
   print_rows(rows);
+  print_warnings_of(*application);
   warn_of_incomplete_figures(activity, *activity);
   return kOk;
 }
 
+int show_who_has_access(Cluster& cluster, const AppNameGiven& given) {
+  return show_application_access(cluster, given.name);
+}
+
 }  // namespace
+
+void print_warnings_of(const contract::Application& application) {
+  flush_output();
+  for (const std::string& warning : application.warnings) print_warning(warning);
+}
 
 std::string application_quota_text(const contract::Application& application) {
   const bool is_implied = !application.quota_bytes && application.usage.limit_bytes;
@@ -172,6 +185,10 @@ void add_app_view_commands(const Verb& app) {
           list_applications);
   app.add("show", "The settings of an application, its keys and tokens, and what it does.",
           {show_application, given}, {{"NAME", given.name}});
+  app.add(
+      "access",
+      "The users and tokens that can reach an application, through which role or group, and their last use.",
+      {show_who_has_access, given}, {{"NAME", given.name}});
 }
 
 }  // namespace patronus::ctl

@@ -50,6 +50,7 @@ void add_sso_commands(const Verb& top);
 void add_state_commands(const Verb& top);
 void add_tls_commands(const Verb& top);
 void add_token_commands(const Verb& top);
+void add_personal_token_commands(const Verb& top);
 void add_upgrade_commands(const Verb& top);
 void add_user_commands(const Verb& top);
 

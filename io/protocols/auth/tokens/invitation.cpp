@@ -9,20 +9,24 @@ namespace patronus::auth {
 namespace {
 
 constexpr std::string_view kInvitationMark = "$invitation$";
+constexpr char kInviterMark = '@';
 constexpr size_t kInvitationSecretBytes = 24;  // need no padding
 
 // The hash doesn't depend on the cluster secret, so a link outlasts its replacement.
-std::string stored_invitation(std::string_view token, int64_t expires_wall_ms, Crypto& crypto) {
+std::string stored_invitation(std::string_view token, int64_t expires_wall_ms, std::string_view inviter,
+                              Crypto& crypto) {
   return std::string(kInvitationMark) + std::to_string(expires_wall_ms) + "$" +
-         json::base64url_encode(crypto.keyed_mac(kInvitationMark, token));
+         json::base64url_encode(crypto.keyed_mac(kInvitationMark, token)) +
+         (inviter.empty() ? "" : kInviterMark + std::string(inviter));
 }
 
 }  // namespace
 
-Invitation make_invitation(std::string_view user_id, int64_t expires_wall_ms, Crypto& crypto) {
+Invitation make_invitation(std::string_view user_id, int64_t expires_wall_ms, Crypto& crypto,
+                           std::string_view inviter) {
   const std::string token =
       std::string(user_id) + "." + json::base64url_encode(crypto.random(kInvitationSecretBytes));
-  return {token, stored_invitation(token, expires_wall_ms, crypto)};
+  return {token, stored_invitation(token, expires_wall_ms, inviter, crypto)};
 }
 
 std::string_view invited_user(std::string_view token) { return token.substr(0, token.rfind('.')); }
@@ -36,9 +40,15 @@ std::optional<int64_t> invitation_end(std::string_view stored) {
   return end;
 }
 
+std::string_view inviter_in(std::string_view stored) {
+  const size_t mark =
+      stored.starts_with(kInvitationMark) ? stored.find(kInviterMark) : std::string_view::npos;
+  return mark == std::string_view::npos ? std::string_view() : stored.substr(mark + 1);
+}
+
 bool is_invitation_of(std::string_view token, std::string_view stored, Crypto& crypto) {
   const std::optional<int64_t> end = invitation_end(stored);
-  return end && equal_secret(stored, stored_invitation(token, *end, crypto));
+  return end && equal_secret(stored, stored_invitation(token, *end, inviter_in(stored), crypto));
 }
 
 }  // namespace patronus::auth

@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "io/services/accounts/accounts.h"
 #include "tests/io/services/api_node.h"
@@ -18,6 +19,7 @@ TEST(AccountLists, ShowUsersAndWhereTheNextPageBegins) {
   first.id = "u1";
   first.email = "a@example.org";
   first.name = "A";
+  first.access.username = "anna";
   first.role = UserRole::kOperator;
   first.created_wall_ms = kMidnightMs;
   first.create_revision = Index{5};
@@ -27,18 +29,19 @@ TEST(AccountLists, ShowUsersAndWhereTheNextPageBegins) {
   second.id = "u2";
   second.role = UserRole::kAdmin;
   second.disabled = true;
-  Registry registry;
-  registry.note(kGroupNamespace, "shop", serialized(Group{{"u1"}}));
-  registry.note(kGroupNamespace, "all", serialized(Group{{"u1", "u2"}}));
+  test::LoneNode node;
+  for (const auto& [name, group] : {std::pair("shop", Group{{"u1"}}), {"all", Group{{"u1", "u2"}}}})
+    node.write(
+        BatchOp{std::string(kGroupNamespace), {}, {{StepKind::kPut, name, Blob(serialized(group)), ""}}, {}});
+  const StateView& store = (*node).store();
   const std::string user =
       R"({"email":"a@example.org","name":"A","created_at":"2000-02-29T00:00:00.007Z","mod_revision":7,)"
-      R"("invited_until":null,"provider":null,"factors":[],"lacks_factor":false,)";
+      R"("username":"anna","invited_until":null,"provider":null,"factors":[],"lacks_factor":false,)";
   const std::string items = R"({"items":[)" + user +
                             R"("id":"u1","role":"operator","groups":["all","shop"],"disabled":false},)" +
                             user + R"("id":"u2","role":"admin","groups":["all"],"disabled":true}],"cursor":)";
-  EXPECT_EQ(parsed_json(users_response({&first, &second}, false, registry).body),
-            parsed_json(items + "null}"));
-  EXPECT_EQ(parsed_json(users_response({&first, &second}, true, registry).body),
+  EXPECT_EQ(parsed_json(users_response({&first, &second}, false, store).body), parsed_json(items + "null}"));
+  EXPECT_EQ(parsed_json(users_response({&first, &second}, true, store).body),
             parsed_json(items + R"("u2"})"));
 }
 

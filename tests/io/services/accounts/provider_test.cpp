@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "io/protocols/auth/limits.h"
 #include "io/protocols/oidc/admission.h"
 #include "io/services/accounts/provider.h"
 #include "io/services/accounts/provider_secret.h"
@@ -241,6 +242,59 @@ TEST_F(Sso, ALogoutEndsTheSessionsThatItNames) {
   EXPECT_TRUE(accounts().session(phone));
   EXPECT_EQ(log_out(idp_.logout_form(R"({"sub":"1","exp":null})")).status, 200);
   EXPECT_EQ(accounts().session_count(), 1U);
+}
+
+TEST_F(Sso, ARepeatedLogoutTokenEndsNoLaterSession) {
+  idp_.log_in();
+  const std::string form = idp_.logout_form(R"({"sub":"1"})");
+  EXPECT_EQ(log_out(form).status, 200);
+  const std::string later = idp_.log_in().text("session_id");
+  EXPECT_EQ(log_out(form).status, 200);
+  EXPECT_TRUE(accounts().session(later));
+}
+
+TEST_F(Sso, InventedCodesAreLimitedWhateverTheProviderAnswers) {
+  api_.web = [provider = api_.web](const WebRequest& request) {
+    return request.url.ends_with("/token") ? WebAnswer{0, 400, R"({"error":"unauthorized_client"})"}
+                                           : provider(request);
+  };
+  for (uint32_t tries = 0; tries < limits::kLoginFailuresPerAddress; ++tries)
+    ASSERT_NE(idp_.log_in().status, 429);
+  EXPECT_EQ(idp_.log_in().status, 429);
+}
+
+TEST_F(Sso, UnusualClaimsAreUnderstood) {
+  tell(R"({"email_verified":"True"})");
+  EXPECT_EQ(role(), "viewer");
+  EXPECT_EQ(oidc::text_claim(oidc::object_in(R"({"sub":"1","number":18446744073709551616})"), "sub"), "1");
+}
+
+TEST_F(Sso, AUsernameFollowsOnlyTheFirstVerifiedAddress) {
+  const auto username = [&] { return idp_.log_in().json().get("user").get("username").to_str(); };
+  tell(R"({"preferred_username":"root"})");
+  EXPECT_EQ(username(), "ann");
+  tell(R"({"email":"bo@example.org"})");
+  EXPECT_EQ(username(), "ann");
+  idp_.userinfo = parsed_json(R"({"sub":"2"})");
+  tell(R"({"sub":"2","email":"cy@example.org","email_verified":null})");
+  EXPECT_TRUE(username().starts_with("cy-")) << username();
+}
+
+TEST_F(Sso, TheProviderReportsASecondFactorForOneLogin) {
+  tell(R"({"amr":["pwd","otp"]})");
+  const std::string first = idp_.log_in().text("session_id");
+  tell(R"({"amr":["pwd"]})");
+  const std::string second = idp_.log_in().text("session_id");
+  EXPECT_TRUE(accounts().user(ann())->has_shown_factor(first));
+  EXPECT_FALSE(accounts().user(ann())->has_shown_factor(second));
+}
+
+TEST_F(Sso, AUserWhomTheProviderTurnsAwayLosesPersonalTokens) {
+  idp_.log_in();
+  api_.write(AddPersonalTokenOp{ann(), {"id", "git", {}, 0, limits::kStampMax}});
+  tell(R"({"groups":["former staff"]})");
+  EXPECT_EQ(idp_.log_in().status, 403);
+  EXPECT_EQ(accounts().user_of_personal_token("id"), nullptr);
 }
 
 TEST_F(Sso, WhileTheProviderIsDownSessionsLastUntilTheirMaximumAge) {

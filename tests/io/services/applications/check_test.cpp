@@ -5,58 +5,15 @@
 #include <utility>
 
 #include "io/protocols/auth/application_login.h"
-#include "tests/io/services/api_node.h"
+#include "tests/io/services/applications/wiki.h"
 
 namespace patronus::api::check_test {
 namespace {
 
 using test::ApiAnswer;
-
-constexpr const char* kWiki = "wiki.example.org";
-const std::string kAtWiki = "X-Forwarded-Host: wiki.example.org\r\n";
-const std::string kAsksForUpstreams = "X-Patronus-Ask-Upstreams: 1\r\n";
-
-ServiceOptions with_login_page() {
-  ServiceOptions options;
-  options.settings.values.public_url = "https://dashboard.example.org";
-  return options;
-}
-
-class HostRulesTest : public ::testing::Test {
- protected:
-  explicit HostRulesTest(ServiceOptions options = with_login_page()) : api_(std::move(options)) {
-    api_.write(CreateUserOp{"o", "o@example.org", "Zoë Übermut", UserRole::kOperator, "stored", false});
-    api_.write(OpenSessionOp{sid_, "o", 1, test::ApiNode::kHourMs, test::ApiNode::kHourMs, "", ""});
-    admin_ = "Authorization: Bearer " + std::exchange(api_.token, "") + "\r\n";
-    const ApiAnswer added = add("wiki", R"({"host":"wiki.example.org","upstreams":["10.0.0.7:3000","w2:3000"],
-      "rules":[{"path":"/","groups":["staff","guests"]},{"path":"/admin","role":"admin"},{"path":"/help"},
-               {"path":"/static","public":true}]})");
-    EXPECT_EQ(added.status, 201) << added.body;
-  }
-
-  ApiAnswer add(const std::string& name, const std::string& hosts) {
-    return api_.ask("POST /api/v1/applications", R"({"name":")" + name + R"(","hosts":[)" + hosts + "]}",
-                    admin_);
-  }
-  void join(const std::string& group) {
-    ASSERT_EQ(api_.ask("PUT /api/v1/groups/" + group, R"({"users":["o"]})", admin_).status, 201);
-  }
-  std::string cookie() {
-    return "Cookie: " + std::string(auth::kApplicationCookie) + "=" +
-           auth::make_application_cookie(sid_, kWiki, api_.crypto) + "\r\n";
-  }
-  ApiAnswer open(const std::string& path, const std::string& headers = {}, const std::string& query = {}) {
-    return api_.ask("GET /api/v1/auth/check" + query, "",
-                    kAtWiki + "X-Forwarded-Uri: " + path + "\r\n" + headers);
-  }
-  ApiAnswer log_out(const std::string& method, const std::string& headers) {
-    return api_.ask(method + " /_patronus/logout?next=/", "", kAtWiki + cookie() + headers);
-  }
-
-  const std::string sid_ = std::string(22, 'A');
-  test::ApiNode api_;
-  std::string admin_;
-};
+using test::HostRulesTest;
+using test::kAsksForUpstreams;
+using test::kAtWiki;
 
 TEST_F(HostRulesTest, AUserNeedsTheRoleAndAnyGroupOfThePath) {
   EXPECT_EQ(open("/").status, 401);
@@ -177,13 +134,13 @@ TEST_F(HostRulesTest, OtherSitesImagesAndPrefetchesEndNoSession) {
 
 TEST_F(HostRulesTest, HostsAreStoredInOneSpelling) {
   const ApiAnswer added = add("shop", R"({"host":" https://Shop.Example.org.:443/",
-    "upstreams":["http://S1.internal/","localhost:3000 ","127.0.0.1:3000","[FD00:0::1]:80"],
+    "upstreams":["http://S1.internal/","localhost:3000 ","127.0.0.1:3000","[FD00:0::1]:80","HTTPS://s2/"],
     "rules":[{"path":"users/*","groups":[" a","a"]},{"path":"//%C3%BCber%20uns/"},{"path":"/*"}]})");
   ASSERT_EQ(added.status, 201) << added.body;
   const LoginHost* stored = (*api_.node).store().registry().login_host("shop.example.org");
   ASSERT_NE(stored, nullptr);
   EXPECT_EQ(*stored, (LoginHost{"shop.example.org",
-                                {"s1.internal:80", "127.0.0.1:3000", "[fd00::1]:80"},
+                                {"s1.internal:80", "127.0.0.1:3000", "[fd00::1]:80", "https://s2:443"},
                                 {{"/"}, {"/users", false, UserRole::kMember, {"a"}}, {"/über uns"}}}));
 }
 
@@ -193,30 +150,36 @@ TEST_F(HostRulesTest, AMistakeInTheHostsIsNamed) {
     return R"({"host":"a","upstreams":[")" + text + "\"]}";
   };
   const auto rule = [](const std::string& rest) { return R"({"host":"a","rules":[{"path":)" + rest + "}]}"; };
-  for (const auto& [hosts, reason] : {std::pair(host("http://a"), "need HTTPS"),
-                                      {host("a/wiki"), "has a path"},
-                                      {host("*.a"), "a pattern"},
-                                      {host("bücher.example"), "xn--"},
-                                      {host("a..b"), "no host"},
-                                      {host("a") + "," + host("A:443"), "twice"},
-                                      {host("wiki.example.org"), "application wiki"},
-                                      {host("wiki.example.org:8443"), "another port"},
-                                      {host("dashboard.example.org"), "public_url"},
-                                      {R"({"host":"localhost:8440","upstreams":["a:1"]})", "wiki.localhost"},
-                                      {upstream("10.0.0.7"), "with a port"},
-                                      {upstream("https://a:1"), "plain HTTP"},
-                                      {upstream("0.0.0.0:80"), "listens"},
-                                      {upstream("10.0.0.010:80"), "10.0.0.8"},
-                                      {upstream("10.0.0.256:80"), "no address"},
-                                      {upstream("a:1,b:1"), "no address"},
-                                      {rule(R"("/admin*")"), "a pattern"},
-                                      {rule(R"("/a?b=c")"), "without a query"},
-                                      {rule(R"("/a%2Fb")"), "encoded /"},
-                                      {rule(R"("/a/../b")"), "a segment"},
-                                      {rule(R"("https://a/b")"), "a URL"},
-                                      {rule(R"("/a"},{"path":"a/")"), "two rules"},
-                                      {rule(R"("/a","groups":["a b"])"), "group's name"},
-                                      {rule(R"("/a","public":true,"role":"admin")"), "is public"}}) {
+  for (const auto& [hosts, reason] :
+       {std::pair(host("http://a"), "need HTTPS"),
+        {host("a/wiki"), "has a path"},
+        {host("*.a"), "a pattern"},
+        {host("bücher.example"), "xn--"},
+        {host("a..b"), "no host"},
+        {host("a") + "," + host("A:443"), "twice"},
+        {host("wiki.example.org"), "application wiki"},
+        {host("wiki.example.org:8443"), "another port"},
+        {host("dashboard.example.org"), "public_url"},
+        {R"({"host":"localhost:8440","upstreams":["a:1"]})", "wiki.localhost"},
+        {upstream("10.0.0.7"), "with a port"},
+        {upstream("ftp://a:1"), "no address"},
+        {upstream("0.0.0.0:80"), "listens"},
+        {upstream("10.0.0.010:80"), "10.0.0.8"},
+        {upstream("10.0.0.256:80"), "no address"},
+        {upstream("a:1,b:1"), "no address"},
+        {rule(R"("/admin*")"), "a pattern"},
+        {rule(R"("/a?b=c")"), "without a query"},
+        {rule(R"("/a%2Fb")"), "encoded /"},
+        {rule(R"("/a/../b")"), "a segment"},
+        {rule(R"("https://a/b")"), "a URL"},
+        {rule(R"("/a"},{"path":"a/")"), "two rules"},
+        {rule(R"("/a","methods":["GETS"])"), "not a method"},
+        {rule(R"("/a","networks":["10.0.0.1/8"])"), "write 10.0.0.0/8"},
+        {rule(R"("/a","networks":["office"])"), "not an IP address"},
+        {rule(R"("/a","public":true,"second_factor":true)"), "is public"},
+        {R"({"host":"a","rules_from":"wiki.example.org"})", "not a present host"},
+        {rule(R"("/a","groups":["a b"])"), "group's name"},
+        {rule(R"("/a","public":true,"role":"admin")"), "is public"}}) {
     const ApiAnswer response = add("shop", hosts);
     EXPECT_EQ(response.status, 422) << hosts;
     EXPECT_NE(response.body.find(reason), std::string::npos) << response.body;

@@ -35,16 +35,16 @@ TEST(LoginRules, OnlyTheLongestPathApplies) {
 }
 
 TEST(LoginRules, UnusualPathsOfOtherPagesNeedNoOtherRule) {
-  for (const char* uri :
-       {"/", "/administrator", "/x/admin", "/?/admin", "/My%20Page", "/%C3%84rger", "/AC%2FDC", "/What%3F",
-        "/100%25", "/;jsessionid=1", "/a;jsessionid=1", "/x//y", "/v1...v2"})
+  for (const char* uri : {"/", "/administrator", "/x/admin", "/?/admin", "/My%20Page", "/%C3%84rger",
+                          "/AC%2FDC", "/What%3F", "/100%25", "/;jsessionid=1", "/a;jsessionid=1", "/x//y",
+                          "/v1...v2", "/wiki/...And_More", "/files/50%25usage.pdf"})
     EXPECT_EQ(applied(uri), "/") << uri;
 }
 
 TEST(LoginRules, ARuleProtectsEverySpelling) {
-  for (const char* uri :
-       {"/ADMIN", "/%61dmin", "/admin;x", "/admin.json", "/admin.", "/admin%20", "/%20admin/", "/adm%C4%B1n",
-        "/%EF%BD%81dmin", "/ad%E2%80%8Bmin", "/admin::$DATA", "/Admin/users"})
+  for (const char* uri : {"/ADMIN", "/%61dmin", "/admin;x", "/admin.json", "/admin.", "/admin%20",
+                          "/%20admin/", "/adm%C4%B1n", "/%EF%BD%81dmin", "/ad%E2%80%8Bmin", "/admin::$DATA",
+                          "/Admin/users", "/index.php/admin", "/app.PHP/admin/users"})
     EXPECT_EQ(applied(uri), "/ /admin") << uri;
   for (const char* uri : {"/admin;x/y", "/admin%2Fx", "/admin\\x", "/admin%00", "/admin#x", "/admin%3Fx",
                           "/ad%09min", "/ad%256din", "/admin%EF%BC%8Fx", "/ADMIN/help"})
@@ -72,7 +72,7 @@ TEST(LoginRules, APathThatMayLeadAnywhereNeedsAllRules) {
        {"", "*", "https://wiki/static", "/static/../x", "/static/%252e%252e/x", "/static/..%20/x",
         "/static/.%09./x", "/static/%c0%ae%c0%ae/x", "/static/%u002e%u002e/x", "/static/..#",
         "/static/%EF%BC%8E%EF%BC%8E/x", "/static/%E2%80%A5/x", "/static/x%5c..%5c..%5cx",
-        "/static/%25252525252e", "/%2561dmin"})
+        "/static/%25252525252e", "/static/.../x", "/%2561dmin"})
     EXPECT_EQ(applied(uri), kAll) << uri;
   EXPECT_EQ(applied("", {{"/static", true}}), "");
   EXPECT_EQ(applied("", {{"/", true}}), "public") << "no path needs a login";

@@ -67,6 +67,14 @@ class JoinsTest : public ::testing::Test {
   test::LoneNode& node_{api_.node};
 };
 
+TEST_F(JoinsTest, AnInvitationEndsWithItsInviter) {
+  install();
+  const auth::JoinToken token = new_token();
+  api_.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kAdmin, "stored", false});
+  api_.write(DeleteUserOp{"u", {}});
+  EXPECT_EQ(join(joining(token.secret, "b")).outcome(), "401 invalid_join_token");
+}
+
 TEST_F(JoinsTest, WithoutAnAuthorityNobodyJoins) {
   const ApiAnswer refused = make_token();
   EXPECT_EQ(refused.status, 409);

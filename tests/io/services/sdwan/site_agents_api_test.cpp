@@ -105,6 +105,12 @@ class SiteAgentsApi : public testing::Test {
   RoutingMode routing_ = RoutingMode::kOn;
 };
 
+TEST_F(SiteAgentsApi, AnInvitationEndsWithItsInviter) {
+  api_.write(CreateUserOp{"v", "v@example.org", "V", UserRole::kAdmin, "stored", false});
+  api_.write(DeleteUserOp{"u", {}});
+  EXPECT_EQ(join(secret_, "a", "a").outcome(), "401 invalid_invitation");
+}
+
 TEST_F(SiteAgentsApi, AMachineClaimsTheOnlyInvitedSiteThatHasOneOfItsAddresses) {
   write(PutSiteOp{"c", true, {"Shop c", {{"192.0.2.3:1", "dsl", 0}}, 1}, {}});
   write(PutSiteOp{"d", true, {"Shop d", {{"[2001:db8::4]:1", "dsl", 0}}, 1}, {}});

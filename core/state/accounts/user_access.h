@@ -1,0 +1,74 @@
+// What a user has for web applications: a name, personal tokens, and the times of the latest uses. It is part
+// of the user's row, so it reaches backups with the user and ends with the account.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/base/limits.h"
+
+namespace patronus {
+
+// With its time of creation, since a later application may get the same name.
+struct ChosenApplication {
+  std::string name;
+  int64_t created_wall_ms = 0;
+
+  void serialize(auto& ar) {
+    ar(name, limits::kNamespaceBytesMax);
+    ar(created_wall_ms);
+  }
+  friend bool operator==(const ChosenApplication&, const ChosenApplication&) = default;
+};
+
+// Stands for its user at the login of some applications, and nowhere else.
+struct PersonalToken {
+  std::string id;  // made from the secret, which it doesn't reveal
+  std::string name;
+  std::vector<ChosenApplication> applications;
+  int64_t created_wall_ms = 0;
+  int64_t expires_wall_ms = 0;
+  bool has_factor = false;  // the session that has created it had shown a second factor
+  int64_t used_wall_ms = 0;
+
+  void serialize(auto& ar) {
+    ar(id, limits::kAccountIdBytesMax);
+    ar(name, limits::kApiTokenNameBytesMax);
+    ar(applications, limits::kPersonalTokenApplicationsMax, 12);
+    ar.time(created_wall_ms);
+    ar.time(expires_wall_ms);
+    ar(has_factor);
+    ar.time(used_wall_ms);
+  }
+  friend bool operator==(const PersonalToken&, const PersonalToken&) = default;
+};
+
+struct ApplicationUse {
+  std::string application;
+  int64_t wall_ms = 0;
+
+  void serialize(auto& ar) {
+    ar(application, limits::kNamespaceBytesMax);
+    ar.time(wall_ms);
+  }
+  friend bool operator==(const ApplicationUse&, const ApplicationUse&) = default;
+};
+
+struct UserAccess {
+  std::string username = {};  // empty below protocol::kUsernames
+  std::vector<PersonalToken> tokens = {};
+  std::vector<ApplicationUse> uses = {};  // the latest last
+  // The ids of sessions for which the provider has reported a second factor; some may have ended.
+  std::vector<std::string> factor_sessions = {};
+
+  void serialize(auto& ar) {
+    ar(username, limits::kUsernameBytesMax);
+    ar(tokens, limits::kPersonalTokensMax, 37);
+    ar(uses, limits::kApplicationUsesMax, 12);
+    ar(factor_sessions, limits::kSessionsPerUserMax, 4, limits::kAccountIdBytesMax);
+  }
+  friend bool operator==(const UserAccess&, const UserAccess&) = default;
+};
+
+}  // namespace patronus

@@ -1,0 +1,280 @@
+#include "core/state/audit/access_changes.h"
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/base/archive.h"
+#include "core/base/limits.h"
+#include "core/base/work.h"
+#include "core/state/operation_table.h"
+#include "core/state/rights/registry.h"
+
+namespace patronus {
+namespace {
+
+using Words = std::vector<std::string>;
+
+constexpr int64_t kAuditDayMs = 86'400'000;
+
+// A detail such as "users: 2; added ada@example.org; removed grace@example.org". Long lists end with a count,
+// and leave room for those that follow.
+class Detail {
+ public:
+  explicit Detail(std::string head = {}) : text_(std::move(head)) {}
+
+  Detail& add(std::string_view label, const Words& words, size_t bytes_max = limits::kAuditDetailBytesMax) {
+    constexpr size_t kCountBytes = 40;
+    if (words.empty()) return *this;
+    text_.append(text_.empty() ? "" : "; ").append(label);
+    size_t shown = 0;
+    for (; shown < words.size() && text_.size() + words[shown].size() + kCountBytes <= bytes_max; ++shown)
+      text_.append(shown > 0 ? ", " : label.empty() ? "" : " ").append(words[shown]);
+    if (shown < words.size()) {
+      text_ += (shown > 0 ? " and " : " ") + std::to_string(words.size() - shown) +
+               (shown > 0 ? " more" : " too long to show");
+    }
+    return *this;
+  }
+  Detail& add_changes(const Words& added, const Words& removed) {
+    const size_t share =
+        removed.empty() ? limits::kAuditDetailBytesMax : limits::kAuditDetailBytesMax * 5 / 8;
+    return add("added", added, share).add("removed", removed);
+  }
+  [[nodiscard]] const std::string& text() const { return text_; }
+
+ private:
+  std::string text_;
+};
+
+// In the order of `all`.
+Words without(const Words& all, const Words& others) {
+  const std::set<std::string_view> left_out(others.begin(), others.end());
+  Words rest;
+  std::ranges::copy_if(all, std::back_inserter(rest),
+                       [&](const std::string& one) { return !left_out.contains(one); });
+  return rest;
+}
+
+std::string either_of(const Words& words) {
+  std::string text;
+  for (const std::string& word : words) text += (text.empty() ? "" : " or ") + word;
+  return text;
+}
+
+std::string rule_words(const LoginHost& host, const LoginRule& rule) {
+  std::string text =
+      host.host + rule.path + (rule.is_public ? " public" : " for " + std::string(role_text(rule.role)));
+  if (!rule.groups.empty()) text += " in " + either_of(rule.groups);
+  if (!rule.conditions.methods.empty()) text += " by " + either_of(rule.conditions.methods);
+  Words networks;
+  for (const Network& network : rule.conditions.networks) networks.push_back(network.text());
+  if (!networks.empty()) text += " from " + either_of(networks);
+  return text + (rule.conditions.needs_factor ? " with a second factor" : "");
+}
+
+Words application_words(const Application& one) {
+  Words words;
+  const auto add_number = [&](const char* name, const std::optional<uint64_t>& number, const char* unit) {
+    if (number) words.push_back(name + std::to_string(*number) + unit);
+  };
+  if (one.has_redis) words.emplace_back("redis");
+  if (!one.etcd_namespace.empty()) words.push_back("etcd " + one.etcd_namespace);
+  add_number("quota ", one.quota_bytes, "");
+  add_number("history ", one.history_bytes, "");
+  if (one.eviction != Eviction::kNone)
+    words.push_back("eviction " + std::string(eviction_text(one.eviction)));
+  add_number("connections ", one.connections_max, "");
+  add_number("work ", one.work_percent, " %");
+  add_number("scripts ", one.script_seconds, " s");
+  for (const LoginHost& host : one.hosts) {
+    words.push_back("host " + host.host);
+    for (const LoginRule& rule : host.rules) words.push_back(rule_words(host, rule));
+    for (const std::string& upstream : host.upstreams) words.push_back(host.host + " to " + upstream);
+  }
+  return words;
+}
+
+std::string lifetime_words(int64_t created_ms, int64_t expires_ms) {
+  const int64_t days = (expires_ms - created_ms + kAuditDayMs / 2) / kAuditDayMs;
+  return days < 1 ? "less than a day" : days == 1 ? "1 day" : std::to_string(days) + " days";
+}
+
+class Describer {
+ public:
+  Describer(const Accounts& accounts, const Keys& keys)
+      : accounts_(accounts), registry_(keys.registry()), meter_(keys.meter()) {}
+
+  std::string operator()(const auto&) const { return {}; }
+  template <typename... Ops>
+  std::string operator()(const std::variant<Ops...>& op) const {
+    return std::visit(*this, op);
+  }
+
+  std::string operator()(const BatchOp& op) const {
+    if (!is_system_namespace(op.ns) || op.then.empty()) return {};
+    const BatchStep& step = op.then.front();
+    const bool deletes = step.kind == StepKind::kDelete;
+    if (op.ns == kGroupNamespace) return of_group(step.key, deletes, step.value.view());
+    if (op.ns == kSettingsNamespace) return of_settings(step.key, step.value.view());
+    if (op.ns != kApiTokenNamespace) return {};
+    const ApiToken* present = registry_.token(step.key);
+    if (deletes) return present != nullptr ? of_token(*present) : "";
+    const std::optional<ApiToken> created =
+        present == nullptr ? decode_api_token(step.value.view()) : std::nullopt;
+    return created ? of_token(*created) : "";
+  }
+
+  std::string operator()(const PutApplicationOp& op) const {
+    const Words after = application_words(op.application);
+    meter_.add(after.size() * limits::kChangedRowWork);
+    const Application* present = registry_.application(op.name);
+    if (present == nullptr) return Detail(op.token ? "token " + op.token->id : "").add("", after).text();
+    const Words before = application_words(*present);
+    if (before == after) return "unchanged";
+    return Detail().add_changes(without(after, before), without(before, after)).text();
+  }
+
+  std::string operator()(const UpdateUserOp& op) const {
+    const User* user = accounts_.user(op.id);
+    if (user == nullptr) return {};
+    Words earlier;
+    if (op.email && *op.email != user->email) earlier.push_back("email " + user->email);
+    if (op.role && *op.role != user->role) earlier.push_back("role " + std::string(role_text(user->role)));
+    if (!op.username.empty() && op.username != user->access.username)
+      earlier.push_back("username " + user->access.username);
+    return Detail(audit_update(op, {}).value_or(AuditedAction{}).detail)
+        .add("previously", earlier)
+        .add("ended the personal tokens", op.ends_logins() ? personal_tokens_of(*user, "") : Words())
+        .text();
+  }
+
+  std::string operator()(const DeleteUserOp& op) const {
+    const User* user = accounts_.user(op.id);
+    if (user == nullptr) return {};
+    meter_.add((registry_.tokens().size() + registry_.groups().size()) * limits::kRedisFindWork);
+    Words tokens;
+    for (const std::string& id : registry_.tokens_created_by(op.id))
+      tokens.push_back(registry_.token(id)->name);
+    const std::vector<std::string_view> groups = registry_.groups_of(op.id);
+    return Detail(user->email + ", " + std::string(role_text(user->role)) + ", username " +
+                  user->access.username)
+        .add(op.revokes_tokens ? "revoked the API tokens" : "kept the API tokens", tokens)
+        .add("ended the personal tokens", personal_tokens_of(*user, ""))
+        .add("groups", Words(groups.begin(), groups.end()))
+        .text();
+  }
+
+  std::string operator()(const AddPersonalTokenOp& op) const {
+    Words applications;
+    for (const ChosenApplication& one : op.token.applications) applications.push_back(one.name);
+    return Detail(op.token.name)
+        .add("valid for", {lifetime_words(op.token.created_wall_ms, op.token.expires_wall_ms)})
+        .add("applications", applications)
+        .text();
+  }
+
+  std::string operator()(const RevokePersonalTokensOp& op) const {
+    const User* user = accounts_.user(op.user_id);
+    return user == nullptr ? "" : Detail().add("", personal_tokens_of(*user, op.id)).text();
+  }
+
+  std::string operator()(const UseApplicationOp& op) const {
+    const User* user = accounts_.user(op.user_id);
+    if (user == nullptr) return {};
+    const PersonalToken* token = user->personal_token(op.token_id);
+    return "as " + user->access.username + " at " + op.host +
+           (op.address.empty() ? "" : " from " + op.address) +
+           (token != nullptr ? ", with the personal token " + token->name : "");
+  }
+
+ private:
+  // An empty id stands for all.
+  static Words personal_tokens_of(const User& user, const std::string& id) {
+    Words names;
+    for (const PersonalToken& token : user.access.tokens) {
+      if (id.empty() || token.id == id) names.push_back(token.name);
+    }
+    return names;
+  }
+
+  static std::string of_token(const ApiToken& token) {
+    const auto if_any = [](const std::string& word) { return word.empty() ? Words() : Words{word}; };
+    const bool expires = token.expires_wall_ms > token.created_wall_ms && token.created_wall_ms >= 0 &&
+                         token.expires_wall_ms <= limits::kStampMax;
+    return Detail(token.name + ", " + std::string(role_text(token.role)))
+        .add("valid for", if_any(expires ? lifetime_words(token.created_wall_ms, token.expires_wall_ms) : ""))
+        .add("Redis databases", if_any(token.redis_namespace))
+        .add("etcd namespace", if_any(token.etcd_namespace))
+        .add("namespaces", token.namespaces)
+        .add("hosts", token.hosts.value_or(Words()))
+        .text();
+  }
+
+  // Users who were removed are left out.
+  [[nodiscard]] Words emails_of(const Words& ids) const {
+    Words emails;
+    for (const std::string& id : ids) {
+      if (const User* user = accounts_.user(id)) emails.push_back(user->email);
+    }
+    return emails;
+  }
+
+  [[nodiscard]] std::string of_group(const std::string& name, bool deletes, std::string_view value) const {
+    const Group* present = registry_.group(name);
+    const Words before = present != nullptr ? present->users : Words();
+    const Words after = deletes ? Words() : deserialized<Group>(value).value_or(Group{}).users;
+    meter_.add((before.size() + after.size()) * 3 * limits::kRedisFindWork);
+    return Detail(deletes ? "" : "users: " + std::to_string(after.size()))
+        .add_changes(emails_of(without(after, before)), emails_of(without(before, after)))
+        .text();
+  }
+
+  [[nodiscard]] Words settings_words(const NamespaceSettings& settings) const {
+    Words words;
+    if (settings.quota_bytes) words.push_back("quota " + std::to_string(*settings.quota_bytes));
+    if (settings.history_bytes) words.push_back("history " + std::to_string(*settings.history_bytes));
+    if (settings.eviction != Eviction::kNone) {
+      words.push_back("eviction " + std::string(settings.eviction == Eviction::kNever
+                                                    ? "never"
+                                                    : eviction_text(settings.eviction)));
+    }
+    for (const Grant& grant : settings.grants) {
+      const User* user = grant.kind == Grantee::kUser ? accounts_.user(grant.name) : nullptr;
+      const ApiToken* token = grant.kind == Grantee::kToken ? registry_.token(grant.name) : nullptr;
+      const std::string& name = user != nullptr ? user->email : token != nullptr ? token->name : grant.name;
+      words.push_back(std::string(grantee_text(grant.kind)) + " " + name +
+                      (grant.access == Action::kWrite ? " writes" : " reads"));
+    }
+    meter_.add(words.size() * limits::kChangedRowWork);
+    return words;
+  }
+
+  [[nodiscard]] std::string of_settings(const std::string& ns, std::string_view value) const {
+    const NamespaceSettings wanted = deserialized<NamespaceSettings>(value).value_or(NamespaceSettings{});
+    const auto present = registry_.configured().find(ns);
+    const Words before = present != registry_.configured().end() ? settings_words(present->second) : Words();
+    const Words after = settings_words(wanted);
+    const bool was_private = registry_.settings(ns).is_private;
+    return Detail(std::string(was_private == wanted.is_private ? "" : "made ") +
+                  (wanted.is_private ? "private" : "not private"))
+        .add_changes(without(after, before), without(before, after))
+        .text();
+  }
+
+  const Accounts& accounts_;
+  const Registry& registry_;
+  WorkMeter& meter_;
+};
+
+}  // namespace
+
+std::string describe_access_change(const WriteOp& op, const Accounts& accounts, const Keys& keys) {
+  return Describer(accounts, keys)(op);
+}
+
+}  // namespace patronus

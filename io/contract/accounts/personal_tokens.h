@@ -1,0 +1,83 @@
+// Tokens with which a user's own programs, such as git, pass the login of web applications.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "io/contract/limits.h"
+#include "io/contract/route.h"
+
+namespace patronus::contract {
+
+struct PersonalToken {
+  std::string id = {};
+  std::string name = {};
+  std::vector<std::string> applications = {};
+  bool second_factor = false;
+  Time created_at = {};
+  Time expires_at = {};
+  Time last_used_at = {};
+
+  Object table() {
+    return {"PersonalToken",
+            {{"id", id},
+             {"name", name},
+             {"applications", applications, "Those that accept it. Removed applications are left out."},
+             {"second_factor", second_factor, "It satisfies rules that need a second factor."},
+             {"created_at", created_at},
+             {"expires_at", expires_at},
+             {"last_used_at", last_used_at, kOrNull, "Accurate to an hour."}}};
+  }
+};
+
+struct CreatedPersonalToken : PersonalToken {
+  std::string token = {};
+
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
+  Object table() {
+    return {"",
+            {{"token", token, "For Authorization: Bearer, or as the password of Basic authentication."}},
+            &table_of<PersonalToken>()};
+  }
+};
+
+struct NewPersonalToken {
+  std::string name = {};
+  std::vector<std::string> applications = {};
+  std::optional<int64_t> ttl_seconds = {};
+
+  Object table() {
+    return {{"name", name, text(1, limits::kApiTokenNameBytesMax)},
+            {"applications", applications,
+             list_of(text(1, limits::kAddressBytesMax), limits::kPersonalTokenApplicationsMax),
+             "Their names or hosts."},
+            {"ttl_seconds", ttl_seconds, optional(integer(1, limits::kPersonalTokenSecondsMax)),
+             "30 days by default, which is also the maximum for a user of single sign-on."}};
+  }
+};
+
+struct OpenApplication {
+  std::string name = {};
+  std::string host = {};
+
+  Object table() { return {{"name", name}, {"host", host, "Its first host."}}; }
+};
+
+struct PersonalTokens {
+  std::vector<PersonalToken> items = {};
+  std::vector<OpenApplication> applications = {};
+
+  Object table() {
+    return {{"items", items}, {"applications", applications, "The web applications that admit the user."}};
+  }
+};
+
+constexpr Route<PersonalTokens> kListPersonalTokens{"/api/v1/auth/personal-tokens"};
+constexpr Route<CreatedPersonalToken, NewPersonalToken> kCreatePersonalToken{kListPersonalTokens.path,
+                                                                             Method::kPost};
+constexpr Route<> kRevokePersonalToken{"/api/v1/auth/personal-tokens/{id}", Method::kDelete};
+
+}  // namespace patronus::contract

@@ -1,0 +1,88 @@
+// patronusctl personal-token: the tokens with which a user's own programs reach web applications.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <string>
+#include <vector>
+
+#include "io/base/values/duration.h"
+#include "io/contract/accounts/personal_tokens.h"
+#include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/client/verbs.h"
+
+namespace patronus::ctl {
+namespace {
+
+struct PersonalTokenGiven {
+  contract::NewPersonalToken wanted;
+  std::string expires = "30d";
+  std::string token;
+};
+
+int add_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
+  // A number alone would be read as seconds.
+  const bool has_unit = given.expires.find_first_not_of("0123456789") != std::string::npos;
+  const int64_t seconds = has_unit ? in_ms(parse_duration(given.expires).value_or(Duration{0})) / 1000 : 0;
+  if (seconds < 1 || seconds > limits::kPersonalTokenSecondsMax)
+    throw Stop{kUsage,
+               "invalid --expires '" + given.expires + "': expected a duration of up to 366d, such as 90d"};
+  contract::NewPersonalToken wanted = given.wanted;
+  wanted.ttl_seconds = seconds;
+  const auto made = call(cluster, to(contract::kCreatePersonalToken).with(wanted));
+  // Standard output has the token alone.
+  tell(cluster, made, made->token);
+  if (cluster.format() == Format::kJson) return kOk;
+  flush_output();
+  print_error("this is the only time that the token is shown; use it as your password at " +
+              shown(made->applications) + " until " + shown(made->expires_at));
+  return kOk;
+}
+
+int list_personal_tokens(Cluster& cluster) {
+  return print_list(cluster, to(contract::kListPersonalTokens), [](const contract::PersonalToken& token) {
+    return Rows{{"TOKEN", token.id},
+                {"NAME", token.name},
+                {"APPLICATIONS", shown(token.applications)},
+                {"EXPIRES", shown(token.expires_at)},
+                {"LAST USED", shown(token.last_used_at)}};
+  });
+}
+
+int revoke_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
+  std::vector<std::string> ids;
+  if (!given.token.starts_with("personal-token-")) {
+    for (const contract::PersonalToken& own : items_of(cluster, to(contract::kListPersonalTokens))) {
+      if (own.name == given.token) ids.push_back(own.id);
+    }
+    // Don't repeat the argument: it may be the token's secret.
+    if (ids.empty())
+      throw Stop{kError, "you have no token with this name; patronusctl personal-token list shows yours"};
+    if (ids.size() > 1)
+      throw Stop{kError, "several tokens have this name; give one of their ids: " + shown(ids)};
+  }
+  const std::string& id = ids.empty() ? given.token : ids.front();
+  call(cluster, to(contract::kRevokePersonalToken, id));
+  return print_done(cluster, "revoked", "revoked the personal token " + given.token);
+}
+
+}  // namespace
+
+void add_personal_token_commands(const Verb& top) {
+  auto& given = top.keep<PersonalTokenGiven>();
+  const Verb token =
+      top.group("personal-token", "Your tokens for git and other clients of web applications.");
+  token.add(
+      "add",
+      "Creates a token that acts as you at the given applications. It needs a login of the last ten minutes.",
+      {add_personal_token, given},
+      {{"NAME", given.wanted.name, "a name that says what the token is for"},
+       Option("--app", given.wanted.applications, "an application's name or host; may be repeated")
+           .required()
+           .repeated()
+           .with_commas(),
+       Option("--expires", given.expires, "how long the token works").with_default()});
+  token.add("list", "Lists your personal tokens.", list_personal_tokens);
+  token.add("revoke", "Revokes a personal token. An administrator can revoke anybody's, by its id.",
+            {revoke_personal_token, given}, {{"TOKEN", given.token, "its name or id"}});
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,171 @@
+#include "io/services/applications/personal_tokens.h"
+
+#include <algorithm>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "io/base/text.h"
+#include "io/base/unicode.h"
+#include "io/contract/applications/host_text.h"
+#include "io/node/operations/body.h"
+#include "io/node/operations/parameters.h"
+#include "io/node/operations/responses.h"
+#include "io/protocols/auth/tokens/personal_token_text.h"
+#include "io/services/accounts/accounts.h"
+#include "io/services/accounts/new_sessions.h"
+#include "io/services/accounts/service.h"
+#include "io/services/applications/decision.h"
+
+namespace patronus::api {
+namespace {
+
+contract::PersonalToken personal_token_body(const PersonalToken& token, const Registry& registry) {
+  contract::PersonalToken body{.id = token.id,
+                               .name = token.name,
+                               .second_factor = token.has_factor,
+                               .created_at = {token.created_wall_ms},
+                               .expires_at = {token.expires_wall_ms},
+                               .last_used_at = {token.used_wall_ms}};
+  for (const ChosenApplication& one : token.applications) {
+    if (is_for_application(token, registry, one.name)) body.applications.push_back(one.name);
+  }
+  return body;
+}
+
+// At any path that needs a login.
+bool admits_anywhere(const StateView& store, const Application& application, const Caller& caller) {
+  return std::ranges::any_of(application.hosts, [&](const LoginHost& host) {
+    store.meter().add(host.rules.size() * limits::kLookedKeyWork);
+    return host.rules.empty() || host.rules.front().path != "/" ||
+           std::ranges::any_of(host.rules, [&](const LoginRule& rule) {
+             return is_admitted(store, rule, caller.user, caller.role);
+           });
+  });
+}
+
+Step list_personal_tokens(AccountService& node, Call& call, Now) {
+  const StateView& store = node.state;
+  const Caller& caller = *call.caller;
+  contract::PersonalTokens list{personal_tokens_body(*store.accounts().user(caller.user), store.registry())};
+  for (const auto& [name, application] : store.registry().applications()) {
+    if (admits_anywhere(store, application, caller))
+      list.applications.push_back({name, application.hosts.front().host});
+  }
+  return respond_with(list);
+}
+
+// The error is the same for an application that doesn't admit the user, so that a member learns no names.
+std::vector<ChosenApplication> chosen_applications(json::Fields& in, const StateView& store,
+                                                   const Caller& caller,
+                                                   const std::vector<std::string>& given) {
+  std::vector<ChosenApplication> chosen;
+  if (given.empty() && !in.is_wrong("applications")) in.error("applications", "must name at least one");
+  for (const std::string& typed : given) {
+    std::string name = without_stray_spaces(typed);
+    if (store.registry().application(name) == nullptr && !normalize_host(name))
+      name = store.registry().application_at(name);
+    const Application* application = store.registry().application(name);
+    if (application == nullptr || !admits_anywhere(store, *application, caller)) {
+      in.error("applications", "has '" + typed + "', which is not a web application that you may open");
+    } else if (std::ranges::count(chosen, name, &ChosenApplication::name) == 0) {
+      chosen.push_back({name, application->created_wall_ms});
+    }
+  }
+  return chosen;
+}
+
+Step create_personal_token(AccountService& node, Call& call, Now now) {
+  const StateView& store = node.state;
+  const Caller& caller = *call.caller;
+  const User& user = *store.accounts().user(caller.user);
+  contract::NewPersonalToken wanted;
+  PersonalToken token;
+  const auto check = [&](json::Fields& in) {
+    token.applications = chosen_applications(in, store, caller, wanted.applications);
+    // The cluster learns only at a login that the provider has taken a user's rights away.
+    if (user.login.provider && wanted.ttl_seconds.value_or(0) > limits::kPersonalTokenSeconds)
+      in.error("ttl_seconds", "must be at most 30 days for a user of single sign-on");
+  };
+  if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
+  if (auto problem = refuse_old_login(node, caller, now)) return std::move(*problem);
+  const std::string secret = auth::new_personal_token(node.crypto);
+  token.id = auth::personal_token_id(secret, node.crypto);
+  token.name = std::move(wanted.name);
+  token.created_wall_ms = node.cluster_stamp(now).wall_ms;
+  token.expires_wall_ms =
+      std::min(token.created_wall_ms + wanted.ttl_seconds.value_or(limits::kPersonalTokenSeconds) * 1000,
+               limits::kStampMax);
+  token.has_factor = user.has_shown_factor(caller.session);
+  const contract::CreatedPersonalToken body{personal_token_body(token, store.registry()), secret};
+  return AccountWriter{caller}.write(
+      AddPersonalTokenOp{caller.user, std::move(token)}, UserRole::kMember,
+      [body](const WriteResult& result, Now) -> Step {
+        if (result.outcome == Outcome::kLimitReached) {
+          return Problem::conflict("too_many_tokens", "you have " +
+                                                          std::to_string(limits::kPersonalTokensMax) +
+                                                          " personal tokens; revoke one that you don't use");
+        }
+        return result.outcome == Outcome::kOk ? Step(respond_with(body, 201)) : account_problem(result);
+      });
+}
+
+Step revoke_personal_token(AccountService& node, Call& call, Now) {
+  if (const auto unexpected = no_body(call.request)) return *unexpected;
+  const auto no_token = [] { return Problem::not_found("not_found", "there is no such personal token"); };
+  const Caller& caller = *call.caller;
+  const std::string& id = call.request.path_param("id");
+  const User* owner = node.state.accounts().user_of_personal_token(id);
+  const bool is_own = owner != nullptr && owner->id == caller.user;
+  if (owner == nullptr || (!is_own && caller.role != UserRole::kAdmin)) return no_token();
+  return AccountWriter{caller}.write(
+      RevokePersonalTokensOp{owner->id, id}, is_own ? UserRole::kMember : UserRole::kAdmin,
+      [no_token](const WriteResult& result, Now now) -> Step {
+        return result.outcome == Outcome::kNotFound ? no_token() : empty_result(result, now);
+      });
+}
+
+const Operation kPersonalTokenOperations[] = {
+    {.route = contract::kListPersonalTokens,
+     .id = "personalTokens",
+     .summary = "The caller's personal tokens, without their secrets",
+     .need = Need::kMember,
+     .programs = Programs::kNone,
+     .freshness = Freshness::kCaughtUp,
+     .results = {{200, "The oldest first."}},
+     .handler = list_personal_tokens},
+    {.route = contract::kCreatePersonalToken,
+     .id = "createPersonalToken",
+     .summary = "Creates a token that stands for the caller at some web applications",
+     .description = kNeedsFreshLogin,
+     .need = Need::kMember,
+     .programs = Programs::kNone,
+     .freshness = Freshness::kCaughtUp,
+     .since = protocol::kPersonalTokens,
+     .writes = true,
+     .results = {{201, "The token. Its secret is shown only now."}},
+     .errors = {409},
+     .handler = create_personal_token},
+    {.route = contract::kRevokePersonalToken,
+     .id = "revokePersonalToken",
+     .summary = "Revokes a personal token of the caller; an administrator may revoke anybody's",
+     .need = Need::kMember,
+     .freshness = Freshness::kCaughtUp,
+     .writes = true,
+     .results = {{204, "Revoked."}},
+     .errors = {404},
+     .handler = revoke_personal_token},
+};
+
+}  // namespace
+
+std::vector<contract::PersonalToken> personal_tokens_body(const User& user, const Registry& registry) {
+  std::vector<contract::PersonalToken> all;
+  all.reserve(user.access.tokens.size());
+  for (const PersonalToken& token : user.access.tokens) all.push_back(personal_token_body(token, registry));
+  return all;
+}
+
+std::span<const Operation> personal_token_operations() { return kPersonalTokenOperations; }
+
+}  // namespace patronus::api

@@ -1,0 +1,14 @@
+// A user's personal tokens, as responses have them.
+#pragma once
+
+#include <vector>
+
+#include "core/state/state_view.h"
+#include "io/contract/accounts/personal_tokens.h"
+
+namespace patronus::api {
+
+[[nodiscard]] std::vector<contract::PersonalToken> personal_tokens_body(const User& user,
+                                                                        const Registry& registry);
+
+}  // namespace patronus::api

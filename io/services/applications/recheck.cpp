@@ -1,0 +1,153 @@
+#include "io/services/applications/recheck.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "core/base/limits.h"
+#include "core/base/network.h"
+#include "io/base/text.h"
+#include "io/base/values/address.h"
+#include "io/contract/limits.h"
+#include "io/node/operations/responses.h"
+#include "io/services/applications/decision.h"
+
+namespace patronus::api {
+namespace {
+
+constexpr std::string_view kAnonymousPass = "anonymous";
+constexpr std::string_view kSessionPass = "session:";
+constexpr std::string_view kPersonalPass = "personal:";
+constexpr std::string_view kProgramPass = "token:";
+// Stands for a missing word.
+constexpr std::string_view kNoWord = "-";
+// Instead of a role: the cluster has named the connection's upstream.
+constexpr std::string_view kRouted = "routed";
+
+struct Recheck {
+  std::vector<uint64_t> refused = {};
+
+  Object table() {
+    return {{"refused", refused, "The numbers of the lines, from 1, whose connections must end."}};
+  }
+};
+
+struct OpenConnection {
+  std::string_view pass;
+  bool is_routed = false;
+  Visit visit;
+};
+
+// Removes the text up to the separator from the front, and returns it.
+std::string_view take_until(std::string_view& text, char separator) {
+  const std::string_view part = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(part.size() + 1, text.size()));
+  return part;
+}
+
+std::optional<OpenConnection> connection_in(std::string_view line) {
+  std::array<std::string_view, 7> words;
+  for (std::string_view& word : words) word = take_until(line, ' ');
+  const auto& [pass, host, methods, client, role_word, group_word, path] = words;
+  const std::string role(role_word);
+  const std::string group(group_word);
+  const auto rule = rule_of_balancer(role == kNoWord || role == kRouted ? nullptr : &role,
+                                     group == kNoWord ? nullptr : &group);
+  if (path.empty() || !line.empty() || !rule.ok()) return std::nullopt;
+  return OpenConnection{
+      pass,
+      role == kRouted,
+      {host_in_url(host).value_or(""), path, {list_items(methods), parse_ip(client)}, *rule}};
+}
+
+Identification holder_of(View& node, std::string_view pass, Now now) {
+  const std::string id(pass.substr(pass.find(':') + 1));
+  if (pass == kAnonymousPass) return Nobody{};
+  if (pass.starts_with(kSessionPass)) return node.gateway.identify(shown::Sessions{{&id, 1}}, now, true);
+  if (pass.starts_with(kPersonalPass)) return node.gateway.identify(shown::PersonalToken{id}, now, true);
+  // A node of a later release may have made it.
+  if (!pass.starts_with(kProgramPass)) return CannotVouch{};
+  const ApiToken* token = node.state.api_token(id);
+  if (token == nullptr) return Nobody{};
+  const Caller program{id, "", token->role};
+  return node.gateway.confirm(program, now) ? Identification(program) : Nobody{};
+}
+
+// In doubt a connection stays.
+bool must_end(View& node, const OpenConnection& connection, Now now) {
+  const Identification who = holder_of(node, connection.pass, now);
+  if (std::holds_alternative<CannotVouch>(who)) return false;
+  const Registry& registry = node.state.registry();
+  const std::string& host = connection.visit.host;
+  if (connection.is_routed && registry.login_host(host) == nullptr) return true;
+  const auto* caller = std::get_if<Caller>(&who);
+  const Decision decision = decide(node.state, connection.visit, caller);
+  if (connection.pass == kAnonymousPass) return !decision.is_public;
+  // Also at a public path, since the application still takes the connection for that user's.
+  if (caller == nullptr || caller->lacks_factor || decision.obstacle) return true;
+  if (!caller->is_program() && !is_application_host(node.settings.values(), registry, host)) return true;
+  if (!caller->was_seen_lately) node.gateway.keep_alive(*caller);
+  return false;
+}
+
+Step recheck(View& node, Call& call, Now now) {
+  if (call.request.header("x-forwarded-for") != nullptr)
+    return Problem::forbidden("forbidden", "only a load balancer may ask this, on its own behalf");
+  if (auto problem = refuse_untrusted_balancer(node, call)) return *problem;
+  if (!node.gateway.vouches(now)) return cannot_vouch();
+  std::string_view lines = call.request.body;
+  if (lines.size() > limits::kRecheckBytesMax) {
+    return Problem::too_large(
+        "body_too_large", "this path takes at most " + std::to_string(limits::kRecheckBytesMax) + " bytes");
+  }
+  Recheck result;
+  for (uint64_t number = 1; !lines.empty(); ++number) {
+    node.state.meter().add(limits::kChangedRowWork);
+    const std::optional<OpenConnection> connection = connection_in(take_until(lines, '\n'));
+    if (connection && must_end(node, *connection, now)) result.refused.push_back(number);
+  }
+  return respond_with(result);
+}
+
+const Operation kRecheckOperations[] = {
+    {.method = http::Method::kPost,
+     .path = "/_patronus/recheck",
+     .id = "recheck",
+     .summary = "Which open connections to applications have lost their right, for the shipped HAProxy",
+     .description =
+         "Only for a trusted proxy, in a request without X-Forwarded-For. Each line describes a connection "
+         "by "
+         "seven words: the check's X-Patronus-Pass, the host, the methods with commas between them, the "
+         "client's IP address, the role and the group of the check's query, and the path. A missing word is "
+         "-. The role is routed if the check has named the upstream. Malformed lines are ignored.",
+     .freshness = Freshness::kCaughtUp,
+     .body = {.schema = kText, .media_type = "text/plain", .is_large = true},
+     .results = {{200, "All other connections may stay open.", {}, object<Recheck>()}},
+     .errors = {403, 503},
+     .handler = recheck},
+};
+
+}  // namespace
+
+std::string pass_of(const Caller* caller) {
+  if (caller == nullptr) return std::string(kAnonymousPass);
+  if (caller->is_program()) return std::string(kProgramPass) + caller->user;
+  return std::string(caller->is_personal_token ? kPersonalPass : kSessionPass) + caller->session;
+}
+
+std::optional<Problem> refuse_untrusted_balancer(const View& node, const Call& call) {
+  const std::optional<Network> peer = parse_ip(call.remote.ip);
+  if (peer && node.settings.values().trusted_proxies.contains(*peer)) return std::nullopt;
+  return Problem::forbidden(
+      "untrusted_balancer",
+      "the nodes tell an application's servers and connections only to load balancers that "
+      "they trust; an administrator adds this one's address to the setting trusted_proxies");
+}
+
+std::span<const Operation> application_recheck_operations() { return kRecheckOperations; }
+
+}  // namespace patronus::api
