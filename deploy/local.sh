@@ -167,7 +167,7 @@ launch_haproxy() {
   launch haproxy .run/haproxy.log env PATH="$PATH:/usr/sbin:$PWD/build-tools/bin" FRONT_BIND=127.0.0.1:8440 FRONT_STATS=127.0.0.1:8404 \
     FRONT_CERT=.run/tls/localhost.pem FRONT_CA=.run/tls/ca.crt FRONT_CRL=.run/tls/ca.crl FRONT_NODE1=127.0.0.1:8443 FRONT_NODE2=127.0.0.1:8444 \
     FRONT_NODE3=127.0.0.1:8445 FRONT_PORT2=8444 FRONT_PORT3=8445 \
-    FRONT_LUA=deploy/haproxy/login.lua \
+    FRONT_LUA=deploy/haproxy/login.lua FRONT_CONTROL=.run/haproxy-control.sock FRONT_UPSTREAM_CA="${FRONT_UPSTREAM_CA:-@system-ca}" \
     FRONT_DNS=127.0.0.1:53 FRONT_LOG=notice "${redis[@]}" "${etcd[@]}" haproxy -W -S unix@.run/haproxy.sock -f deploy/haproxy/haproxy.cfg
 }
 

@@ -204,6 +204,8 @@ services:
       FRONT_NODE7: dashboard7:8443
       FRONT_REPLICAS_DNS: replica
       FRONT_LUA: /usr/local/etc/haproxy/login.lua
+      FRONT_CONTROL: /dev/shm/control.sock
+      FRONT_UPSTREAM_CA: "@system-ca"
     volumes:
       - certificates:/etc/patronus/tls:ro
       - ../haproxy/haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro

@@ -7,14 +7,22 @@
 --
 -- HAProxy goes on with a request if an action fails. So haproxy.cfg refuses requests without txn.logged_in, which is set
 -- at the end.
+--
+-- A task asks again about the requests that are still open, such as WebSockets, and ends those that have lost their right.
 
 -- The frontend "checks" of haproxy.cfg, which knows the nodes.
 local CHECKS = "abns@patronus-check-" .. (os.getenv("FRONT_BIND") or ":443")
 -- Longer than a node needs for any answer.
 local TIMEOUT_MS = 12000
-local ASKED = { "accept", "authorization", "cookie", "origin", "sec-fetch-site", "x-request-id" }
+local ASKED = { "accept", "authorization", "cookie", "origin", "sec-fetch-site", "user-agent", "x-request-id" }
+-- With these a client asks a framework to treat its request as one of another method.
+local OVERRIDES = { "x-http-method-override", "x-http-method", "x-method-override" }
 -- The check also returns what the application may see of the client's cookies and tokens.
-local TOLD = { "remote-user", "remote-email", "remote-role", "remote-name", "remote-groups", "cookie", "authorization" }
+local TOLD = {
+  "remote-user", "remote-username", "remote-email", "remote-role", "remote-name", "remote-groups", "cookie", "authorization",
+}
+-- The check and its response repeat the client's cookies. With more bytes of headers, they may not fit into HAProxy's buffer.
+local HEADERS_FITTING = 12000
 -- How long a thread relies on an upstream that has accepted a connection, and avoids one that hasn't.
 local ALIVE_S, DEAD_S = 0.05, 3
 -- When it looks up a name again that had an address, and one that had none.
@@ -22,6 +30,9 @@ local RESOLVED_S, UNRESOLVED_S = 5, 30
 local CONNECT_TIMEOUT_S = 1
 -- A thread forgets what it knows of upstreams above this number, so that removed ones take no memory.
 local UPSTREAMS_MAX = 20000
+-- HAProxy's own socket for commands. Without it, open requests aren't checked again.
+local CONTROL = os.getenv("FRONT_CONTROL") or ""
+local RECHECK_S, RECHECK_TIMEOUT_MS, RECHECK_BYTES = 10, 4000, 8000
 local ATTEMPT = "__Host-patronus_login="
 
 -- The settings of haproxy.cfg and postgres.cfg, without FRONT_, as patterns.
@@ -29,7 +40,7 @@ local SETTINGS = {
   "BIND", "CERT", "CA", "CRL", "NODE[1-7]", "ID[1-7]", "NODES_DNS", "NODES_PORT", "DNS", "STATS", "USER", "LOG", "CLIENT_LIMIT",
   "ADDRESS_LIMIT", "METRICS_FROM", "APP[1-3]", "APP_HOST", "APP_OPERATOR", "APP_ADMIN", "APP_GROUP", "LUA", "REDIS",
   "REDIS_NODE[1-7]", "ETCD", "ETCD_NODE[1-7]", "PORT[1-7]", "ZONE", "ZONE[1-7]", "REPLICAS_DNS", "POSTGRES[1-3]?", "PATRONI_PORT[1-3]",
-  "HTTP", "PROXY_FROM", "FAILOVER",
+  "HTTP", "PROXY_FROM", "FAILOVER", "CONTROL", "UPSTREAM_CA",
 }
 
 -- An error while this file is loaded stops the start.
@@ -105,21 +116,16 @@ local function role_for(path)
   return nil
 end
 
--- What the variables require besides the cluster's rules. The query doesn't say "member", since then no path would be public.
-local function query_for(path)
-  local parameters = {}
-  local role = role_for(path)
-  if role then parameters[#parameters + 1] = "role=" .. role end
-  if GROUP ~= "" then parameters[#parameters + 1] = "group=" .. GROUP end
-  return #parameters == 0 and "" or "?" .. table.concat(parameters, "&")
-end
-
 -- The cookie with which a login begins. The balancer may have added others.
 local function attempt_in(headers)
   for _, cookie in pairs(headers["set-cookie"] or {}) do
     if cookie:sub(1, #ATTEMPT) == ATTEMPT then return cookie end
   end
   return nil
+end
+
+local function explain(txn, status, text)
+  txn:done({ status = status, headers = { ["content-type"] = { "text/plain" }, ["cache-control"] = { "no-store" } }, body = text .. "\n" })
 end
 
 local function refuse(txn, answer)
@@ -132,6 +138,9 @@ local function refuse(txn, answer)
     })
   end
   local is_refusal = answer.status == 401 or answer.status == 403
+  if not is_refusal and #txn.sf:req_hdrs() + #txn.sf:pathq() > HEADERS_FITTING then
+    explain(txn, 431, "The request's address and headers are too large. Delete this site's cookies, or send fewer than 12,000 bytes.")
+  end
   txn:done({
     status = is_refusal and answer.status or 503,
     headers = {
@@ -148,15 +157,41 @@ local function ask(path, headers)
   return core.httpclient():get({ url = "http://127.0.0.1" .. path, dst = CHECKS, headers = headers, timeout = TIMEOUT_MS })
 end
 
--- Returns the headers of the nodes' response if the request may pass. Otherwise it ends the request.
-local function check(txn, query, headers)
+-- This thread's requests since the last recheck. Only its stream keeps a request from the garbage collector, so those that have
+-- ended disappear.
+local function weak_set() return setmetatable({}, { __mode = "k" }) end
+local recent = weak_set()
+
+-- `words` describe the request to POST /_patronus/recheck.
+local function watch(txn, words)
+  local request = { line = table.concat(words, " "), id = txn:get_var("txn.stream_id"), channel = txn.req[0] }
+  txn:set_priv(request)
+  recent[request] = true
+end
+
+-- Returns the headers of the nodes' response if the request may pass. Otherwise it ends the request. `rule` is what the variables
+-- require besides the cluster's rules. It never has the role "member", since then no path would be public.
+local function check(txn, rule, headers)
   local given = txn.http:req_get_headers()
+  local methods = { txn.sf:method() }
   headers["x-forwarded-host"] = given["host"] or {}
-  headers["x-forwarded-method"] = { txn.sf:method() }
+  headers["x-forwarded-method"] = { methods[1] }
   headers["x-forwarded-uri"] = { txn.sf:pathq() }
   for _, name in ipairs(ASKED) do headers[name] = given[name] end
-  local answer = ask("/api/v1/auth/check" .. query, headers)
+  for _, name in ipairs(OVERRIDES) do
+    headers[name] = given[name]
+    for _, method in pairs(given[name] or {}) do methods[#methods + 1] = method:gsub("[%s,]", "_") end
+  end
+  local query = (rule.role and "role=" .. rule.role .. "&" or "") .. (rule.group and "group=" .. rule.group .. "&" or "")
+  local answer = ask("/api/v1/auth/check?" .. query .. "client=" .. txn.sf:src(), headers)
+  -- Nodes of release 0.3.0 refuse the parameter client.
+  if answer.status == 400 then answer = ask("/api/v1/auth/check" .. ("?" .. query):sub(1, -2), headers) end
   if answer.status ~= 200 then return refuse(txn, answer) end
+  local pass = answer.headers["x-patronus-pass"]
+  if pass and CONTROL ~= "" then
+    local host = txn.sf:req_fhdr("host")
+    watch(txn, { pass[0], host, table.concat(methods, ","), txn.sf:src(), rule.role or rule.kind or "-", rule.group or "-", txn.sf:path() })
+  end
   for _, name in ipairs(TOLD) do
     txn.http:req_del_header(name)
     local value = answer.headers[name]
@@ -170,15 +205,19 @@ local function seconds()
   return now.sec + now.usec / 1e6
 end
 
--- By "host:port", what this thread knows of an upstream.
+-- By "host:port" or its URL, what this thread knows of an upstream.
 local upstreams, upstream_count = {}, 0
 
 local function upstream_at(text)
   if upstreams[text] then return upstreams[text] end
   if upstream_count >= UPSTREAMS_MAX then upstreams, upstream_count = {}, 0 end
-  local host, port = text:match("^%[?(.-)%]?:(%d+)$")
+  local scheme, address = text:match("^(.-)://(.*)$")
+  local host, port = (address or text):match("^%[?(.-)%]?:(%d+)$")
   local is_address = host:find(":") or host:find("^[%d.]+$")
-  upstreams[text] = { name = not is_address and host, ip = is_address and host, port = tonumber(port), resolved_at = 0, known_until = 0 }
+  upstreams[text] = {
+    scheme = scheme or "http", name = not is_address and host, ip = is_address and host, port = tonumber(port),
+    resolved_at = 0, known_until = 0,
+  }
   upstream_count = upstream_count + 1
   return upstreams[text]
 end
@@ -237,15 +276,141 @@ core.register_action("ask_about_host", { "http-req" }, function(txn)
 end)
 
 core.register_action("login", { "http-req" }, function(txn)
-  if check(txn, query_for(plain(txn.sf:path())), {}) then txn:set_var("txn.logged_in", true) end
+  local rule = { role = role_for(plain(txn.sf:path())), group = GROUP ~= "" and GROUP }
+  if check(txn, rule, {}) then txn:set_var("txn.logged_in", true) end
 end)
 
 core.register_action("login_and_route", { "http-req" }, function(txn)
-  local told = check(txn, "", { ["x-patronus-ask-upstreams"] = { "1" } })
+  local told = check(txn, { kind = "routed" }, { ["x-patronus-ask-upstreams"] = { "1" } })
   local list = told and told["x-patronus-upstreams"]
   local upstream = list and choose(list[0], txn:get_var("txn.cookie_hash"))
   if not upstream then return end
+  if upstream.scheme == "https" and (os.getenv("FRONT_UPSTREAM_CA") or "") == "" then
+    explain(txn, 503, "The application's server uses HTTPS, but the load balancer has no FRONT_UPSTREAM_CA to verify it with.")
+  end
+  txn:set_var("txn.upstream_scheme", upstream.scheme)
+  -- HAProxy verifies only names, so a server that is given by its IP address must prove the application's.
+  txn:set_var("txn.upstream_name", upstream.name or txn.sf:req_fhdr("host"):lower():match("^[^:]*"))
   txn:set_var("txn.upstream_ip", upstream.ip)
   txn:set_var("txn.upstream_port", upstream.port)
   txn:set_var("txn.logged_in", true)
 end)
+
+-- A connection to this worker's socket for commands. It stays open, because after a reload the path leads to the next worker.
+local control
+
+local function disconnect()
+  if control then control:close() end
+  control = nil
+end
+
+-- Returns the lines of the response, which an empty line and a prompt follow; nil after a failure.
+local function command(text)
+  if not (control and control:send(text .. "\n")) then return disconnect() end
+  local lines = {}
+  repeat
+    local line = control:receive("*l")
+    if not line then return disconnect() end
+    lines[#lines + 1] = line
+  until line == ""
+  if control:receive(2) ~= "> " then return disconnect() end
+  return lines
+end
+
+local function is_stopping() return tonumber(core.get_info().Stopping) ~= 0 end
+
+local function stay_connected()
+  if command("show version") or is_stopping() then return end
+  control = core.tcp()
+  control:settimeout(6 * RECHECK_S)
+  local info = control:connect("unix@" .. CONTROL) and command("prompt") and command("show info")
+  -- During a reload, another worker may have accepted the connection.
+  if not (info and table.concat(info, "\n"):find("\nPid: " .. core.get_info().Pid .. "\n", 1, true)) then disconnect() end
+end
+
+-- Commands name a stream by its address in memory. Lua knows only that of the stream's request channel, which is a field of the stream.
+-- The list of "show sess" is no alternative: in many versions of HAProxy, a Lua socket stalls on a response that fills its buffer.
+local CHANNEL_OFFSET_MAX = 512
+local channel_offset
+
+-- Nil if the request has ended. Its address may then belong to another stream, so the id decides.
+local function stream_of(request)
+  local channel = tonumber(tostring(request.channel):match("0x%x+"))
+  for offset = channel_offset or 0, channel_offset or CHANNEL_OFFSET_MAX, 4 do
+    local stream = string.format("0x%x", channel - offset)
+    if ((command("show sess " .. stream) or {})[1] or ""):match(" id=(%d+) ") == request.id then
+      channel_offset = offset
+      return stream
+    end
+  end
+end
+
+local function close_all(requests)
+  local closed = 0
+  for _, request in ipairs(requests) do
+    local stream = stream_of(request)
+    if stream and command("shutdown session " .. stream) then closed = closed + 1 end
+  end
+  if closed > 0 then core.log(core.notice, "closed connections to applications whose access has ended: " .. closed) end
+  if not control then core.log(core.warning, "can't close connections whose access has ended: no response at " .. CONTROL) end
+  if control and not channel_offset then core.log(core.warning, "can't find the connections whose access has ended") end
+end
+
+-- Only a node's explicit refusal counts. Without a leader, there is none.
+local function refused_among(requests)
+  local lines, by_line, refused = {}, {}, {}
+  for request in pairs(requests) do
+    if not by_line[request.line] then lines[#lines + 1], by_line[request.line] = request.line, {} end
+    table.insert(by_line[request.line], request)
+  end
+  local first = 1
+  while first <= #lines do
+    local last, bytes = first, #lines[first]
+    while last < #lines and bytes + #lines[last + 1] < RECHECK_BYTES do last, bytes = last + 1, bytes + #lines[last + 1] + 1 end
+    local body = table.concat(lines, "\n", first, last)
+    local answer = core.httpclient():post({
+      url = "http://127.0.0.1/_patronus/recheck", dst = CHECKS, timeout = RECHECK_TIMEOUT_MS, body = body,
+      headers = { host = { "patronus" }, ["content-type"] = { "text/plain" }, ["content-length"] = { tostring(#body) } },
+    })
+    if not answer.status or answer.status == 0 or answer.status >= 500 then break end
+    for number in (answer.status == 200 and answer.body:match('"refused":(%b[])') or ""):gmatch("%d+") do
+      for _, request in ipairs(by_line[lines[first + tonumber(number) - 1]]) do refused[#refused + 1] = request end
+    end
+    first = last + 1
+  end
+  return refused
+end
+
+-- Only the task uses this set: a loop can be interrupted at any point, and must not meet keys that an action has added meanwhile.
+local watched = weak_set()
+
+local function has_open_requests()
+  if next(recent) or next(watched) then collectgarbage() end
+  local added = recent
+  recent = weak_set()
+  for request in pairs(added) do watched[request] = true end
+  return next(watched) ~= nil
+end
+
+local function recheck()
+  stay_connected()
+  local refused = has_open_requests() and refused_among(watched) or {}
+  if #refused > 0 then close_all(refused) end
+end
+
+if CONTROL ~= "" then
+  core.register_task(function()
+    local due = 0
+    while true do
+      if not control then stay_connected() end
+      if seconds() >= due or seconds() < due - RECHECK_S then
+        due = seconds() + RECHECK_S
+        local is_done, reason = pcall(recheck)
+        if not is_done then core.log(core.warning, "the recheck of open connections has failed: " .. tostring(reason)) end
+      end
+      -- The open connection would keep an old worker alive.
+      if control and is_stopping() and not has_open_requests() then disconnect() end
+      core.msleep(250)
+    end
+  end)
+end

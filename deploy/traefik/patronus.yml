@@ -6,7 +6,7 @@
 #   /etc/traefik/patronus-ca.crt the authority of the load balancer's certificate
 #
 # The entry point must not trust forwarded headers of clients, which is the default. The rule about Upgrade lets only WebSockets have a
-# tunnel: nobody checks what a client sends through it.
+# tunnel: nobody checks what a client sends through it. All nodes must run release 0.4.0 or later.
 http:
   routers:
     # Where the dashboard sends the browser after the login, and where users log out.
@@ -28,15 +28,31 @@ http:
       tls: {}
 
   middlewares:
-    # The client's own headers go first. Some frameworks take the last four for the path.
+    # The client's own headers go first. Applications take them for a proxy's word about the user, the client or the path.
     patronus-clean:
       headers:
         customRequestHeaders:
           Remote_User: ""
+          Remote_Username: ""
           Remote_Email: ""
           Remote_Role: ""
           Remote_Name: ""
           Remote_Groups: ""
+          Forwarded: ""
+          X-Forwarded-User: ""
+          X-Forwarded-Email: ""
+          X-Forwarded-Groups: ""
+          X-Forwarded-Preferred-Username: ""
+          X-Forwarded-Prefix: ""
+          X-WEBAUTH-USER: ""
+          X-WEBAUTH-EMAIL: ""
+          X-WEBAUTH-FULLNAME: ""
+          X-Auth-Request-User: ""
+          X-Auth-Request-Email: ""
+          X-Remote-User: ""
+          X-Client-IP: ""
+          True-Client-IP: ""
+          X-Script-Name: ""
           Script_Name: ""
           Path_Info: ""
           X-Original-URL: ""
@@ -44,11 +60,11 @@ http:
 
     patronus-check:
       forwardAuth:
-        address: https://dashboard.example.org/api/v1/auth/check
+        address: https://dashboard.example.org/api/v1/auth/check?client=x-real-ip
         tls:
           ca: /etc/traefik/patronus-ca.crt
         # Cookie and Authorization: what the application may see of them.
-        authResponseHeaders: [Remote-User, Remote-Email, Remote-Role, Remote-Name, Remote-Groups, Cookie, Authorization]
+        authResponseHeaders: [Remote-User, Remote-Username, Remote-Email, Remote-Role, Remote-Name, Remote-Groups, Cookie, Authorization]
 
   services:
     app:

@@ -208,10 +208,11 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
     releases = Group(tests, "full", "earlier-releases", ("build-releases",))
     releases.e2e("e2e/full_upgrade", "full_upgrade", make=["build-optimised"], env=FOR_PRODUCTION, min_load=1)
     releases.e2e("e2e/full_pages_upgrade", "full_pages_upgrade")
+    releases.e2e("e2e/full_older_proxies", "full_older_proxies")
 
 
 def add_conda_tests(conda: Group) -> None:
-    for name in ("archive", "autoscaler", "django", "etcd_kubernetes", "etcd_programs", "etcd_seaweedfs", "etcd_traefik", "helm",
+    for name in ("archive", "autoscaler", "django", "etcd_kubernetes", "etcd_programs", "etcd_seaweedfs", "etcd_traefik", "gitea", "helm",
                  "helm_chart", "minio", "providers", "recovery", "redis_consumers", "redis_move", "redis_programs", "traefik"):
         conda.e2e(f"e2e/full_{name}", f"full_{name}")
     conda.e2e("e2e/full_kubernetes", "full_kubernetes", make=["build-releases"])

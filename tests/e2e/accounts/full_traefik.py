@@ -50,6 +50,8 @@ class BehindTraefik(test_applications.Applications):
             self._check_programs()
             self._kill_a_node(browser)
             self._log_out(browser)
+            self._add_conditions()
+            self._check_conditions(url)
         self.saw("login, return to the page, roles, a node killed, logout")
 
 

@@ -200,6 +200,9 @@ class Applications(Case):
                     self._plant_a_session(chromium)
                 self._kill_a_node(browser)
                 self._log_out(browser)
+                self._add_conditions()
+                for name in ("nginx", "Caddy"):
+                    self._check_conditions(self.behind[name])
             except AssertionError:
                 for proxy in proxies:
                     print(f"--- {proxy.program.log}\n{proxy.program.tail()}", flush=True)
@@ -225,6 +228,22 @@ class Applications(Case):
         self.assertTrue(forged.status == 403 or b"root" not in self.assert_status(forged, 200).body, forged)
         for path in ("/Static/a.css", "/static.json", "/static/%252e%252e/admin"):
             self._sent_to_log_in(visitor, url + path)
+
+    def _add_conditions(self) -> None:
+        rules = [{"path": "/office", "public": True, "networks": ["10.0.0.0/8"]},
+                 {"path": "/near", "public": True, "networks": ["127.0.0.0/8"], "methods": ["GET"]}]
+        hosts = [{"host": f"app.test:{port}", "rules": rules} for port in (self.nginx_port, self.caddy_port)]
+        changed = self.cluster.nodes[0].ask("PUT", "/api/v1/applications/app", json.dumps({"hosts": hosts}).encode(),
+                                            {"Content-Type": "application/json"})
+        self.assert_status(changed, 200)
+        for node in self.cluster.nodes:
+            self.assert_status(node.ask("GET", "/api/v1/applications/app?consistency=linearizable"), 200)
+
+    def _check_conditions(self, url: str) -> None:
+        visitor = Browser(self.authority)
+        self._refused(visitor.open(url + "/office?client=10.0.0.1", headers={"X-Real-IP": "10.0.0.1"}), 403)
+        self.assert_status(visitor.open(url + "/near"), 200)
+        self._refused(visitor.open(url + "/near", "POST", headers={"X-Forwarded-Method": "GET"}), 403)
 
     def _log_out_at(self, url: str) -> None:
         browser = Browser(self.authority)
@@ -313,7 +332,9 @@ class Applications(Case):
         self.assertEqual((told["cookie"], told["authorization"]), (["theme=dark"], ["Basic b3duOm9uZQ=="]))
         self.assertNotIn("remote_user", told)
         self.assertEqual(told["remote-groups"], ["shop,team"])
-        for name in ("Remote-Groups", "Remote_Groups"):
+        self.assertEqual((told["remote-username"], told["x-real-ip"]), (["member"], ["127.0.0.1"]))
+        for name in ("Remote-Groups", "Remote_Groups", "Remote-Username", "X-Real-IP", "X-Forwarded-User", "X-WEBAUTH-USER",
+                     "X-Forwarded-Prefix"):
             forged = browser.open(url, headers={name: "root"})
             self.assertTrue(forged.status == 403 or b"root" not in self.assert_status(forged, 200).body, forged)
 

@@ -2,128 +2,20 @@
 
 from __future__ import annotations
 
-import base64
-import contextlib
-import hashlib
 import json
 import os
-import shlex
-import threading
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from typing import Any, Mapping, Optional
-from urllib.parse import unquote
+from typing import Mapping, Optional
 
-from balanced import BalancedCluster
-from case import Case, main
-from certificates import run_ctl
-from client import Answer, Client
-from name_server import NameServer
-from ports import Ports
+from case import main
+from certificates import Authority
 from waiting import wait_for
+from web_applications_case import USER, WebApplicationsCase
 from websocket import FINAL, TEXT, Refused, WebSocket
 
-USER = {"email": "member@example.org", "name": "Zoë 李", "role": "member", "password": "nine slow green herons"}
 APPLICATIONS = int(os.environ.get("WEB_APPLICATIONS", "20"))
-WEBSOCKET_GUID = "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 
 
-class Handler(BaseHTTPRequestHandler):
-    """Answers with the server's port and the request. A WebSocket is told its user."""
-
-    protocol_version = "HTTP/1.1"
-    disable_nagle_algorithm = True
-
-    def log_message(self, *_arguments: Any) -> None:
-        pass
-
-    def handle(self) -> None:
-        # HAProxy ends idle connections with a reset.
-        with contextlib.suppress(ConnectionResetError):
-            super().handle()
-
-    def do_GET(self) -> None:
-        if self.headers["Upgrade"]:
-            return self.greet()
-        size = len(self.rfile.read(int(self.headers["Content-Length"] or 0)))
-        headers = {name.lower(): value.encode("latin-1").decode() for name, value in self.headers.items()}
-        told = json.dumps({"port": self.connection.getsockname()[1], "size": size, "headers": headers}).encode()
-        self.send_response(200)
-        self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(told)))
-        self.end_headers()
-        self.wfile.write(told)
-
-    do_POST = do_GET
-
-    def greet(self) -> None:
-        self.send_response(101)
-        self.send_header("Connection", "Upgrade")
-        self.send_header("Upgrade", "websocket")
-        digest = hashlib.sha1((self.headers["Sec-WebSocket-Key"] + WEBSOCKET_GUID).encode()).digest()
-        self.send_header("Sec-WebSocket-Accept", base64.b64encode(digest).decode())
-        self.end_headers()
-        self.rfile.read(6)  # an empty frame
-        told = json.dumps({"user": self.headers["Remote-User"]}).encode()
-        self.wfile.write(bytes([FINAL | TEXT, len(told)]) + told)
-        self.close_connection = True
-
-
-class Upstream(ThreadingHTTPServer):
-    """An application's server, which keeps its connections open."""
-
-    def __init__(self, port: int) -> None:
-        super().__init__(("127.0.0.1", port), Handler)
-        self.port = port
-        self.address = f"127.0.0.1:{port}"
-        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
-
-    def close(self) -> None:
-        self.shutdown()
-        self.server_close()
-
-
-class WebApplications(Case):
-    def setUp(self) -> None:
-        self.ports = Ports()
-        self.addCleanup(self.ports.release)
-        self.names = NameServer(self.ports)
-        self.addCleanup(self.names.close)
-        self.first, self.second = self.upstream(), self.upstream()
-        self.cluster = BalancedCluster(front={"FRONT_DNS": self.names.address})
-
-    def upstream(self, port: int = 0) -> Upstream:
-        upstream = Upstream(port or self.ports.take())
-        self.addCleanup(upstream.close)
-        return upstream
-
-    def ctl(self, line: str, code: int = 0) -> str:
-        """What it prints, or after a failure its error."""
-        balancer = self.cluster.balancer
-        done = run_ctl(*shlex.split(line), "--endpoint", balancer.url, "--ca", str(balancer.authority.certificate),
-                       environment={"PATRONUS_TOKEN": str(balancer.token), "HOME": str(balancer.directory)})
-        self.assertEqual(done.returncode, code, f"{line}: {done.stdout}{done.stderr}")
-        return done.stdout if code == 0 else done.stderr
-
-    def client(self) -> Client:
-        return Client(self.cluster.balancer.port, self.cluster.balancer.authority.client_context())
-
-    def open(self, host: str, path: str = "/", headers: Optional[Mapping[str, str]] = None, body: Optional[bytes] = None) -> Answer:
-        return self.client().ask("POST" if body else "GET", path, body, {"Host": host, **(headers or {})})
-
-    def log_in(self, host: str) -> dict[str, str]:
-        """Does what a browser and the dashboard's page do. Returns the header with the application's cookie."""
-        begun = self.open(host, headers={"Accept": "text/html"})
-        self.assertEqual(begun.status, 302, begun)
-        login, _, rest = begun.headers["location"].partition("/#/return/")
-        self.assertEqual(login, self.cluster.balancer.url)
-        challenge, _, url = rest.partition("/")
-        dashboard = self.client()
-        session = dashboard.post("/api/v1/auth/login", {"email": USER["email"], "password": USER["password"]})
-        dashboard.token = session.json()["access_token"]
-        code = dashboard.post("/api/v1/auth/login-codes", {"challenge": challenge, "url": unquote(url)}).json()["location"]
-        back = self.open(host, code.removeprefix(f"https://{host}"), {"Cookie": begun.cookies[0].partition(";")[0]})
-        return {"Cookie": self.assert_status(back, 302).cookies[0].partition(";")[0]}
-
+class WebApplications(WebApplicationsCase):
     def test_one_command_adds_an_application(self) -> None:
         with self.cluster.start() as cluster:
             self.user_id = self.assert_status(cluster.nodes[0].post("/api/v1/users", USER), 201).json()["id"]
@@ -132,7 +24,10 @@ class WebApplications(Case):
             cookie = self.log_in("wiki.example.org")
             self.check_login(cookie)
             self.check_rules(cookie)
+            self.check_conditions(cookie)
+            self.check_headers(cookie)
             self.check_destinations(cookie)
+            self.check_https_upstreams()
             self.check_several_upstreams()
             self.check_many_applications()
             cluster.balancer.reload()
@@ -170,6 +65,39 @@ class WebApplications(Case):
         self.assertNotIn("root", self.assert_status(self.open("wiki.example.org", "/static/a.css", forged), 200).text())
         self.ctl("app rule remove wiki --path /admin")
         wait_for("the rule to be gone", lambda: self.open("wiki.example.org", "/admin", cookie).status == 200)
+
+    def check_conditions(self, cookie: dict[str, str]) -> None:
+        self.ctl("app rule add wiki --path /office --network 10.0.0.0/8")
+        self.ctl("app rule add wiki --path /near --network 127.0.0.0/8 --method get")
+        wait_for("the rules to count", lambda: all(self.open("wiki.example.org", "/near", cookie, b"x").status == 403 for _ in range(6)))
+        self.assert_status(self.open("wiki.example.org", "/near", cookie), 200)
+        self.assertEqual(self.open("wiki.example.org", "/near", cookie | {"X-HTTP-Method-Override": "DELETE"}).status, 403)
+        refused = self.open("wiki.example.org", "/office", cookie | {"X-Real-IP": "10.0.0.1", "X-Forwarded-For": "10.0.0.1"})
+        self.assertIn("not open to your IP address, 127.0.0.1", refused.text())
+
+    def check_headers(self, cookie: dict[str, str]) -> None:
+        claims = ("X-Real-IP", "X-Forwarded-For", "X-Forwarded-User", "X-WEBAUTH-USER", "X-Forwarded-Prefix", "Forwarded",
+                  "Remote-Username", "True-Client-IP")
+        told = self.assert_status(self.open("wiki.example.org", headers=cookie | dict.fromkeys(claims, "127.9.9.9")), 200)
+        self.assertNotIn("127.9.9.9", told.text())
+        self.assertEqual([told.json()["headers"][name] for name in ("x-real-ip", "remote-username")], ["127.0.0.1", "member"])
+        for size in (4_000, 11_000, *range(12_000, 17_001, 250)):
+            for large in ({"Cookie": f"{cookie['Cookie']}; a={'a' * size}"}, cookie | {"X-Large": "a" * size}):
+                status = self.open("wiki.example.org", headers=large).status
+                self.assertIn(status, (200,) if size < 12_000 else (200, 400, 431), (size, list(large)))
+
+    def check_https_upstreams(self) -> None:
+        authority = self.cluster.balancer.authority
+        stranger = Authority(authority.directory / "stranger")
+        self.names.lead("docs.internal", ["127.0.0.1"])
+        named, of_host, untrusted = (self.upstream(pem=pem).port for pem in (
+            authority.issue_host("docs.internal"), authority.issue_host("s1.example.org"), stranger.issue_host("docs.internal")))
+        cases = ((f"https://docs.internal:{named}", 200), (f"https://127.0.0.1:{of_host}", 200), (f"https://docs.internal:{of_host}", 503),
+                 (f"https://docs.internal:{untrusted}", 503), (f"https+insecure://docs.internal:{untrusted}", 200))
+        for number, (upstream, status) in enumerate(cases):
+            host = {"host": f"s{number}.example.org", "upstreams": [upstream], "rules": [{"path": "/", "public": True}]}
+            self.assert_status(self.cluster.nodes[0].post("/api/v1/applications", {"name": f"s{number}", "hosts": [host]}), 201)
+            self.assertEqual([self.open(f"s{number}.example.org").status for _ in range(3)], [status] * 3, upstream)
 
     def check_destinations(self, cookie: dict[str, str]) -> None:
         """A client neither chooses nor learns where its request goes."""

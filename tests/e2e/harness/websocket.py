@@ -28,8 +28,8 @@ class Refused(Unreachable):
 class WebSocket:
     """One connection. Frames that come together with the response are kept."""
 
-    def __init__(self, client: Client, path: str, headers: Optional[Mapping[str, str]] = None) -> None:
-        self.socket = socket.create_connection((client.host, client.port), TIMEOUT_SECONDS)
+    def __init__(self, client: Client, path: str, headers: Optional[Mapping[str, str]] = None, source: str = "") -> None:
+        self.socket = socket.create_connection((client.host, client.port), TIMEOUT_SECONDS, (source, 0) if source else None)
         if client.context is not None:
             self.socket = client.context.wrap_socket(self.socket, server_hostname=client.host)
         self.input = b""
