@@ -231,6 +231,50 @@ class Applications(Case):
         close_dialog(page)
         wait_for("the list without it", lambda: page.run(NAMES) == ["twin"])
 
+    def test_access_is_granted_reviewed_and_revoked(self) -> None:
+        page, node = self.page, self.cluster.nodes[0]
+        rules = [{"path": "/", "groups": ["authors"]}, {"path": "/admin", "role": "admin", "networks": ["10.0.0.0/8"]}]
+        self.add("docs", hosts=[{"host": "docs.example.org", "rules": rules}])
+        ada = {"name": "Ada", "email": "ada@example.org", "role": "admin", "password": PASSWORD}
+        user = self.assert_status(node.post("/api/v1/users", ada), 201).json()["id"]
+        self.assert_status(node.post("/api/v1/groups", {"name": "authors", "users": [user]}), 201)
+        session = node.post("/api/v1/auth/login", {"email": ada["email"], "password": PASSWORD}).json()["access_token"]
+        self.assert_status(node.post("/api/v1/tokens", {"name": "nightly", "role": "viewer"}, {"Authorization": f"Bearer {session}"}), 201)
+
+        go(page, "applications/docs?show=settings", "administrators from 10.0.0.0/8")
+        page.click("main button:text-is('Add host')")
+        page.fill({"host": "manual.example.org"})
+        self.look_at("application-rules", 1440, "light")
+        save(page)
+        first, second = self.get("applications/docs")["hosts"]
+        self.assertEqual(second["rules"], first["rules"])
+        page.click("[aria-label='Edit manual.example.org']")
+        page.click("[aria-label='Remove rule 2']")
+        save(page)
+        page.wait_text("docs.example.org restricts /admin, but manual.example.org doesn't")
+
+        own = log_in(self.browser.open(self.cluster.balancer.url + "/#/access"), ada["email"])
+        self.addCleanup(own.call, "close")
+        own.click("main button:text-is('Add personal token')")
+        own.fill({"name": "laptop"})
+        own.call("check", "[name=for-docs]")
+        own.click("dialog button.main")
+        self.assertIn("patronus_pat_", shown(own, "patronus_pat_", "dialog"))
+        for width in (390, 1440):
+            page.call("setViewportSize", {"width": width, "height": 900})
+            go(page, "applications/docs?show=access", "group authors", "laptop personal token")
+            self.look_at("application-access", width, "light")
+            go(page, f"access/{user}", "open docs.example.org/", "laptop", "nightly")
+            self.look_at("user-access", width, "light")
+
+        go(page, "access", "ada@example.org")
+        page.click("[aria-label='Delete Ada']")
+        page.wait_text("has created: nightly", selector="dialog")
+        page.call("check", "[name=revokes]")
+        confirm(page, ada["email"])
+        go(page, "history?show=actions", "deleted the user ada@example.org", "revoked the API tokens nightly",
+           "ada@example.org created a personal token")
+
     def test_a_token_is_adopted_and_its_empty_databases_are_not_listed(self) -> None:
         page = self.page
         self.shell(f"{shlex.quote(CTL)} --ca tls/ca.crt --endpoint {self.cluster.nodes[0].address} "

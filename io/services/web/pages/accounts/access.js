@@ -6,7 +6,9 @@ import { ask } from "./dialog.js";
 import { ask_live, invalid, needs_version_2 } from "./forms.js";
 import { factors_card, own_factors } from "./factors.js";
 import { login_help } from "./installation.js";
+import { own_tokens, personal_tokens_card } from "./personal_tokens.js";
 import { expire } from "./poll.js";
+import { user_needs, user_view } from "./reach.js";
 import { expiry, last_use, revoke } from "./tokens.js";
 import { ago, button, card, command, empty, pending, quoted, search, table, time_of, title, under } from "./ui.js";
 
@@ -56,6 +58,14 @@ const edit_user = user =>
     fields: [
       { name: "name", label: "Name", value: user?.name, required: true },
       { name: "email", label: "Email address", type: "email", value: user?.email, required: true, autocomplete: "off" },
+      user?.username && {
+        name: "username",
+        label: "Username",
+        value: user.username,
+        required: true,
+        autocomplete: "off",
+        hint: "Applications know the user by it, so a new one may open another account there.",
+      },
       {
         name: "role",
         label: "Role",
@@ -90,6 +100,7 @@ const edit_user = user =>
     command: ({ name, email, role }) =>
       user ? null : `patronusctl user add ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
     run: async ({ password, reset, drops_factors, ...fields }) => {
+      if (fields.username === user?.username) delete fields.username;
       if (password && reset) throw invalid("password", "must be empty if the user is to choose one");
       const saved = await write(
         user ? "PUT" : "POST",
@@ -104,18 +115,27 @@ const edit_user = user =>
       return link_view(await write("POST", `users/${user.id}/invitation`, undefined, { keyed: false }));
     },
   });
-const remove_user = user =>
+async function remove_user(user) {
+  const report = user.username
+    ? await read(`users/${user.id}/access?limit=1`).catch(problem => void notify("critical", explain(problem)))
+    : { created_tokens: [] };
+  if (!report) return;
+  const created = report.created_tokens.map(token => token.name);
   ask({
     title: `Delete ${user.name}`,
     danger: true,
     label: "Delete user",
     confirm: user.email,
-    text: "All sessions of this user end at once.",
-    run: async () => {
-      await write("DELETE", `users/${user.id}`);
-      expire("users");
+    text: "The sessions, personal tokens and invitations of this user end at once.",
+    fields: created.length
+      ? [{ name: "revokes", label: `Also revoke the API tokens that this user has created: ${created.join(", ")}`, type: "checkbox" }]
+      : [],
+    run: async ({ revokes }) => {
+      await write("DELETE", `users/${user.id}${revokes ? "?revoke_tokens=1" : ""}`);
+      expire("users", "tokens");
     },
   });
+}
 export const change_password = () =>
   ask({
     title: "Change your password",
@@ -269,11 +289,11 @@ const invitation_badge = until =>
 const list = name => app.data[name]?.value?.items;
 const loading = name => h("div", { class: "body" }, pending(name));
 
-export const access = {
-  title: () => "Access",
+const overview = {
   needs: () => [
     { name: "sessions", path: "auth/sessions", every: 5 },
     ...own_factors(),
+    ...own_tokens(),
     ...(may("admin")
       ? [
           { name: "users", every: 5, load: async () => ({ items: await read_all("users", false) }) },
@@ -297,7 +317,7 @@ export const access = {
                 name: "Name",
                 value: user => user.name,
                 view: user => [
-                  h("span", { title: user.name }, user.name),
+                  h("a", { href: `#/access/${encodeURIComponent(user.id)}`, title: user.name }, user.name),
                   user.id === session.user?.id && [" ", h("span", { class: "badge" }, "you")],
                   user.disabled && [" ", h("span", { class: "badge" }, "disabled")],
                   user.invited_until && [" ", invitation_badge(user.invited_until)],
@@ -378,6 +398,7 @@ export const access = {
         button("Add token", add_token, { role: "admin" }),
       ),
     factors_card(),
+    personal_tokens_card(),
     card(
       "Your sessions",
       list("sessions")
@@ -407,4 +428,10 @@ export const access = {
     ),
     card("Command line", h("div", { class: "body stack" }, login_help())),
   ],
+};
+
+export const access = {
+  title: () => "Access",
+  needs: () => (app.id ? user_needs() : overview.needs()),
+  view: () => (app.id ? user_view() : overview.view()),
 };

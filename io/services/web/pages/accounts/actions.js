@@ -2,12 +2,16 @@
 import { app } from "./state.js";
 import { read_all } from "./api.js";
 
-/** @typedef {{revision: number, at: string, user_id: ?string, action: string, object: string, detail: string}} AuditRecord */
+/**
+ * @typedef {{revision: number, at: string, user_id: ?string, action: string, object: string, detail: string, user_name?: ?string,
+ *   object_name?: ?string}} AuditRecord
+ */
 
 /** "{}" stands for the record's object. @type {Record<string, string>} */
 const WORDS = {
   "app.add": "added the application {}",
   "app.adopt": "adopted the application {}",
+  "app.login": "logged in to {}",
   "app.remove": "removed the application {}",
   "app.rotate": "rotated the token of the application {}",
   "app.set": "changed the application {}",
@@ -39,6 +43,8 @@ const WORDS = {
   "notify.pause": "paused notifications",
   "notify.remove": "removed the notification target {}",
   "notify.resume": "resumed notifications",
+  "personal_token.create": "created a personal token",
+  "personal_token.revoke": "revoked a personal token of {}",
   "policies.import": "imported policies",
   "policy.create": "added a policy",
   "policy.delete": "deleted the policy {}",
@@ -78,25 +84,25 @@ export const name_needs = [
 /** The names in a list of users or tokens, by id. @type {WeakMap<object, Map<string, string>>} */
 const names = new WeakMap();
 
-/** The id itself, if its user or token is gone. @param {string} id */
-function name_of(id) {
+/** If its user or token is gone, the record's name for it, or else the id. @type {(id: string, recorded?: ?string) => string} */
+function name_of(id, recorded) {
   for (const list of [app.data.users?.value, app.data.tokens?.value].filter(Boolean)) {
     if (!names.has(list)) names.set(list, new Map(list.items.map((/** @type {Record<string, string>} */ one) => [one.id, one.name || one.email])));
     const name = names.get(list)?.get(id);
     if (name) return name;
   }
-  return id;
+  return recorded ?? id;
 }
 
 /** Who, the words before the object, the object, and the words after it. @param {AuditRecord} record */
-export function action_parts({ user_id, action, object }) {
+export function action_parts({ user_id, action, object, user_name, object_name }) {
   // A node of a later release may record an action that this page doesn't know.
   const [before, after] = (WORDS[action] ?? `did ${action} {}`).split("{}");
-  return [user_id ? name_of(user_id) : "The cluster", ` ${before}`, after === undefined ? "" : name_of(object), after ?? ""];
+  return [user_id ? name_of(user_id, user_name) : "The cluster", ` ${before}`, after === undefined ? "" : name_of(object, object_name), after ?? ""];
 }
 
 /** @param {AuditRecord} record */
 export const action_text = record => action_parts(record).join("");
 
 /** A stolen session is no ordinary login. @param {AuditRecord} record */
-export const is_login = ({ action }) => action === "session.open" || action === "session.end";
+export const is_login = ({ action }) => ["session.open", "session.end", "app.login"].includes(action);

@@ -4,6 +4,7 @@ import { read, session } from "./api.js";
 import { change_password } from "./access.js";
 import { factors_card, own_factors } from "./factors.js";
 import { is_held } from "./menu.js";
+import { own_tokens, personal_tokens_card } from "./personal_tokens.js";
 import { button, card, facts, title } from "./ui.js";
 
 const held = () => [
@@ -23,11 +24,13 @@ const account = () => [
       facts([
         ["Name", session.user.name],
         ["Email address", session.user.email],
+        ["Username", session.user.username],
         ["Groups", session.user.groups?.join(", ") || "none"],
       ]),
     ),
   ),
   factors_card(),
+  personal_tokens_card(),
 ];
 
 // The setting may change, or the user add a factor in another tab.
@@ -38,6 +41,6 @@ async function ask_again() {
 
 export const member = {
   title: () => "Your account",
-  needs: () => [...own_factors(), ...(session.user?.lacks_factor ? [{ name: "me", load: ask_again, every: 3 }] : [])],
+  needs: () => [...own_factors(), ...(session.user?.lacks_factor ? [{ name: "me", load: ask_again, every: 3 }] : own_tokens())],
   view: () => (is_held() ? held() : account()),
 };

@@ -33,6 +33,6 @@ export const revoke = token =>
     command: `patronusctl token revoke ${token.id}`,
     run: async () => {
       await write("DELETE", `tokens/${token.id}`, undefined, { keyed: false });
-      expire("tokens", "application");
+      expire("tokens", "application", "reach");
     },
   });

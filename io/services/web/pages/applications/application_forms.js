@@ -45,7 +45,7 @@ const if_unchanged = one => ({ headers: { "If-Match": `"${one.mod_revision}"` } 
 
 /** An application is replaced as a whole, unless somebody has changed it meanwhile. @type {(one: Values, changes: Values) => Promise<void>} */
 export async function change(one, changes) {
-  await send("PUT", path_of(one.name), { ...one, usage: undefined, tokens: undefined, ...changes }, if_unchanged(one));
+  await send("PUT", path_of(one.name), { ...one, usage: undefined, tokens: undefined, warnings: undefined, ...changes }, if_unchanged(one));
 }
 
 /** @type {(made: Values, one: Values) => Promise<unknown>} */

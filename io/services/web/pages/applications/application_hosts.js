@@ -2,12 +2,14 @@
 import { h } from "./view.js";
 import { update } from "./state.js";
 import { change, for_admin } from "./application_forms.js";
+import { known } from "./application_list.js";
 import { ask, field } from "./dialog.js";
 import { button, card, table } from "./ui.js";
 
 /**
  * @typedef {import("./application_list.js").Values} Values
- * @typedef {{path: string, public: boolean, role: string, groups: string[]}} Rule
+ * @typedef {{path: string, public: boolean, role: string, groups: string[], methods?: string[], networks?: string[],
+ *   second_factor?: boolean}} Rule
  * @typedef {{host: string, upstreams: string[], rules: Rule[]}} Host
  */
 
@@ -24,6 +26,13 @@ const DEFAULT_RULE = { path: "/", public: false, role: "member", groups: [] };
 
 const audience_of = (/** @type {Rule} */ rule) => (rule.public ? "public" : rule.role);
 const split = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolean);
+
+const has_conditions_here = () => known("status")?.cluster_version >= 4;
+/** @type {(rule: Rule) => string} */
+const conditions_of = ({ methods, networks, second_factor }) =>
+  [methods?.length && ` by ${methods.join(" or ")}`, networks?.length && ` from ${networks.join(" or ")}`, second_factor && " with a second factor"]
+    .filter(Boolean)
+    .join("");
 
 /** A field of a dialog, with a row for each rule. @param {Rule[]} rules */
 function rule_rows(rules) {
@@ -51,6 +60,11 @@ function rule_rows(rules) {
       input("who", "Open to", { value: audience_of(row), options: Object.entries(AUDIENCES) }),
       input("groups", "Groups", { value: row.groups.join(", "), placeholder: "any" }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove rule ${at + 1}` }, "Remove"),
+      has_conditions_here() && [
+        input("methods", "Methods", { value: row.methods?.join(", "), placeholder: "any" }),
+        input("networks", "Networks", { value: row.networks?.join(", "), placeholder: "anywhere" }),
+        input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", "not needed"], ["needed", "needed"]] }),
+      ],
     );
   };
   return {
@@ -60,7 +74,7 @@ function rule_rows(rules) {
         "fieldset",
         { class: "endpoints rules", key: "rules" },
         h("legend", {}, "Rules"),
-        h("p", { class: "hint" }, "The rule with the longest path decides. Separate groups by commas; a user must be in one of them."),
+        h("p", { class: "hint" }, "The rules with the longest path decide, and a request must satisfy one of them. Separate alternatives by commas."),
         rows.map(row_view),
         button("Add rule", add, { role: "" }),
       ),
@@ -68,12 +82,15 @@ function rule_rows(rules) {
       rows.map(({ key }) => {
         const who = form[`who_${key}`].value;
         const is_public = who === "public";
-        return { path: form[`path_${key}`].value.trim(), public: is_public, role: is_public ? "member" : who, groups: split(form[`groups_${key}`].value) };
+        const list = (/** @type {string} */ name) => split(form[`${name}_${key}`].value);
+        const factor = form[`factor_${key}`];
+        const conditions = factor && { methods: list("methods"), networks: list("networks"), second_factor: factor.value !== "" };
+        return { path: form[`path_${key}`].value.trim(), public: is_public, role: is_public ? "member" : who, groups: list("groups"), ...conditions };
       }),
   };
 }
 
-/** Without a host, it adds one. @type {(one: Values, host?: Host) => void} */
+/** Without a host, it adds one that is like the first. @type {(one: Values, host?: Host) => void} */
 const edit_host = (one, host) =>
   ask({
     title: host ? `Login at ${host.host}` : `Add a host to ${one.name}`,
@@ -84,10 +101,10 @@ const edit_host = (one, host) =>
       {
         name: "upstreams",
         label: "Servers",
-        value: host?.upstreams.join(", "),
-        hint: "Such as 10.0.0.7:3000, separated by commas. Only for the HAProxy that comes with Patronus.",
+        value: (host ?? one.hosts[0])?.upstreams.join(", "),
+        hint: "Such as 10.0.0.7:3000 or https://wiki.internal, separated by commas. Only for the HAProxy that comes with Patronus.",
       },
-      rule_rows(host?.rules ?? [DEFAULT_RULE]),
+      rule_rows((host ?? one.hosts[0])?.rules ?? [DEFAULT_RULE]),
     ],
     run: async (/** @type {Values} */ values) => {
       const wanted = { host: values.host.trim(), upstreams: split(values.upstreams), rules: values.rules };
@@ -112,7 +129,7 @@ const COLUMNS = [
   {
     name: "Open to",
     class: "wrap",
-    value: rule => `${AUDIENCES[audience_of(rule)] ?? rule.role}${rule.groups.length ? ` in the group ${rule.groups.join(" or ")}` : ""}`,
+    value: rule => `${AUDIENCES[audience_of(rule)] ?? rule.role}${rule.groups.length ? ` in the group ${rule.groups.join(" or ")}` : ""}${conditions_of(rule)}`,
   },
 ];
 
@@ -121,7 +138,7 @@ function host_card(one, host) {
   const rules = host.rules.some(rule => rule.path === "/") ? host.rules : [DEFAULT_RULE, ...host.rules];
   return card(
     `Login at ${host.host}`,
-    table(`rules of ${host.host}`, rules, COLUMNS, rule => rule.path, "Path"),
+    table(`rules of ${host.host}`, rules, COLUMNS, rule => rule.path + conditions_of(rule), "Path"),
     host.upstreams.length > 0 && h("span", { class: "soft small" }, `served by ${host.upstreams.join(", ")}`),
     button("Edit", () => edit_host(one, host), { ...for_admin(), name: `Edit ${host.host}` }),
     button("Remove", () => remove_host(one, host), { ...for_admin(), name: `Remove ${host.host}` }),

@@ -7,7 +7,8 @@ import { add_button, application_buttons } from "./application_forms.js";
 import { COLUMNS, application_rows, badges_of, known, list_needs, missing_note, path_of, period_text } from "./application_list.js";
 import { settings_view } from "./application_settings.js";
 import { login_help } from "./installation.js";
-import { card, command, count, empty, pending, search, table, title } from "./ui.js";
+import { holder_needs, holder_view } from "./reach.js";
+import { card, command, count, empty, icon, pending, search, table, title } from "./ui.js";
 
 /** @typedef {import("./application_list.js").Values} Values */
 
@@ -71,6 +72,7 @@ function list_view() {
 const PARTS = [
   { id: "activity", name: "Activity", needs: activity_needs, view: activity_view },
   { id: "settings", name: "Settings", needs: () => [], view: settings_view },
+  { id: "access", name: "Access", needs: holder_needs, view: holder_view },
   { id: "connect", name: "Connect", needs: connect_needs, view: connect_view },
 ];
 const current_part = () => PARTS.find(({ id }) => id === app.query.get("show")) ?? PARTS[0];
@@ -84,6 +86,7 @@ function application_view() {
   return [
     up,
     title([one.name, badges_of(one)], ...application_buttons(one)),
+    (one.warnings ?? []).map((/** @type {string} */ text) => h("div", { class: "note warning", key: text }, icon("warning"), h("span", {}, text))),
     h(
       "div",
       { class: "tabs", key: "parts", role: "navigation", "aria-label": "Parts of this page" },

@@ -1,0 +1,90 @@
+// The tokens with which a user's own programs, such as git, pass the login of web applications.
+import { h } from "./view.js";
+import { app as state } from "./state.js";
+import { session, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { expire } from "./poll.js";
+import { expiry, last_use } from "./tokens.js";
+import { button, card, command, count, table, under } from "./ui.js";
+
+/** @typedef {{id: string, name: string, applications: string[], expires_at: string, last_used_at: ?string}} Token */
+
+/** @type {any} */
+const app = state;
+const DAY_SECONDS = 86_400;
+const DAYS = [7, 30, 90, 365];
+const DAYS_WITH_PROVIDER_MAX = 30;
+
+// Users have a username from the cluster version on that has personal tokens.
+export const own_tokens = () => (session.user?.username ? [{ name: "personal", path: "auth/personal-tokens", every: 5 }] : []);
+
+/** @param {{name: string, host: string}[]} applications */
+const add = applications =>
+  ask({
+    title: "Add a personal token",
+    label: "Create token",
+    text: "It has your rights in the applications that you select. This needs a login of the last ten minutes.",
+    fields: [
+      { name: "name", label: "Name", required: true, hint: "Where you use it, such as git on your laptop." },
+      {
+        name: "days",
+        label: "Expires",
+        value: "30",
+        options: DAYS.filter(days => !session.user.provider || days <= DAYS_WITH_PROVIDER_MAX).map(days => [`${days}`, `in ${count(days, "day")}`]),
+      },
+      ...applications.map(({ name, host }) => ({ name: `for-${name}`, label: `${name} at ${host}`, type: "checkbox", value: applications.length === 1 })),
+    ],
+    run: async (/** @type {Record<string, any>} */ values) => {
+      const chosen = applications.map(({ name }) => name).filter(name => values[`for-${name}`]);
+      const wanted = { name: values.name, applications: chosen, ttl_seconds: values.days * DAY_SECONDS };
+      const made = await write("POST", "auth/personal-tokens", wanted, { keyed: false });
+      expire("personal");
+      return [
+        h("p", {}, "Copy the token now. It is shown only once. Give it to git as the password, or send it as a Bearer token."),
+        command(made.token, { is_elsewhere: true }),
+      ];
+    },
+  });
+
+/** @param {Token} token */
+const revoke = token =>
+  ask({
+    title: `Revoke ${token.name}`,
+    danger: true,
+    label: "Revoke token",
+    text: "Programs that use this token are refused from now on.",
+    command: `patronusctl personal-token revoke -- ${token.id}`,
+    run: async () => {
+      await write("DELETE", `auth/personal-tokens/${token.id}`, undefined, { keyed: false });
+      expire("personal", "reach");
+    },
+  });
+
+const applications_of = (/** @type {Token} */ token) => token.applications.join(", ") || "none";
+/** @type {{name: string, class?: string, value: (token: Token) => string, view?: (token: Token) => unknown}[]} */
+const COLUMNS = [
+  { name: "Name", value: token => token.name, view: token => [h("bdi", {}, token.name), under(applications_of(token))] },
+  { name: "Applications", class: "middle", value: applications_of },
+  { name: "Last used", class: "middle", value: token => token.last_used_at ?? "", view: last_use },
+  { name: "Expires", value: token => token.expires_at, view: expiry },
+  {
+    name: "Action",
+    class: "end",
+    value: () => "",
+    view: token => button("Revoke", () => revoke(token), /** @type {any} */ ({ role: "member", kind: "plain", name: `Revoke ${token.name}` })),
+  },
+];
+
+export const personal_token_table = (/** @type {Token[]} */ tokens) => table("personal tokens", tokens, COLUMNS);
+
+export function personal_tokens_card() {
+  const { items = [], applications = [] } = app.data.personal?.value ?? {};
+  if (items.length + applications.length === 0) return null;
+  return card(
+    "Your personal tokens",
+    items.length > 0
+      ? personal_token_table(items)
+      : h("p", { class: "body soft" }, "Programs such as git can't use the login page. They log in to an application with a personal token."),
+    applications.length > 0 && button("Add personal token", () => add(applications), { role: "member" }),
+  );
+}

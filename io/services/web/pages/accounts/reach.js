@@ -1,0 +1,108 @@
+// Who can reach what: the page of one user, and the part of an application's page.
+import { h } from "./view.js";
+import { app as state } from "./state.js";
+import { may, read, read_all } from "./api.js";
+import { personal_token_table } from "./personal_tokens.js";
+import { expiry, last_use, revoke } from "./tokens.js";
+import { ago, button, card, empty, facts, pending, search, table, title, under } from "./ui.js";
+
+/**
+ * @typedef {Record<string, any>} Item
+ * @typedef {{name: string, class?: string, width?: string, value: (item: Item) => any, view?: (item: Item) => unknown}} Column
+ */
+
+/** @type {any} */
+const app = state;
+/** @type {Record<string, string>} */
+const HOLDERS = { token: "API token", personal_token: "personal token" };
+
+const reason_of = (/** @type {Item} */ item) => [item.through, item.conditions].filter(Boolean).join("; ");
+/** @type {(item: Item) => string} */
+function right_of({ access, resource_kind, resources }) {
+  if (resource_kind !== "namespace") return `${access} ${resources.join(", ")}`;
+  return `${access} the namespace ${resources[0]}${resources.length > 1 ? ` and ${resources.length - 1} more` : ""}`;
+}
+const key_of = (/** @type {Item} */ item) => [item.holder_id, item.access, reason_of(item), item.resources[0]].join(" ");
+
+/** @type {Column} */
+const WHO = {
+  name: "Who",
+  class: "wrap",
+  value: item => item.holder ?? "everybody",
+  view: item => [h("bdi", {}, item.holder ?? "everybody"), HOLDERS[item.holder_kind] && [" ", h("span", { class: "badge" }, HOLDERS[item.holder_kind])]],
+};
+/** @type {Column[]} */
+const ACCESS_COLUMNS = [
+  {
+    name: "May",
+    class: "wrap",
+    value: item => `${item.access} ${item.resources.join(", ")}`,
+    view: item => [h("span", { title: item.resources.join(", ") }, right_of(item)), under(reason_of(item))],
+  },
+  { name: "Through", class: "middle wrap", value: reason_of },
+  { name: "Last used", class: "middle", width: "16%", value: item => item.last_used_at ?? "", view: item => (item.last_used_at ? ago(item.last_used_at) : "–") },
+];
+/** @type {Column[]} */
+const CREATED_COLUMNS = [
+  { name: "Name", value: token => token.name },
+  { name: "Role", class: "middle", value: token => token.role },
+  { name: "Last used", class: "middle", value: token => token.last_used_at ?? "", view: last_use },
+  { name: "Expires", class: "middle", value: token => token.expires_at ?? "never", view: expiry },
+  {
+    name: "Action",
+    class: "end",
+    value: () => "",
+    view: token => button("Revoke", () => revoke(token), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke ${token.name}` })),
+  },
+];
+
+const only_for_admins = () => card("Access", h("p", { class: "body soft" }, "Only administrators see who has access."));
+
+/** @type {(id: string) => Promise<Item>} */
+async function read_user(id) {
+  const path = `users/${encodeURIComponent(id)}/access`;
+  const first = await read(`${path}?limit=1000`);
+  return first.cursor ? { ...first, items: await read_all(path, false) } : first;
+}
+
+export const user_needs = () => (may("admin") ? [{ name: "reach", of: app.id, every: 10, load: () => read_user(app.id) }] : []);
+
+export function user_view() {
+  const up = h("p", { key: "up" }, h("a", { href: "#/access" }, "Access"));
+  const report = app.data.reach?.value;
+  if (!may("admin")) return [up, title("User"), only_for_admins()];
+  if (app.data.reach?.problem?.status === 404)
+    return [up, title("User"), h("section", { class: "card", key: "none" }, empty("No such user", "The user may have been deleted."))];
+  if (!report?.user) return [up, title("User"), pending("reach")];
+  const { user, items, personal_tokens, created_tokens } = report;
+  const about = [["Email address", user.email], ["Username", user.username], ["Role", user.role], ["Groups", user.groups.join(", ") || "none"]];
+  return [
+    up,
+    title(user.name),
+    card("Account", h("div", { class: "body" }, facts(about))),
+    card(
+      "What this user can reach",
+      items.length > 0
+        ? table("reach", items, ACCESS_COLUMNS, key_of)
+        : h("p", { class: "body soft" }, user.disabled ? "Nothing: the account is disabled." : "Nothing."),
+      search("reach", "access"),
+    ),
+    personal_tokens.length > 0 && card("Personal tokens", personal_token_table(personal_tokens)),
+    created_tokens.length > 0 && card("API tokens that this user has created", table("created tokens", created_tokens, CREATED_COLUMNS)),
+  ];
+}
+
+export function holder_needs() {
+  const load = async () => ({ items: await read_all(`applications/${encodeURIComponent(app.id)}/access`, false) });
+  return may("admin") ? [{ name: "holders", of: app.id, every: 10, load }] : [];
+}
+
+export function holder_view() {
+  if (!may("admin")) return only_for_admins();
+  const items = app.data.holders?.value?.items;
+  return card(
+    "Who can reach it",
+    items ? table("holders", items, [WHO, ...ACCESS_COLUMNS], key_of, "Who") : h("div", { class: "body" }, pending("holders")),
+    search("holders", "access"),
+  );
+}
