@@ -15,6 +15,8 @@ from pathlib import Path
 CLANG_TIDY = "clang-tidy-22" if shutil.which("clang-tidy-22") else "clang-tidy-19"
 BATCH_FILES = 40
 FINDING = re.compile(r"^(.+?):(\d+):\d+: error: ", re.MULTILINE)
+# Only some targets define these macros, and a batch is compiled with the flags of just one of its files.
+TARGET_MACRO = re.compile(r"\bPATRONUS_(FIXTURES|DEPLOY)\b")
 PROJECT_INCLUDE = re.compile(r'^#include "([^"]+)"', re.MULTILINE)
 
 
@@ -95,5 +97,7 @@ def check_with_tidy(root: Path, names: list[str], compile_commands: Path) -> boo
         return not faulty
 
     cache_directory().mkdir(parents=True, exist_ok=True)
+    alone = {name for name in unknown if TARGET_MACRO.search((root / name).read_text())}
+    batches = batches_of([name for name in unknown if name not in alone]) + [[name] for name in sorted(alone)]
     with ThreadPoolExecutor(os.cpu_count()) as pool:
-        return all(list(pool.map(is_clean, batches_of(unknown))))
+        return all(list(pool.map(is_clean, batches)))
