@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/network.h"
 #include "io/base/json/base64.h"
 #include "io/base/json/writer.h"
 #include "io/base/time_text.h"
+#include "io/base/values/url.h"
 #include "io/services/notifications/limits.h"
 
 namespace patronus::notify {
@@ -63,6 +65,28 @@ std::string slack_body(const Message& message) {
   json::Writer out(body);
   out.begin_object().field("text", text).field("mrkdwn", false).field("link_names", false);
   out.field("unfurl_links", false).field("unfurl_media", false).finish();
+  return body;
+}
+
+// The stored kind is webhook, so targets that earlier releases have added work too.
+bool is_discord_webhook(const std::string& text) {
+  const Url url(text);
+  const std::string host = "." + url.authority;
+  return (host.ends_with(".discord.com") || host.ends_with(".discordapp.com")) &&
+         url.rest.starts_with("/api/") && url.rest.find("/webhooks/") != std::string::npos;
+}
+
+// Discord takes 2,000 characters, and reads Markdown and mentions outside a code block.
+std::string discord_body(const Message& message) {
+  constexpr size_t kTextBytesMax = 1'980;
+  constexpr int kSuppressEmbeds = 4;
+  std::string text = title_of(message) + "\n\n" + text_of(message);
+  if (text.size() > kTextBytesMax) text = std::string(whole_characters(text, kTextBytesMax)) + "...";
+  std::ranges::replace(text, '`', '\'');
+  std::string body;
+  json::Writer out(body);
+  out.begin_object().field("content", "```\n" + text + "\n```").field("flags", kSuppressEmbeds);
+  out.begin_object("allowed_mentions").begin_array("parse").finish();
   return body;
 }
 
@@ -143,6 +167,15 @@ std::string alertmanager_body(const Message& message) {
   return body;
 }
 
+// libcurl greets a mail server with the URL's path, or else with the machine's name, which often has no
+// domain. RFC 5321 section 4.1.4 requires one, and strict servers check that.
+std::string with_greeting(const std::string& text, const std::string& public_url) {
+  Url url(text);
+  const std::string host = Url(public_url).address(443).value_or(Address{}).host;
+  if (url.rest.size() <= 1 && host.find('.') != std::string::npos && !parse_ip(host)) url.rest = "/" + host;
+  return url.text();
+}
+
 std::string body_for(const Target& target, const Message& message) {
   switch (target.kind) {
     case Kind::kWebhook:
@@ -168,8 +201,9 @@ std::string body_for(const Target& target, const Message& message) {
 std::optional<WebRequest> request_for(const Target& target, const Message& message, auth::Crypto& crypto) {
   std::optional<Access> access = access_to(target, crypto);
   if (!access) return std::nullopt;
+  const bool is_discord = target.kind == Kind::kWebhook && is_discord_webhook(access->url);
   WebRequest request{.url = std::move(access->url),
-                     .form = body_for(target, message),
+                     .form = is_discord ? discord_body(message) : body_for(target, message),
                      .authorities = target.authority,
                      .patience = kDeliveryPatience,
                      .is_notification = true,
@@ -177,6 +211,7 @@ std::optional<WebRequest> request_for(const Target& target, const Message& messa
                      .password = std::move(access->password),
                      .sender = target.sender,
                      .recipients = target.recipients};
+  if (target.kind == Kind::kMail) request.url = with_greeting(request.url, message.public_url);
   if (target.kind == Kind::kNtfy) {
     request.headers.emplace_back("Content-Type: text/plain; charset=utf-8");
     add_ntfy_headers(request, message);
@@ -198,6 +233,11 @@ std::string failure_in(const WebAnswer& answer) {
   if (answer.status / 100 == 3)
     return status + ", a redirect, which is not followed; add the final URL instead";
   if (answer.status == 401 || answer.status == 403) return status + "; check its URL, token or password";
+  if (answer.status == 400 || answer.status == 415 || answer.status == 422) {
+    return status +
+           ", so it expects another format; add it again with another --kind. Many chat services, such as "
+           "Mattermost and Rocket.Chat, accept --kind slack";
+  }
   return status + (answer.status == 404 || answer.status == 410 ? "; check its URL" : "");
 }
 

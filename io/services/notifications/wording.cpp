@@ -19,13 +19,6 @@ constexpr size_t kTitleTextBytesMax = 120;
 constexpr size_t kSentenceBytesMax = 700;
 constexpr size_t kParagraphsBytesMax = 3'400;  // ntfy takes 4,096 bytes
 
-// The longest beginning of valid UTF-8 that ends with a whole character.
-std::string_view whole_characters(std::string_view text, size_t bytes_max) {
-  if (text.size() <= bytes_max) return text;
-  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xC0U) == 0x80U) --bytes_max;
-  return text.substr(0, bytes_max);
-}
-
 std::string one_line(std::string_view text, size_t bytes_max) {
   const std::string line = for_terminal(text);
   return line.size() <= bytes_max ? line : std::string(whole_characters(line, bytes_max - 3)) + "...";
@@ -57,6 +50,12 @@ std::string mail_date(int64_t unix_ms) {
 }
 
 }  // namespace
+
+std::string_view whole_characters(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max) return text;
+  while (bytes_max > 0 && (static_cast<uint8_t>(text[bytes_max]) & 0xC0U) == 0x80U) --bytes_max;
+  return text.substr(0, bytes_max);
+}
 
 std::string Message::id() const {
   if (notifications.size() == 1) return notifications.front().id();

@@ -41,4 +41,7 @@ struct Message {
 // With its headers, and with CRLF at the end of each line.
 [[nodiscard]] std::string mail_of(const Message& message, const Target& target);
 
+// The longest beginning of valid UTF-8 that ends with a whole character.
+[[nodiscard]] std::string_view whole_characters(std::string_view text, size_t bytes_max);
+
 }  // namespace patronus::notify

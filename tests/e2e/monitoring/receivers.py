@@ -6,6 +6,7 @@ import email
 import email.policy
 import json
 import logging
+import re
 import socket
 import ssl
 import threading
@@ -75,10 +76,13 @@ class WebReceiver:
 
 
 class MailServer:
-    """With `password` it takes only mail after a login. `tls` is for STARTTLS, or with `implicit` for smtps."""
+    """With `password` it takes only mail after a login. `tls` is for STARTTLS, or with `implicit` for smtps.
+
+    It refuses what RFC 5321 and RFC 5322 forbid. With `needs_domain`, that includes a greeting without a domain."""
 
     def __init__(self, host: str = "127.0.0.1", tls: Optional[ssl.SSLContext] = None, implicit: bool = False,
-                 password: Optional[bytes] = None) -> None:
+                 password: Optional[bytes] = None, needs_domain: bool = False) -> None:
+        self._needs_domain = needs_domain
         self.mails: list[tuple[list[str], Any]] = []
         self.passwords: list[bytes] = []
         self._password = password
@@ -98,7 +102,14 @@ class MailServer:
     async def handle_DATA(self, _server: Any, session: Any, envelope: Any) -> str:
         if self._password is not None and not session.authenticated:
             return "530 RESPONSE-BODY"
-        self.mails.append((envelope.rcpt_tos, email.message_from_bytes(envelope.content, policy=email.policy.default)))
+        if self._needs_domain and not re.fullmatch(r"([a-z0-9-]+\.)+[a-z]+", session.host_name):
+            return "504 the greeting needs a domain"
+        if not re.fullmatch(rb"([\t -~]{0,998}\r\n)+", envelope.content):
+            return "554 lines must have at most 998 characters of ASCII, and end with CRLF"
+        mail = email.message_from_bytes(envelope.content, policy=email.policy.strict)
+        if any(value.defects for value in mail.values()) or any(len(mail.get_all(name, ())) != 1 for name in ("Date", "From")):
+            return "554 a header is invalid"
+        self.mails.append((envelope.rcpt_tos, mail))
         return "250 OK"
 
     def close(self) -> None:

@@ -99,7 +99,7 @@ class Targets(Ctl):
 
     def test_an_event_reaches_alertmanager_and_mail(self) -> None:
         self.start(3)
-        manager, server, node = self.alertmanager(), self.mail_server(), self.cluster.leader()
+        manager, server, node = self.alertmanager(), self.mail_server(needs_domain=True), self.cluster.leader()
         self.ok(self.ctl("config", "set", "public_url", "https://dashboard.example.org"))
         self.ok(self.ctl("notify", "add", "manager", f"http://127.0.0.1:{manager.port}", "--kind", "alertmanager"))
         self.ok(self.ctl("notify", "add", "mail", f"smtp://localhost:{server.port}", "--to", "ops@example.org"))

@@ -10,6 +10,7 @@
 
 #include "io/base/link_local.h"
 #include "io/services/notifications/new_target.h"
+#include "io/services/notifications/requests.h"
 #include "io/services/notifications/wording.h"
 #include "tests/io/services/notifications/notified_node.h"
 
@@ -119,6 +120,19 @@ TEST_F(NotificationTargets, SlackGetsOneMessageForAGroupWithoutMarkup) {
     EXPECT_NE(text.find(part), std::string::npos) << part << " in " << text;
   EXPECT_EQ(text.find('<'), std::string::npos);
   EXPECT_EQ(body_of(requests[0]).get("mrkdwn"), picojson::value(false));
+}
+
+TEST_F(NotificationTargets, DiscordGetsAtMost2000CharactersInACodeBlockAndNoMentions) {
+  ASSERT_EQ(try_add("chat", "https://discord.com/api/webhooks/1/key", "").status, 201);
+  for (const char* code : {"site_down", "silent", "disk_full", "drains"})
+    begin(code, "@everyone ``` " + std::string(600, 'x'));
+  const picojson::value body = body_of(run(10s).at(0));
+  const std::string text = body.get("content").to_str();
+  EXPECT_LE(text.size(), 2'000U);
+  EXPECT_NE(text.find("@everyone"), std::string::npos);
+  EXPECT_EQ(text.find('`', 3), text.size() - 3);
+  EXPECT_EQ(body.get("allowed_mentions").serialize(), R"({"parse":[]})");
+  EXPECT_NE(notify::failure_in({.status = 400}).find("--kind"), std::string::npos);
 }
 
 TEST_F(NotificationTargets, TeamsGetsACardWhoseTextIsInTextRunsOnly) {
