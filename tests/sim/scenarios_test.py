@@ -20,6 +20,7 @@ MUTANTS = {
     "leader-failure": ("no-random-timeout", "expect one of rest leads"),
     "network-partition": ("vouch-for-ever", "responds 200"),
     "raft-figure-8": ("commit-old-term", "expect no node has x = 1 for"),
+    "renumbering": ("trust-callers", "expect copy is down"),
     "rollback-detected": ("trust-old-disk", "has set the disk aside"),
     "rollback-loses-writes": ("ignore-log-reports", "expect all report a contradiction"),
     "rollback-recovered": ("forget-commit", "has given up committed entries"),

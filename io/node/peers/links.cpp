@@ -57,6 +57,7 @@ void PeerLinks::set_targets(std::vector<PeerAddress> targets, Instant now) {
       slot = &slots_.rbegin()->second;
     }
     if (!places.contains(slot) && slot->origin == Origin::kTarget) slot->peer.address = target.address;
+    if (!places.contains(slot)) slot->is_outdated_seed = are_seeds_ && target.address != slot->peer.address;
     std::vector<std::string>& others = places[slot];
     if (target.address != slot->peer.address) others.push_back(target.address);
   }
@@ -324,8 +325,9 @@ void PeerLinks::drop(ConnId conn, LinkEnd how, Instant now) {
     // Don't try the node's other addresses at first: the node may only be starting or cut off, and traffic
     // must not take a route that the operator didn't configure.
     const bool may_have_moved = now - slot.missed_since >= limits::kOtherAddressPatience;
-    if (may_have_moved && (slot.lost.empty() || slot.refused))
-      slot.next_place = (slot.next_place + 1) % (slot.other_addresses.size() + 1);
+    const size_t places = may_have_moved ? slot.other_addresses.size() + 1 : 2;
+    if ((may_have_moved || slot.is_outdated_seed) && (slot.lost.empty() || slot.refused))
+      slot.next_place = (slot.next_place + 1) % places;
     probe_ended(slot, how, now);
     return;
   }

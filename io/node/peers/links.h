@@ -55,6 +55,9 @@ class PeerLinks {
   PeerLinks(std::vector<PeerAddress> peers, Ports& ports, Listener& listener,
             std::optional<Address> name = std::nullopt);
 
+  // The configured peers are only those to ask at a start, as in a file of patronusctl setup. A member that
+  // the cluster knows at another address is then dialled at both in turn, without waiting.
+  void treat_peers_as_seeds() { are_seeds_ = true; }
   void start(Instant now);
   // Nodes to reach besides the configured ones; links to other unconfigured nodes are closed. A node may be
   // listed with several addresses: all are tried, a configured one first.
@@ -109,6 +112,7 @@ class PeerLinks {
     Origin origin = Origin::kListed;
     std::vector<std::string> other_addresses;  // further addresses of the same node
     size_t next_place = 0;                     // for the next dial: 0 is peer.address, others follow
+    bool is_outdated_seed = false;             // the cluster knows the node at the first of those
     Instant missed_since;                      // the address has not led to a node since then
     State state = State::kIdle;
     ConnId conn = 0;
@@ -204,6 +208,7 @@ class PeerLinks {
   std::map<Process, Process> duplicates_;  // callers that were refused, and the process that had their id
   std::string namesake_;
   Instant namesake_at_;
+  bool are_seeds_ = false;
   bool has_output_ = false;  // something was queued since the last flush
   bool proves_ = false;      // certificates identify the other end before any data is sent
 };

@@ -59,6 +59,8 @@ Driver::Driver(DriverOptions options, Ports& ports)
           std::min(limits::kWalBatchBytesMax, options.segment_bytes - limits::kWalSegmentHeaderBytes)),
       may_be_listed_(options.may_be_listed),
       settings_told_(texts_of(services_.settings.own().values)) {
+  if (node_.context().boot.founding_nodes == 0 && !node_.context().boot.is_replica)
+    links_.treat_peers_as_seeds();
   tuned_ = {node_.raft().timeouts(), node_.context().boot.leader_priority, false};
   clients_.trust(services_.settings.own().values.trusted_proxies);
   clients_.limit_applications([this](std::string_view name) {

@@ -175,6 +175,19 @@ TEST(AddressOfACopy, IsNotDialledWhileThatOfTheOriginalIsProbed) {
   EXPECT_EQ(a.dialled, std::vector<std::string>{"b:7443"});
 }
 
+TEST(AddressOfACopy, IsNotDialledInTurnWithASeedAndTheAddressThatTheClusterKnows) {
+  Links a("a", {{"b", "seed:7443"}});
+  a->treat_peers_as_seeds();
+  a->start(kNow);
+  a->set_targets({{"b", "moved:7443"}, {"b", "copy:7443"}}, kNow);
+  for (int round = 1; round <= 3; ++round) {
+    const Instant now = kNow + round * limits::kRedialDelayMax;
+    a->ended(a.last_dialled, LinkEnd::kTimeout, now - limits::kRedialDelayMax);
+    a->wake(now);
+  }
+  EXPECT_EQ(a.dialled, (std::vector<std::string>{"seed:7443", "moved:7443", "seed:7443", "moved:7443"}));
+}
+
 TEST(AddressOfACopy, IsNotDialledBecauseTheNodeHasOnceMoved) {
   Links a("a");
   const Instant late = kNow + 2 * limits::kOtherAddressPatience;
