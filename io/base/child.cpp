@@ -19,7 +19,7 @@ constexpr int kCannotRun = 127;
 
 // Runs in the child, where only async-signal-safe calls are allowed. Returns only if the program can't be
 // run.
-void become(char* const* arguments, int input, int output, bool is_isolated) {
+void become(char* const* arguments, char* const* variables, int input, int output, bool is_isolated) {
   sigset_t none;
   sigemptyset(&none);
   for (int number = 1; number < NSIG; ++number) {
@@ -33,7 +33,7 @@ void become(char* const* arguments, int input, int output, bool is_isolated) {
     ::setpgid(0, 0);
     ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
   }
-  ::execvp(arguments[0], arguments);
+  ::execvpe(arguments[0], arguments, variables);
 }
 
 }  // namespace
@@ -42,6 +42,12 @@ Result<Child> Child::start(ChildCommand command, const ChildOptions& options) {
   std::vector<char*> arguments;
   for (std::string& word : command) arguments.push_back(word.data());
   arguments.push_back(nullptr);
+  // Of two variables with the same name, programs take the first.
+  std::vector<std::string> added = options.variables;
+  std::vector<char*> variables;
+  for (std::string& variable : added) variables.push_back(variable.data());
+  for (char** inherited = environ; *inherited != nullptr; ++inherited) variables.push_back(*inherited);
+  variables.push_back(nullptr);
   // A file in memory, since a program that doesn't read its input would block a pipe.
   const int input = ::memfd_create("input", MFD_CLOEXEC);
   std::array<int, 2> output{-1, -1};
@@ -56,7 +62,8 @@ Result<Child> Child::start(ChildCommand command, const ChildOptions& options) {
   if (child.pid_ == 0) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (::getppid() == parent)
-      become(arguments.data(), input, output[1] < 0 ? STDERR_FILENO : output[1], options.is_isolated);
+      become(arguments.data(), variables.data(), input, output[1] < 0 ? STDERR_FILENO : output[1],
+             options.is_isolated);
     const int error = errno;
     ::_exit(::write(failure[1], &error, sizeof error) < 0 ? 1 : kCannotRun);
   }

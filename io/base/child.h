@@ -26,6 +26,8 @@ struct ChildOptions {
   // It gets a process group of its own, which end() kills at once, and inherits no files or ignored signals.
   bool is_isolated = false;
   const std::atomic<bool>* is_stopping = nullptr;  // makes run_child() give up
+  // Each as NAME=VALUE, besides those of this process. Unlike arguments, other users can't read them.
+  std::vector<std::string> variables = {};
 };
 
 class Child {

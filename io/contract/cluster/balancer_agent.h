@@ -157,6 +157,13 @@ struct AcmeTask {
   std::string ca = {};
   std::vector<std::string> names = {};
   std::string account_key = {};
+  std::vector<std::string> needed_names = {};
+  std::vector<std::string> kept_names = {};
+  std::string dns_provider = {};
+  std::vector<std::string> dns_settings = {};
+  std::vector<std::string> dns_resolvers = {};
+  std::string eab_kid = {};
+  std::string eab_key = {};
 
   Object table() {
     return {{"order", order, "Names this attempt in the result."},
@@ -165,11 +172,19 @@ struct AcmeTask {
             {"email", email},
             {"ca", ca, kOptional, "Verifies the directory's server, in PEM."},
             {"names", names, "The host comes first."},
-            {"account_key", account_key, "EC P-256 as PKCS #8, in PEM."}};
+            {"account_key", account_key, "EC P-256 as PKCS #8, in PEM."},
+            {"needed_names", needed_names, kOptional,
+             "A certificate without the names that fail must have at least one of these,"},
+            {"kept_names", kept_names, kOptional, "and all of these."},
+            {"dns_provider", dns_provider, kOptional, "For DNS-01. Missing with HTTP-01."},
+            {"dns_settings", dns_settings, kOptional},
+            {"dns_resolvers", dns_resolvers, kOptional},
+            {"eab_kid", eab_kid, kOptional},
+            {"eab_key", eab_key, kOptional}};
   }
 };
 
-// It has either a chain and a key, or an error.
+// It has a chain and a key, an error, or both if the certificate lacks the names that have failed.
 struct AcmeResult {
   uint64_t order = 0;
   std::string chain = {};

@@ -54,5 +54,10 @@ inline constexpr Duration kAcmeRetryMin = 2min;  // four times as long after eac
 inline constexpr Duration kAcmeRetryMax = 4h;
 inline constexpr size_t kAcmeErrorBytesMax = 600;
 inline constexpr size_t kAcmeUrlBytesMax = 512;
+// A renewal leaves out a name that the certificate has only after so many failures in a row.
+inline constexpr uint32_t kAcmeFailuresBeforeOmitting = 3;
+inline constexpr size_t kAcmeDnsSettingsMax = 20;
+inline constexpr size_t kAcmeDnsResolversMax = 4;
+inline constexpr size_t kAcmeSecretsBytesMax = 4 * kKiB;  // the DNS settings and the binding's key together
 
 }  // namespace patronus::limits

@@ -101,6 +101,7 @@ struct AcmeView {
   std::string renewing = {};
   std::string error = {};
   Time retry_at = {};
+  std::string dns_provider = {};
 
   Object table() {
     return {{"email", email},
@@ -108,7 +109,8 @@ struct AcmeView {
             {"due", due, "A certificate has to be obtained or renewed."},
             {"renewing", renewing, kOrNull, "The load balancer that is doing it."},
             {"error", error, kOrNull, "Why the last attempt has failed."},
-            {"retry_at", retry_at, kOrNull}};
+            {"retry_at", retry_at, kOrNull},
+            {"dns_provider", dns_provider, kOptional, "For DNS-01. Missing with HTTP-01."}};
   }
 };
 

@@ -45,8 +45,14 @@ struct AcmeWanted {
   std::optional<std::string> ca = {};
   bool agree_terms = false;
   bool renew = false;
+  std::optional<std::string> dns_provider = {};
+  std::vector<std::string> dns_settings = {};
+  std::vector<std::string> dns_resolvers = {};
+  std::string eab_kid = {};
+  std::string eab_key = {};
 
   Object table() {
+    constexpr auto kNew = [](Schema schema) { return since(protocol::kAcmeOptions, optional(schema)); };
     return {
         {"email", email, optional(text(3, limits::kJoinNameBytesMax)), "Of the account. Required at first."},
         {"directory", directory, optional(text(1, limits::kAcmeUrlBytesMax)),
@@ -56,7 +62,20 @@ struct AcmeWanted {
          "do."},
         {"agree_terms", agree_terms, kOptional,
          "You accept the authority's terms of service. Required with another directory."},
-        {"renew", renew, kOptional, "Obtains another certificate, however long the present one lasts."}};
+        {"renew", renew, kOptional, "Obtains another certificate, however long the present one lasts."},
+        {"dns_provider", dns_provider, kNew(text(limits::kJoinNameBytesMax)),
+         "The code of a DNS provider of lego, for DNS-01. Empty: HTTP-01. It replaces the next two fields "
+         "too."},
+        {"dns_settings", dns_settings,
+         kNew(list_of(text(limits::kAcmeSecretsBytesMax), limits::kAcmeDnsSettingsMax)),
+         "The provider's variables, each as NAME=VALUE. No route for users shows them again."},
+        {"dns_resolvers", dns_resolvers,
+         kNew(list_of(text(1, limits::kJoinNameBytesMax), limits::kAcmeDnsResolversMax)),
+         "Name servers that see the public zone, as host or host:port. Default: those of each load "
+         "balancer."},
+        {"eab_kid", eab_kid, kNew(text(limits::kJoinNameBytesMax)),
+         "The key id for external account binding. Another directory drops the binding."},
+        {"eab_key", eab_key, kNew(text(limits::kAcmeUrlBytesMax)), "Its HMAC key, in base64url."}};
   }
 };
 

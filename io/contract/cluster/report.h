@@ -114,6 +114,7 @@ struct NodeReport : ShortReport {
   std::string process = {};
   std::optional<NodeTraffic> traffic = {};
   bool has_retired_secret = false;
+  bool is_first_node = false;
   std::map<std::string, std::string> own_settings = {};
   std::optional<std::vector<std::string>> differing_settings = {};
   std::map<std::string, std::string> ignored_settings = {};
@@ -154,6 +155,8 @@ struct NodeReport : ShortReport {
          {"process", process, kOptional, "Differs after each start."},
          {"traffic", traffic, kOptional},
          {"has_retired_secret", has_retired_secret, kOptional},
+         {"first_node", is_first_node, kOptional,
+          "It has the file of PATRONUS_NODE_CA, like the machine that created the CA. Missing otherwise."},
          {"own_settings", own_settings, kOptional, "The live settings that are set on the node, by name."},
          {"differing_settings", differing_settings, kOptional,
           "Those of them that the cluster has set otherwise."},

@@ -116,9 +116,19 @@ void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& 
   const Help again{"the load balancers try again by themselves. To try at once",
                    "patronusctl balancer certificate acme --renew"};
   if (list.acme && !list.acme->error.empty()) {
+    const std::string check =
+        list.acme->dns_provider.empty()
+            ? "check that each name leads to port 80 of the load balancers"
+            : "check the DNS provider's credentials, and that it hosts each name's zone";
     findings.push_back(finding_of(
-        Severity::kWarning, "acme_fails", "", "no certificate could be obtained by ACME: " + list.acme->error,
-        {"check that each name leads to port 80 of the load balancers; " + again.advice, again.command}));
+        Severity::kWarning, "acme_fails", "",
+        (list.acme->due ? "no certificate could be obtained by ACME: "
+                        : "the certificate from ACME lacks a name: ") +
+            list.acme->error,
+        {check +
+             ". Remove a name that you don't need with patronusctl balancer unset --name NAME. Otherwise " +
+             again.advice,
+         again.command}));
   }
   if (!list.certificate) return;
   const Help replace =

@@ -309,10 +309,11 @@ class Diagnosis {
     else if (!node.healthy && !expired_.contains(id) && !is_unheard_because_of_network(*status_, node))
       add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
           // Without a leader no node can be removed.
-          has_leader_ ? Help{"start it. If its machine is lost for good, let a new machine with the same "
+          has_leader_ ? Help{"start it, or if it runs, run `patronusctl doctor` on its machine. If its "
+                             "machine is lost for good, let a new machine with the same "
                              "name join, or remove the node",
                              "patronusctl node remove " + id, true}
-                      : Help{"start it"});
+                      : Help{"start it, or if it runs, run `patronusctl doctor` on its machine"});
     // A node drains before it stops.
     if (node.draining && node.healthy)
       add(Severity::kWarning, "drains", id,

@@ -147,6 +147,7 @@ api::JoinSettings load_join_settings(const Config& config, std::vector<std::stri
   settings.issuer = std::make_shared<TlsNodeIssuer>();
   if (config.node_authority && config.peer_tls && errors.empty() && !lacks_node_authority(config))
     settings.authority = load_authority(config, errors);
+  settings.is_first_node = settings.authority.has_value();
   return settings;
 }
 

@@ -1,11 +1,13 @@
 #include "io/protocols/tls/served.h"
 
 #include <openssl/core_names.h>
+#include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/sha.h>
 
 #include <algorithm>
 #include <array>
+#include <memory>
 #include <utility>
 
 #include "io/base/json/base64.h"
@@ -162,13 +164,41 @@ std::string requested_key_name(std::string_view request) {
   return hash_and_free(der, size);
 }
 
+Result<std::string> account_jwk(std::string_view key) {
+  const PrivateKey parsed = TRY(parse_private_key(key));
+  const std::optional<std::string> x = jwk_coordinate(parsed.get(), OSSL_PKEY_PARAM_EC_PUB_X);
+  const std::optional<std::string> y = jwk_coordinate(parsed.get(), OSSL_PKEY_PARAM_EC_PUB_Y);
+  if (!x || !y) return Error::invalid("is not an EC P-256 key");
+  return R"({"crv":"P-256","kty":"EC","x":")" + *x + R"(","y":")" + *y + R"("})";
+}
+
+Result<std::string> account_signature(std::string_view key, std::string_view bytes) {
+  constexpr int kNumberBytes = 32;
+  const PrivateKey parsed = TRY(parse_private_key(key));
+  const std::unique_ptr<EVP_MD_CTX, void (*)(EVP_MD_CTX*)> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
+  std::array<unsigned char, 128> der{};
+  size_t size = der.size();
+  if (!context || EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, parsed.get()) != 1 ||
+      EVP_DigestSign(context.get(), der.data(), &size, reinterpret_cast<const unsigned char*>(bytes.data()),
+                     bytes.size()) != 1)
+    return Error::failed("can't sign: " + take_openssl_error());
+  const unsigned char* from = der.data();
+  const std::unique_ptr<ECDSA_SIG, void (*)(ECDSA_SIG*)> numbers(
+      d2i_ECDSA_SIG(nullptr, &from, static_cast<long>(size)), ECDSA_SIG_free);
+  std::string signature(size_t{2} * kNumberBytes, '\0');
+  auto* to = reinterpret_cast<unsigned char*>(signature.data());
+  if (!numbers || BN_bn2binpad(ECDSA_SIG_get0_r(numbers.get()), to, kNumberBytes) < 0 ||
+      BN_bn2binpad(ECDSA_SIG_get0_s(numbers.get()), to + kNumberBytes, kNumberBytes) < 0)
+    return Error::invalid("is not an EC P-256 key");
+  return signature;
+}
+
 std::optional<AccountKey> make_account_key() {
   const PrivateKey key = make_key();
   if (!key) return std::nullopt;
-  const std::optional<std::string> x = jwk_coordinate(key.get(), OSSL_PKEY_PARAM_EC_PUB_X);
-  const std::optional<std::string> y = jwk_coordinate(key.get(), OSSL_PKEY_PARAM_EC_PUB_Y);
-  if (!x || !y) return std::nullopt;
-  const std::string jwk = R"({"crv":"P-256","kty":"EC","x":")" + *x + R"(","y":")" + *y + R"("})";
+  const Result<std::string> made = account_jwk(key_pem(key.get()));
+  if (!made.ok()) return std::nullopt;
+  const std::string& jwk = *made;
   std::string digest(SHA256_DIGEST_LENGTH, '\0');
   SHA256(reinterpret_cast<const unsigned char*>(jwk.data()), jwk.size(),
          reinterpret_cast<unsigned char*>(digest.data()));

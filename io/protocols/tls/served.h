@@ -41,4 +41,9 @@ struct AccountKey {
 // nullopt only if memory is short.
 [[nodiscard]] std::optional<AccountKey> make_account_key();
 
+// `key` is that of an AccountKey. Its public part, as a JSON Web Key in the form of RFC 7638.
+Result<std::string> account_jwk(std::string_view key);
+// The signature ES256 (RFC 7518 section 3.4).
+Result<std::string> account_signature(std::string_view key, std::string_view bytes);
+
 }  // namespace patronus::tls

@@ -14,6 +14,7 @@
 #include "io/protocols/auth/tokens/bearer.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
 #include "io/services/authority/stored_authority.h"
+#include "io/services/cluster/acme_options.h"
 #include "io/services/cluster/balancer_names.h"
 #include "io/services/cluster/balancers.h"
 #include "io/services/cluster/join_tokens.h"
@@ -64,8 +65,8 @@ contract::BalancerConfiguration configuration_for(const ClusterService& node, co
       .virtual_address = settings.virtual_address,
       .certificate_names = names_for_agent(settings, balancer),
       .shared_certificate = shared.info.fingerprint,
-      .acme_thumbprint = shared.acme ? shared.acme->thumbprint : "",
-      .acme_due = shared.acme && shared.acme->may_begin(node.cluster_stamp(now).wall_ms)};
+      .acme_thumbprint = shared.acme && acme_dns_provider(node.state).empty() ? shared.acme->thumbprint : "",
+      .acme_due = may_begin_acme(node.state, shared, node.cluster_stamp(now).wall_ms)};
   // Not this node's own setting, or an agent would alternate between the responses of different nodes.
   const std::string* failover = node.state.registry().cluster_settings().find(kFailoverSetting);
   out.fast_failover = failover != nullptr && *failover == "fast";

@@ -7,6 +7,7 @@
 #include "io/base/json/base64.h"
 #include "io/node/operations/rewrap.h"
 #include "io/protocols/auth/remote.h"
+#include "io/services/cluster/balancer_names.h"
 
 namespace patronus::api {
 namespace {
@@ -100,6 +101,12 @@ void StoredAcme::start_afresh(int64_t renewal_ms) {
 
 FrontCertificate front_certificate(const StateView& state) {
   return front_record<FrontCertificate>(state, kFrontCertificateKey);
+}
+
+bool may_begin_acme(const StateView& state, const FrontCertificate& shared, int64_t now_ms) {
+  if (!shared.acme || now_ms < shared.acme->retry_at_ms || shared.acme->is_locked(now_ms)) return false;
+  return now_ms >= shared.acme->renew_at_ms ||
+         !names_not_covered(front_settings(state).host_names(), shared.info.names).empty();
 }
 
 std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state, auth::ClusterSecrets& secrets) {

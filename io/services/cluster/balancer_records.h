@@ -92,9 +92,6 @@ struct StoredAcme {
   [[nodiscard]] bool is_locked(int64_t now_ms) const {
     return !lock_holder.empty() && now_ms < lock_until_ms;
   }
-  [[nodiscard]] bool may_begin(int64_t now_ms) const {
-    return now_ms >= renew_at_ms && now_ms >= retry_at_ms && !is_locked(now_ms);
-  }
   // Forgets earlier failures, and the attempt that is under way.
   void start_afresh(int64_t renewal_ms);
 
@@ -132,6 +129,9 @@ struct FrontCertificate {
   }
 };
 [[nodiscard]] FrontCertificate front_certificate(const StateView& state);
+// Whether a load balancer may order a certificate: it is due or lacks a name, and nobody else is ordering
+// one.
+[[nodiscard]] bool may_begin_acme(const StateView& state, const FrontCertificate& shared, int64_t now_ms);
 // The record with its keys encrypted by the active secret, if the state has them under another one.
 [[nodiscard]] std::optional<BatchOp> rewrapped_shared_certificate(const StateView& state,
                                                                   auth::ClusterSecrets& secrets);

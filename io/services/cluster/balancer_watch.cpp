@@ -5,6 +5,7 @@
 
 #include "io/contract/cluster/balancer_agent.h"
 #include "io/node/operations/settings_keys.h"
+#include "io/services/cluster/acme_options.h"
 #include "io/services/cluster/balancer_names.h"
 #include "io/services/cluster/balancer_records.h"
 
@@ -34,7 +35,8 @@ void add_front_records(contract::BalancerList& list, const StateView& state, int
                  wall_ms >= acme->renew_at_ms,
                  acme->is_locked(wall_ms) ? acme->lock_holder : "",
                  acme->error,
-                 {acme->retry_at_ms}};
+                 {acme->retry_at_ms},
+                 acme_dns_provider(state)};
   }
 }
 

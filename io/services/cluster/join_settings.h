@@ -22,6 +22,7 @@ struct NodeAuthority {
 struct JoinSettings {
   std::optional<NodeAuthority> authority;    // nullopt if this node has no files of it
   std::shared_ptr<auth::NodeIssuer> issuer;  // null: no node can join with a token
+  bool is_first_node = false;  // it has read such files, so the authority was created on its machine
 };
 
 }  // namespace patronus::api

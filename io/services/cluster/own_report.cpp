@@ -82,6 +82,7 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
                               node.state.kv().count(kRedisAddressNamespace) > 0;
   report.secrets = node.crypto.fingerprints();
   report.has_retired_secret = node.crypto.has_retired();
+  report.is_first_node = node.joins.is_first_node;
   report.balancers = reported_balancers(node, now);
   node.settings.fill_report(report, node.state);
   return report;

@@ -4,6 +4,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "core/base/archive.h"
 #include "io/base/text.h"
@@ -15,6 +16,7 @@
 #include "io/protocols/auth/limits.h"
 #include "io/protocols/auth/remote.h"
 #include "io/protocols/auth/secret.h"
+#include "io/services/cluster/acme_options.h"
 #include "io/services/cluster/balancer_agents.h"
 #include "io/services/cluster/balancer_names.h"
 #include "io/services/cluster/balancers.h"
@@ -98,6 +100,7 @@ Step put_shared_certificate(ClusterService& node, Call& call, Now now) {
     if (auto why = take_shared_chain(node, given, {settings.host}, shared, at))
       return Problem::invalid("invalid_certificate", std::move(*why));
     store_front_certificate(shared, change);
+    erase_acme_options(node.state, change);
     change.depend_on(kFrontSettingsKey);
     return balancer_list_responder(node);
   };
@@ -108,6 +111,7 @@ Step delete_shared_certificate(ClusterService& node, Call& call, Now now) {
   const auto plan = [&node](JoinChange& change, Now) -> CertificatePlan {
     if (!node.state.get(kJoinNamespace, kFrontCertificateKey)) return no_shared_certificate();
     change.erase(kFrontCertificateKey);
+    erase_acme_options(node.state, change);
     return [](Now) -> Step { return no_content(); };
   };
   return write_planned(node.state, call.caller, plan, now);
@@ -121,6 +125,7 @@ void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
              signs.find(c) != std::string::npos;
     });
   };
+  check_acme_options(in, wanted);
   std::string& email = wanted.email = std::string(without_stray_spaces(wanted.email));
   if (email.starts_with("mailto:")) email.erase(0, email.find(':') + 1);
   if (!email.empty() && (std::ranges::count(email, '@') != 1 || email.find_first_of("@-.") == 0 ||
@@ -156,15 +161,20 @@ CertificatePlan plan_acme(ClusterService& node, const contract::AcmeWanted& want
     if (auto refusal = make_acme_account(node, acme)) return std::move(*refusal);
   }
   const std::string ca = wanted.ca.value_or(is_other_authority ? "" : acme.ca);
+  const std::optional<std::string> options =
+      TRY(changed_acme_options(node.state, wanted, is_other_authority, node.crypto));
+  const bool lacks_names =
+      !names_not_covered(front_settings(node.state).host_names(), shared.info.names).empty();
   // Ends a pause after failures, but not an attempt that may still succeed.
-  if (is_other_authority || wanted.renew)
+  if (is_other_authority || wanted.renew || options)
     acme.start_afresh(0);
   else if (!acme.is_locked(node.cluster_stamp(now).wall_ms) || ca != acme.ca || !acme.error.empty())
-    acme.start_afresh(acme.renew_at_ms);
+    acme.start_afresh(lacks_names ? 0 : acme.renew_at_ms);
   if (!wanted.email.empty()) acme.email = wanted.email;
   if (is_other_authority) acme.directory = wanted.directory;
   acme.ca = ca;
   store_front_certificate(shared, change);
+  if (options) change.put(kAcmeOptionsKey, *options);
   change.depend_on(kFrontSettingsKey);
   return balancer_list_responder(node);
 }
@@ -191,6 +201,19 @@ Step fetch_shared_certificate(ClusterService& node, Call& call, Now) {
       .fingerprint = shared.info.fingerprint, .chain = shared.chain, .key = std::move(*key)});
 }
 
+// Says which names an order may leave out when they fail. A name may fail only for a moment, so a renewal
+// that no operator has asked for keeps those of the present certificate at first.
+void limit_omissions(const FrontCertificate& shared, const StoredAcme& acme, int64_t now_ms,
+                     contract::AcmeTask& task) {
+  const std::vector<std::string> missing = names_not_covered(task.names, shared.info.names);
+  const bool is_due = now_ms >= acme.renew_at_ms;
+  task.needed_names = is_due ? task.names : missing;
+  if (acme.renew_at_ms == 0 || (is_due && acme.failures >= limits::kAcmeFailuresBeforeOmitting)) return;
+  task.kept_names = task.names;
+  std::erase_if(task.kept_names,
+                [&](const std::string& name) { return std::ranges::count(missing, name) > 0; });
+}
+
 CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent, JoinChange& change,
                                Now now) {
   if (auto refusal = check_still_enrolled(node, agent)) return std::move(*refusal);
@@ -202,7 +225,8 @@ CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent,
     if (acme.is_locked(now_ms))
       return Problem::conflict("acme_locked",
                                "load balancer " + acme.lock_holder + " is getting the certificate");
-    if (!acme.may_begin(now_ms)) return Problem::conflict("acme_not_due", "no certificate is due");
+    if (!may_begin_acme(node.state, shared, now_ms))
+      return Problem::conflict("acme_not_due", "no certificate is due");
     acme.lock_holder = agent.name;
     // Unlike a counter, this doesn't begin again when ACME is turned off and on.
     acme.order = node.state.applied().value;
@@ -211,13 +235,15 @@ CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent,
   std::optional<std::string> key = node.crypto.unwrap(acme.wrapped_account_key, kAccountKeyPlace);
   if (!key) return shared_key_locked();
   store_front_certificate(shared, change);
-  const contract::AcmeTask task{.order = acme.order,
-                                .lock_seconds = in_ms(limits::kAcmeLockLife) / 1000,
-                                .directory = acme.directory,
-                                .email = acme.email,
-                                .ca = acme.ca,
-                                .names = front_settings(node.state).host_names(),
-                                .account_key = std::move(*key)};
+  contract::AcmeTask task{.order = acme.order,
+                          .lock_seconds = in_ms(limits::kAcmeLockLife) / 1000,
+                          .directory = acme.directory,
+                          .email = acme.email,
+                          .ca = acme.ca,
+                          .names = front_settings(node.state).host_names(),
+                          .account_key = std::move(*key)};
+  if (!add_acme_options(node.state, node.crypto, task)) return shared_key_locked();
+  limit_omissions(shared, acme, now_ms, task);
   return [response = respond_with(task)](Now) -> Step { return response; };
 }
 
@@ -250,15 +276,19 @@ CertificatePlan plan_acme_result(ClusterService& node, const BalancerAgent& agen
     return Problem::conflict("acme_outdated",
                              "this attempt has ended, or the settings have changed since it began");
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
+  StoredAcme& acme = *shared.acme;
+  contract::AcmeTask task{.names = front_settings(node.state).host_names()};
+  limit_omissions(shared, acme, now_ms, task);
   std::optional<std::string> unusable;
-  if (result.error.empty()) {
-    unusable = take_shared_chain(node, {result.chain, result.key}, front_settings(node.state).host_names(),
-                                 shared, now);
+  if (result.error.empty() || !result.chain.empty()) {
+    unusable = take_shared_chain(node, {result.chain, result.key},
+                                 result.error.empty() ? task.names : task.kept_names, shared, now);
+    if (!unusable) acme.renew_at_ms = now_ms + (shared.info.not_after * 1000 - now_ms) / 3 * 2;
   }
   if (!result.error.empty() || unusable)
-    note_acme_failure(*shared.acme, unusable.value_or(result.error), now_ms);
+    note_acme_failure(acme, unusable.value_or(result.error), now_ms);
   else
-    shared.acme->start_afresh(now_ms + (shared.info.not_after * 1000 - now_ms) / 3 * 2);
+    acme.start_afresh(acme.renew_at_ms);
   store_front_certificate(shared, change);
   return [unusable](Now) -> Step {
     return unusable ? Step(Problem::invalid("invalid_certificate", *unusable)) : Step(no_content());

@@ -8,6 +8,7 @@
 #include "io/protocols/auth/one_time_codes.h"
 #include "io/protocols/auth/tokens/invitation.h"
 #include "io/services/backups/archive_targets.h"
+#include "io/services/cluster/acme_options.h"
 #include "io/services/cluster/balancer_records.h"
 #include "io/services/cluster/join_records.h"
 #include "io/services/notifications/records.h"
@@ -75,6 +76,8 @@ std::vector<std::string> left_to_review(const Store& state, auth::Crypto& crypto
     lines.emplace_back(
         "the load balancers' public certificate: have its issuer revoke it, run balancer certificate unset, "
         "and set a new one");
+  if (const std::string provider = api::acme_dns_provider(state); !provider.empty())
+    lines.push_back("DNS provider " + provider + ": replace the credentials that ACME uses");
   return lines;
 }
 

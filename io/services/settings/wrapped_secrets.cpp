@@ -10,6 +10,7 @@
 #include "io/services/accounts/provider_secret.h"
 #include "io/services/authority/stored_authority.h"
 #include "io/services/backups/archive_targets.h"
+#include "io/services/cluster/acme_options.h"
 #include "io/services/cluster/balancer_records.h"
 #include "io/services/notifications/records.h"
 
@@ -25,6 +26,7 @@ struct WrappedSecret {
 constexpr auto kWrappedSecrets = std::to_array<WrappedSecret>({
     {kJoinNamespace, rewrapped_authority},
     {kJoinNamespace, rewrapped_shared_certificate},
+    {kJoinNamespace, rewrapped_acme_options},
     {kNotificationNamespace, notify::rewrapped_targets},
     {kConfigNamespace, rewrapped_client_secret},
     {kConfigNamespace, rewrapped_backup_credentials},

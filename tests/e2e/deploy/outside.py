@@ -58,7 +58,8 @@ class Outside(contextlib.ExitStack):
         self.refuses_notifications = threading.Event()
         self._addresses: dict[str, Sequence[str]] = {}
 
-    def start(self) -> None:
+    def start(self, binding: tuple[str, str] | None = None) -> None:
+        """With `binding`, a key id and a key, Pebble requires external account binding, and is strict."""
         self.directory.mkdir()
         self.names = NameServer(f"{OUTSIDE}:53")
         self.callback(self.names.close)
@@ -67,7 +68,7 @@ class Outside(contextlib.ExitStack):
         for host in (ACME_HOST, S3_HOST, HOOK_HOST):
             self.lead(host, OUTSIDE)
         self.pem = self.issue(ACME_HOST, S3_HOST, HOOK_HOST, "127.0.0.1")
-        self._start_pebble()
+        self._start_pebble(binding)
         self._start_receiver()
         self.callback(S3(self.directory, S3_PORT).kill)
         self.start_haproxy("front", FRONT, CERTIFICATE=str(self.pem))
@@ -105,13 +106,15 @@ class Outside(contextlib.ExitStack):
 
         self.enter_context(mock.patch("socket.getaddrinfo", resolve))
 
-    def _start_pebble(self) -> None:
+    def _start_pebble(self, binding: tuple[str, str] | None) -> None:
         (self.directory / "pebble.json").write_text(json.dumps({"pebble": {
             "listenAddress": f"127.0.0.1:{ACME_PORT}", "managementListenAddress": f"127.0.0.1:{MANAGEMENT_PORT}",
             "certificate": str(self.pem), "privateKey": str(self.pem), "httpPort": 80, "tlsPort": 443,
-            "certificateValidityPeriod": 90 * 24 * 3600}}))
-        self._pebble = self._start("pebble", [require_program("pebble"), "-config", "pebble.json", "-dnsserver", self.names.address],
-                                   {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"})
+            "certificateValidityPeriod": 90 * 24 * 3600,
+            "externalAccountBindingRequired": bool(binding), "externalAccountMACKeys": dict([binding] if binding else [])}}))
+        command = [require_program("pebble"), "-config", "pebble.json", "-dnsserver", self.names.address, f"-strict={bool(binding)}"]
+        self._pebble = self._start("pebble", command, {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_AUTHZREUSE": "0",
+                                                       "PEBBLE_WFE_NONCEREJECT": "20" if binding else "0"})
         wait_for("Pebble", lambda: answers(MANAGEMENT_PORT))
         self.acme_root = Client(MANAGEMENT_PORT, self.authority.client_context()).ask("GET", "/roots/0").text()
         self.trusts_acme = ssl.create_default_context(cadata=self.acme_root)

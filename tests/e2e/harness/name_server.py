@@ -10,7 +10,7 @@ from typing import Sequence
 
 from ports import Ports
 
-TYPE_A, CLASS_IN = 1, 1
+TYPE_A, TYPE_NS, TYPE_SOA, TYPE_TXT, CLASS_IN = 1, 2, 6, 16, 1
 NO_ERROR, NAME_ERROR = 0, 3
 IS_ANSWER, RECURSES = 0x8400, 0x0080
 POINTER_TO_QUESTION = 0xC00C  # RFC 1035 section 4.1.4
@@ -21,6 +21,7 @@ class NameServer:
 
     def __init__(self, place: Ports | str) -> None:
         self._addresses: dict[str, list[str]] = {}
+        self._records: dict[tuple[str, int], bytes] = {}  # of other types
         self.asked: set[str] = set()
         self.delay_seconds = 0.0
         self.is_silent = False
@@ -35,6 +36,16 @@ class NameServer:
     def lead(self, name: str, addresses: Sequence[str]) -> None:
         """No addresses: the name does not exist."""
         self._addresses[name] = list(addresses)
+
+    def host_zone(self, zone: str) -> None:
+        """Names itself as the zone's server. It must listen on port 53."""
+        server = b"".join(bytes([len(label)]) + label.encode() for label in f"ns.{zone}.".split("."))
+        self.lead(f"ns.{zone}", [self.address.split(":")[0]])
+        self._records[zone, TYPE_NS] = server
+        self._records[zone, TYPE_SOA] = server + server + struct.pack("!5I", 1, 1, 1, 1, 1)
+
+    def set_text(self, name: str, text: str) -> None:
+        self._records[name, TYPE_TXT] = bytes([len(text)]) + text.encode()
 
     def close(self) -> None:
         self._socket.sendto(b"", self._socket.getsockname())  # ends the thread
@@ -63,8 +74,10 @@ class NameServer:
         name, end = self._question(query)
         self.asked.add(name)
         found = self._addresses.get(name, [])
-        records = found if struct.unpack("!H", query[end - 4:end - 2])[0] == TYPE_A else []
-        flags = IS_ANSWER | RECURSES | (NO_ERROR if found else NAME_ERROR)
-        head = query[:2] + struct.pack("!5H", flags, 1, len(records), 0, 0)
+        kind = struct.unpack("!H", query[end - 4:end - 2])[0]
+        records = [socket.inet_aton(address) for address in found if kind == TYPE_A]
+        records += [self._records[name, kind]] if (name, kind) in self._records else []
+        exists = found or any(name == other for other, _ in list(self._records))
+        head = query[:2] + struct.pack("!5H", IS_ANSWER | RECURSES | (NO_ERROR if exists else NAME_ERROR), 1, len(records), 0, 0)
         return head + query[12:end] + b"".join(
-            struct.pack("!3HIH", POINTER_TO_QUESTION, TYPE_A, CLASS_IN, 1, 4) + socket.inet_aton(address) for address in records)
+            struct.pack("!3HIH", POINTER_TO_QUESTION, kind, CLASS_IN, 1, len(data)) + data for data in records)

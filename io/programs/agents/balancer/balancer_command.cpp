@@ -3,7 +3,6 @@
 
 #include <fstream>
 #include <optional>
-#include <sstream>
 #include <string>
 
 #include "io/contract/settings/config.h"
@@ -17,6 +16,7 @@
 #include "io/programs/patronusctl/balancer/unenrolled.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
@@ -65,6 +65,7 @@ int set_up_beside_node(const Connection& connection, const Front& front) {
 int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
   const Front& front = given.front;
   check_front(front);
+  complete_installation();
   if (given.token.empty()) return set_up_beside_node(connection, front);
   const auto token = or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
   if (!is_there(kHaproxyDirectory))
@@ -120,20 +121,6 @@ int run_service_verb(const Connection&, const ServiceVerb& verb) {
 
 }  // namespace
 }  // namespace balancer
-
-std::string with_our_configuration(const std::string& defaults) {
-  std::string text;
-  std::istringstream lines(defaults);
-  for (std::string line; std::getline(lines, line);) {
-    const bool is_ours =
-        line.starts_with("CONFIG=") || line.starts_with("EXTRAOPTS=") || line.starts_with("FRONT_USER=");
-    if (!is_ours) text += line + "\n";
-  }
-  return text +
-         "CONFIG=/etc/haproxy/patronus.cfg\n"
-         "EXTRAOPTS=\"-S /run/haproxy-master.sock -f /usr/share/patronus/haproxy/haproxy.cfg\"\n"
-         "FRONT_USER=haproxy\n";
-}
 
 void add_balancer_commands(const Verb& top) {
   const Verb verbs = top.group("balancer", "The load balancers, their address and their certificate.");

@@ -1,4 +1,5 @@
 // patronusctl balancer certificate: the certificate that all enrolled load balancers show.
+#include "io/base/text.h"
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <unistd.h>
@@ -6,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <thread>
 #include <utility>
@@ -38,6 +40,9 @@ struct ChainGiven {
 struct AcmeGiven {
   contract::AcmeWanted wanted;
   std::string ca_file;
+  std::string dns_file;
+  bool uses_http = false;
+  std::string eab_key_file;
   std::string wait = "3m";
 };
 
@@ -76,6 +81,8 @@ int print_shared_certificate(const Cluster& cluster, const Answer<BalancerList>&
   }
   if (const auto& acme = list->acme) {
     rows.emplace_back("renewed by", "ACME at " + acme->directory + ", for " + acme->email);
+    rows.emplace_back("challenge",
+                      acme->dns_provider.empty() ? "HTTP-01" : "DNS-01, by " + acme->dns_provider);
     if (!acme->renewing.empty()) rows.emplace_back("being obtained by", acme->renewing);
     if (!acme->error.empty())
       rows.insert(rows.end(), {{"last error", acme->error}, {"next attempt", shown(acme->retry_at)}});
@@ -104,7 +111,7 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
   std::string told;
   for (std::string awaited = awaited_of_balancers(*list); patience > Duration{} && !awaited.empty();
        awaited = awaited_of_balancers(*list)) {
-    if (list->acme && !list->acme->error.empty()) {
+    if (list->acme && list->acme->due && !list->acme->error.empty()) {
       throw Stop{kError, "no certificate was obtained: " + list->acme->error + "\nThe next attempt is at " +
                              shown(list->acme->retry_at) + ", or when you run this command again."};
     }
@@ -122,7 +129,12 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
     auto next = attempt(cluster, to(contract::kListBalancers));
     if (is_success(next) && next->revision >= list->revision) list = std::move(next);
   }
-  return print_shared_certificate(cluster, list);
+  print_shared_certificate(cluster, list);
+  if (patience == Duration{} || !list->acme || list->acme->error.empty()) return kOk;
+  throw Stop{kDegraded,
+             "the certificate is not for " + shown(list->uncovered_names) +
+                 ". The load balancers try again by themselves. If you don't need a name, remove it "
+                 "with patronusctl balancer unset --name NAME"};
 }
 
 int set_shared_certificate(Cluster& cluster, const ChainGiven& given) {
@@ -162,6 +174,33 @@ void agree_to_acme_terms(const Cluster& cluster, contract::AcmeWanted& wanted) {
   wanted.agree_terms = true;
 }
 
+// Lines such as NAME=VALUE, as in a file for a shell or for systemd. No message quotes a line, which may be
+// secret.
+std::vector<std::string> read_dns_settings(const std::string& file) {
+  std::vector<std::string> settings;
+  std::istringstream lines(
+      plain_text(content_of(read_input(file, limits::kAccountBodyBytesMax), "", kUsage)));
+  size_t number = 0;
+  for (std::string text; std::getline(lines, text);) {
+    ++number;
+    std::string_view line = trimmed(text);
+    if (line.empty() || line.starts_with('#')) continue;
+    if (line.starts_with("export ")) line.remove_prefix(line.find(' '));
+    const size_t sign = line.find('=');
+    std::string_view value = sign == std::string_view::npos ? "" : trimmed(line.substr(sign + 1));
+    const bool is_quoted = value.starts_with('"') || value.starts_with('\'');
+    const bool is_clear = is_quoted ? value.size() >= 2 && value.back() == value.front()
+                                    : value.find(" #") == std::string_view::npos;
+    if (sign == std::string_view::npos || !is_clear) {
+      throw Stop{kUsage, "line " + shown(number) + " of '" + file +
+                             "' is invalid: expected NAME=VALUE on one line, without a comment after it"};
+    }
+    if (is_quoted) value = value.substr(1, value.size() - 2);
+    settings.push_back(std::string(trimmed(line.substr(0, sign))).append("=").append(value));
+  }
+  return settings;
+}
+
 int use_acme(Cluster& cluster, const AcmeGiven& given) {
   const Duration patience = certificate_patience(given.wait);
   contract::AcmeWanted wanted = given.wanted;
@@ -169,6 +208,11 @@ int use_acme(Cluster& cluster, const AcmeGiven& given) {
     wanted.ca = content_of(read_small_file(given.ca_file));
     or_stop(tls::parse_certificates(*wanted.ca), "--acme-ca '" + given.ca_file + "' ");
   }
+  if (given.uses_http) wanted.dns_provider = "";
+  if (!given.dns_file.empty()) wanted.dns_settings = read_dns_settings(given.dns_file);
+  if (!given.eab_key_file.empty())
+    wanted.eab_key =
+        trimmed(plain_text(content_of(read_input(given.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
   const auto present = call(cluster, to(contract::kListBalancers));
   if (!present->acme && wanted.email.empty())
     throw Stop{kUsage, "the load balancers don't use ACME yet, so --email ADDRESS is required"};
@@ -207,11 +251,25 @@ void add_balancer_certificate_commands(const Verb& top) {
   certificate.add(
       "acme",
       "Lets the load balancers obtain a certificate for their host names from Let's Encrypt or another "
-      "authority, and renew it. The names must lead to their port 80. What you leave out stays as it is.",
+      "authority, and renew it. Without --dns, the names must lead to their port 80. What you leave out "
+      "stays as it is.",
       {use_acme, acme},
       {{"--email", acme.wanted.email, "the email address of the ACME account; required the first time"},
        {"--directory", acme.wanted.directory, "URL of the authority's ACME directory [Let's Encrypt's]"},
        {"--acme-ca", acme.ca_file, "the CA file that verifies the ACME server [the system's CAs]"},
+       Option("--dns", acme.wanted.dns_provider,
+              "prove the names by DNS-01, with this DNS provider of lego, such as route53; see lego dnshelp"),
+       Option("--dns-settings", acme.dns_file,
+              "a file with the provider's credentials, as lines of NAME=VALUE")
+           .needs("--dns"),
+       Option("--dns-resolver", acme.wanted.dns_resolvers,
+              "a name server that sees the public zone; may be repeated [those of each load balancer]")
+           .repeated()
+           .needs("--dns"),
+       Option("--http", acme.uses_http, "prove the names by HTTP-01 again").excludes("--dns"),
+       {"--eab-kid", acme.wanted.eab_kid, "the key id, if the authority requires external account binding"},
+       Option("--eab-key-file", acme.eab_key_file, "a file with the HMAC key of that binding")
+           .needs("--eab-kid"),
        {"--agree-terms", acme.wanted.agree_terms, "you accept the authority's terms of service"},
        {"--renew", acme.wanted.renew, "renew the certificate now, even if it doesn't expire soon"},
        Option("--wait", acme.wait, kAboutWait).with_default()});

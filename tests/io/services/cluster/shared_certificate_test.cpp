@@ -1,9 +1,11 @@
 // The certificate that load balancers share: who gets its key, and who renews it when.
 #include "io/services/cluster/shared_certificate.h"
+#include "io/services/cluster/acme_options.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
+#include <vector>
 
 #include "tests/io/services/cluster/balancer_case.h"
 
@@ -179,6 +181,80 @@ TEST_F(SharedCertificate, OnlyANewNameAnotherAuthorityOrAnOperatorOrdersAnotherE
   EXPECT_FALSE(list().acme);
 }
 
+TEST_F(SharedCertificate, ADeadNameDoesNotBlockTheOthersAndIsTriedAgain) {
+  using Names = std::vector<std::string>;
+  obtain();
+  ASSERT_EQ(set(R"({"names":["wiki.example.org"]})").status, 200);
+  const auto finish_without_wiki = [&](const std::string& chain) {
+    const contract::AcmeResult result{lock("one").order, chain, "key of " + chain, "wiki is dead"};
+    return as_agent("one", "acme-result", contract::to_json(result)).outcome();
+  };
+  EXPECT_EQ(lock("one").kept_names, Names{});
+  EXPECT_EQ(finish_without_wiki("second www.example.org"), "204");
+  EXPECT_EQ(report("two").shared_certificate, "second");
+  EXPECT_EQ(findings(), "acme_fails");
+  EXPECT_FALSE(is_due());
+  api_.pass(limits::kAcmeRetryMin + 1s);
+  EXPECT_EQ(lock("one").needed_names, Names{"wiki.example.org"});
+  EXPECT_EQ(finish_without_wiki("third wiki.example.org"), "422 invalid_certificate") << "the host must stay";
+  ASSERT_EQ(set(R"({"names":[]})").status, 200);
+  EXPECT_EQ(list().acme.value().error, "");
+  EXPECT_FALSE(is_due());
+}
+
+TEST_F(SharedCertificate, ARenewalGivesUpANameOnlyAfterSeveralFailures) {
+  obtain();
+  FrontCertificate shared = front_certificate(state());
+  shared.acme.value().renew_at_ms = 1;
+  for (const uint32_t failures :
+       {limits::kAcmeFailuresBeforeOmitting - 1, limits::kAcmeFailuresBeforeOmitting}) {
+    shared.acme.value().failures = failures;
+    JoinChange change(state());
+    change.put(kFrontCertificateKey, serialized(shared));
+    api_.node.write(change.batch());
+    EXPECT_EQ(lock("one").kept_names.empty(), failures == limits::kAcmeFailuresBeforeOmitting);
+  }
+}
+
+TEST_F(SharedCertificate, OnlyTheLockHolderGetsTheDnsCredentialsAndTheBinding) {
+  obtain();
+  const std::string options =
+      R"({"dns_provider":" PDNS","dns_settings":["PDNS_API_KEY=hidden"],"dns_resolvers":["10.0.0.53"],)"
+      R"("eab_kid":"kid","eab_key":"aGlkZGVu+/8="})";
+  const ApiAnswer stored = acme(options);
+  ASSERT_EQ(stored.outcome(), "200");
+  EXPECT_EQ(report("one").acme_thumbprint, "") << "port 80 isn't needed";
+  const contract::AcmeTask task = lock("one");
+  EXPECT_EQ(task.dns_provider, "pdns");
+  EXPECT_EQ(task.dns_settings, std::vector<std::string>{"PDNS_API_KEY=hidden"});
+  EXPECT_EQ(task.dns_resolvers, std::vector<std::string>{"10.0.0.53:53"});
+  EXPECT_EQ(task.eab_key, "aGlkZGVu-_8");
+  for (const std::string& text : {stored.body, ask("GET /api/v1/audit").body,
+                                  std::string(state().get(kJoinNamespace, kAcmeOptionsKey).value().value)})
+    EXPECT_EQ(text.find("hidden"), std::string::npos);
+  ASSERT_EQ(finish("one", task).status, 204);
+  ASSERT_EQ(acme(options).status, 200);
+  EXPECT_FALSE(is_due()) << "the same options order nothing";
+  ASSERT_EQ(acme(R"({"directory":"https://other.test/dir","agree_terms":true})").status, 200);
+  EXPECT_EQ(lock("one").eab_kid, "");
+  EXPECT_EQ(lock("one").dns_provider, "pdns");
+  ASSERT_EQ(put(kChain).status, 200);
+  EXPECT_FALSE(state().get(kJoinNamespace, kAcmeOptionsKey));
+}
+
+class AcmeAtVersion3 : public test::BalancerCase {
+ protected:
+  AcmeAtVersion3() : BalancerCase(3) {}
+};
+
+TEST_F(AcmeAtVersion3, OptionsWaitForTheUpgrade) {
+  ASSERT_EQ(set(R"({"host":"www.example.org"})").status, 200);
+  const std::string route = "PUT /api/v1/cluster/balancer-certificate/acme";
+  EXPECT_EQ(ask(route, kAcme).outcome(), "200");
+  EXPECT_FALSE(state().get(kJoinNamespace, kAcmeOptionsKey));
+  EXPECT_EQ(ask(route, R"({"dns_provider":"pdns"})").outcome(), "409 upgrade_pending");
+}
+
 TEST_F(SharedCertificate, ARemovalReplacesTheKeysThatTheMachineKnew) {
   obtain();
   ASSERT_EQ(ask("DELETE /api/v1/cluster/balancers/one").status, 204);
@@ -189,12 +265,17 @@ TEST_F(SharedCertificate, ARemovalReplacesTheKeysThatTheMachineKnew) {
 TEST_F(SharedCertificate, FieldsThatAProgramCouldMisreadAreRefused) {
   for (const char* body :
        {R"({"email":"--run@x"})", R"({"email":"a b@example.org"})", R"({"email":"nobody"})",
-        R"({"directory":"http://acme.test/dir"})", R"({"directory":"https://a/$x"})", R"({"ca":"text"})"})
+        R"({"directory":"http://acme.test/dir"})", R"({"directory":"https://a/$x"})", R"({"ca":"text"})",
+        R"({"dns_provider":"exec"})", R"({"dns_provider":"--run"})", R"({"dns_settings":["A=1"]})",
+        R"({"dns_provider":"pdns","dns_settings":["no name"]})",
+        R"({"dns_provider":"pdns","dns_resolvers":["a,b"]})", R"({"eab_kid":"kid"})",
+        R"({"eab_kid":"kid","eab_key":"not a key"})"})
     EXPECT_EQ(acme(body).outcome(), "422 invalid_fields") << body;
 }
 
 TEST_F(SharedCertificate, KeysAndCredentialsOutliveTheClusterSecret) {
   obtain();
+  ASSERT_EQ(acme(R"({"eab_kid":"kid","eab_key":"AAAA"})").status, 200);
   api_.crypto.replace(sim::sim_secrets({"secret", "next"}, 2), state());
   const std::string invitation = invite();
   ASSERT_EQ(
@@ -204,6 +285,7 @@ TEST_F(SharedCertificate, KeysAndCredentialsOutliveTheClusterSecret) {
   EXPECT_EQ(enrol(enrolment("three", 3), invitation).outcome(), "200");
   api_.node.write(rewrapped_shared_certificate(state(), api_.crypto).value());
   EXPECT_FALSE(rewrapped_shared_certificate(state(), api_.crypto));
+  api_.node.write(rewrapped_acme_options(state(), api_.crypto).value());
   ASSERT_EQ(acme(R"({"renew":true})").status, 200);
   api_.crypto.replace(sim::sim_secrets({"next"}, 3), state());
   const std::string agent = "Authorization: Balancer " + credential_of("one") + "\r\n";

@@ -1,0 +1,173 @@
+#include "io/programs/agents/balancer/lego.h"
+
+#include <openssl/pem.h>
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <sstream>
+#include <string_view>
+#include <system_error>
+
+#include "io/base/child.h"
+#include "io/base/json/members.h"
+#include "io/base/json/writer.h"
+#include "io/base/text.h"
+#include "io/programs/agents/balancer/acme_account.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/client/cluster.h"
+#include "io/protocols/tls/asn1.h"
+#include "io/protocols/tls/certificate.h"
+#include "io/protocols/tls/issue.h"
+#include "io/protocols/tls/openssl.h"
+
+namespace patronus::ctl::balancer {
+namespace {
+
+constexpr std::chrono::seconds kLegoHelpTimeout{20};
+
+bool is_visible(std::string_view text) {
+  return std::ranges::all_of(text, [](char c) { return c > ' ' && c < 0x7f; });
+}
+
+// lego 4.9 doesn't read PKCS #8.
+Result<std::string> traditional_key(const std::string& pem) {
+  const tls::PrivateKey key = TRY(tls::parse_private_key(pem));
+  const tls::BioHandle out(BIO_new(BIO_s_mem()));
+  if (!out ||
+      PEM_write_bio_PrivateKey_traditional(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
+    return Error::failed("the account's key can't be converted: " + tls::take_openssl_error());
+  return std::string(tls::bio_contents(out.get()));
+}
+
+// Debian's build doesn't know its version. From version 5 on, only `lego run` has the options.
+Result<Lego> find_version(const std::string& program) {
+  const Ended help = TRY(run_child({program, "--help"}, kLegoHelpTimeout));
+  return Lego{program, help.output.find("--domains") == std::string::npos};
+}
+
+void add_challenge(const contract::AcmeTask& task, const std::string& directory, LegoRun& run) {
+  if (task.dns_provider.empty()) {
+    // HAProxy responds to the challenges, so nobody reads the files that lego puts into the web root.
+    run.command.insert(run.command.end(), {"--http", "--http.webroot=" + directory});
+    return;
+  }
+  run.command.push_back("--dns=" + task.dns_provider);
+  for (const std::string& resolver : task.dns_resolvers) run.command.push_back("--dns.resolvers=" + resolver);
+  run.variables.insert(run.variables.end(), task.dns_settings.begin(), task.dns_settings.end());
+}
+
+}  // namespace
+
+Result<LegoRun> lego_run(const contract::AcmeTask& task, const Lego& lego, const std::string& directory) {
+  constexpr std::string_view kScheme = "https://";
+  std::string server = task.directory.starts_with(kScheme) ? task.directory.substr(kScheme.size()) : "";
+  server = server.substr(0, server.find_first_of("/?#"));
+  if (server.empty() || server.starts_with('.') || server.find('@') != std::string::npos ||
+      !is_visible(task.directory))
+    return Error::invalid("the directory's URL must begin with https:// and a host");
+  if (task.email.find('@') == std::string::npos || task.email.find('/') != std::string::npos ||
+      !is_visible(task.email))
+    return Error::invalid(
+        "lego can't use this e-mail address; choose one of ASCII characters without a slash");
+  const auto is_host = [](const std::string& name) { return tls::is_dns_name(name) && name.front() != '*'; };
+  if (task.names.empty() || !std::ranges::all_of(task.names, is_host))
+    return Error::invalid("ACME needs host names, without wildcards and addresses");
+  if (task.dns_provider == "exec" || task.dns_provider == "manual")
+    return Error::invalid("the DNS providers exec and manual can't be used");
+  std::ranges::replace(server, ':', '_');
+  const std::string account = directory + "/accounts/" + server + "/" + task.email;
+  LegoRun run{.command = {lego.program},
+              .variables = {"LEGO_LOG_FORMAT=json"},
+              .account_key_file = account + (lego.is_version_5 ? "/" : "/keys/") + task.email + ".key",
+              .account_file = account + "/account.json",
+              .ca_file = directory + "/ca.crt",
+              .result_files = directory + "/certificates/" + ascii_lower(task.names.front())};
+  if (!task.ca.empty()) run.variables.push_back("LEGO_CA_CERTIFICATES=" + run.ca_file);
+  if (lego.is_version_5) run.command.emplace_back("run");
+  run.command.insert(run.command.end(), {"--accept-tos", "--path=" + directory, "--server=" + task.directory,
+                                         "--email=" + task.email});
+  // lego 4 demands it even for an account that is registered.
+  if (!task.eab_kid.empty() && !lego.is_version_5) run.command.emplace_back("--eab");
+  add_challenge(task, directory, run);
+  for (const std::string& name : task.names) run.command.push_back("--domains=" + ascii_lower(name));
+  if (!lego.is_version_5) run.command.emplace_back("run");
+  return run;
+}
+
+Result<> check_dns_settings(const contract::AcmeTask& task, const std::string& help) {
+  for (const std::string& setting : task.dns_settings) {
+    const std::string name = setting.substr(0, setting.find('='));
+    if (name.ends_with("_FILE") || name.ends_with("_PATH"))
+      return Error::invalid("the DNS setting " + name +
+                            " names a file, which is not supported; give the value itself");
+    if (help.find("- \"" + name + "\":") == std::string::npos) {
+      return Error::invalid("lego knows no setting " + name + " for " + task.dns_provider +
+                            "; see lego dnshelp -c " + task.dns_provider);
+    }
+  }
+  return {};
+}
+
+Result<Lego> prepare_lego(const contract::AcmeTask& task, const std::string& program,
+                          const std::string& directory) {
+  const Lego lego = TRY(find_version(program));
+  const LegoRun run = TRY(lego_run(task, lego, directory));
+  if (!task.dns_provider.empty()) {
+    ChildCommand command{program, "dnshelp", "--code=" + task.dns_provider};
+    // lego 4 creates its directory for every command.
+    if (!lego.is_version_5) command.insert(command.begin() + 1, "--path=" + directory);
+    const Ended help = TRY(run_child(command, kLegoHelpTimeout));
+    if (help.code != 0)
+      return Error::invalid("lego knows no DNS provider " + task.dns_provider + "; see lego dnshelp");
+    TRY(check_dns_settings(task, help.output));
+  }
+  std::error_code ignored;  // writing the key then fails
+  std::filesystem::create_directories(std::filesystem::path(run.account_key_file).parent_path(), ignored);
+  const std::string key = TRY(traditional_key(task.account_key));
+  TRY(write_file(run.account_key_file, key, kPrivate, IfThere::kReplace));
+  if (!task.ca.empty()) TRY(write_file(run.ca_file, task.ca, kPrivate, IfThere::kReplace));
+  if (!lego.is_version_5 && task.eab_kid.empty()) return lego;
+  TRY(register_account(task));
+  std::string account;
+  json::Writer(account).begin_object().field("email", task.email).finish();
+  TRY(write_file(run.account_file, account, kPrivate, IfThere::kReplace));
+  return lego;
+}
+
+// An entry of lego 4 begins with the date, and may have several lines. An entry of lego 5 is a line of JSON.
+std::string cause_in(const std::string& output) {
+  constexpr std::string_view kDate = "2000/01/01 00:00:00 ";
+  std::string cause;
+  std::istringstream lines(output);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("{\"")) {
+      const picojson::value entry = json_of({.body = line});
+      cause = json::text_of(entry, entry.contains("error") ? "error" : "msg");
+      std::ranges::replace(cause, '\n', ' ');
+      continue;
+    }
+    const bool begins_entry = line.size() > kDate.size() && line[4] == '/' && line[kDate.size() - 4] == ':';
+    if (begins_entry) cause.clear();
+    const std::string_view rest = trimmed(std::string_view(line).substr(begins_entry ? kDate.size() : 0));
+    if (!rest.empty()) cause.append(cause.empty() ? "" : " ").append(rest);
+  }
+  return tls::printable(cause);
+}
+
+// lego puts a name whose challenge has failed in brackets. A CA quotes a name for which it takes no order.
+std::vector<std::string> names_worth_ordering(const contract::AcmeTask& task, const std::string& cause) {
+  std::vector<std::string> left = task.names;
+  const size_t blamed = std::erase_if(left, [&](const std::string& typed) {
+    const std::string name = ascii_lower(typed);
+    const auto has = [&](const std::string& text) { return cause.find(text) != std::string::npos; };
+    return has("[" + name + "]") || has("[" + name + ":") || has("\"" + name + "\"");
+  });
+  const auto is_left = [&](const std::string& name) { return std::ranges::count(left, name) > 0; };
+  if (blamed == 0 || std::ranges::none_of(task.needed_names, is_left) ||
+      !std::ranges::all_of(task.kept_names, is_left))
+    left.clear();
+  return left;
+}
+
+}  // namespace patronus::ctl::balancer
