@@ -134,7 +134,7 @@ unit: ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects some, 
 
 E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
 E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
-E2E_ON_MACHINES = $(filter procedures three_machines clouds earlier_manual enrolment,$(E2E_NAME))
+E2E_ON_MACHINES = $(filter procedures three_machines clouds earlier_manual enrolment reconfigure acme,$(E2E_NAME))
 e2e: $(if $(E2E_ON_MACHINES)$(filter package,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
 	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/*/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
 	@deploy/deps.sh build dev unit test

@@ -32,4 +32,5 @@ install(DIRECTORY nginx caddy traefik DESTINATION ${CMAKE_INSTALL_DOCDIR}/exampl
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME patronus.conf)
 file(GLOB UNITS CONFIGURE_DEPENDS systemd/*.service systemd/*.timer)
 install(CODE "set(UNITS \"${UNITS}\")\nset(BINDIR \"${CMAKE_INSTALL_BINDIR}\")\nset(DOCDIR \"${CMAKE_INSTALL_DOCDIR}\")")
+install(CODE "set(DATADIR \"${CMAKE_INSTALL_DATADIR}\")")
 install(SCRIPT package/install_units.cmake)

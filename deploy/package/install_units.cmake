@@ -1,12 +1,14 @@
-# Part of `cmake --install`: installs the systemd units UNITS, with the paths of BINDIR and DOCDIR below the prefix.
+# Part of `cmake --install`: installs the systemd units UNITS, with the paths of BINDIR, DATADIR and DOCDIR below the prefix.
 cmake_path(ABSOLUTE_PATH CMAKE_INSTALL_PREFIX OUTPUT_VARIABLE PREFIX)
 cmake_path(ABSOLUTE_PATH BINDIR BASE_DIRECTORY "${PREFIX}" NORMALIZE)
 cmake_path(ABSOLUTE_PATH DOCDIR BASE_DIRECTORY "${PREFIX}" NORMALIZE)
+cmake_path(ABSOLUTE_PATH DATADIR BASE_DIRECTORY "${PREFIX}" NORMALIZE)
 foreach(UNIT ${UNITS})
   file(INSTALL "${UNIT}" DESTINATION "${PREFIX}/lib/systemd/system")
   file(READ "${UNIT}" TEXT)
   string(REPLACE "/usr/bin/patronus" "${BINDIR}/patronus" TEXT "${TEXT}")
   string(REPLACE "/usr/share/doc/patronus" "${DOCDIR}" TEXT "${TEXT}")
+  string(REPLACE "/usr/share/patronus" "${DATADIR}/patronus" TEXT "${TEXT}")
   cmake_path(GET UNIT FILENAME NAME)
   file(WRITE "$ENV{DESTDIR}${PREFIX}/lib/systemd/system/${NAME}" "${TEXT}")
 endforeach()

@@ -124,6 +124,7 @@ void add_commands(const Verb& top) {
   add_render_command(top);
   add_render_cluster_commands(top);
   add_tls_commands(top);
+  add_kubernetes_commands(top);
   add_config_commands(top);
   add_cluster_config_commands(top);
   add_bench_commands(top);

@@ -16,7 +16,7 @@ constexpr size_t kTypingErrorsMax = 2;
 // A verb that no task names is listed with the last.
 constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
     {"Check the cluster", "status doctor history event"},
-    {"Set it up", "setup init-admin balancer tls render bench"},
+    {"Set it up", "setup init-admin balancer tls kubernetes render bench"},
     {"Operate it", "node leader config upgrade secret key notify"},
     {"Log in", "login logout session"},
     {"Manage access", "user group token personal-token sso audit"},

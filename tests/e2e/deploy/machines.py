@@ -136,9 +136,10 @@ def _first_systemd(pid: int) -> Optional[int]:
 
 
 class Machine:
-    """`directory` is its root directory, without /usr and /run."""
+    """`directory` is its root directory, without /usr and /run. It begins with the /etc and /usr of `system`."""
 
-    def __init__(self, name: str, number: int, directory: Path, mounts: int, hosts: str) -> None:
+    def __init__(self, name: str, number: int, directory: Path, mounts: int, hosts: str, system: Path) -> None:
+        self._system = system
         self.name = name
         self.address = f"{NETWORK}{number}"
         self.directory = directory / name
@@ -153,7 +154,7 @@ class Machine:
     def _make_etc(self, hosts: str) -> None:
         etc = self.directory / "etc"
         self.directory.mkdir()
-        _run("cp", "-a", "/etc", etc)
+        _run("cp", "-a", self._system / "etc", etc)
         # The services of the machine that runs the test don't start here.
         for services in (etc / "systemd/system", etc / "init.d", *etc.glob("rc?.d")):
             shutil.rmtree(services, ignore_errors=True)
@@ -175,7 +176,7 @@ class Machine:
         changes, usr = self.directory / "changes", self.directory / "usr"
         _run(*self._in_mounts, "sh", "-ec", f"""mount -t tmpfs tmpfs {changes}
             mkdir {changes}/upper {changes}/work
-            mount -t overlay overlay -o lowerdir=/usr,upperdir={changes}/upper,workdir={changes}/work {usr}
+            mount -t overlay overlay -o lowerdir={self._system / 'usr'},upperdir={changes}/upper,workdir={changes}/work {usr}
             cd {self.directory}
             rm -f usr/sbin/policy-rc.d {' '.join(path[1:] for path in PROGRAMS.values())}""")
         for program, text in (("apt-get", APT_GET), ("scp", SCP)):
@@ -203,7 +204,8 @@ class Machine:
                 [*self._in_mounts, "unshare", "--pid", "--kill-child", "--mount-proc", "systemd-nspawn", "--quiet", "--boot",
                  "--register=no", "--keep-unit", "--console=pipe", "--link-journal=no", "--resolv-conf=off", "--timezone=off",
                  f"--network-namespace-path=/proc/self/fd/{handle.fileno()}", "--capability=CAP_NET_ADMIN", f"--directory={self.directory}",
-                 "--bind-ro=/usr:/mirror/usr", f"--bind={self.directory.parent}:/network:norbind", "systemd.unit=multi-user.target"],
+                 f"--bind-ro={self._system / 'usr'}:/mirror/usr", f"--bind={self.directory.parent}:/network:norbind",
+                 "systemd.unit=multi-user.target"],
                 env={**ENVIRONMENT, "SYSTEMD_NSPAWN_LOCK": "0", "SYSTEMD_NSPAWN_API_VFS_WRITABLE": "network"},
                 stdin=subprocess.DEVNULL, stdout=console, stderr=console,
                 pass_fds=[handle.fileno()], start_new_session=True, preexec_fn=prepare)
@@ -229,6 +231,12 @@ class Machine:
         os.kill(self.pid, signal.SIGRTMIN + 4)  # as systemctl poweroff
         self._container.wait(COMMAND_SECONDS)
         self.switch_off()
+
+    def renumber(self, number: int) -> None:
+        """It gets another address while it runs, and keeps that after a restart."""
+        before, self.address = self.address, f"{NETWORK}{number}"
+        _run("nsenter", "-t", self.pid, "-n", "sh", "-ec", f"""ip addr del {before}/24 dev eth0; ip addr add {self.address}/24 dev eth0
+            ip route replace default via {OUTSIDE}""")
 
     @contextlib.contextmanager
     def cut_off(self) -> Iterator[None]:
@@ -272,7 +280,8 @@ class Machine:
 class Machines:
     """As a context manager it switches all of them on, and in the end removes them."""
 
-    def __init__(self, names: Sequence[str]) -> None:
+    def __init__(self, names: Sequence[str], system: Path = Path("/")) -> None:
+        self._system = system
         require_program("systemd-nspawn", "run deploy/deps.sh machines")
         self._numbers = {name: number for number, name in enumerate(names, start=1)}
         self._hosts = "\n".join(["127.0.0.1 localhost", *(f"{NETWORK}{number} {name}" for name, number in self._numbers.items())])
@@ -306,7 +315,7 @@ class Machines:
         return "\n\n".join(machine.log(lines) for machine in self.all.values())
 
     def _add(self, name: str) -> None:
-        self.all[name] = Machine(name, self._numbers[name], self.directory, self._mounts, self._hosts)
+        self.all[name] = Machine(name, self._numbers[name], self.directory, self._mounts, self._hosts, self._system)
         self.all[name].switch_on()
 
     def _switch_off(self) -> None:

@@ -33,7 +33,7 @@ class Enrolment(Case):
                 self.sh(name, f"apt-get install -y ./patronus_*.deb; echo {SHARED} {HOST} >> /etc/hosts")
             try:
                 for step in (self.obstacles_change_nothing, self.beside_a_node, self.separate, self.refused_configuration,
-                             self.shared_certificate, self.holder_without_a_node, self.removal):
+                             self.shared_certificate, self.holder_without_a_node, self.removal, self.purge):
                     step()
                     print(f"  {step.__name__}: done [{self.elapsed():.1f} s]", flush=True)
             except AssertionError:
@@ -140,6 +140,12 @@ class Enrolment(Case):
         self.enrol_front()
         wait_for("its report", lambda: self.view(FRONT)["haproxy_runs"])
         self.sh(FRONT, f"curl -sf --cacert /network/{NODE}/root/public/ca.crt --resolve {HOST}:443:127.0.0.1 https://{HOST}/health/ready")
+
+    def purge(self) -> None:
+        self.sh(FRONT, "dpkg --purge patronus")
+        self.assertEqual(self.sh(FRONT, "ss -Hltn; grep -rl 'PRIVATE KEY\\|patronus' /etc/haproxy /etc/default/haproxy || true"), "")
+        self.sh(FRONT, "systemctl start haproxy")
+        self.wait_for_holder(NODE)
 
 
 if __name__ == "__main__":

@@ -39,7 +39,7 @@ FILES = {"text": "correct horse battery staple\n", "batch": '{"then": [{"op": "g
          "keys": '{"items": [{"key": "k", "value": "v"}]}', "secret": bytes(range(32)).hex()}
 # These work on the machine itself, run as services, or first need something else, such as another server or a snapshot.
 OTHERS = ("backup drill", "backup run", "balancer certificate set",
-          "balancer renew", "balancer run", "balancer setup", "bench", "completion", "config validate", "etcd", "export",
+          "balancer renew", "balancer run", "balancer setup", "bench", "completion", "config validate", "etcd", "export", "kubernetes",
           "logout", "node fork", "node renew", "probe-responder", "redis", "render litestream", "secret new", "setup", "site agent ",
           "site join", "site leave", "snapshot restore", "snapshot status", "tls")
 

@@ -14,6 +14,7 @@
 #include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -30,8 +31,8 @@ Site site_of(const Enrolment& self) {
           .present = text_of(kNodesFile),
           .interfaces = interfaces_here(),
           .is_free = dev::is_free,
-          .packaged_rules = hash64(read_small_file(kPackagedConfiguration).content +
-                                   read_small_file(kPackagedScript).content)};
+          .packaged_rules = hash64(read_small_file(shared_file(kPackagedConfiguration)).content +
+                                   read_small_file(shared_file(kPackagedScript)).content)};
 }
 
 // Without what changes all the time or has a file of its own.

@@ -10,16 +10,18 @@
 #include <array>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <memory>
 #include <sstream>
 #include <string_view>
+#include <system_error>
 
 #include "io/base/text.h"
 #include "io/programs/patronusctl/balancer/balancer_ports.h"
 #include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
-#include "io/programs/patronusctl/client/commands.h"
 #include "io/programs/patronusctl/client/http_client.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/openssl.h"
@@ -57,7 +59,8 @@ std::vector<std::string> check_command() {
     const std::optional<std::string> value = variable_in(defaults, name);
     if (value && name.starts_with("FRONT_")) command.push_back(name + "=" + *value);
   }
-  command.insert(command.end(), {program, "-c", "-W", "-f", kNodesFile, "-f", kPackagedConfiguration});
+  command.insert(command.end(),
+                 {program, "-c", "-W", "-f", kNodesFile, "-f", shared_file(kPackagedConfiguration)});
   return command;
 }
 
@@ -66,6 +69,18 @@ void store(const Content& one) {
     ::unlink(one.path.c_str());
   else
     or_stop(write_file(one.path, one.text, one.mode, IfThere::kReplace));
+}
+
+std::string without_our_configuration(const std::string& defaults) {
+  std::string text;
+  std::istringstream lines(defaults);
+  for (std::string line; std::getline(lines, line);) {
+    const bool is_ours =
+        line.starts_with("CONFIG=") || line.starts_with("EXTRAOPTS=") || line.starts_with("FRONT_USER=") ||
+        (line.starts_with("FRONT_LUA=") && line.ends_with("/share/patronus/haproxy/login.lua"));
+    if (!is_ours) text += line + "\n";
+  }
+  return text;
 }
 
 File connected_to(const Address& address) {
@@ -116,6 +131,36 @@ Rows write_checked(const std::vector<Content>& all) {
     if (!was_due) ::unlink(kHaproxyReloadDue);
     throw;
   }
+}
+
+std::string with_our_configuration(const std::string& defaults) {
+  std::string text = without_our_configuration(defaults);
+  if (installation_prefix() != kPackagePrefix && !variable_in(text, "FRONT_LUA"))
+    text += "FRONT_LUA=" + shared_file(kPackagedScript) + "\n";
+  return text + "CONFIG=" + kNodesFile + "\nEXTRAOPTS=\"-S /run/haproxy-master.sock -f " +
+         shared_file(kPackagedConfiguration) + "\"\nFRONT_USER=haproxy\n";
+}
+
+// In this order, so that another load balancer has the virtual address before HAProxy stops.
+void stop_services() {
+  if (!has_systemd()) return;
+  for (const char* service : {kAgentService, kKeepalivedService}) stop_for_good(service);
+  systemctl({"stop", "haproxy"}, "HAProxy can't be stopped: ");
+}
+
+// The script postrm of the package does the same when it is purged.
+void remove_files() {
+  or_stop(write_file(kHaproxyDefaults, without_our_configuration(text_of(kHaproxyDefaults)), kPublic,
+                     IfThere::kReplace));
+  // The file of the nodes goes last: while it exists, the removal can be repeated.
+  for (const char* path : {kOwnDirectory, kOwnPem, kSharedPem, kCertificateList, kAuthoritiesFile,
+                           kRevocationsFile, kHaproxyReloadDue, kUnitFile, kNodesFile}) {
+    std::error_code error;
+    std::filesystem::remove_all(path, error);
+    if (error) throw Stop{kError, "'" + std::string(path) + "' can't be deleted: " + error.message()};
+  }
+  for (const char* directory : {kCertificatesDirectory, kUnitDirectory}) ::rmdir(directory);
+  if (has_systemd()) systemctl({"daemon-reload"}, "systemd doesn't read the services again: ");
 }
 
 Rows configure_service(bool is_enrolled, bool listens_on_ipv6) {

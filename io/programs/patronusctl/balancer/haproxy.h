@@ -34,8 +34,15 @@ Rows write_changed(const std::vector<Content>& all);
 // The same, but if HAProxy wouldn't start with the new files, the former ones come back.
 Rows write_checked(const std::vector<Content>& all);
 
+// /etc/default/haproxy with the settings that make Debian's service read the configuration of Patronus. Keeps
+// all other lines.
+[[nodiscard]] std::string with_our_configuration(const std::string& defaults);
 // Makes Debian's service read the configuration of Patronus. Returns what it has written.
 Rows configure_service(bool is_enrolled, bool listens_on_ipv6);
+// Stops the agent, keepalived and HAProxy.
+void stop_services();
+// Deletes their files of Patronus, with the keys.
+void remove_files();
 
 // Where a program on this machine reaches HTTPS. `defaults` is the content of /etc/default/haproxy.
 [[nodiscard]] Address https_listener(const std::string& defaults);

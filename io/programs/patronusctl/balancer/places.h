@@ -6,9 +6,10 @@ namespace patronus::ctl::balancer {
 inline constexpr const char* kHaproxyDirectory = "/etc/haproxy";
 inline constexpr const char* kHaproxyDefaults = "/etc/default/haproxy";
 inline constexpr const char* kNodesFile = "/etc/haproxy/patronus.cfg";
-inline constexpr const char* kPackagedConfiguration = "/usr/share/patronus/haproxy/haproxy.cfg";
-inline constexpr const char* kPackagedScript = "/usr/share/patronus/haproxy/login.lua";
-inline constexpr const char* kCheckScript = "/usr/share/patronus/haproxy/check.sh";
+// For shared_file().
+inline constexpr const char* kPackagedConfiguration = "haproxy/haproxy.cfg";
+inline constexpr const char* kPackagedScript = "haproxy/login.lua";
+inline constexpr const char* kCheckScript = "haproxy/check.sh";
 
 inline constexpr const char* kCertificatesDirectory = "/etc/haproxy/certs";
 inline constexpr const char* kOwnPem = "/etc/haproxy/certs/dashboard.pem";  // these two have their keys

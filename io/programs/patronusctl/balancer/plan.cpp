@@ -12,6 +12,7 @@
 #include "io/base/text.h"
 #include "io/programs/patronusctl/balancer/balancer_ports.h"
 #include "io/programs/patronusctl/balancer/places.h"
+#include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/cluster/surroundings.h"
 #include "io/protocols/tls/certificate.h"
 #include "io/protocols/tls/issue.h"
@@ -67,7 +68,7 @@ int router_id(const Network& shared) {
 }
 
 std::string script_block(const std::string& name, const std::string& arguments, int fall, size_t weight) {
-  return "vrrp_script " + name + " {\n    script \"" + kCheckScript + " " + name + arguments +
+  return "vrrp_script " + name + " {\n    script \"" + shared_file(kCheckScript) + " " + name + arguments +
          "\"\n    interval 1\n    timeout 3\n    rise 1\n    fall " + std::to_string(fall) + "\n    weight " +
          std::to_string(weight) + "\n}\n";
 }

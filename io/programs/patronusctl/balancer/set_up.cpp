@@ -25,6 +25,7 @@
 #include "io/programs/patronusctl/balancer/places.h"
 #include "io/programs/patronusctl/balancer/unenrolled.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
@@ -127,7 +128,10 @@ void wait_for_service(const Wanted& cluster) {
   const Address own = https_listener(text_of(kHaproxyDefaults));
   wait_until("HAProxy has a ready node", "haproxy", kServePatience, [&] { return leads_to_ready_node(own); });
   const std::optional<Network> shared = Network::parse(cluster.virtual_address);
-  if (!shared || !is_there(kKeepalivedFile)) return;
+  // A machine that has moved to another network has warned that it can't take the address.
+  const bool is_in_reach = shared && (interface_beside(interfaces_here(), *shared) != nullptr ||
+                                      cluster.virtual_address.find('/') != std::string::npos);
+  if (!shared || !is_in_reach || !is_there(kKeepalivedFile)) return;
   wait_until("the virtual address " + shared->address_text() + " answers", kKeepalivedService, kServePatience,
              [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
 }
@@ -213,12 +217,16 @@ void check_programs(bool with_keepalived) {
   if (!is_there(kHaproxyDirectory) || find_program("haproxy").empty()) missing += " haproxy";
   if (with_keepalived && find_program("keepalived").empty()) missing += " keepalived";
   if (with_keepalived && find_program("nft").empty()) missing += " nftables";
+  // Debian's haproxy.service reloads with it.
+  if (find_program("kill").empty()) missing += " procps";
   if (!missing.empty())
     throw Stop{kError, "a load balancer needs more programs; run apt-get install" + missing};
   if (::access(kHaproxyDirectory, W_OK) != 0)
     throw Stop{kError, "'" + std::string(kHaproxyDirectory) + "' can't be written; run this as root"};
-  if (!is_there(kPackagedConfiguration) || !systemctl_agrees({"cat", kAgentService}))
-    throw Stop{kError, "a load balancer needs the files and services of the Debian package patronus"};
+  if (!is_there(shared_file(kPackagedConfiguration)) || !systemctl_agrees({"cat", kAgentService}))
+    throw Stop{kError,
+               "a load balancer needs the files and services of Patronus; install the package, or unpack the "
+               "whole tarball to /usr/local"};
 }
 
 Result<> check_ports() {

@@ -48,6 +48,12 @@ void systemctl(const std::vector<std::string>& arguments, const std::string& fai
   run_program(systemctl_with(arguments), failure);
 }
 
+// systemctl disable would also unlink a unit that is installed outside /usr.
+void stop_for_good(const std::string& service) {
+  systemctl({"stop", service}, service + " can't be stopped: ");
+  ::unlink(("/etc/systemd/system/multi-user.target.wants/" + service + ".service").c_str());
+}
+
 bool systemctl_agrees(const std::vector<std::string>& arguments) {
   const auto done = run_child(systemctl_with(arguments), kProgramPatience);
   return done.ok() && done->code == 0;

@@ -16,6 +16,8 @@ void run_program(const std::vector<std::string>& command, const std::string& fai
 
 [[nodiscard]] bool has_systemd();
 void systemctl(const std::vector<std::string>& arguments, const std::string& failure);
+// Stops a service of Patronus, which then doesn't start at the next boot either.
+void stop_for_good(const std::string& service);
 // For a question such as is-failed.
 [[nodiscard]] bool systemctl_agrees(const std::vector<std::string>& arguments);
 

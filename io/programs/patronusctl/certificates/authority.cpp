@@ -24,7 +24,6 @@ namespace {
 
 // Browsers refuse server certificates with a longer validity.
 constexpr int64_t kBrowserDaysMax = 398;
-constexpr int64_t kRenewDays = 90;  // renew when fewer days are left
 
 // Random bytes in hex; empty if the system has none.
 std::string random_hex(size_t bytes) {
@@ -236,7 +235,7 @@ int init_authority(const InitOptions& options, Format format) {
   return kOk;
 }
 
-int provision(const ProvisionOptions& options, Format format) {
+MadeFiles provision_files(const ProvisionOptions& options) {
   MadeFiles all = provide_authority(options.directory, "--dir");
   if (!options.out.empty()) publish(options, all);
   const auto provide = [&](IssueOptions one) {
@@ -264,7 +263,11 @@ int provision(const ProvisionOptions& options, Format format) {
     one.host = host;
     provide(one);
   }
-  report(all, format);
+  return all;
+}
+
+int provision(const ProvisionOptions& options, Format format) {
+  report(provision_files(options), format);
   return kOk;
 }
 

@@ -51,6 +51,7 @@ struct ProvisionOptions {
 
 inline constexpr int64_t kAuthorityDays = 3650;
 inline constexpr int64_t kLeafDays = 365;
+inline constexpr int64_t kRenewDays = 90;  // provisioning renews when fewer days are left
 
 // Paths with descriptions.
 using MadeFiles = std::vector<std::pair<std::string, std::string>>;
@@ -58,6 +59,8 @@ using MadeFiles = std::vector<std::pair<std::string, std::string>>;
 // otherwise it gets `secret`, or a new one. `option` is how the user names the directory. Throws Stop.
 MadeFiles provide_authority(const std::string& directory, const std::string& option,
                             const std::string& secret = "");
+// What provision() does, without its output.
+MadeFiles provision_files(const ProvisionOptions& options);
 
 // These functions print the result and return the exit code, or throw Stop.
 [[nodiscard]] int init_authority(const InitOptions& options, Format format);

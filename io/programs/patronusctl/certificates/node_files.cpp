@@ -12,6 +12,7 @@
 #include "io/base/values/address.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/uv/net/own_addresses.h"
+#include "io/protocols/tls/issue.h"
 #include "io/storage/directory/bootstrap_note.h"
 
 namespace patronus::ctl {
@@ -28,6 +29,13 @@ Result<> make_directories(const std::string& path) {
   std::filesystem::create_directories(path, error);
   if (error) return Error::failed("'" + path + "' can't be made: " + error.message());
   return {};
+}
+
+// The node's user must be able to enter it, whatever the umask is.
+Result<> make_open_directories(const std::filesystem::path& path) {
+  if (path.empty() || is_there(path)) return {};
+  TRY(make_open_directories(path.parent_path()));
+  return make_directory(path, 0755);
 }
 
 }  // namespace
@@ -54,6 +62,13 @@ Result<> give_with_parent(const std::string& directory) {
   if (failed == 0 && !error) return {};
   return Error::failed("'" + path + "' can't be given to the user who has the directory above: " +
                        (error ? error : std::error_code(errno, std::generic_category())).message());
+}
+
+std::vector<std::string> with_local_names(std::vector<std::string> names) {
+  for (const std::string& name : {std::string("localhost"), std::string("127.0.0.1"), uv::host_name()}) {
+    if (tls::is_alternative_name(name) && std::ranges::count(names, name) == 0) names.push_back(name);
+  }
+  return names;
 }
 
 std::string configuration_of(const NodePlace& place, const NodeSpot& spot, const NodeFiles& files,
@@ -90,7 +105,7 @@ std::string configuration_of(const NodePlace& place, const NodeSpot& spot, const
 }
 
 Result<> make_tls_directory(const NodePlace& place) {
-  TRY(make_directories(place.configuration));
+  TRY(make_open_directories(place.configuration));
   TRY(make_directory(place.configuration + "/tls"));
   return give_to_service(place.configuration + "/tls");
 }

@@ -42,6 +42,9 @@ struct NodeFiles {
   std::string cluster_secret;  // in hex
 };
 
+// Adds the names by which programs on this machine reach the node.
+[[nodiscard]] std::vector<std::string> with_local_names(std::vector<std::string> names);
+
 // The content of patronusd.conf. `peers` contains id and address of each other node.
 [[nodiscard]] std::string configuration_of(const NodePlace& place, const NodeSpot& spot,
                                            const NodeFiles& files,

@@ -25,6 +25,8 @@ void add_export_commands(const Verb& top);
 void add_first_admin_command(const Verb& top);
 void add_group_commands(const Verb& top);
 void add_key_commands(const Verb& top);
+// kubernetes keys, update, renew
+void add_kubernetes_commands(const Verb& top);
 void add_lock_commands(const Verb& top);
 void add_login_command(const Verb& top);
 void add_namespace_commands(const Verb& top);
@@ -86,8 +88,5 @@ void add_restore_lost_command(const Verb& backup);
 
 // Logs in and stores the session for later commands. Prints the result and returns the exit code.
 [[nodiscard]] int log_in(Cluster& cluster, const std::string& email, const std::string& password);
-// /etc/default/haproxy with the settings that make Debian's service read the configuration of Patronus. Keeps
-// all other lines.
-[[nodiscard]] std::string with_our_configuration(const std::string& defaults);
 
 }  // namespace patronus::ctl

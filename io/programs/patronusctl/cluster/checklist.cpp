@@ -237,7 +237,10 @@ ChecklistItem authority_item(const Installation& all) {
         "scp -r " + shell_quoted(here.name + ":" + here.authority) + " .");
   }
   if (here.is_first_node) return done_item("its directory has been moved away from this node");
-  return {"", std::nullopt, "only the first node's machine shows whether it was moved away; run this there",
+  if (all.first_node == "") return done_item("the machine that created it is no longer a node");
+  return {"", std::nullopt,
+          "only the machine of " + (all.first_node ? "node " + *all.first_node : "the first node") +
+              " shows whether it was moved away; run this there",
           "patronusctl doctor --production"};
 }
 

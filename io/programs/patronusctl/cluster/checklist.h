@@ -31,6 +31,9 @@ struct Installation {
   std::vector<contract::User> users = {};
   std::string factor_roles = {};
   contract::KitStatus kit = {};
+  // The member on whose machine the CA was created; empty if that has been replaced, nullopt if it is
+  // unknown.
+  std::optional<NodeId> first_node = {};
   ThisMachine machine = {};
   int64_t now_ms = 0;
 };

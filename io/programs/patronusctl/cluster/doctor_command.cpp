@@ -9,6 +9,7 @@
 #include <filesystem>
 #include <future>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <system_error>
@@ -19,9 +20,12 @@
 #include "io/contract/findings/findings.h"
 #include "io/contract/findings/zones.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
+#include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/cluster/bundle.h"
 #include "io/programs/patronusctl/cluster/network_table.h"
 #include "io/programs/patronusctl/cluster/production.h"
+#include "io/programs/patronusctl/setup/own_node.h"
 
 namespace patronus::ctl {
 namespace {
@@ -191,7 +195,7 @@ std::string as_typed(const std::string& text, const Connection& connection, cons
     // These need no login. `node renew` asks the node on its own machine.
     const bool is_local = rest.starts_with("tls ") || rest.starts_with("node renew") ||
                           rest.starts_with("balancer renew") || rest.starts_with("balancer setup") ||
-                          rest.starts_with("backup run");
+                          rest.starts_with("backup run") || rest.starts_with("setup ");
     typed += connection.program + " " + (is_local ? "" : connection.flags);
     for (const auto& [verb, option] :
          {std::pair<std::string_view, std::string>{"tls renew", " --dir " + directory_with("ca.key", ca)},
@@ -231,9 +235,20 @@ void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>&
   }
 }
 
+// Other nodes see only that this machine's node is silent.
+void add_changed_address(std::vector<Finding>& found) {
+  if (std::ranges::all_of(found, [](const Finding& one) { return one.severity == Severity::kOk; })) return;
+  const std::optional<Finding> moved = changed_address(NodePlace().config_file());
+  if (!moved) return;
+  std::erase_if(found, [&](const Finding& one) { return one.code == "silent" && one.node == moved->node; });
+  // Remedies for a lost majority give machines up, so this comes first.
+  found.insert(found.begin(), *moved);
+}
+
 struct DoctorOptions {
   bool for_production = false;
   bool shows_network = false;
+  std::string bundle;
 };
 
 int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& options) {
@@ -248,6 +263,8 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
   const std::vector<Finding> alarms = in_full ? alarms_of(cluster) : std::vector<Finding>();
   std::vector<Finding> found = findings::with_alarms(findings::find(examined), alarms);
   add_unexamined(examined, found);
+  add_changed_address(found);
+  if (!options.bundle.empty()) write_bundle(options.bundle, cluster, examined, found);
   for (Finding& finding : found) {
     finding.remedy = as_typed(finding.remedy, connection, cluster);
     finding.command = as_typed(finding.command, connection, cluster);
@@ -303,7 +320,12 @@ void add_doctor_command(const Verb& top) {
               "the round trips between all nodes and their disks' sync times instead")
            .excludes("--production"),
        {"--production", options.for_production,
-        "a checklist for production instead, for administrators; exit code 3 while an item is open"}});
+        "a checklist for production instead, for administrators; exit code 3 while an item is open"},
+       Option("--bundle", options.bundle,
+              "also write a new file for a bug report, with the status, metrics and history of each node "
+              "that answers")
+           .type_name("FILE")
+           .excludes("--network --production")});
 }
 
 }  // namespace patronus::ctl

@@ -4,9 +4,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <utility>
 #include <vector>
 
+#include "core/base/protocol.h"
 #include "io/contract/cluster/balancers.h"
 #include "io/contract/settings/cluster_config.h"
 #include "io/contract/settings/live_settings.h"
@@ -48,6 +50,19 @@ Response if_offered(Cluster& cluster, const contract::Route<Response>& route) {
   return *Answer<Response>(successful(std::move(reply)));
 }
 
+std::optional<NodeId> find_first_node(Cluster& cluster, const contract::ClusterStatus& status) {
+  // The nodes of release 0.3.0, which has the version of kBalancers, don't report it.
+  bool have_all_reported = status.cluster_version > protocol::kBalancers;
+  for (const contract::NodeView& node : status.nodes) {
+    if (node.is_replica()) continue;
+    const std::optional<contract::NodeReport> report =
+        attempt(cluster, to(contract::kGetNode, node.id))->report;
+    if (report && report->is_first_node) return node.id;
+    have_all_reported = have_all_reported && report;
+  }
+  return have_all_reported && status.signs_certificates ? std::optional(NodeId()) : std::nullopt;
+}
+
 Installation gather_installation(Cluster& cluster) {
   Installation all{.users = items_of(cluster, to(contract::kListUsers))};
   all.status = *call(cluster, to(contract::kGetStatus));
@@ -62,6 +77,7 @@ Installation gather_installation(Cluster& cluster) {
     if (is_success(answer)) all.backups.push_back(*answer);
   }
   all.kit = if_offered(cluster, contract::kGetKit);
+  all.first_node = find_first_node(cluster, all.status);
   all.machine = look_at_machine();
   all.now_ms = now() * 1000;
   return all;

@@ -18,6 +18,7 @@
 #include "io/programs/patronusctl/certificates/validity.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
+#include "io/programs/patronusctl/setup/own_node.h"
 #include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/tokens/renewal_token.h"
@@ -33,16 +34,6 @@ std::string body_of(const NodeId& node, const tls::CertificateInfo& before, cons
   contract::JoinRequest body{.id = node, .names = before.names, .certificate_request = request};
   std::erase(body.names, node);
   return contract::to_json(body);
-}
-
-// The hash of the certificate's public key, as libcurl takes it.
-std::string pin_of(const X509* certificate) {
-  unsigned char* der = nullptr;
-  const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
-  std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  if (size > 0) SHA256(der, static_cast<size_t>(size), reinterpret_cast<unsigned char*>(digest.data()));
-  OPENSSL_free(der);
-  return "sha256//" + json::base64_encode(digest);
 }
 
 bool shows_node_certificate(const Config& config) {
@@ -63,12 +54,21 @@ HttpReply ask_node(const Config& config, const std::string& endpoint, const X509
   if (!reply.certificate_expired && reply.status != 503) return reply;
   request.path = to(contract::kRenewOwnCertificate).path;
   request.trusts_anyone = shows_it;
-  if (shows_it) request.pinned_key = pin_of(own);
+  if (shows_it) request.pinned_key = key_pin_of(own);
   HttpReply alone = client.ask("https://" + config.advertised_api, request);
   return alone.status == 0 || alone.status == 404 ? reply : alone;
 }
 
 }  // namespace
+
+std::string key_pin_of(const X509* certificate) {
+  unsigned char* der = nullptr;
+  const int size = i2d_X509_PUBKEY(X509_get_X509_PUBKEY(certificate), &der);
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  if (size > 0) SHA256(der, static_cast<size_t>(size), reinterpret_cast<unsigned char*>(digest.data()));
+  OPENSSL_free(der);
+  return "sha256//" + json::base64_encode(digest);
+}
 
 Config read_node(const std::string& path) {
   Sources sources;
@@ -109,6 +109,8 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
     throw Stop{kError,
                "this node's certificate has expired, so it can't sign the next one; name another node with "
                "--endpoint https://HOST:8443"};
+  const std::optional<findings::Finding> moved = changed_address(options.config_file);
+  if (moved) print_warning(moved->text + "; " + moved->remedy);
   if (reply.status != 200) return explain(reply);
   const Answer<contract::JoinAnswer> answer(reply);
   const std::string former = content_of(read_small_file(key_path));

@@ -7,9 +7,12 @@
 #include "io/contract/settings/config.h"
 #include "io/programs/patronusctl/client/cluster.h"
 #include "io/programs/patronusctl/client/http_client.h"
+#include "io/protocols/tls/openssl.h"
 
 namespace patronus::ctl {
 
+// The hash of the certificate's public key, as libcurl takes it.
+[[nodiscard]] std::string key_pin_of(const X509* certificate);
 // The settings of a node that has TLS. Throws Stop.
 [[nodiscard]] Config read_node(const std::string& path);
 // If HTTPS uses another certificate than the one for nodes, that must be signed by one of the system's

@@ -28,8 +28,9 @@ bool has_service_for(const NodePlace& place) {
 void check_node_can_start(const NodePlace& place, const NodeSpot& spot) {
   if (!has_service_for(place)) {
     throw Stop{kError,
-               "--start and --balancer need systemd, the service patronusd of the package, and the usual "
-               "--config-dir"};
+               "--start and --balancer need root, systemd, the usual --config-dir, and the service "
+               "patronusd; install "
+               "the package, or unpack the whole tarball to /usr/local"};
   }
   for (const uint16_t port : {spot.api_port, spot.peer_port}) {
     if (dev::is_free({"0.0.0.0", port})) continue;

@@ -21,6 +21,7 @@
 #include "io/programs/patronusctl/balancer/set_up.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/installed.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/certificates/authority.h"
@@ -32,6 +33,7 @@
 #include "io/programs/patronusctl/cluster/join.h"
 #include "io/programs/patronusctl/cluster/renew.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
+#include "io/programs/patronusctl/setup/change_options.h"
 #include "io/programs/patronusctl/setup/network_check.h"
 #include "io/programs/patronusctl/setup/restore.h"
 #include "io/programs/uv/net/own_addresses.h"
@@ -50,7 +52,9 @@ constexpr const char* kAboutSetup =
     "  patronusctl setup                   on the first machine\n"
     "  patronusctl node invite             there, once the node runs: prints a token\n"
     "  patronusctl setup --join TOKEN      on the next machine\n"
-    "  patronusctl setup --restore KIT     on the first machine, after all nodes were lost";
+    "  patronusctl setup --restore KIT     on the first machine, after all nodes were lost\n"
+    "  patronusctl setup --reconfigure     on a machine that has got another address\n"
+    "  patronusctl setup --remove          leaves the cluster, and undoes the setup";
 
 struct SetupGiven {
   std::string token;
@@ -64,6 +68,7 @@ struct SetupGiven {
   bool has_balancer = false;
   balancer::Front front;
   RestoreWish restore;
+  ChangeWish change;
 
   // Otherwise the cluster has its settings already.
   bool is_new_cluster() const { return token.empty() && restore.from.empty(); }
@@ -180,9 +185,11 @@ void check(const SetupGiven& given) {
   check_names("--name", given.names);
   or_stop(auth::TrustedProxies::parse(given.spot.proxies), "--proxy '" + given.spot.proxies + "' ", kUsage);
   if (is_there(given.place.config_file())) {
-    throw Stop{kUsage, "this machine is set up already; '" + given.place.config_file() +
-                           "' has its settings, and without that file it can be set up again" +
-                           (given.starts ? "; to go on instead, run " + completing_command(given) : "")};
+    throw Stop{
+        kUsage,
+        "this machine is set up already; '" + given.place.config_file() +
+            "' has its settings. setup --reconfigure changes its address, and setup --remove undoes it" +
+            (given.starts ? "; to go on instead, run " + completing_command(given) : "")};
   }
 }
 
@@ -203,18 +210,8 @@ void check_services(const SetupGiven& given, Duration timeout) {
     throw Stop{kConflict, *why + "; use --start instead of --balancer, and later patronusctl balancer setup"};
 }
 
-// Additional names in the certificate, for programs on this machine.
-std::vector<std::string> all_names(const SetupGiven& given) {
-  std::vector<std::string> names = given.names;
-  for (const std::string& name : {std::string("localhost"), std::string("127.0.0.1"), uv::host_name()}) {
-    if (tls::is_alternative_name(name) && std::find(names.begin(), names.end(), name) == names.end())
-      names.push_back(name);
-  }
-  return names;
-}
-
 tls::Request first_request(const SetupGiven& given) {
-  tls::Request request{given.spot.id, given.spot.id, all_names(given),
+  tls::Request request{given.spot.id, given.spot.id, with_local_names(given.names),
                        validity_of({kLeafDays, "", ""}, now())};
   request.names.insert(request.names.begin(), given.spot.host);
   return request;
@@ -270,7 +267,8 @@ tls::KeyAndRequest own_request(const NodePlace& place) {
 Rows set_up_joining(SetupGiven& given, Duration timeout) {
   const auth::JoinToken token = token_of(given);
   or_stop(clear_joining_data_directory(given.place));
-  const Joined joined = join_cluster(token, given.spot, all_names(given), own_request(given.place), timeout);
+  const Joined joined =
+      join_cluster(token, given.spot, with_local_names(given.names), own_request(given.place), timeout);
   if (given.spot.proxies.empty()) given.spot.proxies = joined.proxies;
   write_files(given, joined.files, joined.peers);
   for (const char* name : {"joining.key", "joining.csr"}) ::unlink(given.place.tls(name).c_str());
@@ -338,6 +336,12 @@ void set_up_restored(const Connection& connection, const SetupGiven& given) {
 
 int set_up(const Connection& connection, const SetupGiven& typed) {
   SetupGiven given = typed;
+  if (given.change.is_wanted())
+    return change_setup(
+        connection, given.change,
+        {.place = given.place, .host = given.spot.host, .names = given.names, .authority = given.authority});
+  if (given.program.empty() && given.place.configuration == NodePlace().configuration)
+    complete_installation();
   if (!given.program.empty() && is_there(given.place.config_file())) return become_node(given);
   ask_for_rest(given, connection.format == Format::kTable && !connection.yes && isatty(STDIN_FILENO) == 1);
   given.front.names = given.names;
@@ -395,12 +399,13 @@ void add_setup_commands(const Verb& top) {
               "run this program after the setup, or at once if the machine is set up already; for patronusd "
               "in a container")
            .excludes("--start --balancer"),
-       Option(
-           "--authority", given.authority,
-           "for a new cluster: the directory of its certificate authority, which is created if it is missing")
+       Option("--authority", given.authority,
+              "for a new cluster: the directory of its certificate authority, which is created if it is "
+              "missing; --reconfigure signs with it if there is no majority")
            .with_default()});
 
   add_restore_options(setup, given.restore);
+  add_change_options(setup, given.change);
 
   auto& renewed = top.keep<RenewOptions>();
   renewed.config_file = NodePlace().config_file();

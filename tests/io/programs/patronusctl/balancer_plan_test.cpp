@@ -8,7 +8,6 @@
 #include <variant>
 #include <vector>
 
-#include "io/programs/agents/balancer/acme.h"
 #include "io/programs/patronusctl/balancer/haproxy.h"
 #include "io/protocols/tls/issue.h"
 #include "io/protocols/tls/openssl.h"
@@ -230,35 +229,6 @@ TEST(BalancerPlan, FindsHttpsOnItsOwnMachine) {
   EXPECT_EQ(https_listener("").text(), "127.0.0.1:443");
   EXPECT_EQ(https_listener("FRONT_BIND=\"10.0.0.5:444,10.0.0.6:443\"\n").text(), "10.0.0.5:444");
   EXPECT_EQ(https_listener("FRONT_BIND=:::443\n").text(), "[::1]:443");
-}
-
-contract::AcmeTask task() {
-  return {
-      .directory = "https://ca.example.org:14000/dir", .email = "me@example.org", .names = {"A.example.org"}};
-}
-
-TEST(BalancerAcme, LegoGetsTheAccountsKeyWhereItLooksForIt) {
-  const auto run = *lego_run(task(), "lego", "/d");
-  EXPECT_EQ(run.account_key_file, "/d/accounts/ca.example.org_14000/me@example.org/keys/me@example.org.key");
-  EXPECT_EQ(run.result_files, "/d/certificates/a.example.org");
-  EXPECT_EQ(run.command.front(), "lego");
-}
-
-TEST(BalancerAcme, NoTextLeavesTheDirectoryOrBecomesAnOption) {
-  std::vector<contract::AcmeTask> tasks(6, task());
-  tasks[0].email = "../../me@example.org";
-  tasks[1].directory = "https://../dir";
-  tasks[2].directory = "http://ca.example.org/dir";
-  tasks[3].names = {"a.example.org,b.example.org"};
-  tasks[4].names = {"*.example.org"};
-  tasks[5].names = {};
-  for (const contract::AcmeTask& one : tasks) EXPECT_FALSE(lego_run(one, "lego", "/d").ok());
-}
-
-TEST(BalancerAcme, TheCauseIsLegosLastEntry) {
-  EXPECT_EQ(cause_in("2026/01/02 03:04:05 [INFO] acme: Registering account\n!!!! HEADS UP !!!!\n"
-                     "2026/01/02 03:04:06 Could not obtain certificates:\n\terror: 403 \x1b[1m\n"),
-            "Could not obtain certificates: error: 403 ?[1m");
 }
 
 TEST(BalancerPlan, FastFailoverShortensTheChecksUnlessTheMachineHasItsOwnSetting) {

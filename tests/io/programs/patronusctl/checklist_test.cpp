@@ -123,6 +123,14 @@ TEST(Checklist, WhatOnlyLooksLikeAnItemDoesNotCount) {
             "second_factor: patronusctl config set second_factor_roles admin,operator");
 }
 
+TEST(Checklist, TheAuthorityHasLeftWithTheFirstMachine) {
+  EXPECT_EQ(left_after([](Installation& all) {
+              all.machine = {.is_node = true};
+              all.first_node = "";
+            }),
+            "");
+}
+
 TEST(Checklist, WhatThisMachineCannotSeeIsNotDone) {
   EXPECT_EQ(left_after([](Installation& all) { all.machine = {.authority = "/home/me/patronus-authority"}; }),
             "authority? patronusctl doctor --production");

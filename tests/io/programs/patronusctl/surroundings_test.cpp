@@ -1,9 +1,8 @@
 // Configurations that patronusctl writes for HAProxy and Prometheus.
 #include "io/programs/patronusctl/cluster/surroundings.h"
+#include "io/programs/patronusctl/balancer/haproxy.h"
 
 #include <gtest/gtest.h>
-
-#include "io/programs/patronusctl/client/commands.h"
 
 namespace patronus::ctl::surroundings_test {
 namespace {
@@ -26,11 +25,11 @@ TEST(Surroundings, HaproxyIsToldOfAllNodesAndOfNoOthers) {
 
 TEST(Surroundings, OtherSettingsOfHaproxyStay) {
   const std::string once =
-      with_our_configuration("#CONFIG=x\nFRONT_STATS=10.0.0.5:8404\nEXTRAOPTS=\"-de\"\n");
+      balancer::with_our_configuration("#CONFIG=x\nFRONT_STATS=10.0.0.5:8404\nEXTRAOPTS=\"-de\"\n");
   EXPECT_TRUE(once.starts_with("#CONFIG=x\nFRONT_STATS=10.0.0.5:8404\nCONFIG=/etc/haproxy/patronus.cfg\n"))
       << once;
   EXPECT_EQ(once.find("-de"), std::string::npos);
-  EXPECT_EQ(with_our_configuration(once), once);
+  EXPECT_EQ(balancer::with_our_configuration(once), once);
 }
 
 TEST(Surroundings, PrometheusAsksEachNode) {

@@ -1,0 +1,114 @@
+// patronusctl kubernetes: what the Jobs of the Helm chart run.
+#include "io/programs/patronusctl/client/commands.h"
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "io/base/json/writer.h"
+#include "io/programs/patronusctl/base/output.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/kubernetes/release.h"
+
+namespace patronus::ctl {
+namespace kubernetes {
+namespace {
+
+constexpr int64_t kExpiryWarningDays = 30;
+
+// It exists if the cluster was installed with these Jobs, so its operator expects them to replace pods.
+std::string marker_of(const Release& release) { return release.name + "-jobs"; }
+
+void refuse_second_cluster(Api& api, const Release& release) {
+  const std::optional<picojson::value> former =
+      release.former_name.empty() ? std::nullopt : api.find(kStatefulSets, release.former_name);
+  if (former && text_at(*former, {"metadata", "labels", "app.kubernetes.io/name"}) == "patronus") {
+    throw Stop{kConflict, "this release has the cluster " + release.former_name +
+                              ", which would be replaced by an empty one called " + release.name +
+                              "; set the value fullnameOverride to " + release.former_name};
+  }
+}
+
+int prepare_release(const Connection& connection, const Release& release) {
+  Api api;
+  refuse_second_cluster(api, release);
+  provide_keys(api, connection, release);
+  if (api.find(kStatefulSets, release.name) || api.find(kConfigMaps, marker_of(release))) return kOk;
+  std::string marker;
+  json::Writer out(marker);
+  out.begin_object().begin_object("metadata").field("name", marker_of(release)).end();
+  out.begin_object("data").field("note", "While this exists, helm upgrade replaces the pods.").finish();
+  api.change("POST", kConfigMaps, "", marker);
+  return kOk;
+}
+
+int update_release(const Connection& connection, const Release& release) {
+  Api api;
+  if (release.is_opted_in || api.find(kConfigMaps, marker_of(release)))
+    update_pods(api, connection, release, false);
+  else
+    tell_progress(connection,
+                  "No pod is replaced, since an earlier chart has installed this cluster. Run update.sh, or "
+                  "set jobs.replacePods=always");
+  return kOk;
+}
+
+int renew_release(const Connection& connection, const Release& release) {
+  Api api;
+  const int64_t days = provide_keys(api, connection, release);
+  const bool has_authority = api.find(kSecrets, release.name + "-ca").has_value();
+  if (has_authority) update_pods(api, connection, release, true);
+  const std::string expiry =
+      days < 0 ? "certificates have expired" : "certificates expire in " + std::to_string(days) + " days";
+  if (days < kExpiryWarningDays)
+    throw Stop{
+        kDegraded,
+        "the " + expiry + (has_authority ? ", with their CA" : "; renew them with keys.sh and update.sh")};
+  tell_progress(connection, "The " + expiry);
+  return kOk;
+}
+
+}  // namespace
+
+void tell_progress(const Connection& connection, const std::string& line) {
+  std::string object;
+  json::Writer(object).begin_object().field("message", line).finish();
+  print_line(connection.format == Format::kJson ? object : line);
+  flush_output();
+}
+
+}  // namespace kubernetes
+
+void add_kubernetes_commands(const Verb& top) {
+  const Verb group =
+      top.group("kubernetes", "What the Jobs of the Helm chart run. These commands work only in a pod.");
+  auto& release = top.keep<kubernetes::Release>();
+  const Option name{"NAME", release.name, "the name of the StatefulSet"};
+  const Option names =
+      Option("--name", release.names, "another name or address for the certificates; may be repeated")
+          .repeated();
+  const Option timeout = Option("--give-up-after", release.timeout_seconds, "seconds without progress")
+                             .range(1U, 86'400)
+                             .with_default();
+  group.add("keys",
+            "Creates the Secrets of a new cluster, unless Secrets or volumes exist. If the Secret NAME-ca "
+            "exists, renews the "
+            "certificates that expire within 90 days.",
+            {kubernetes::prepare_release, release},
+            {name,
+             names,
+             {"--former-name", release.former_name, "fail if a StatefulSet of Patronus has this name"}});
+  group.add("update",
+            "Replaces the outdated pods one at a time, only while writes continue, and waits until all are "
+            "ready. Exit code 3 if it gives up.",
+            {kubernetes::update_release, release},
+            {name,
+             timeout,
+             {"--always", release.is_opted_in, "also in a cluster that an earlier chart has installed"}});
+  group.add("renew",
+            "Renews the certificates like keys, and then replaces the pods. Exit code 3 if it can't renew "
+            "them, and they expire within 30 days.",
+            {kubernetes::renew_release, release}, {name, names, timeout});
+}
+
+}  // namespace patronus::ctl

@@ -1,0 +1,183 @@
+// Replaces the pods of a release. Each round reads the StatefulSet and its pods, and takes one step.
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "io/base/json/members.h"
+#include "io/base/json/writer.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/cluster_secret.h"
+#include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/kubernetes/next_step.h"
+#include "io/programs/patronusctl/kubernetes/release.h"
+
+namespace patronus::ctl::kubernetes {
+namespace {
+
+constexpr std::chrono::seconds kUpdatePoll{2};
+
+picojson::value required_object(Api& api, Kind kind, const std::string& name) {
+  std::optional<picojson::value> found = api.find(kind, name);
+  if (!found)
+    throw Stop{kError, "the namespace " + api.own_namespace() + " has no " + kind.plural + "/" + name};
+  return std::move(*found);
+}
+
+std::string image_of(const picojson::value& spec) {
+  const picojson::array& containers = array_of(spec, "containers");
+  return containers.empty() ? "" : text_at(containers.front(), {"image"});
+}
+
+Pod pod_from(const std::string& name, const picojson::value& object, const std::string& revision) {
+  Pod pod{name, PodState::kNotReady,
+          text_at(object, {"metadata", "labels", "controller-revision-hash"}) != revision,
+          text_at(object, {"metadata", "uid"})};
+  const picojson::value& status = member_at(object, {"status"});
+  if (text_at(status, {"phase"}) == "Pending") pod.state = PodState::kPending;
+  for (const picojson::value& container : array_of(status, "containerStatuses"))
+    pod.detail = text_at(container, {"state", "waiting", "reason"});
+  for (const picojson::value& condition : array_of(status, "conditions")) {
+    const std::string type = text_at(condition, {"type"});
+    const std::string message = text_at(condition, {"message"});
+    if (type == "Ready" && text_at(condition, {"status"}) == "True") pod.state = PodState::kReady;
+    if (type == "PodScheduled" && !message.empty()) pod.detail = message.substr(0, message.find(". "));
+  }
+  if (!text_at(object, {"metadata", "deletionTimestamp"}).empty()) pod.state = PodState::kStopping;
+  return pod;
+}
+
+std::vector<std::string> pod_names(const picojson::value& set) {
+  std::vector<std::string> names;
+  const int64_t replicas = std::strtol(text_at(set, {"spec", "replicas"}).c_str(), nullptr, 10);
+  for (int64_t number = 0; number < replicas; ++number)
+    names.push_back(text_at(set, {"metadata", "name"}) + "-" + std::to_string(number));
+  return names;
+}
+
+std::optional<contract::ClusterStatus> status_from(const Api& api, Connection connection,
+                                                   const Release& release, const std::vector<Pod>& pods) {
+  for (const Pod& pod : pods) {
+    if (pod.state == PodState::kReady)
+      connection.endpoints.push_back("https://" + pod.name + "." + release.name + "-nodes." +
+                                     api.own_namespace() + ".svc:8443");
+  }
+  if (connection.endpoints.empty()) return std::nullopt;
+  // While the cluster secret is being replaced, the nodes may not know all of the file's secrets yet.
+  for (std::string& secret : read_cluster_secrets("")) {
+    Cluster cluster(connection);
+    or_stop(cluster.usable());
+    cluster.use_cluster_secret(std::move(secret), "");
+    if (const auto status = status_of(cluster); status->is_complete()) return *status;
+  }
+  return std::nullopt;
+}
+
+// The eviction checks the disruption budget atomically, so it is refused if a drain has taken a pod since the
+// status was read. The uid protects a newer pod of the same name. Returns why it was refused.
+std::string evict(Api& api, const Pod& pod) {
+  std::string body;
+  json::Writer out(body);
+  out.begin_object()
+      .field("apiVersion", "policy/v1")
+      .field("kind", "Eviction")
+      .begin_object("metadata")
+      .field("name", pod.name);
+  out.end().begin_object("deleteOptions").begin_object("preconditions").field("uid", pod.uid).finish();
+  const HttpReply reply = api.attempt("POST", kPods, pod.name + "/eviction", body);
+  if (reply.status == 429)
+    return "the disruption budget keeps " + pod.name + ", since another pod is stopping or not ready";
+  return reply.status / 100 == 2 ? "" : refusal_in(reply);
+}
+
+// Pods read their keys only when they start. Returns when the keys last changed; empty if that was before the
+// workload was created. Times in this form compare as texts.
+std::string mark_pods_with_old_keys(Api& api, Kind kind, const std::string& name,
+                                    const std::string& secret_name) {
+  const std::optional<picojson::value> workload = api.find(kind, name);
+  const std::optional<picojson::value> secret = workload ? api.find(kSecrets, secret_name) : std::nullopt;
+  if (!workload || !secret) return "";
+  std::string changed = text_at(*secret, {"metadata", "annotations", kKeysChanged});
+  if (changed <= text_at(*workload, {"metadata", "creationTimestamp"})) return "";
+  if (changed == text_at(*workload, {"spec", "template", "metadata", "annotations", kKeysChanged}))
+    return changed;
+  std::string patch;
+  json::Writer out(patch);
+  out.begin_object()
+      .begin_object("spec")
+      .begin_object("template")
+      .begin_object("metadata")
+      .begin_object("annotations");
+  out.field(kKeysChanged, changed).finish();
+  api.change("PATCH", kind, name, patch);
+  return changed;
+}
+
+// A renewal must not finish an upgrade that an operator has stopped at a canary.
+bool needs_new_keys(Api& api, const Release& release, const std::string& changed) {
+  const picojson::value set = required_object(api, kStatefulSets, release.name);
+  bool has_old_keys = false;
+  bool has_other_image = false;
+  for (const std::string& name : pod_names(set)) {
+    const std::optional<picojson::value> pod = api.find(kPods, name);
+    if (!pod) continue;
+    has_old_keys = has_old_keys ||
+                   (!changed.empty() && text_at(*pod, {"metadata", "annotations", kKeysChanged}) != changed);
+    has_other_image = has_other_image || image_of(member_at(*pod, {"spec"})) !=
+                                             image_of(member_at(set, {"spec", "template", "spec"}));
+  }
+  if (has_old_keys && has_other_image)
+    throw Stop{kDegraded,
+               "the pods need their renewed certificates, but an upgrade is unfinished; finish it with "
+               "update.sh, or roll it back"};
+  return has_old_keys;
+}
+
+NextStep look_at_pods(Api& api, const Connection& connection, const Release& release) {
+  const picojson::value set = required_object(api, kStatefulSets, release.name);
+  // Without a budget, evictions would check nothing.
+  required_object(api, kBudgets, release.name);
+  if (text_at(set, {"status", "observedGeneration"}) != text_at(set, {"metadata", "generation"}))
+    return {.text = "Kubernetes has not processed the last change of the StatefulSet yet"};
+  std::vector<Pod> pods;
+  for (const std::string& name : pod_names(set)) {
+    const std::optional<picojson::value> pod = api.find(kPods, name);
+    pods.push_back(pod ? pod_from(name, *pod, text_at(set, {"status", "updateRevision"})) : Pod{name});
+  }
+  const bool are_available =
+      text_at(set, {"status", "availableReplicas"}) == text_at(set, {"spec", "replicas"});
+  return next_step(pods, are_available, [&] { return status_from(api, connection, release, pods); });
+}
+
+}  // namespace
+
+void update_pods(Api& api, const Connection& connection, const Release& release, bool only_for_keys) {
+  mark_pods_with_old_keys(api, kDeployments, release.name + "-replicas", release.name + "-replica-keys");
+  const std::string changed =
+      mark_pods_with_old_keys(api, kStatefulSets, release.name, release.name + "-keys");
+  if (only_for_keys && !needs_new_keys(api, release, changed)) return;
+  const std::chrono::seconds timeout(release.timeout_seconds);
+  auto deadline = std::chrono::steady_clock::now() + timeout;
+  for (std::string told;; std::this_thread::sleep_for(kUpdatePoll)) {
+    const NextStep step = look_at_pods(api, connection, release);
+    if (step.text.empty()) return tell_progress(connection, "All pods are up to date and ready");
+    const std::string reason = step.evicted ? evict(api, *step.evicted) : step.text;
+    if (step.evicted && reason.empty()) {
+      tell_progress(connection, "Replacing " + step.evicted->name + " (" + step.text + ")");
+      deadline = std::chrono::steady_clock::now() + timeout;
+    }
+    if (std::exchange(told, reason) != reason && !reason.empty())
+      tell_progress(connection, "  waiting: " + reason);
+    if (std::chrono::steady_clock::now() >= deadline) {
+      throw Stop{kDegraded, "gave up after " + std::to_string(release.timeout_seconds) +
+                                " s without progress: " + reason +
+                                "\nRemove the cause and repeat the upgrade, or undo it with helm rollback"};
+    }
+  }
+}
+
+}  // namespace patronus::ctl::kubernetes

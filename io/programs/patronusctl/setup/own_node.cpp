@@ -1,0 +1,91 @@
+#include "io/programs/patronusctl/setup/own_node.h"
+
+#include <chrono>
+#include <utility>
+
+#include "core/base/network.h"
+#include "io/contract/cluster/health.h"
+#include "io/programs/patronusctl/balancer/network.h"
+#include "io/programs/patronusctl/base/files.h"
+#include "io/programs/patronusctl/base/stop.h"
+#include "io/programs/patronusctl/certificates/authority_directory.h"
+#include "io/programs/patronusctl/client/calls.h"
+#include "io/programs/patronusctl/cluster/renew.h"
+#include "io/protocols/auth/openssl_crypto.h"
+#include "io/protocols/auth/tokens/recovery_token.h"
+
+namespace patronus::ctl {
+
+OwnNode::OwnNode(const std::string& config_file, Duration timeout)
+    : config_(read_node(config_file)), client_(client_of_own_node(config_, timeout)) {
+  if (!config_.https_tls) return;
+  const std::string& path = config_.https_tls->certificate.path;
+  pin_ = key_pin_of(certificate_in(content_of(read_small_file(path)), path).get());
+}
+
+HttpReply OwnNode::ask(const std::string& address, Question question) {
+  if (!address.empty()) return client_.ask("https://" + address, question);
+  Address own = config_.listen_https.value_or(Address{});
+  if (own.host.empty() || own.host == "0.0.0.0") own.host = "127.0.0.1";
+  if (own.host == "::") own.host = "::1";
+  question.trusts_anyone = true;
+  question.pinned_key = pin_;
+  return client_.ask("https://" + own.text(), question);
+}
+
+HttpReply OwnNode::diagnose(const std::string& address, Question question) {
+  const Answer<contract::ClusterStatus> open(ask(address, to(contract::kGetStatus)));
+  if (open.status != 200) return open;
+  auth::OpensslCrypto crypto(config_.cluster_secrets.back());
+  question.headers.push_back("Authorization: Recovery " + auth::recovery_token(open->cluster_id, crypto));
+  return ask(address, std::move(question));
+}
+
+std::optional<contract::ClusterStatus> OwnNode::status_at(const std::string& address) {
+  const Answer<contract::ClusterStatus> status(diagnose(address, to(contract::kGetStatus)));
+  return status.status == 200 && status->is_complete() ? std::optional(*status) : std::nullopt;
+}
+
+std::string OwnNode::process_at(const std::string& address) {
+  const Answer<contract::NodeWithReport> node(diagnose(address, to(contract::kGetNode, config_.node_id)));
+  if (node.header("x-patronus-node") != config_.node_id) return "";
+  return node->report.value_or(contract::NodeReport{}).process + "#";
+}
+
+bool OwnNode::is_elsewhere(const std::string& address) {
+  const std::string there = process_at(address);
+  return !there.empty() && there != process_at(kHere);
+}
+
+bool OwnNode::has_lost_address() {
+  const std::string host = parse_address(config_.advertised_api).value_or(Address{}).host;
+  if (!parse_ip(host) || balancer::interface_with(balancer::interfaces_here(), host) != nullptr) return false;
+  // Behind NAT no machine has its node's address, and it may not reach that itself. But the leader does.
+  const std::optional<contract::ClusterStatus> status = status_at(kHere);
+  const contract::NodeView* self = status ? status->node(config_.node_id) : nullptr;
+  if (self != nullptr && self->healthy && status->healthy && status->nodes.size() > 1) return false;
+  const std::string there = process_at(config_.advertised_api);
+  return there.empty() || there != process_at(kHere);
+}
+
+std::optional<findings::Finding> changed_address(const std::string& config_file) {
+  constexpr std::chrono::seconds kTimeout{3};
+  if (!is_there(config_file)) return std::nullopt;
+  try {
+    OwnNode node(config_file, kTimeout);
+    if (!node.has_lost_address()) return std::nullopt;
+    const std::string command = "patronusctl setup --reconfigure";
+    return findings::Finding{
+        findings::Severity::kWarning,
+        "address_changed",
+        node.config().node_id,
+        "node " + node.config().node_id + " is set up for " + node.config().advertised_api +
+            ", but this machine doesn't have that address",
+        "unless NAT forwards the address to this machine, give the node its new address: " + command,
+        command};
+  } catch (const Stop&) {
+    return std::nullopt;
+  }
+}
+
+}  // namespace patronus::ctl

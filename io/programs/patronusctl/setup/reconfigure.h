@@ -1,0 +1,31 @@
+// patronusctl setup --reconfigure: gives the node of this machine another address or other names.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "io/programs/patronusctl/certificates/node_files.h"
+#include "io/programs/patronusctl/client/cluster.h"
+
+namespace patronus::ctl {
+
+struct ReconfigureWish {
+  NodePlace place = {};
+  std::string host = {};  // empty: the present one, or if the machine has lost that, its new one
+  std::vector<std::string> names = {};  // empty: the present ones
+  std::vector<std::string> peers = {};  // each as ID=HOST or ID=HOST:PORT
+  std::string authority = {};           // these two are needed only without a majority
+  std::string kit = {};
+  bool is_dry_run = false;
+  bool is_forced = false;
+};
+
+// The content of patronusd.conf with these variables, which are named without PATRONUS_. Other lines stay.
+[[nodiscard]] std::string with_settings(const std::string& text,
+                                        const std::vector<std::pair<std::string, std::string>>& settings);
+
+// It can be repeated, and then goes on where it has stopped. Returns the exit code, or throws Stop.
+[[nodiscard]] int reconfigure(const Connection& connection, const ReconfigureWish& wish);
+
+}  // namespace patronus::ctl

@@ -1,0 +1,72 @@
+// Which pod the Job of the Helm chart replaces next. full_helm.py runs it against Kubernetes.
+#include <gtest/gtest.h>
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "io/programs/patronusctl/kubernetes/next_step.h"
+
+namespace patronus::ctl::kubernetes::update_test {
+namespace {
+
+class KubernetesUpdate : public ::testing::Test {
+ protected:
+  KubernetesUpdate() {
+    status_.leader = "d-2";
+    status_.healthy = true;
+    for (const char* name : {"d-0", "d-1", "d-2"}) {
+      pods_.push_back({name, PodState::kReady, true});
+      status_.nodes.push_back({.id = name, .if_lost = contract::IfLost::kNoSpare});
+    }
+  }
+
+  // The evicted pod, "waits" or "done".
+  std::string next() const {
+    const NextStep step =
+        next_step(pods_, are_available_, [&] { return has_status_ ? std::optional(status_) : std::nullopt; });
+    return step.evicted ? step.evicted->name : step.text.empty() ? "done" : "waits";
+  }
+
+  std::vector<Pod> pods_;
+  contract::ClusterStatus status_;
+  bool are_available_ = true;
+  bool has_status_ = true;
+};
+
+TEST_F(KubernetesUpdate, ReplacesTheLeaderLast) {
+  for (const size_t number : {1U, 0U, 2U}) {
+    EXPECT_EQ(next(), pods_.at(number).name);
+    pods_.at(number).is_outdated = false;
+  }
+  EXPECT_EQ(next(), "done");
+}
+
+TEST_F(KubernetesUpdate, WaitsForANewPod) {
+  pods_.at(1).is_outdated = false;
+  for (const PodState state :
+       {PodState::kStopping, PodState::kMissing, PodState::kPending, PodState::kNotReady}) {
+    pods_.at(1).state = state;
+    EXPECT_EQ(next(), "waits");
+  }
+  pods_.at(1).state = PodState::kReady;
+  are_available_ = false;
+  EXPECT_EQ(next(), "waits");
+}
+
+TEST_F(KubernetesUpdate, StopsNoPodUnlessTheClusterSaysThatWritesContinue) {
+  has_status_ = false;
+  EXPECT_EQ(next(), "waits");
+  has_status_ = true;
+  for (contract::NodeView& node : status_.nodes) node.if_lost = contract::IfLost::kStops;
+  EXPECT_EQ(next(), "waits");
+}
+
+TEST_F(KubernetesUpdate, ABrokenPodGoesFirstSoThatARollbackWorks) {
+  pods_.at(0).state = PodState::kNotReady;
+  status_.nodes.at(1).if_lost = status_.nodes.at(2).if_lost = contract::IfLost::kStops;
+  EXPECT_EQ(next(), "d-0");
+}
+
+}  // namespace
+}  // namespace patronus::ctl::kubernetes::update_test
