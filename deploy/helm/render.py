@@ -21,7 +21,7 @@ DIGEST = HERE / "rendered.sha256"
 HEADER = "# `make manifests` writes this file from the chart in deploy/helm/patronus.\n"
 NO_TAG = "set-by-kustomize"
 # The values of the plain manifests, and what each component adds to them.
-PLAIN = ["likeManifests=true", "image.repository=patronus", f"image.tag={NO_TAG}"]
+PLAIN = ["likeManifests=true", "jobs.enabled=false", "image.repository=patronus", f"image.tag={NO_TAG}"]
 COMPONENTS = {
     "backup": ["backup.secret=dashboard-backup", "backup.litestream.enabled=true",
                f"backup.litestream.image=litestream/litestream:{NO_TAG}"],

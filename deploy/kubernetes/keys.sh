@@ -8,14 +8,17 @@ set -euo pipefail
 
 usage() {
   cat <<'END'
-Usage: keys.sh [--name HOST]... [--namespace NAME] [--context NAME] RELEASE DIRECTORY
+Usage: keys.sh [--name HOST]... [--store-ca] [--namespace NAME] [--context NAME] RELEASE DIRECTORY
 
 Run it before `helm install RELEASE`. It makes an authority, a cluster secret and the nodes' certificates in DIRECTORY, and stores
 what the pods need in the Secrets RELEASE-keys, RELEASE-replica-keys and RELEASE-authority. The authority's key stays in DIRECTORY.
 Run it again to renew the certificates that end within 90 days, or to add a name. It never replaces the cluster secret or the
 authority by another one. Needs kubectl, jq and patronusctl.
 
+If the chart has made the keys, the authority is in the Secret RELEASE-ca. Then a new DIRECTORY gets a copy of all keys.
+
   --name HOST           a further name or address under which clients reach the nodes, such as dashboard.example.org
+  --store-ca            also store the authority in the Secret RELEASE-ca, so that the chart renews the certificates
   -n, --namespace NAME  as for kubectl (that of the context)
   --context NAME        as for kubectl (the current one)
 
@@ -26,6 +29,7 @@ END
 kubectl=(kubectl)
 names=()
 operands=()
+stores_ca=false
 
 # fail EXIT_CODE MESSAGE
 fail() {
@@ -37,6 +41,7 @@ parse_arguments() {
   while [ $# -gt 0 ]; do
     case $1 in
       -h | --help) usage && exit 0 ;;
+      --store-ca) stores_ca=true ;;
       --name=* | --namespace=* | --context=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       --name)
         [[ ${2:-} =~ ^[A-Za-z0-9*][A-Za-z0-9.:*,-]*$ ]] || fail 2 "--name needs a host name or an address, such as dashboard.example.org"
@@ -67,6 +72,28 @@ find_object() { "${kubectl[@]}" get "$1" "$2" --ignore-not-found -o json; }
 stored() { find_object secret "$1" | jq -j --arg file "$2" '.data[$file] // "" | @base64d'; }
 
 a_certificate() { find "$tls" -name "$release-[0-6].crt" -print -quit 2>/dev/null || true; }
+
+# fetch SECRET DIRECTORY [existing] writes its files there; with `existing`, only those that the directory has.
+fetch() {
+  local name content
+  mkdir -p "$2"
+  find_object secret "$1" | jq -r '.data // {} | to_entries[] | "\(.key) \(.value)"' | while read -r name content; do
+    if [ -z "${3:-}" ] || [ -e "$2/$name" ]; then jq -jR @base64d <<<"$content" >"$2/$name"; fi
+  done
+}
+
+# The chart renews the certificates, so those in the Secrets are newer than the directory's. A certificate that is missing from the
+# directory is made again.
+take_stored_keys() {
+  local only=existing
+  if [ ! -e "$authority/cluster-secret" ]; then
+    only=
+    fetch "$release-ca" "$authority"
+  fi
+  refuse_other_keys
+  fetch "$release-keys" "$tls" "$only"
+  fetch "$release-replica-keys" "$tls" "$only"
+}
 
 # With other keys, a node could neither reach the others nor read its data and backups.
 refuse_other_keys() {
@@ -134,8 +161,15 @@ namespace=$("${kubectl[@]}" create secret generic --dry-run=server "$release-tri
   fail 1 "can't create Secrets. Check the context, and that the namespace exists: kubectl create namespace NAME"
 next="Keep ${operands[1]} safe and outside Kubernetes: it renews the certificates, and backups can't be read without its cluster secret."
 
-refuse_other_keys
+if [ -n "$(find_object secret "$release-ca")" ]; then
+  stores_ca=true
+  take_stored_keys
+else
+  refuse_other_keys
+fi
 provision
+# First, since the chart's Jobs make the other Secrets from it.
+if $stores_ca; then store "$release-ca" "" "$authority"/{ca.key,ca.crt,ca.crl,node-ca.pem,cluster-secret}; fi
 store "$release-authority" "" "$scratch"/ca.{crt,crl} "tls.crt=$scratch/ca.crt" # the name that Ingress controllers look for
 store "$release-keys" "statefulset/$release" "$scratch"/cluster-secret "$scratch/$release"-{0..6}.{crt,key}
 # A Secret of their own, so that the machines of read replicas get no voter's key.

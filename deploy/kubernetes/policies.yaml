@@ -1,5 +1,5 @@
 # `make manifests` writes this file from the chart in deploy/helm/patronus.
-# Machines are drained one at a time, each when the pod of the last one is ready again. update.sh obeys this too.
+# Machines are drained one at a time, each when the pod of the last one is ready again. Updates obey this too.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -30,8 +30,10 @@ spec:
   ingress:
     - ports:
         - port: https
+          protocol: TCP
     - ports:
         - port: peers
+          protocol: TCP
       from:
         - podSelector:
             matchLabels:

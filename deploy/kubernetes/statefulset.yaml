@@ -11,7 +11,7 @@ spec:
   replicas: 3
   # A pod is ready only in a cluster, and a new cluster needs all its pods: one after the other would wait for ever.
   podManagementPolicy: Parallel
-  # update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
+  # The chart's Job or update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
   updateStrategy:
     type: OnDelete
   # Load balancers send clients to the new pod before the next one stops.
@@ -24,7 +24,9 @@ spec:
     matchLabels: *labels
   template:
     metadata:
-      labels: *labels
+      labels:
+        app.kubernetes.io/name: patronus
+        app.kubernetes.io/component: dashboard
     spec:
       # PATRONUS_DRAIN_GRACE, 15 s for requests under way, and 12 s for the backup's last upload.
       terminationGracePeriodSeconds: 50
@@ -60,10 +62,12 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.name
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             - name: PATRONUS_NODE_ID
               value: $(POD_NAME)
@@ -73,6 +77,7 @@ spec:
             - name: PATRONUS_ZONE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: PATRONUS_PEERS
               value: dns:dashboard-nodes:7443
@@ -182,10 +187,14 @@ spec:
           emptyDir:
             medium: Memory
             sizeLimit: 16Mi
+  # The list is compared as a whole, so it has the API server's defaults. Argo CD would otherwise always see a difference.
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
+        volumeMode: Filesystem
         accessModes: [ReadWriteOnce]
         resources:
           requests:

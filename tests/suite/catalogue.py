@@ -28,7 +28,7 @@ FEATURES = """local dev failover login_survives state_api batch idempotency watc
     company_login applications pages pages_failures pages_loading live_settings canary replicas sdwan site_agent site_files haproxy
     monitoring service compose redis redis_programs etcd etcdctl archive patronusctl doctor example
     fixtures hostile tls redis_scripts restore snapshot state_transfer postgres""".split()
-ON_MACHINES = ("procedures", "three_machines", "clouds", "earlier_manual", "enrolment")
+ON_MACHINES = ("procedures", "three_machines", "clouds", "earlier_manual", "enrolment", "reconfigure", "acme")
 # Unit tests with real threads, processes, files or clocks. All others run in simulated time.
 IN_REAL_TIME = re.compile(r"io/(base|programs|protocols|storage|node/scripts|services/backups/offsite)/")
 
@@ -185,6 +185,7 @@ def add_installation_tests(tests: list[Test]) -> None:
     # It compiles the simulator and the unit tests too, and runs two other scripts.
     containers.e2e("install/newer_debian", "full_install", "newer_debian", inputs=rf"{inputs.CODE}(?!bench/|fuzz/|tests/(suite|lint)/)")
     containers.e2e("e2e/full_truth", "full_truth", make=["test-package"], min_load=1.5)
+    containers.e2e("install/minimal", "full_minimal", make=["test-package", "dist"])
     containers.e2e("e2e/full_restore", "full_restore", make=["test-package"])
     containers.e2e("e2e/full_containers", "full_containers", make=["build-nodes"])
 
@@ -216,6 +217,7 @@ def add_conda_tests(conda: Group) -> None:
                  "helm_chart", "minio", "providers", "recovery", "redis_consumers", "redis_move", "redis_programs", "traefik"):
         conda.e2e(f"e2e/full_{name}", f"full_{name}")
     conda.e2e("e2e/full_kubernetes", "full_kubernetes", make=["build-releases"])
+    conda.e2e("e2e/full_helm_jobs", "full_helm_jobs", make=["build-releases"])
 
 
 def add_soaks(soak: Group) -> None:

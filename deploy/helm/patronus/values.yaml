@@ -1,5 +1,8 @@
 # deploy/docs/reference/helm-chart.md describes each value.
 
+enabled: true
+fullnameOverride: ""
+
 replicas: 3
 
 image:
@@ -28,7 +31,17 @@ zones:
 nodeSelector: {}
 tolerations: []
 podAnnotations: {}
+podLabels: {}
+priorityClassName: ""
 serviceAccountName: ""
+
+certificateNames: []
+
+jobs:
+  enabled: true
+  replacePods: auto
+  timeoutSeconds: 240
+  renewalSchedule: "17 3 * * 2"
 
 drainSeconds: 15
 settings: {}

@@ -45,7 +45,8 @@ class ControlPlane:
         self.ports = Ports()
         self._programs = programs
         self.kubeconfig = self.directory / "kubeconfig"
-        self._api = Client(self.ports.take())
+        self.port = self.ports.take()
+        self._api = Client(self.port)
         self._api.token = secrets.token_hex(16)
         self._running = contextlib.ExitStack()
         self._server: Optional[Program] = None

@@ -1,4 +1,4 @@
-"""The Helm chart on the real control plane, with the commands of the manual and of the chart's notes. For make test-full.
+"""The Helm chart on the real control plane, with the scripts in place of its Jobs (full_helm_jobs.py). For make test-full.
 
 The pods are real processes, as in full_kubernetes.py. Not tried: what that file leaves out, and Prometheus' operator."""
 
@@ -7,80 +7,22 @@ from __future__ import annotations
 import base64
 import json
 import re
-import shlex
 import shutil
-import tempfile
-from pathlib import Path
 
 from case import main
-from certificates import patronusctl, run_ctl
-from cluster import ROOT
-from helm import Helm, of_release
+from certificates import run_ctl
+from helm import of_release
+from helm_case import MACHINES, NO_JOBS, PODS, QUICK, HelmCase
 from kubelets import NETWORK, OBJECTS
-from kubernetes_case import SERVICE, Command, KubernetesCase
-from manifests import LATER_TAG, SOURCE
+from manifests import LATER_TAG
 from offsite import S3, installed, node_js
-
-PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
-MACHINES = [f"machine-{number}" for number in range(1, 6)]
-QUICK = "drainSeconds=12"  # The probe notices a removed node within 4 s, and kube-proxy takes 5 s more.
-
-
-class HelmCase(KubernetesCase):
-    major = 4
-
-    def setUp(self) -> None:
-        self.helm = Helm(self.major, Path(self.enterContext(tempfile.TemporaryDirectory(prefix="patronus-helm-"))))
-        super().setUp()
-        self.helm.kubeconfig = self.plane.kubeconfig
-        self.plane.environment["PATH"] = f"{patronusctl().parent}:{self.plane.environment['PATH']}"
-        self.keys = self.directory / "keys"
-        self.authority = self.keys / "tls" / "ca.crt"
-
-    def make_keys(self, release: str, directory: Path, *options: str, exit_code: int = 0) -> str:
-        return self.finish(self.start(str(SOURCE / "keys.sh"), release, str(directory), *options), exit_code).output()
-
-    def follow(self, text: str, program: str) -> list[Command]:
-        """Runs the commands of a note or a refusal that have this word."""
-        lines = [shlex.split(line) for line in re.findall(r"^  (\S.*)$", text, re.MULTILINE) if program in line]
-        self.assertTrue(lines, text)
-        return [self.finish(self.start(str(ROOT / first) if "/" in first else first, *others)) for first, *others in lines]
-
-    def install(self, release: str, *values: str) -> None:
-        self.follow(self.helm.run("install", *of_release(release, QUICK, *values)), "update.sh")
-
-    def upgrade(self, *values: str) -> str:
-        return self.helm.run("upgrade", *of_release("dashboard", QUICK, *values))
-
-    def refused_upgrade(self, *values: str) -> str:
-        return self.helm.refusal("upgrade", *of_release("dashboard", QUICK, *values))
-
-    def uninstall(self) -> None:
-        self.helm.run("uninstall", "dashboard")
-        self.wait_for("the pods to end", lambda: not self.kubelets.pods() and not self.kubelets.endpoints(SERVICE))
-
-    def stored_keys(self) -> set[str]:
-        self.wait_for("the service to lead to the pods", lambda: self.kubelets.endpoints(SERVICE))
-        return set(self.logged_in().list_all("load"))
-
-    def secrets(self) -> dict[str, str]:
-        """Their versions, without those in which Helm keeps its releases."""
-        return {one["metadata"]["name"]: one["metadata"]["resourceVersion"] for one in self.plane.get(f"{OBJECTS}/secrets")["items"]
-                if one["type"] == "Opaque"}
-
-    def uids(self) -> dict[str, str]:
-        return {one["metadata"]["name"]: one["metadata"]["uid"] for one in self.plane.get(f"{OBJECTS}/pods")["items"]
-                if "deletionTimestamp" not in one["metadata"]}
-
-    def wait_for_tolerance(self, nodes: int) -> None:
-        self.wait_for(f"{nodes} nodes to be spare", lambda: self.status().get("failure_tolerance") == nodes)
 
 
 class Helm4(HelmCase):
     def test_install_upgrade_roll_back_and_install_again(self) -> None:
         self.add_machines(*MACHINES[:3])
         with self.explained():
-            self.assertIn("keys.sh -n patronus dashboard", self.helm.refusal("install", *of_release("dashboard")))
+            self.assertIn("keys.sh -n patronus dashboard", self.helm.refusal("install", *of_release("dashboard", NO_JOBS)))
             self.make_keys("dashboard", self.keys)
             secrets = self.secrets()
             self.install("dashboard")

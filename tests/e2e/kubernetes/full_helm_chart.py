@@ -30,7 +30,8 @@ EVERYTHING = [
     "backup.restore.enabled=true", "backup.restore.from=s3://one/patronus/ID", "zones.spread=required", "zones.names={a,b,c}",
     "storage.size=1Ti", "storage.className=fast", "image.pullPolicy=Always", "image.pullSecrets={registry}", "nodeSelector.pool=state",
     "tolerations[0].operator=Exists", "podAnnotations.team=platform", "serviceAccountName=archive", "drainSeconds=30",
-    "service.annotations.team=platform", "ingress.annotations.team=platform", "resources.limits.memory=8Gi"]
+    "service.annotations.team=platform", "ingress.annotations.team=platform", "resources.limits.memory=8Gi",
+    "podLabels.team=platform", "priorityClassName=high", "certificateNames={a.example.org}", "jobs.replacePods=always"]
 CHECK_MONITOR = """
 import('@kubernetes-models/prometheus-operator/monitoring.coreos.com/v1/ServiceMonitor')
   .then(({ServiceMonitor}) => new ServiceMonitor(JSON.parse(require('fs').readFileSync(0))).validate());
@@ -114,7 +115,7 @@ class Chart(Case):
             elif components:
                 kustomization.use(components)
             values = [value for one in components for value in COMPONENTS[one] if "image" not in value]
-            rendered = self.helm.template("dashboard", "likeManifests=true", "admissionPolicy=false", *values)
+            rendered = self.helm.template("dashboard", "likeManifests=true", "admissionPolicy=false", "jobs.enabled=false", *values)
             plain = [one for one in kustomization.render() if one["kind"] != "Secret"]
             self.assertEqual(comparable(by_name(plain)), comparable(by_name(rendered)), components)
 
@@ -126,6 +127,23 @@ class Chart(Case):
         self.assertNotIn("dashboard-", json.dumps(one))
         self.assertNotIn("Secret", [manifest["kind"] for manifest in one], "a release could replace or delete it")
         self.saw(f"{len(selectors)} selectors")
+
+    def test_a_subchart_leaves_the_releases_name_to_its_parent(self) -> None:
+        parent = self.directory / "shop"
+        shutil.copytree(CHART, parent / "charts/patronus")
+        (parent / "Chart.yaml").write_text(json.dumps({"apiVersion": "v2", "name": "shop", "version": "1.0.0", "dependencies": [
+            {"name": "patronus", "version": TAG, "condition": "patronus.enabled"}]}))
+        for helm in self.helms:
+            def names(*values: str) -> set[str]:
+                options = (f"--set=patronus.{one}" for one in (f"image.repository={REPOSITORY}", *EVERYTHING, *values))
+                text = helm.run("template", "shop", str(parent), "--kube-version=1.29.0", *options)
+                return {one["metadata"]["name"].removeprefix("replicas.") for one in yaml.safe_load_all(text) if one}
+            self.assertEqual({name[:13] for name in names("enabled=true")}, {"shop-patronus"})
+            self.assertEqual({name[:5] for name in names("fullnameOverride=state")}, {"state"})
+            self.assertEqual(names("enabled=false"), set())
+
+    def test_an_image_without_the_jobs_commands_gets_no_jobs(self) -> None:
+        self.assertEqual({one["kind"] for one in self.helm.template("dashboard", "image.tag=0.3.0")} & {"Job", "CronJob", "Role"}, set())
 
     def test_values_reach_the_pods(self) -> None:
         settings = self.directory / "settings.yaml"
@@ -140,6 +158,8 @@ class Chart(Case):
         self.assertLessEqual((common | voters).items(), variables(manifests).items())
         self.assertLessEqual(common.items(), variables(manifests, "Deployment", "dashboard-replicas").items())
         stateful = find(manifests, "StatefulSet")["spec"]
+        self.assertEqual(stateful["template"]["metadata"]["labels"], stateful["selector"]["matchLabels"] | {"team": "platform"})
+        self.assertEqual(stateful["template"]["spec"]["priorityClassName"], "high")
         self.assertEqual(stateful["volumeClaimTemplates"][0]["spec"]["storageClassName"], "fast")
         self.assertEqual(stateful["template"]["spec"]["terminationGracePeriodSeconds"], 65)
         self.assertEqual(stateful["template"]["spec"]["containers"][0]["image"], f"{REPOSITORY}:{TAG}")
@@ -163,6 +183,7 @@ class Chart(Case):
 
     def test_nonsense_is_refused_with_its_cause(self) -> None:
         cases = [(["replica=5"], "replica"), (["storage.clas=fast"], "clas"), (["redis.enabled=yes"], "boolean"),
+                 (["enabled=false"], "condition"), ([r"podLabels.app\.kubernetes\.io/name=x"], "selects its pods"),
                  (["replicas=three"], "integer"), (["zones.spread=always"], "required"),
                  *(([f"replicas={number}"], "must be 3, 5 or 7") for number in (0, 1, 4, 9)),
                  (["image.repository="], "Set image.repository"), (["image.repository=registry:5000/patronus:1.0"], "into image.tag"),
@@ -183,7 +204,7 @@ class Chart(Case):
     def test_the_chart_has_the_projects_version_and_describes_each_value(self) -> None:
         chart = yaml.safe_load((CHART / "Chart.yaml").read_text())
         self.assertEqual((chart["version"], chart["appVersion"]), (TAG, TAG))
-        page = (MANUAL / "reference/helm-chart.md").read_text()
+        page = (MANUAL / "reference/helm-chart.md").read_text().partition("## Jobs")[0]
         described = {name for row in re.findall(r"^\| (`.*?) \|", page, re.MULTILINE)
                      for name in re.findall(r"`(.*?)`", row)}
         self.assertEqual(set(names_of(yaml.safe_load((CHART / "values.yaml").read_text()))), described)

@@ -1,4 +1,5 @@
-"""The kubelet's side of `kubectl exec`, without standard input and terminal. The API server passes kubectl's WebSocket on."""
+"""The kubelet's side of `kubectl logs`, and of `kubectl exec` without standard input and terminal. The API server passes kubectl's
+WebSocket on."""
 
 from __future__ import annotations
 
@@ -25,9 +26,10 @@ Execute = Callable[[str, str, list[str]], "subprocess.CompletedProcess[str]"]
 
 
 class ExecServer(http.server.ThreadingHTTPServer):
-    def __init__(self, port: int, certificate: Path, key: Path, execute: Execute) -> None:
+    def __init__(self, port: int, certificate: Path, key: Path, execute: Execute, log_of: Callable[[str], str]) -> None:
         super().__init__(("127.0.0.1", port), _Handler)
         self.execute = execute
+        self.log_of = log_of
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         context.load_cert_chain(certificate, key)
         self.socket = context.wrap_socket(self.socket, server_side=True)
@@ -45,6 +47,13 @@ class _Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         url = urlsplit(self.path)
         _, route, _namespace, pod, container = url.path.split("/")
+        if route == "containerLogs":
+            log = self.server.log_of(pod).encode()
+            self.send_response(200)
+            self.send_header("Content-Length", str(len(log)))
+            self.end_headers()
+            self.wfile.write(log)
+            return
         assert route == "exec" and PROTOCOL in self.headers["Sec-WebSocket-Protocol"], f"{self.path} is not known here"
         try:
             done = self.server.execute(pod, container, parse_qs(url.query)["command"])

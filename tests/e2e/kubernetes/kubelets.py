@@ -3,18 +3,21 @@ kube-proxy and the cluster's DNS follow the EndpointSlices. Any pod of the names
 
 from __future__ import annotations
 
+import random
 import subprocess
 import threading
 import time
 from pathlib import Path
 from typing import Any, Callable, Optional
 
+from cluster_address import ClusterAddress
 from control_plane import NAMESPACE, ControlPlane
 from kubelet_exec import ExecServer
 from pods import Container, Machine, Names, Pod, Spec, run
 
 BRIDGE = "pods"
 NETWORK = "10.244.0"
+API_ADDRESS = "10.96.0.1"
 OBJECTS = f"/api/v1/namespaces/{NAMESPACE}"
 ZONE_LABEL = "topology.kubernetes.io/zone"
 VOLUMES = 7
@@ -38,8 +41,10 @@ class Kubelets:
         run("ip", "address", "add", f"{NETWORK}.1/24", "dev", BRIDGE)
         run("ip", "link", "set", BRIDGE, "up")
         self._names = Names(directory, f"{NETWORK}.1")
-        self._machine = Machine(directory, programs_of, BRIDGE, self._names.address, self._secret, self._claimed_directory)
-        self._exec_server = ExecServer(plane.ports.take(), plane.certificate, plane.key, self._execute)
+        self._machine = Machine(directory, programs_of, BRIDGE, self._names.address, self._secret, self._claimed_directory,
+                                self._account_files, API_ADDRESS)
+        self._exec_server = ExecServer(plane.ports.take(), plane.certificate, plane.key, self._execute, self.log_of)
+        self._addresses = {API_ADDRESS: ClusterAddress(BRIDGE, API_ADDRESS, lambda: ("127.0.0.1", plane.port))}
         self._lock = threading.Lock()
         self._pods: dict[str, Pod] = {}  # by uid, also those that have ended
         self._reported: dict[str, Spec] = {}  # by uid
@@ -73,6 +78,12 @@ class Kubelets:
         with self._lock:
             return self.faults + [fault for pod in self._pods.values() for fault in pod.faults]
 
+    def log_of(self, name: str) -> str:
+        """Of all pods whose names begin so, also those that have ended."""
+        with self._lock:
+            files = dict.fromkeys(pod.log for pod in self._pods.values() if pod.name.startswith(name) and pod.log.exists())
+        return "".join(file.read_text(errors="replace") for file in files)
+
     def logs(self) -> str:
         with self._lock:
             files = sorted({pod.log for pod in self._pods.values() if pod.log.exists()})
@@ -88,6 +99,8 @@ class Kubelets:
         for pod in self._pods.values():
             pod.wait_ended()
         self._names.close()
+        for address in self._addresses.values():
+            address.close()
 
     def _add_volume(self, name: str) -> None:
         """In place of a storage class. Any machine can mount it."""
@@ -120,11 +133,15 @@ class Kubelets:
         if pod is None:
             with self._lock:
                 pod = self._pods[uid] = Pod(manifest, f"{NETWORK}.{len(self._pods) + 2}", self._machine)
-        report = {"ready": pod.is_ready(), "containers": [_container_status(one) for one in pod.containers]}
+        report: Spec = {"ready": pod.is_ready(), "containers": [_container_status(one) for one in pod.containers], "phase": "Running"}
+        if (code := pod.exit_code()) is not None:
+            report |= {"ready": False, "phase": "Failed" if code else "Succeeded"}
+            report["containers"][0] |= {"ready": False, "state": {"running": None, "terminated": {"exitCode": code}}}
         previous = self._reported.get(uid, {})
         if report == previous or any(one.process is None for one in pod.containers):
             return
-        status = {"phase": "Running", "podIP": pod.address, "podIPs": [{"ip": pod.address}], "containerStatuses": report["containers"]}
+        status = {"phase": report["phase"], "podIP": pod.address, "podIPs": [{"ip": pod.address}],
+                  "containerStatuses": report["containers"]}
         if not previous:  # The autoscaler ignores the CPU time of a pod without it.
             status["startTime"] = metadata["creationTimestamp"]
         if report["ready"] != previous.get("ready"):
@@ -142,6 +159,11 @@ class Kubelets:
     def _secret(self, name: str) -> dict[str, str]:
         data: dict[str, str] = self._plane.get(f"{OBJECTS}/secrets/{name}")["data"]
         return data
+
+    def _account_files(self, manifest: Spec) -> dict[str, str]:
+        path = f"{OBJECTS}/serviceaccounts/{manifest['spec']['serviceAccountName']}/token"
+        token = self._plane.request("POST", path, {"spec": {}}).json()["status"]["token"]
+        return {"token": token, "ca.crt": self._plane.certificate.read_text(), "namespace": NAMESPACE}
 
     def _claimed_directory(self, claim: str) -> Path:
         volume = self._plane.get(f"{OBJECTS}/persistentvolumeclaims/{claim}")["spec"]["volumeName"]
@@ -170,12 +192,21 @@ class Kubelets:
                     records.append((domain, address))
                     if "hostname" in endpoint:
                         records.append((f"{endpoint['hostname']}.{domain}", address))
+        for one in self._plane.get(f"{OBJECTS}/services")["items"]:
+            name, address = one["metadata"]["name"], one["spec"]["clusterIP"]
+            if address != "None":
+                records.append((f"{name}.{NAMESPACE}.svc.cluster.local", address))
+                self._serve_https(name, address)
         self._names.lead_to(sorted(records))
         with self._lock:
             for service, addresses in ready.items():
                 history = self._ready.setdefault(service, [])
                 if not history or history[-1][1] != sorted(addresses):
                     history.append((time.monotonic(), sorted(addresses)))
+
+    def _serve_https(self, service: str, address: str) -> None:
+        if address not in self._addresses:
+            self._addresses[address] = ClusterAddress(BRIDGE, address, lambda: (random.choice(self.endpoints(service)), 8443))
 
     def _ready_since(self, service: str, since: float) -> list[list[str]]:
         """The service's addresses at that time, and after each later change."""

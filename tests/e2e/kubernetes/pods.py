@@ -52,6 +52,8 @@ class Machine:
     nameserver: str
     secret: Callable[[str], dict[str, str]]  # a Secret's data, in base64
     claimed_directory: Callable[[str], Path]  # the volume of a PersistentVolumeClaim
+    account_files: Callable[[Spec], dict[str, str]]  # of a pod's service account
+    api_address: str
 
 
 @dataclass
@@ -134,6 +136,11 @@ class Pod:
     def is_ready(self) -> bool:
         return self._ready
 
+    def exit_code(self) -> Optional[int]:
+        """Of a pod that isn't restarted, once it has ended by itself."""
+        process = self.containers[0].process
+        return process.poll() if process is not None and self.spec["restartPolicy"] == "Never" else None
+
     def execute(self, name: str, *command: str) -> subprocess.CompletedProcess[str]:
         """As `kubectl exec` does, in the container of that name."""
         container = next(one for one in self.containers + self.sidecars if one.spec["name"] == name)
@@ -161,7 +168,7 @@ class Pod:
                     assert code == 0, f"the init container {spec['name']} ended with code {code}"
             for container in self.containers:
                 self._start(container)
-            while not self.is_terminating():
+            while not self.is_terminating() and self.exit_code() is None:
                 self._watch()
                 time.sleep(TICK_SECONDS)
             self._terminate()
@@ -181,6 +188,7 @@ class Pod:
         run("ip", "address", "add", f"{self.address}/24", "dev", "eth0")
         run("ip", "link", "set", "eth0", "up")
         run("ip", "link", "set", "lo", "up")
+        run("ip", "route", "add", "default", "via", self.machine.nameserver)
         run("nsenter", f"--target={os.getpid()}", "--net", "ip", "link", "set", outside, "master", self.machine.bridge, "up")
 
     def _prepare_volumes(self) -> None:
@@ -198,10 +206,15 @@ class Pod:
             self._volumes[volume["name"]] = place
             if "secret" in volume:
                 for name, content in self.machine.secret(volume["secret"]["secretName"]).items():
+                    if name not in [item["key"] for item in volume["secret"].get("items", [{"key": name}])]:
+                        continue
                     (place / name).write_bytes(base64.b64decode(content))
                     (place / name).chmod(volume["secret"].get("defaultMode", 0o644))
                     os.chown(place / name, 0, group)
-            elif not volume["name"].startswith("kube-api-access-"):  # stays empty: pods don't reach the API server here
+            elif volume["name"].startswith("kube-api-access-"):
+                for name, content in self.machine.account_files(self.manifest).items():
+                    (place / name).write_text(content)
+            else:
                 assert claim or "emptyDir" in volume, f"volumes such as {volume} are not known here"
                 place.chmod(0o2775 if claim else 0o2777)
                 os.chown(place, 0, group)
@@ -228,7 +241,8 @@ class Pod:
         return self.address if path == "status.podIP" else str(self.manifest[part][name])
 
     def _environment(self, spec: Spec) -> dict[str, str]:
-        found = {"PATH": "/usr/local/bin:/usr/bin:/bin"}
+        found = {"PATH": "/usr/local/bin:/usr/bin:/bin", "KUBERNETES_SERVICE_HOST": self.machine.api_address,
+                 "KUBERNETES_SERVICE_PORT": "443"}
         for source in spec.get("envFrom", []):
             secret = self.machine.secret(source["secretRef"]["name"])
             found |= {name: base64.b64decode(value).decode() for name, value in secret.items()}
@@ -280,6 +294,8 @@ class Pod:
                 self._probe(container)
                 continue
             assert container.process is not None
+            if self.spec["restartPolicy"] == "Never":
+                continue
             if container.restart_at == 0.0:
                 container.ready = False
                 container.exit_codes.append(container.process.returncode)
@@ -325,7 +341,7 @@ class Pod:
         for group in [self.containers, *([sidecar] for sidecar in reversed(self.sidecars))]:
             codes = self._stop(group, self._kill_at)
             # SIGTERM may simply end a program that is still starting. The kubelet starts a removed node again and again.
-            accepted = (0,) if all(one.started for one in group) else (0, -signal.SIGTERM)
+            accepted = (0,) if all(one.started for one in group) and self.spec["restartPolicy"] != "Never" else (0, -signal.SIGTERM)
             if any(code not in accepted for code in codes):
                 self.faults.append(f"{self.name}: {[one.spec['name'] for one in group]} answered SIGTERM with exit codes {codes}")
         self._ready = False

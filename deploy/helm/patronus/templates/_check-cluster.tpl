@@ -6,7 +6,7 @@ only ever refuses: no manifest depends on it.
 {{- if lookup "v1" "ServiceAccount" .Release.Namespace "default" }}
   {{- include "patronus.checkSecrets" . }}
   {{- include "patronus.checkNeighbours" . }}
-  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+  {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "patronus.name" .) }}
     {{- include "patronus.checkShrinking" (list $ .) }}
     {{- include "patronus.checkStorage" (list $ .) }}
   {{- else }}
@@ -16,7 +16,7 @@ only ever refuses: no manifest depends on it.
 {{- end }}
 
 {{- define "patronus.checkSecrets" }}
-{{- $name := .Release.Name }}
+{{- $name := include "patronus.name" . }}
 {{- $keys := list "cluster-secret" }}
 {{- range until (int .Values.replicas) }}
   {{- $keys = concat $keys (list (printf "%s-%d.crt" $name .) (printf "%s-%d.key" $name .)) }}
@@ -25,11 +25,16 @@ only ever refuses: no manifest depends on it.
 {{- if .Values.readReplicas.enabled }}
   {{- $_ := set $needed (print $name "-replica-keys") (list "cluster-secret" "replicas.crt" "replicas.key") }}
 {{- end }}
+{{- /* The Job makes them from the CA, which it creates for a new cluster. */}}
+{{- $isNew := not (or (lookup "v1" "Secret" .Release.Namespace (print $name "-keys")) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "data-%s-0" $name))) }}
+{{- if and (include "patronus.hasJobs" .) (or $isNew (lookup "v1" "Secret" .Release.Namespace (print $name "-ca"))) }}
+  {{- $needed = dict }}
+{{- end }}
 {{- range $secret, $files := $needed }}
   {{- $data := (lookup "v1" "Secret" $.Release.Namespace $secret).data | default dict }}
   {{- range $files }}
     {{- if not (hasKey $data .) }}
-      {{- fail (printf "There is no Secret %s with %s in the namespace %s. Make the certificates and the cluster secret first, in a directory that you keep:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
+      {{- fail (printf "There is no Secret %s with %s in the namespace %s. Store the certificates and the cluster secret first. If volumes of the cluster exist, name the directory that has its keys:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -46,9 +51,13 @@ only ever refuses: no manifest depends on it.
   {{- $labels := .spec.selector.matchLabels | default dict }}
   {{- if eq (get $labels "app.kubernetes.io/name") "patronus" }}
     {{- $isPlain := not (hasKey $labels "app.kubernetes.io/instance") }}
-    {{- if eq .metadata.name $.Release.Name }}
+    {{- if eq .metadata.name (include "patronus.name" $) }}
       {{- if ne $isPlain $.Values.likeManifests }}
         {{- fail (printf "Set likeManifests=%t: the StatefulSet %s was made that way, and its labels can't change." $isPlain .metadata.name) }}
+      {{- end }}
+    {{- else if eq .metadata.name $.Release.Name }}
+      {{- if eq (get (.metadata.annotations | default dict) "meta.helm.sh/release-name") $.Release.Name }}
+        {{- fail (printf "Set fullnameOverride=%s: this release has a cluster of that name, which an empty one would replace." .metadata.name) }}
       {{- end }}
     {{- else if or $isPlain $.Values.likeManifests }}
       {{- fail (printf "The namespace %s has the cluster %s already, and one with the labels of the plain manifests must be alone. Use another namespace." $.Release.Namespace .metadata.name) }}
@@ -61,7 +70,7 @@ only ever refuses: no manifest depends on it.
 {{- define "patronus.checkShrinking" }}
 {{- $top := first . }}
 {{- $set := last . }}
-{{- $name := $top.Release.Name }}
+{{- $name := include "patronus.name" $top }}
 {{- $commands := "" }}
 {{- range untilStep (int $top.Values.replicas) (int $set.spec.replicas) 1 | toStrings | reverse }}
   {{- $pod := printf "%s-%s" $name . }}
@@ -98,7 +107,7 @@ only ever refuses: no manifest depends on it.
 
 {{/* The volumes outlive the StatefulSet, and the cluster on them still has all its members. */}}
 {{- define "patronus.checkVolumes" }}
-{{- $claim := printf "data-%s-%d" .Release.Name (int .Values.replicas) }}
+{{- $claim := printf "data-%s-%d" (include "patronus.name" .) (int .Values.replicas) }}
 {{- if lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
   {{- fail (printf "The volume %s is left from a cluster with more than %d nodes. Set replicas to the number that it had. If that node was removed, delete its PersistentVolumeClaim." $claim (int .Values.replicas)) }}
 {{- end }}

@@ -3,8 +3,18 @@
 {{- $values := .Values }}
 
 {{- /* Services are named after the release. YAML would read the listed words as no text. */}}
-{{- if or (not (regexMatch "^[a-z][a-z0-9-]{0,39}$" .Release.Name)) (has .Release.Name (list "y" "n" "yes" "no" "on" "off" "true" "false" "null")) }}
-  {{- fail (printf "The release can't be called %q. Take a name such as dashboard: up to 40 letters, digits and hyphens, with a letter first." .Release.Name) }}
+{{- if or (not (regexMatch "^[a-z][a-z0-9-]{0,39}$" (include "patronus.name" .))) (has (include "patronus.name" .) (list "y" "n" "yes" "no" "on" "off" "true" "false" "null")) }}
+  {{- fail (printf "The release can't be called %q. Take a name such as dashboard, or set fullnameOverride: up to 40 letters, digits and hyphens, with a letter first." (include "patronus.name" .)) }}
+{{- end }}
+
+{{- if eq (toString $values.enabled) "false" }}
+  {{- fail "enabled=false works only in a subchart whose dependency has `condition: patronus.enabled` in the parent's Chart.yaml." }}
+{{- end }}
+
+{{- range list "name" "instance" "component" }}
+  {{- if hasKey ($values.podLabels | default dict) (print "app.kubernetes.io/" .) }}
+    {{- fail (printf "Take app.kubernetes.io/%s out of podLabels: the chart selects its pods by it." .) }}
+  {{- end }}
 {{- end }}
 
 {{- if not (has (int $values.replicas) (list 3 5 7)) }}

@@ -1,8 +1,24 @@
+{{/* The name of the StatefulSet and of the clients' Service, with which all other names begin. A subchart leaves the release's to its parent. */}}
+{{- define "patronus.name" -}}
+{{ .Values.fullnameOverride | default (ternary (print .Release.Name "-" .Chart.Name) .Release.Name (contains "/charts/" .Template.BasePath)) }}
+{{- end }}
+
+{{/* Not empty if the release has Jobs. Values that are reused from release 0.3.0 have no `jobs`, and its image can't run them. */}}
+{{- define "patronus.hasJobs" -}}
+{{ if and (.Values.jobs).enabled (not (regexMatch "^v?0\\.[0-3]\\." .Values.image.tag)) }}yes{{ end }}
+{{- end }}
+
+{{/* No Service or budget selects these pods. */}}
+{{- define "patronus.jobLabels" -}}
+app.kubernetes.io/name: patronus-jobs
+app.kubernetes.io/instance: {{ include "patronus.name" . | quote }}
+{{- end }}
+
 {{/* The labels of all pods of the release. They are in selectors, which Kubernetes never lets change. */}}
 {{- define "patronus.labels" -}}
 app.kubernetes.io/name: patronus
 {{- if not .Values.likeManifests }}
-app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/instance: {{ include "patronus.name" . | quote }}
 {{- end }}
 {{- end }}
 
@@ -23,7 +39,7 @@ app.kubernetes.io/component: replica
 
 {{/* For objects that are in no namespace. Neither part has a dot, so no two releases get the same name. */}}
 {{- define "patronus.clusterWideName" -}}
-{{ .Release.Name }}.{{ .Release.Namespace }}.patronus
+{{ include "patronus.name" . }}.{{ .Release.Namespace }}.patronus
 {{- end }}
 
 {{- define "patronus.priorityClass" -}}
@@ -44,5 +60,5 @@ kubectl -n {{ .Release.Namespace }}
 {{- end }}
 
 {{- define "patronus.keysCommand" -}}
-deploy/kubernetes/keys.sh -n {{ .Release.Namespace }} {{ .Release.Name }} DIRECTORY
+deploy/kubernetes/keys.sh -n {{ .Release.Namespace }} {{ include "patronus.name" . }} DIRECTORY
 {{- end }}

@@ -2,10 +2,23 @@
 
 {{- define "patronus.podSettings" -}}
 automountServiceAccountToken: false
-enableServiceLinks: false
 {{- with .Values.serviceAccountName }}
 serviceAccountName: {{ . | quote }}
 {{- end }}
+{{ include "patronus.anyPod" . }}
+{{- end }}
+
+{{/* Takes the context and the labels that select the pod. */}}
+{{- define "patronus.podLabels" -}}
+{{ last . }}
+{{- with (first .).Values.podLabels }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+
+{{/* Also for the pods of Jobs. */}}
+{{- define "patronus.anyPod" -}}
+enableServiceLinks: false
 {{- with .Values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
@@ -71,7 +84,7 @@ securityContext:
 {{- define "patronus.chosenEnv" -}}
 # For the commands that the dashboard shows. All pods name the same one, since each has a login of its own.
 - name: PATRONUS_CTL_COMMAND
-  value: kubectl -n $(POD_NAMESPACE) exec -it {{ .Release.Name }}-0 -- patronusctl
+  value: kubectl -n $(POD_NAMESPACE) exec -it {{ include "patronus.name" . }}-0 -- patronusctl
 {{- if .Values.ingress.enabled }}
 # Behind an Ingress the nodes tell clients apart by X-Forwarded-For. They believe it only from these addresses: those of
 # the controller's pods. With wrong ones all clients count as one, and one's wrong passwords slow down the others' logins.
@@ -103,7 +116,7 @@ securityContext:
 
 {{/* The ports for Redis and etcd that are on, as a list in YAML. */}}
 {{- define "patronus.listeners" -}}
-{{- $host := printf "%s.%s.svc" .Release.Name .Release.Namespace }}
+{{- $host := printf "%s.%s.svc" (include "patronus.name" .) .Release.Namespace }}
 {{- if .Values.redis.enabled }}
 - {name: redis, port: 6379, url: {{ .Values.redis.url | default (printf "rediss://%s:6379" $host) | quote }}}
 {{- end }}
@@ -150,7 +163,7 @@ readinessProbe:
 {{- define "patronus.commonVolumes" -}}
 - name: authority
   secret:
-    secretName: {{ .Release.Name }}-authority
+    secretName: {{ include "patronus.name" . }}-authority
     defaultMode: 0444
 - name: tmp
   emptyDir:

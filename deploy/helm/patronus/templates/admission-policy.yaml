@@ -9,6 +9,8 @@ metadata:
     {{- include "patronus.labels" . | nindent 4 }}
 spec:
   matchConstraints:
+    matchPolicy: Equivalent
+    objectSelector: {}
     namespaceSelector:
       matchLabels:
         kubernetes.io/metadata.name: {{ quote .Release.Namespace }}
@@ -17,14 +19,15 @@ spec:
         apiVersions: [v1]
         operations: [UPDATE]
         resources: [statefulsets]
-        resourceNames: [{{ .Release.Name }}]
+        scope: "*"
+        resourceNames: [{{ include "patronus.name" . }}]
   validations:
     - expression: >-
         object.spec.replicas >= oldObject.spec.replicas ||
         !has(oldObject.status.readyReplicas) || object.spec.replicas >= oldObject.status.readyReplicas
       message: >-
         Fewer replicas would stop nodes that still count for the majority. Remove each of them first, the highest number first:
-        {{ include "patronus.kubectl" . }} exec {{ .Release.Name }}-0 -- patronusctl --yes node remove {{ .Release.Name }}-NUMBER
+        {{ include "patronus.kubectl" . }} exec {{ include "patronus.name" . }}-0 -- patronusctl --yes node remove {{ include "patronus.name" . }}-NUMBER
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

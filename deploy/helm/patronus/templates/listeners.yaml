@@ -4,7 +4,7 @@
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ $.Release.Name }}-{{ .name }}
+  name: {{ include "patronus.name" $ }}-{{ .name }}
   labels: &labels
     {{- include "patronus.labels" $ | nindent 4 }}
 spec:
@@ -14,4 +14,5 @@ spec:
   ingress:
     - ports:
         - port: {{ .name }}
+          protocol: TCP
 {{- end }}

@@ -1,8 +1,8 @@
-# Machines are drained one at a time, each when the pod of the last one is ready again. update.sh obeys this too.
+# Machines are drained one at a time, each when the pod of the last one is ready again. Updates obey this too.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "patronus.name" . }}
   labels: &labels
     {{- include "patronus.voterLabels" . | nindent 4 }}
 spec:
@@ -15,7 +15,7 @@ spec:
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "patronus.name" . }}
   labels:
     {{- include "patronus.voterLabels" . | nindent 4 }}
 spec:
@@ -26,6 +26,7 @@ spec:
   ingress:
     - ports:
         - port: https
+          protocol: TCP
       {{- if .Values.ingress.enabled }}
       from:
         # Any other pod could claim to be any client, which counts for wrong passwords. So only the namespace of the Ingress's
@@ -42,9 +43,15 @@ spec:
         - podSelector:
             matchLabels:
               {{- include "patronus.voterLabels" . | nindent 14 }}
+        {{- if include "patronus.hasJobs" . }}
+        - podSelector:
+            matchLabels:
+              {{- include "patronus.jobLabels" . | nindent 14 }}
+        {{- end }}
       {{- end }}
     - ports:
         - port: peers
+          protocol: TCP
       from:
         - podSelector:
             matchLabels:

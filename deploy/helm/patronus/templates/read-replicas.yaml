@@ -1,5 +1,5 @@
 {{- if .Values.readReplicas.enabled }}
-{{- $name := .Release.Name -}}
+{{- $name := include "patronus.name" . -}}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -14,7 +14,7 @@ spec:
     matchLabels: *labels
   template:
     metadata:
-      labels: *labels
+      labels: {{- include "patronus.podLabels" (list . (include "patronus.replicaLabels" .)) | nindent 8 }}
       annotations:
         # Otherwise the emptyDir keeps the cluster's autoscaler from removing the machine.
         {{- merge (dict) .Values.podAnnotations (dict "cluster-autoscaler.kubernetes.io/safe-to-evict" "true") | toYaml | nindent 8 }}
@@ -38,6 +38,7 @@ spec:
             - name: PATRONUS_ZONE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: PATRONUS_PEERS
               value: dns:{{ $name }}-nodes:7443
@@ -54,6 +55,7 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             {{- include "patronus.chosenEnv" . | nindent 12 }}
           {{- include "patronus.ports" . | nindent 10 }}
@@ -144,6 +146,7 @@ spec:
   ingress:
     - ports:
         - port: peers
+          protocol: TCP
       from:
         - podSelector:
             matchLabels: *labels

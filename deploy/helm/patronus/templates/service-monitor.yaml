@@ -2,7 +2,7 @@
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "patronus.name" . }}
   labels: {{- merge (include "patronus.labels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
 spec:
   selector:
@@ -13,16 +13,16 @@ spec:
       scheme: https
       interval: {{ .Values.serviceMonitor.interval }}
       tlsConfig:
-        serverName: {{ .Release.Name }}
+        serverName: {{ include "patronus.name" . }}
         ca:
           secret:
-            name: {{ .Release.Name }}-authority
+            name: {{ include "patronus.name" . }}-authority
             key: ca.crt
       relabelings:
         # The service for clients leads to the same pods once more.
         - action: keep
           sourceLabels: [__meta_kubernetes_service_name]
-          regex: {{ .Release.Name }}-(nodes|replicas)
+          regex: {{ include "patronus.name" . }}-(nodes|replicas)
         # The names that the alerts of Patronus expect.
         - action: replace
           targetLabel: job

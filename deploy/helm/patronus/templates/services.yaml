@@ -2,7 +2,7 @@
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}-nodes
+  name: {{ include "patronus.name" . }}-nodes
   labels: &labels
     {{- include "patronus.voterLabels" . | nindent 4 }}
 spec:
@@ -21,7 +21,7 @@ spec:
 apiVersion: v1
 kind: Service
 metadata:
-  name: {{ .Release.Name }}
+  name: {{ include "patronus.name" . }}
   labels:
     {{- include "patronus.voterLabels" . | nindent 4 }}
   {{- if or .Values.ingress.enabled .Values.service.annotations }}
@@ -29,7 +29,7 @@ metadata:
     {{- if .Values.ingress.enabled }}
     # The controller talks HTTPS to the pods, and checks their certificates.
     haproxy.org/server-ssl: "true"
-    haproxy.org/server-ca: {{ .Release.Namespace }}/{{ .Release.Name }}-authority
+    haproxy.org/server-ca: {{ .Release.Namespace }}/{{ include "patronus.name" . }}-authority
     haproxy.org/check-http: GET /health/ready
     haproxy.org/check-interval: 1s
     # Watches are silent while nothing changes, and a snapshot may take a minute. The controller's default is 50 s.

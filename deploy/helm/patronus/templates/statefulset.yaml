@@ -1,6 +1,6 @@
 {{- include "patronus.checkValues" . }}
 {{- include "patronus.checkCluster" . }}
-{{- $name := .Release.Name }}
+{{- $name := include "patronus.name" . }}
 {{- $backup := .Values.backup -}}
 apiVersion: apps/v1
 kind: StatefulSet
@@ -13,7 +13,7 @@ spec:
   replicas: {{ .Values.replicas }}
   # A pod is ready only in a cluster, and a new cluster needs all its pods: one after the other would wait for ever.
   podManagementPolicy: Parallel
-  # update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
+  # The chart's Job or update.sh replaces the pods. RollingUpdate ignores the disruption budget: during a machine's drain it stops a second pod.
   updateStrategy:
     type: OnDelete
   # Load balancers send clients to the new pod before the next one stops.
@@ -26,13 +26,16 @@ spec:
     matchLabels: *labels
   template:
     metadata:
-      labels: *labels
+      labels: {{- include "patronus.podLabels" (list . (include "patronus.voterLabels" .)) | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
       # PATRONUS_DRAIN_GRACE, 15 s for requests under way, and 12 s for the backup's last upload.
       terminationGracePeriodSeconds: {{ add .Values.drainSeconds 35 }}
+      {{- with .Values.priorityClassName }}
+      priorityClassName: {{ . | quote }}
+      {{- end }}
       {{- include "patronus.podSettings" . | nindent 6 }}
       affinity:
         {{- if .Values.zones.names }}
@@ -72,10 +75,12 @@ spec:
             - name: POD_NAME
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.name
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             - name: PATRONUS_NODE_ID
               value: $(POD_NAME)
@@ -85,6 +90,7 @@ spec:
             - name: PATRONUS_ZONE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: PATRONUS_PEERS
               value: dns:{{ $name }}-nodes:7443
@@ -172,10 +178,14 @@ spec:
           emptyDir:
             sizeLimit: 100Mi
         {{- end }}
+  # The list is compared as a whole, so it has the API server's defaults. Argo CD would otherwise always see a difference.
   volumeClaimTemplates:
-    - metadata:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: data
       spec:
+        volumeMode: Filesystem
         accessModes: [ReadWriteOnce]
         {{- with .Values.storage.className }}
         storageClassName: {{ quote . }}

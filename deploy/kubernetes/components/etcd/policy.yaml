@@ -13,3 +13,4 @@ spec:
   ingress:
     - ports:
         - port: etcd
+          protocol: TCP

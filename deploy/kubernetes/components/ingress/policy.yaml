@@ -7,6 +7,7 @@ spec:
   ingress:
     - ports:
         - port: https
+          protocol: TCP
       from:
         # Any other pod could claim to be any client, which counts for wrong passwords. So only the namespace of the Ingress's
         # controller is named here, and that of Prometheus if it runs in this cluster.
@@ -20,6 +21,7 @@ spec:
               app.kubernetes.io/component: dashboard
     - ports:
         - port: peers
+          protocol: TCP
       from:
         - podSelector:
             matchLabels:

@@ -13,3 +13,4 @@ spec:
   ingress:
     - ports:
         - port: redis
+          protocol: TCP

@@ -14,7 +14,9 @@ spec:
     matchLabels: *labels
   template:
     metadata:
-      labels: *labels
+      labels:
+        app.kubernetes.io/name: patronus
+        app.kubernetes.io/component: replica
       annotations:
         # Otherwise the emptyDir keeps the cluster's autoscaler from removing the machine.
         cluster-autoscaler.kubernetes.io/safe-to-evict: "true"
@@ -43,6 +45,7 @@ spec:
             - name: PATRONUS_ZONE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: PATRONUS_PEERS
               value: dns:dashboard-nodes:7443
@@ -69,6 +72,7 @@ spec:
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
+                  apiVersion: v1
                   fieldPath: metadata.namespace
             # For the commands that the dashboard shows. All pods name the same one, since each has a login of its own.
             - name: PATRONUS_CTL_COMMAND

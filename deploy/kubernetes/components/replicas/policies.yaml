@@ -16,6 +16,7 @@ spec:
   ingress:
     - ports:
         - port: peers
+          protocol: TCP
       from:
         - podSelector:
             matchLabels: *labels

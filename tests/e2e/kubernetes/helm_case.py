@@ -1,0 +1,71 @@
+"""What the tests of the Helm chart on the real control plane share."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import tempfile
+from pathlib import Path
+
+from certificates import patronusctl
+from cluster import ROOT
+from helm import Helm, of_release
+from kubelets import OBJECTS
+from kubernetes_case import SERVICE, Command, KubernetesCase
+from manifests import SOURCE
+
+PODS = ["dashboard-0", "dashboard-1", "dashboard-2"]
+MACHINES = [f"machine-{number}" for number in range(1, 6)]
+DRAIN = "drainSeconds=12"  # The probe notices a removed node within 4 s, and kube-proxy takes 5 s more.
+NO_JOBS = "jobs.enabled=false"
+QUICK = f"{DRAIN},{NO_JOBS}"
+
+
+class HelmCase(KubernetesCase):
+    major = 4
+
+    def setUp(self) -> None:
+        self.helm = Helm(self.major, Path(self.enterContext(tempfile.TemporaryDirectory(prefix="patronus-helm-"))))
+        super().setUp()
+        self.helm.kubeconfig = self.plane.kubeconfig
+        self.plane.environment["PATH"] = f"{patronusctl().parent}:{self.plane.environment['PATH']}"
+        self.keys = self.directory / "keys"
+        self.authority = self.keys / "tls" / "ca.crt"
+
+    def make_keys(self, release: str, directory: Path, *options: str, exit_code: int = 0) -> str:
+        return self.finish(self.start(str(SOURCE / "keys.sh"), release, str(directory), *options), exit_code).output()
+
+    def follow(self, text: str, program: str) -> list[Command]:
+        """Runs the commands of a note or a refusal that have this word."""
+        lines = [shlex.split(line) for line in re.findall(r"^  (\S.*)$", text, re.MULTILINE) if program in line]
+        self.assertTrue(lines, text)
+        return [self.finish(self.start(str(ROOT / first) if "/" in first else first, *others)) for first, *others in lines]
+
+    def install(self, release: str, *values: str) -> None:
+        self.follow(self.helm.run("install", *of_release(release, QUICK, *values)), "update.sh")
+
+    def upgrade(self, *values: str) -> str:
+        return self.helm.run("upgrade", *of_release("dashboard", QUICK, *values))
+
+    def refused_upgrade(self, *values: str) -> str:
+        return self.helm.refusal("upgrade", *of_release("dashboard", QUICK, *values))
+
+    def uninstall(self) -> None:
+        self.helm.run("uninstall", "dashboard")
+        self.wait_for("the pods to end", lambda: not self.kubelets.pods() and not self.kubelets.endpoints(SERVICE))
+
+    def stored_keys(self) -> set[str]:
+        self.wait_for("the service to lead to the pods", lambda: self.kubelets.endpoints(SERVICE))
+        return set(self.logged_in().list_all("load"))
+
+    def secrets(self) -> dict[str, str]:
+        """Their versions, without those in which Helm keeps its releases."""
+        return {one["metadata"]["name"]: one["metadata"]["resourceVersion"] for one in self.plane.get(f"{OBJECTS}/secrets")["items"]
+                if one["type"] == "Opaque"}
+
+    def uids(self) -> dict[str, str]:
+        return {one["metadata"]["name"]: one["metadata"]["uid"] for one in self.plane.get(f"{OBJECTS}/pods")["items"]
+                if "deletionTimestamp" not in one["metadata"]}
+
+    def wait_for_tolerance(self, nodes: int) -> None:
+        self.wait_for(f"{nodes} nodes to be spare", lambda: self.status().get("failure_tolerance") == nodes)
