@@ -111,7 +111,7 @@ Result<> check_dns_settings(const contract::AcmeTask& task, const std::string& h
 
 Result<Lego> prepare_lego(const contract::AcmeTask& task, const std::string& program,
                           const std::string& directory) {
-  const Lego lego = TRY(find_version(program));
+  Lego lego = TRY(find_version(program));
   const LegoRun run = TRY(lego_run(task, lego, directory));
   if (!task.dns_provider.empty()) {
     ChildCommand command{program, "dnshelp", "--code=" + task.dns_provider};

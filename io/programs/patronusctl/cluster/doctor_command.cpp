@@ -24,8 +24,8 @@
 #include "io/programs/patronusctl/client/verbs.h"
 #include "io/programs/patronusctl/cluster/bundle.h"
 #include "io/programs/patronusctl/cluster/network_table.h"
+#include "io/programs/patronusctl/cluster/own_node.h"
 #include "io/programs/patronusctl/cluster/production.h"
-#include "io/programs/patronusctl/setup/own_node.h"
 
 namespace patronus::ctl {
 namespace {

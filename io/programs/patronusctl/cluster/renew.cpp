@@ -18,7 +18,7 @@
 #include "io/programs/patronusctl/certificates/validity.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/client/cluster.h"
-#include "io/programs/patronusctl/setup/own_node.h"
+#include "io/programs/patronusctl/cluster/own_node.h"
 #include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/tokens/renewal_token.h"

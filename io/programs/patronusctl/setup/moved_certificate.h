@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "io/programs/patronusctl/setup/own_node.h"
+#include "io/programs/patronusctl/cluster/own_node.h"
 
 namespace patronus::ctl {
 

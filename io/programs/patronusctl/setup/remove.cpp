@@ -24,8 +24,8 @@
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/verbs.h"
+#include "io/programs/patronusctl/cluster/own_node.h"
 #include "io/programs/patronusctl/cluster/start_node.h"
-#include "io/programs/patronusctl/setup/own_node.h"
 
 namespace patronus::ctl {
 namespace {

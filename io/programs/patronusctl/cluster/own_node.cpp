@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/setup/own_node.h"
+#include "io/programs/patronusctl/cluster/own_node.h"
 
 #include <chrono>
 #include <utility>
