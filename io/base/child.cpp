@@ -45,6 +45,7 @@ Result<Child> Child::start(ChildCommand command, const ChildOptions& options) {
   // Of two variables with the same name, programs take the first.
   std::vector<std::string> added = options.variables;
   std::vector<char*> variables;
+  variables.reserve(added.size());
   for (std::string& variable : added) variables.push_back(variable.data());
   for (char** inherited = environ; *inherited != nullptr; ++inherited) variables.push_back(*inherited);
   variables.push_back(nullptr);

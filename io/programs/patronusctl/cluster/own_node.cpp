@@ -34,8 +34,9 @@ HttpReply OwnNode::ask(const std::string& address, Question question) {
 }
 
 HttpReply OwnNode::diagnose(const std::string& address, Question question) {
-  const Answer<contract::ClusterStatus> open(ask(address, to(contract::kGetStatus)));
-  if (open.status != 200) return open;
+  HttpReply reply = ask(address, to(contract::kGetStatus));
+  if (reply.status != 200) return reply;
+  const Answer<contract::ClusterStatus> open(std::move(reply));
   auth::OpensslCrypto crypto(config_.cluster_secrets.back());
   question.headers.push_back("Authorization: Recovery " + auth::recovery_token(open->cluster_id, crypto));
   return ask(address, std::move(question));

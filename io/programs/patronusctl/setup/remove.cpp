@@ -85,7 +85,7 @@ void check_last_node(Cluster& cluster, const RemovalWish& wish) {
 void leave_as_node(Cluster& cluster, const NodeId& id, const contract::ClusterStatus& status) {
   const bool is_leaving = status.node(id) != nullptr && status.node(id)->state == "leaving";
   if (!is_leaving) {
-    const auto removal = attempt(cluster, to(contract::kRemoveNode, id).query("revoke", "1").once());
+    const HttpReply removal = cluster.ask(to(contract::kRemoveNode, id).query("revoke", "1").once());
     if (problem_of(removal).code == "unknown_certificate")
       call(cluster, to(contract::kRemoveNode, id));
     else
@@ -108,7 +108,7 @@ void add_balancer_steps(Cluster& cluster, bool may_leave, RemovalSteps& steps) {
   if (self && may_leave) {
     steps.push_back(
         {"remove load balancer " + self->name + " from the cluster", [&cluster, name = self->name] {
-           const auto removal = attempt(cluster, to(contract::kRemoveBalancer, name).repeatable());
+           const HttpReply removal = cluster.ask(to(contract::kRemoveBalancer, name).repeatable());
            if (removal.status != 404) successful(removal);
          }});
   }
