@@ -67,6 +67,8 @@ def keys_of_api(node: Node, namespaces: Iterable[str], **parameters: Any) -> Row
 
 def tables_of_api(node: Node, namespaces: Iterable[str]) -> dict[str, Rows]:
     tables = {name: listed(node, name, consistency="linearizable") for name in ("sites", "policies", "paths", "audit")}
+    for record in tables["audit"]:
+        del record["user_name"], record["object_name"]  # the API looks them up; they are no part of a record
     tables["endpoints"] = [{"site_id": site["id"], "position": position, "cost_unknown": False, "gateway": None, "interface": None,
                             **endpoint}
                            for site in tables["sites"] for position, endpoint in enumerate(site.pop("endpoints"))]
