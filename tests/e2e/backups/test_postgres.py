@@ -86,7 +86,7 @@ class Export(ExportCase):
 
     def test_a_users_table_without_login_columns_gets_them_where_that_is_possible(self) -> None:
         self.export()
-        self.copy.sql("ALTER TABLE users DROP invited_until, DROP provider, DROP factors, DROP lacks_factor, "
+        self.copy.sql("ALTER TABLE users DROP invited_until, DROP provider, DROP factors, DROP lacks_factor, DROP username, "
                       "ADD provider text DEFAULT 'mine'")
         user = {"email": "new@example.org", "name": "New", "role": "viewer", "password": "a password for this test"}
         self.assert_status(self.node.post("/api/v1/users", user), 201)

@@ -74,9 +74,8 @@ void Schema::create(const std::string& cluster_id) {
 
 // Returns false if the table must stay without them. A user's own column of the same name is never
 // overwritten.
-bool Schema::add_columns(const ExportTable& wanted) {
+bool Schema::add_columns(const ExportTable& wanted, std::span<const Column> columns) {
   const std::string table = qualified(name_, wanted.name);
-  const auto columns = wanted.columns.last(wanted.added_columns);
   std::string names;
   std::string additions;
   for (const Column& column : columns) {
@@ -153,7 +152,12 @@ void Schema::claim(const Claim& claim, const std::string& replaced) {
   if (stored.count == 0) throw superseded(state());
   narrow_tables_.clear();
   for (const ExportTable* table : export_tables()) {
-    if (table->added_columns > 0 && !add_columns(*table)) narrow_tables_.insert(table->name);
+    size_t missing = table->added_columns[0] + table->added_columns[1];
+    for (const size_t count : table->added_columns) {
+      if (count > 0 && !add_columns(*table, table->columns.last(missing).first(count))) break;
+      missing -= count;
+    }
+    if (missing > 0) narrow_tables_.emplace(table->name, missing);
   }
 }
 
@@ -182,8 +186,8 @@ ChangedRows Schema::commit(uint64_t revision, const std::set<std::string>& names
 void Schema::upsert(const ExportTable& table, const RowList& rows) {
   if (rows.empty()) return;
   ExportTable stored = table;
-  if (narrow_tables_.contains(table.name))
-    stored.columns = table.columns.first(table.columns.size() - table.added_columns);
+  if (const auto narrow = narrow_tables_.find(table.name); narrow != narrow_tables_.end())
+    stored.columns = table.columns.first(table.columns.size() - narrow->second);
   changed_[table.name].written += database_.run(upsert_sql(name_, stored), {rows.json()}).count;
 }
 

@@ -2,10 +2,12 @@
 // who may write them.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -68,13 +70,13 @@ class Schema {
 
  private:
   void create(const std::string& cluster_id);
-  [[nodiscard]] bool add_columns(const ExportTable& wanted);
+  [[nodiscard]] bool add_columns(const ExportTable& wanted, std::span<const Column> columns);
   ExportState read_state(std::string_view locking);
   std::string state_table() const { return qualified(name_, "export_state"); }
 
   Database database_;
   std::string name_;
-  std::set<std::string_view> narrow_tables_;  // that must stay without their added columns
+  std::map<std::string_view, size_t> narrow_tables_;  // that must stay without so many of their last columns
   ChangedRows changed_;
   bool has_kept_keys_ = false;
 };

@@ -71,7 +71,8 @@ constexpr Column kUserColumns[] = {{"id", "text"},
                                    {"invited_until", "timestamptz"},
                                    {"provider", "text"},
                                    {"factors", "text[]"},
-                                   {"lacks_factor", "boolean"}};
+                                   {"lacks_factor", "boolean"},
+                                   {"username", "text"}};
 constexpr Column kAuditColumns[] = {{"revision", "bigint"}, {"at", "timestamptz"}, {"user_id", "text"},
                                     {"action", "text"},     {"object", "text"},    {"detail", "text"}};
 // A key may have 4,096 bytes, and an entry of a B-tree only 2,704. So the primary key has the key's hash.
@@ -173,11 +174,11 @@ std::string same_key(const ExportTable& table) {
 
 }  // namespace
 
-const ExportTable kSitesTable{"sites", 1, kSiteColumns, 1};
-const ExportTable kEndpointsTable{"endpoints", 2, kEndpointColumns, 3};
-const ExportTable kPoliciesTable{"policies", 1, kPolicyColumns, 3};
+const ExportTable kSitesTable{"sites", 1, kSiteColumns, {1}};
+const ExportTable kEndpointsTable{"endpoints", 2, kEndpointColumns, {3}};
+const ExportTable kPoliciesTable{"policies", 1, kPolicyColumns, {3}};
 const ExportTable kPathsTable{"paths", 1, kPathColumns};
-const ExportTable kUsersTable{"users", 1, kUserColumns, 4};
+const ExportTable kUsersTable{"users", 1, kUserColumns, {4, 1}};
 const ExportTable kAuditTable{"audit", 1, kAuditColumns};
 const ExportTable kKeysTable{"keys", 2, kKeyColumns};
 

@@ -2,6 +2,7 @@
 // Nothing here does I/O.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <span>
 #include <string>
@@ -22,7 +23,8 @@ struct ExportTable {
   std::string_view name;
   size_t key_columns;  // the first columns are the primary key
   std::span<const Column> columns;
-  size_t added_columns = 0;  // the last ones, which a table of release 0.2.0 lacks
+  // How many of the last columns each release after 0.2.0 has added, in the order of the releases.
+  std::array<size_t, 2> added_columns = {};
 };
 
 extern const ExportTable kSitesTable;
