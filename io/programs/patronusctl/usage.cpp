@@ -15,8 +15,8 @@ constexpr size_t kTypingErrorsMax = 2;
 
 // A verb that no task names is listed with the last.
 constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
-    {"Check the cluster", "status doctor history event"},
-    {"Set it up", "setup init-admin balancer tls kubernetes render bench"},
+    {"Check the cluster", "status doctor history event bench"},
+    {"Set it up", "setup init-admin balancer tls kubernetes render"},
     {"Operate it", "node leader config upgrade secret key notify"},
     {"Log in", "login logout session"},
     {"Manage access", "user group token personal-token sso audit"},
