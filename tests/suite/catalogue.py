@@ -213,8 +213,9 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
 
 
 def add_conda_tests(conda: Group) -> None:
-    for name in ("archive", "autoscaler", "django", "etcd_kubernetes", "etcd_programs", "etcd_seaweedfs", "etcd_traefik", "gitea", "helm",
-                 "helm_chart", "minio", "providers", "recovery", "redis_consumers", "redis_move", "redis_programs", "traefik"):
+    for name in ("archive", "autoscaler", "django", "etcd_kubernetes", "etcd_kubernetes_move", "etcd_programs", "etcd_seaweedfs",
+                 "etcd_traefik", "gitea", "helm", "helm_chart", "minio", "providers", "recovery", "redis_consumers", "redis_move",
+                 "redis_programs", "traefik"):
         conda.e2e(f"e2e/full_{name}", f"full_{name}")
     conda.e2e("e2e/full_kubernetes", "full_kubernetes", make=["build-releases"])
     conda.e2e("e2e/full_helm_jobs", "full_helm_jobs", make=["build-releases"])
