@@ -31,7 +31,7 @@ class Rendered:
                     if one["kind"] == "NetworkPolicy" and target in self.selected(one["spec"]["podSelector"]["matchLabels"])]
         if not policies:
             return set(self._labels)
-        sources = [source for policy in policies for rule in policy["ingress"] if {"port": port} in rule["ports"]
+        sources = [source for policy in policies for rule in policy["ingress"] if {"port": port, "protocol": "TCP"} in rule["ports"]
                    for source in rule.get("from", [{"podSelector": {"matchLabels": {}}}])]
         return {kind for source in sources if "podSelector" in source for kind in self.selected(source["podSelector"]["matchLabels"])}
 

@@ -32,7 +32,8 @@ ARGUMENTS = {
     "site invite": "a", "site set": "a --add-tags b", "snapshot save": "state.snapshot", "sso set": "--name a --no-client-secret",
     "sso unset": "groups-claim", "state batch": "shop --file batch", "state delete": "shop k", "state export": "shop keys.json",
     "state get": "shop k", "state import": "shop keys", "state put": "shop k v", "user add": "a@example.org",
-    "user password": "a", "user role": "a admin", "user invite": "a@example.org",
+    "user password": "a", "user role": "a admin", "user invite": "a@example.org", "user username": "a b",
+    "personal-token add": "a --app shop",
     "node recover": "--cluster-secret-file secret", "user recover": "a@example.org --cluster-secret-file secret",
 }
 FILES = {"text": "correct horse battery staple\n", "batch": '{"then": [{"op": "get", "key": "k"}]}',
