@@ -75,6 +75,7 @@ inline constexpr Version kPersonalTokens = 4;   // and records of the use of app
 inline constexpr Version kLoginConditions = 4;  // rules by method, network and second factor; HTTPS upstreams
 inline constexpr Version kAuditedAccess = 4;    // records of access have the change itself, with names
 inline constexpr Version kAcmeOptions = 4;      // ACME by DNS-01, and with external account binding
+inline constexpr Version kUplinks = 4;          // lines without a fixed address, tunnels, and second choices
 inline constexpr Version kWholeRemovals =
     4;  // invitations end with their user, and locks with their application
 

@@ -139,11 +139,32 @@ void keep_free_lines(const Json& before, Json& site, List& notes) {
   }
 }
 
+// One for each line that an earlier site of the file has too, and for each such line of a site that it lacks.
+List notes_on_shared_lines(const State& state, const List& file) {
+  List notes;
+  std::set<std::string> addresses;
+  std::set<std::string> names;
+  for (const Json& site : file) {
+    names.insert(text_of(site, "name"));
+    for (const Json& line : list_of(site, "endpoints")) {
+      const std::string address = text_of(line, "address");
+      if (!address.starts_with("auto@") && !addresses.insert(address).second) notes.push_back(anything());
+    }
+  }
+  for (const auto& [id, site] : state.sites) {
+    for (const Json& line : list_of(site.fields, "endpoints")) {
+      if (!names.contains(text_of(site.fields, "name")) && addresses.contains(text_of(line, "address")))
+        notes.push_back(anything());
+    }
+  }
+  return notes;
+}
+
 // Like the changes, they are from the state that the node had when it planned the entry.
 Json notes_of_import(const Execution& run) {
   List possible;
   const auto add_those_of = [&](const State& state) {
-    List notes;
+    List notes = notes_on_shared_lines(state, list_of(run.request.body, "sites"));
     for (Json site : list_of(run.request.body, "sites")) {
       const std::string id = id_by_name(state.sites, site.get("name"));
       if (!id.empty()) keep_free_lines(state.sites.at(id).fields, site, notes);

@@ -25,8 +25,19 @@ std::optional<std::string> name_fault(std::string_view name) {
 
 bool is_host(std::string_view text) { return is_alphanumeric(text, "-._"); }
 
-// host:port or [v6]:port.
+// It is passed to programs, so it must not look like an option.
+bool is_device_name(std::string_view name) {
+  return name.size() <= kInterfaceNameBytesMax && is_host(name) && !name.starts_with('-') &&
+         !name.starts_with('.');
+}
+
+// host:port, [v6]:port or auto@device.
 std::optional<std::string> address_fault(std::string_view address) {
+  if (is_automatic(address)) {
+    const std::string_view device = address.substr(kAutomaticLine.size());
+    if (!device.empty() && is_device_name(device)) return std::nullopt;
+    return "must have a Linux device after auto@, such as auto@eth1, and no port";
+  }
   if (address.size() > kEndpointAddressBytesMax) {
     return "must have at most " + std::to_string(kEndpointAddressBytesMax) + " bytes";
   }
@@ -52,12 +63,6 @@ bool is_interface_type(std::string_view text) {
 // A cell of a spreadsheet separates tags by ',' and ';'.
 bool is_site_tag(const std::string& tag) {
   return tag.size() <= kSiteTagBytesMax && !name_fault(tag) && tag.find_first_of(",;") == std::string::npos;
-}
-
-// It is passed to programs, so it must not look like an option.
-bool is_device_name(std::string_view name) {
-  return name.size() <= kInterfaceNameBytesMax && is_host(name) && !name.starts_with('-') &&
-         !name.starts_with('.');
 }
 
 std::optional<FieldFault> fault_of_networks(const std::vector<Network>& networks) {

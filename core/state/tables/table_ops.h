@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <variant>
 #include <vector>
@@ -19,12 +20,18 @@
 
 namespace patronus {
 
+// The address of a line that has no fixed one is this, followed by the line's device: auto@eth1.
+inline constexpr std::string_view kAutomaticLine = "auto@";
+[[nodiscard]] inline bool is_automatic(std::string_view address) {
+  return address.starts_with(kAutomaticLine);
+}
+
 // Where a site can be reached: the address of its probe responder on one of its lines.
 struct SiteEndpoint {
   // More than any two lines whose costs are known, so that a path with such a line is the last to be chosen
   // by cost.
   static constexpr uint64_t kUnknownCost = 2 * limits::kCostMicrosMax + 1;
-  std::string address;         // host:port, for UDP; unique within the site
+  std::string address;         // host:port for UDP, or automatic; unique within the site
   std::string interface_type;  // such as fiber or lte; the user chooses the name
   uint64_t cost_per_gb_micros = 0;
 
@@ -36,6 +43,7 @@ struct SiteEndpoint {
     ar(interface_type, limits::kInterfaceTypeBytesMax);
     ar(cost_per_gb_micros);
     if (!has_cost()) ar.needs(protocol::kUnknownCosts);
+    if (is_automatic(address)) ar.needs(protocol::kUplinks);
   }
   friend bool operator==(const SiteEndpoint&, const SiteEndpoint&) = default;
 };

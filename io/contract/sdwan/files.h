@@ -25,6 +25,18 @@ struct ImportChange {
   }
 };
 
+struct ImportColumn {
+  std::string heading = {};
+  std::string meaning = {};
+  std::vector<std::string> samples = {};
+
+  Object table() {
+    return {{"heading", heading},
+            {"meaning", meaning, kOrNull, "The column as which it is read; null: it is ignored."},
+            {"samples", samples, "Its first different values."}};
+  }
+};
+
 struct TableImport {
   bool dry_run = false;
   uint64_t created = 0;
@@ -33,6 +45,7 @@ struct TableImport {
   uint64_t removals = 0;
   std::vector<ImportChange> changes = {};
   std::vector<std::string> notes = {};
+  std::vector<ImportColumn> columns = {};
 
   Object table() {
     return {"Import",
@@ -44,12 +57,14 @@ struct TableImport {
               "How many of the changes remove a line, a gateway, a network or a tag that a policy uses from "
               "a site, or a limit from a policy. They are listed first."},
              {"changes", changes, at_most(limits::kImportItemsShown), "The first ones."},
-             {"notes", notes, "What was assumed or ignored."}}};
+             {"notes", notes, "What was assumed or ignored."},
+             {"columns", columns, kOptional, "Of a sheet, in a dry run."}}};
   }
 };
 
-// The body of an import is the file's bytes: CSV, JSON or .xlsx. Parameters: dry_run, and sheet (the name of
-// a workbook's sheet); for sites also add (keep the lines that the file doesn't name) and default_port.
+// The body of an import is the file's bytes: CSV, JSON or .xlsx. Parameters: dry_run, columns, only_columns,
+// and sheet (the name of a workbook's sheet); for sites also add (keep the lines that the file doesn't name)
+// and default_port.
 constexpr Route<TableImport> kImportSites{"/api/v1/sites/import", Method::kPost};
 constexpr Route<> kExportSites{"/api/v1/sites/export"};
 constexpr Route<TableImport> kImportPolicies{"/api/v1/policies/import", Method::kPost};

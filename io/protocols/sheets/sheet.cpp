@@ -13,7 +13,11 @@ namespace patronus::sheets {
 namespace {
 
 constexpr size_t kHeadingsShown = 10;
-constexpr size_t kNowhere = std::string_view::npos;
+constexpr size_t kNowhere = kNoColumn;
+static_assert(kNowhere == std::string_view::npos);
+constexpr size_t kSamplesMax = 3;
+constexpr size_t kSampleBytesMax = 200;
+constexpr size_t kSampledRows = 100;
 
 // Splits text into records (RFC 4180). A quote is special only at the beginning of a cell.
 class Records {
@@ -86,6 +90,7 @@ struct Header {
 
   // A title such as "Site" may name one column too, but it has fewer cells than the header.
   bool is_better_than(const Header& other) const {
+    if (known == 0 && other.known == 0) return filled > other.filled;
     return known > other.known || (known == 1 && other.known == 1 && other.filled == 1 && filled > 1);
   }
 };
@@ -93,7 +98,8 @@ struct Header {
 // Finds the columns that the cells of a row name.
 class Headings {
  public:
-  explicit Headings(std::span<const Column> columns) : count_(columns.size()) {
+  Headings(std::span<const Column> columns, const Choices& choices)
+      : count_(columns.size()), chosen_(choices.columns) {
     for (size_t i = 0; i < columns.size(); ++i) {
       names_.emplace(essence_of(columns[i].name), i);
       for (std::string& alias : list_items(columns[i].aliases)) names_.emplace(std::move(alias), i);
@@ -106,14 +112,27 @@ class Headings {
     const std::vector<size_t> none(row.cells.size(), kNowhere);
     Header header{row, none, none};
     std::multimap<size_t, std::pair<size_t, size_t>> candidates;  // cell and column, by rank
+    std::vector<std::pair<size_t, size_t>> chosen;                // cell and column
     for (size_t i = 0; i < row.cells.size(); ++i) {
       if (row.cells[i].text.empty()) continue;
       ++header.filled;
+      const bool may_be_chosen = !chosen_.empty() && row.cells[i].text.size() <= limits::kSheetCellBytesMax;
+      if (const auto choice = may_be_chosen ? chosen_.find(heading_key(row.cells[i].text)) : chosen_.end();
+          choice != chosen_.end()) {
+        if (choice->second != kNowhere) chosen.emplace_back(i, choice->second);
+        continue;
+      }
       const std::string essence = essence_of(row.cells[i].text);
       if (const auto name = names_.find(essence); name != names_.end()) header.columns[i] = name->second;
       if (const auto other = fallbacks_.find(essence); other != fallbacks_.end())
         candidates.emplace(other->second.rank, std::pair(i, other->second.column));
     }
+    for (const auto& [cell, column] : chosen) {
+      for (size_t i = 0; i < header.columns.size(); ++i) {
+        if (header.columns[i] == column) header.outranked[i] = std::exchange(header.columns[i], kNowhere);
+      }
+    }
+    for (const auto& [cell, column] : chosen) header.columns[cell] = column;
     std::vector<bool> is_named(count_);
     for (const size_t column : header.columns) {
       if (column != kNowhere) is_named[column] = true;
@@ -133,13 +152,14 @@ class Headings {
     size_t rank = 0;
   };
   size_t count_;
+  const std::map<std::string, size_t>& chosen_;
   std::map<std::string, size_t> names_;
   std::map<std::string, Fallback> fallbacks_;
 };
 
 // The first of the rows that name the most columns.
-Header find_header(const Grid& grid, std::span<const Column> columns) {
-  const Headings headings(columns);
+Header find_header(const Grid& grid, std::span<const Column> columns, const Choices& choices) {
+  const Headings headings(columns, choices);
   Header best;
   for (const GridRow& row : grid) {
     if (row.number > limits::kSheetTitleRowsMax) break;
@@ -155,8 +175,8 @@ struct CsvHeader {
 };
 
 // The same with any separator.
-CsvHeader find_header(std::string_view text, std::span<const Column> columns) {
-  const Headings headings(columns);
+CsvHeader find_header(std::string_view text, std::span<const Column> columns, const Choices& choices) {
+  const Headings headings(columns, choices);
   CsvHeader best{{}, Records(text, ',')};
   for (const char separator : {',', ';', '\t', '|'}) {
     Records records(text, separator);
@@ -206,7 +226,7 @@ std::string cell_fault(const GridCell& cell) {
 // Collects the rows below a header.
 class SheetBuilder {
  public:
-  SheetBuilder(const Header& header, std::span<const Column> columns, size_t rows_max)
+  SheetBuilder(const Header& header, std::span<const Column> columns, size_t rows_max, const Choices& choices)
       : header_(header), columns_(columns), rows_max_(rows_max) {
     sheet.has_column.resize(columns.size());
     sheet.header_row = header.row.number;
@@ -215,7 +235,11 @@ class SheetBuilder {
       sheet.has_column[column] = true;
       if (columns[column].is_number) sheet.number_columns.push_back(column);
     }
-    note_ignored_columns();
+    for (size_t i = 0; i < header.columns.size(); ++i) {
+      const std::string text = header.row.cells[i].text.substr(0, limits::kSheetCellBytesMax);
+      sheet.headings.push_back({text, essence_of(text), header.columns[i], header.outranked[i]});
+    }
+    note_ignored_columns(choices);
   }
 
   // True for an empty row and for a repeated header.
@@ -229,8 +253,23 @@ class SheetBuilder {
 
   Fault too_many_rows() const { return {0, "", "has more than " + std::to_string(rows_max_) + " rows"}; }
 
+  // False once there are enough.
+  bool take_samples(const GridRow& row) {
+    if (sampled_ == kSampledRows) return false;
+    ++sampled_;
+    for (size_t i = 0; i < std::min(row.cells.size(), sheet.headings.size()); ++i) {
+      const std::string& text = row.cells[i].text;
+      std::vector<std::string>& samples = sheet.headings[i].samples;
+      if (!text.empty() && text.size() <= kSampleBytesMax && samples.size() < kSamplesMax &&
+          std::ranges::count(samples, text) == 0)
+        samples.push_back(text);
+    }
+    return true;
+  }
+
   // Takes the texts out of the row.
   std::optional<Fault> add(GridRow& given) {
+    take_samples(given);
     if (sheet.rows.size() == rows_max_) return too_many_rows();
     SheetRow& row =
         sheet.rows.emplace_back(SheetRow{given.number, std::vector<std::string>(columns_.size())});
@@ -249,12 +288,12 @@ class SheetBuilder {
   Sheet sheet;
 
  private:
-  void note_ignored_columns() {
+  void note_ignored_columns(const Choices& choices) {
     std::vector<std::string> unknown;
     for (size_t i = 0; i < header_.columns.size(); ++i) {
       const std::string& heading = header_.row.cells[i].text;
       if (header_.columns[i] != kNowhere || heading.empty()) continue;
-      sheet.ignored_headings.push_back(essence_of(heading));
+      if (choices.columns.contains(heading_key(sheet.headings[i].text))) continue;
       const auto used = std::ranges::find(header_.columns, header_.outranked[i]);
       if (header_.outranked[i] == kNowhere || used == header_.columns.end()) {
         unknown.push_back(shown(heading));
@@ -277,22 +316,38 @@ class SheetBuilder {
   const Header& header_;
   std::span<const Column> columns_;
   size_t rows_max_;
+  size_t sampled_ = 0;
 };
 
 }  // namespace
+
+std::string heading_key(std::string_view heading) {
+  std::string text(heading);
+  std::ranges::replace(text, '\n', ' ');
+  return folded(cleaned(text));
+}
+
+const Heading* Sheet::heading_of(size_t column) const {
+  const auto at = std::ranges::find(headings, column, &Heading::column);
+  return at == headings.end() ? nullptr : &*at;
+}
 
 std::string Fault::place() const {
   if (row == 0) return "the file:";
   return "row " + std::to_string(row) + (column.empty() ? "" : ", " + column) + ":";
 }
 
-std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns,
-                                      size_t rows_max) {
+std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns, size_t rows_max,
+                                      const Choices& choices) {
   if (trimmed(file.text).empty()) return Fault{0, "", "is empty"};
-  auto [header, records, separator] = find_header(file.text, columns);
+  auto [header, records, separator] = find_header(file.text, columns, choices);
+  SheetBuilder rows(header, columns, rows_max, choices);
+  if (choices.is_preview) {
+    for (GridRow row; records.next(row) && rows.take_samples(row);) continue;
+    return std::move(rows.sheet);
+  }
   if (std::optional<Fault> fault = header_fault(header, columns, ", separated by commas, semicolons or tabs"))
     return std::move(*fault);
-  SheetBuilder rows(header, columns, rows_max);
   std::vector<std::string>& notes = rows.sheet.notes;
   rows.sheet.separator = separator;
   if (file.was_windows_1252)
@@ -321,20 +376,26 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
   return std::move(rows.sheet);
 }
 
-std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max) {
+std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max,
+                                      const Choices& choices) {
   if (grid.empty()) return Fault{0, "", "is empty"};
-  const Header header = find_header(grid, columns);
-  if (std::optional<Fault> fault = header_fault(header, columns, "")) return std::move(*fault);
-  SheetBuilder rows(header, columns, rows_max);
+  const Header header = find_header(grid, columns, choices);
+  if (std::optional<Fault> fault = header_fault(header, columns, ""); fault && !choices.is_preview)
+    return std::move(*fault);
+  SheetBuilder rows(header, columns, rows_max, choices);
   for (GridRow& row : grid) {
     if (row.number <= header.row.number || rows.skips(row)) continue;
-    if (std::optional<Fault> fault = rows.add(row)) return std::move(*fault);
+    if (choices.is_preview) {
+      if (!rows.take_samples(row)) break;
+    } else if (std::optional<Fault> fault = rows.add(row)) {
+      return std::move(*fault);
+    }
   }
   return std::move(rows.sheet);
 }
 
-size_t columns_in_header(const Grid& grid, std::span<const Column> columns) {
-  const Header header = find_header(grid, columns);
+size_t columns_in_header(const Grid& grid, std::span<const Column> columns, const Choices& choices) {
+  const Header header = find_header(grid, columns, choices);
   return header_fault(header, columns, "") ? 0 : header.known;
 }
 

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,6 +22,24 @@ struct Column {
   // Like aliases, but such a heading counts only if the column has no other. The earliest in this list wins,
   // even against another column of that name.
   std::string_view fallbacks = {};
+};
+
+inline constexpr size_t kNoColumn = SIZE_MAX;
+
+// What the caller knows better than the headings.
+struct Choices {
+  std::map<std::string, size_t> columns = {};  // by heading_key(); kNoColumn: ignore it
+  bool is_preview = false;                     // only the headings and their samples, whatever is wrong
+};
+// Equal for headings that differ only in case, accents or stray spaces.
+[[nodiscard]] std::string heading_key(std::string_view heading);
+
+struct Heading {
+  std::string text;
+  std::string essence;  // its letters and digits, in lower case
+  size_t column = kNoColumn;
+  size_t outranked = kNoColumn;           // the column that it would be without another heading
+  std::vector<std::string> samples = {};  // the first different values
 };
 
 struct Fault {
@@ -43,7 +62,10 @@ struct Sheet {
   std::vector<std::string> notes;  // what was assumed or ignored
   std::vector<size_t> number_columns = {};
   size_t header_row = 0;
-  std::vector<std::string> ignored_headings = {};  // their letters and digits, in lower case
+  std::vector<Heading> headings = {};  // one for each cell of the header
+
+  // Null if the sheet lacks the column.
+  [[nodiscard]] const Heading* heading_of(size_t column) const;
 };
 
 // kFormula: a formula whose result isn't in the file.
@@ -66,11 +88,12 @@ struct FileText {
 
 // A file with more than `rows_max` rows below its header is refused.
 [[nodiscard]] std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns,
-                                                    size_t rows_max);
+                                                    size_t rows_max, const Choices& choices = {});
 [[nodiscard]] std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns,
-                                                    size_t rows_max);
+                                                    size_t rows_max, const Choices& choices = {});
 // How many of the columns the grid's header names.
-[[nodiscard]] size_t columns_in_header(const Grid& grid, std::span<const Column> columns);
+[[nodiscard]] size_t columns_in_header(const Grid& grid, std::span<const Column> columns,
+                                       const Choices& choices = {});
 
 // Writes RFC 4180. Make the cells with cells.h.
 class SheetWriter {

@@ -1,6 +1,8 @@
 #include "io/services/sdwan/file_reading.h"
 
 #include <cmath>
+#include <map>
+#include <sstream>
 #include <utility>
 #include <variant>
 
@@ -46,6 +48,78 @@ void read_json_file(const std::string& text, const FileForm& form, std::vector<j
   if (!in.finish()) errors = in.errors();
 }
 
+sheets::Choices choices_in(std::string_view text, std::span<const sheets::Column> columns,
+                           std::vector<json::FieldError>& errors) {
+  sheets::Choices choices;
+  std::istringstream lines{std::string(text)};
+  for (std::string line; std::getline(lines, line);) {
+    const size_t equals = line.rfind('=');
+    const std::string meaning =
+        equals == std::string::npos ? "" : ascii_lower(trimmed(std::string_view(line).substr(equals + 1)));
+    const auto column = std::ranges::find(columns, meaning, &sheets::Column::name);
+    if (column != columns.end() || meaning == "none") {
+      choices.columns[sheets::heading_key(line.substr(0, equals))] =
+          column == columns.end() ? sheets::kNoColumn : static_cast<size_t>(column - columns.begin());
+    } else if (!trimmed(line).empty()) {
+      std::string names;
+      for (const sheets::Column& one : columns) names.append(one.name).append(", ");
+      errors.push_back({"the choice of columns:",
+                        sheets::shown(line) + " must be a heading, =, and one of " + names + "none"});
+    }
+  }
+  return choices;
+}
+
+// A cell such as 10.1.0.5/24 under the heading "networks" is a mistake, and not something else.
+bool has_other_meaning(const sheets::Sheet& sheet, const FileForm& form, const sheets::Choices& chosen,
+                       size_t row, size_t column) {
+  const sheets::Heading* heading =
+      column < form.first_later_column || column == sheets::kNoColumn ? nullptr : sheet.heading_of(column);
+  const auto cells = std::ranges::lower_bound(sheet.rows, row, {}, &sheets::SheetRow::number);
+  if (heading == nullptr || cells == sheet.rows.end() ||
+      chosen.columns.contains(sheets::heading_key(heading->text)))
+    return false;
+  const std::string& cell = cells->cells[column];
+  const bool is_numeric = cell.find_first_of("0123456789") != std::string::npos &&
+                          cell.find_first_not_of(cell.find(':') == std::string::npos
+                                                     ? "0123456789./,; -"
+                                                     : "0123456789abcdefABCDEF:./,; ") == std::string::npos;
+  const auto is_early = [&](const sheets::Heading& one) {
+    return one.column >= form.first_later_column || one.essence == "interface" ||
+           std::ranges::count(list_items(form.columns[one.column].fallbacks), one.essence) == 0;
+  };
+  return !is_numeric ||
+         (heading->essence != form.columns[column].name && std::ranges::all_of(sheet.headings, is_early));
+}
+
+// If only later columns with another meaning are wrong, the sheet is read without them.
+void read_rows(sheets::Sheet& sheet, const FileForm& form, const sheets::Choices& chosen,
+               FileFindings& file) {
+  std::vector<std::string> notes;
+  while (true) {
+    file.errors.clear();
+    SheetErrors found(form.columns, file.errors);
+    form.read_rows(sheet, found);
+    std::map<size_t, std::string> dropped;  // the first error of each column
+    for (size_t i = 0; i < found.count(); ++i) {
+      const auto [row, column] = found.places()[i];
+      if (has_other_meaning(sheet, form, chosen, row, column))
+        dropped.try_emplace(column, file.errors[i].field + " " + file.errors[i].reason);
+    }
+    if (dropped.empty()) break;
+    for (const auto& [column, why] : dropped) {
+      sheets::Heading& heading = *std::ranges::find(sheet.headings, column, &sheets::Heading::column);
+      notes.push_back("the column " + sheets::shown(heading.text) +
+                      " was ignored, since it doesn't hold what " + std::string(form.columns[column].name) +
+                      " needs; " + why);
+      heading.column = sheets::kNoColumn;
+      sheet.has_column[column] = false;
+      for (sheets::SheetRow& row : sheet.rows) row.cells[column].clear();
+    }
+  }
+  file.notes.insert(file.notes.end(), notes.begin(), notes.end());
+}
+
 }  // namespace
 
 void SheetErrors::add(size_t row, size_t column, std::string reason) {
@@ -55,6 +129,9 @@ void SheetErrors::add(size_t row, size_t column, std::string reason) {
 void SheetErrors::add(size_t row, std::string_view field, std::string reason) {
   const std::string column(field.substr(field.rfind('.') + 1));
   errors_.push_back(error_of_file({row, column, std::move(reason)}));
+  const auto at = std::ranges::find(columns_, column, &sheets::Column::name);
+  places_.emplace_back(row,
+                       at == columns_.end() ? sheets::kNoColumn : static_cast<size_t>(at - columns_.begin()));
 }
 
 std::optional<int64_t> SheetErrors::number(const sheets::SheetRow& row, size_t column,
@@ -73,29 +150,50 @@ std::optional<int64_t> SheetErrors::number(const sheets::SheetRow& row, size_t c
   return std::nullopt;
 }
 
-void read_file(std::string_view bytes, const FileForm& form, std::vector<json::FieldError>& errors,
-               std::vector<std::string>& notes, const FileOptions& options) {
-  std::variant<sheets::Sheet, sheets::Fault> read;
-  if (sheets::may_be_workbook(bytes)) {
-    WorkMeter unused;
-    read = sheets::read_workbook(bytes, options.sheet, form.columns, form.rows_max,
-                                 options.meter != nullptr ? *options.meter : unused);
-  } else {
-    const std::variant<sheets::FileText, sheets::Fault> decoded = sheets::text_of_file(bytes);
-    if (const auto* fault = std::get_if<sheets::Fault>(&decoded))
-      return errors.push_back(error_of_file(*fault));
-    const auto& file = std::get<sheets::FileText>(decoded);
-    const std::string_view text = trimmed(file.text);
+void read_file(std::string_view bytes, const FileForm& form, const FileOptions& options, FileFindings& file) {
+  const auto refuse = [&](const sheets::Fault& fault) { file.errors.push_back(error_of_file(fault)); };
+  sheets::Choices chosen = choices_in(options.columns, form.columns, file.errors);
+  chosen.is_preview = options.is_preview;
+  if (!file.errors.empty()) return;
+  std::variant<sheets::FileText, sheets::Fault> decoded;
+  const bool is_workbook = sheets::may_be_workbook(bytes);
+  if (!is_workbook) {
+    decoded = sheets::text_of_file(bytes);
+    if (const auto* fault = std::get_if<sheets::Fault>(&decoded)) return refuse(*fault);
+    const std::string_view text = trimmed(std::get<sheets::FileText>(decoded).text);
     // A title of a sheet may begin with '[' too.
     const std::string_view in_list = text.starts_with('[') ? trimmed(text.substr(1)) : text;
-    if (in_list.starts_with('{') || in_list == "]") return read_json_file(file.text, form, errors);
-    read = sheets::read_sheet(file, form.columns, form.rows_max);
+    if (in_list.starts_with('{') || in_list == "]") {
+      if (!chosen.columns.empty()) return refuse({0, "", "is JSON, which has no columns to choose"});
+      return read_json_file(std::get<sheets::FileText>(decoded).text, form, file.errors);
+    }
   }
-  if (const auto* fault = std::get_if<sheets::Fault>(&read)) return errors.push_back(error_of_file(*fault));
+  WorkMeter unused;
+  sheets::Choices choices = chosen;
+  std::span<const sheets::Column> columns = form.columns;
+  const auto read_sheet = [&] {
+    return is_workbook
+               ? sheets::read_workbook(bytes, options.sheet, columns, form.rows_max,
+                                       options.meter != nullptr ? *options.meter : unused, choices)
+               : sheets::read_sheet(std::get<sheets::FileText>(decoded), columns, form.rows_max, choices);
+  };
+  std::variant<sheets::Sheet, sheets::Fault> read = read_sheet();
+  if (const auto* first = std::get_if<sheets::Sheet>(&read); first != nullptr && form.revise) {
+    file.notes = form.revise(*first, choices, columns);
+    if (!file.notes.empty()) read = read_sheet();
+  }
+  if (const auto* fault = std::get_if<sheets::Fault>(&read)) return refuse(*fault);
   auto& sheet = std::get<sheets::Sheet>(read);
-  SheetErrors found(form.columns, errors);
-  form.read_rows(sheet, found);
-  notes.insert(notes.begin(), sheet.notes.begin(), sheet.notes.end());
+  file.notes.insert(file.notes.begin(), sheet.notes.begin(), sheet.notes.end());
+  if (!options.is_preview) read_rows(sheet, form, chosen, file);
+  for (sheets::Heading& heading : sheet.headings) {
+    if (heading.text.empty()) continue;
+    if (!chosen.columns.empty()) chosen.columns.erase(sheets::heading_key(heading.text));
+    const std::string_view meaning = heading.column == sheets::kNoColumn ? "" : columns[heading.column].name;
+    file.columns.push_back({std::move(heading.text), std::string(meaning), std::move(heading.samples)});
+  }
+  for (const auto& [heading, column] : chosen.columns)
+    refuse({sheet.header_row, "", "has no heading " + sheets::shown(heading)});
 }
 
 }  // namespace patronus::api

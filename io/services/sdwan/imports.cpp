@@ -5,6 +5,7 @@
 #include <string_view>
 #include <type_traits>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
@@ -18,6 +19,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/auth/tokens/refresh_token.h"
+#include "io/protocols/sheets/cells.h"
 #include "io/services/sdwan/entity_writes.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_json.h"
@@ -28,6 +30,7 @@ namespace {
 
 // The rest of an entry is its origin, user and Idempotency-Key.
 constexpr size_t kImportOpBytesMax = limits::kEntryBytesMax - 4 * limits::kKiB;
+constexpr size_t kSharedAddressNotesMax = 20;
 
 std::vector<std::string> differing(std::initializer_list<std::pair<std::string_view, bool>> are_equal) {
   std::vector<std::string> names;
@@ -156,6 +159,8 @@ template <typename Op, typename Rows>
 Step import_file(SdwanService& node, const Call& call, const std::string& what, const Rows& present,
                  TableFile<Op> file) {
   const bool is_dry_run = TRY(flag(call.request, "dry_run"));
+  if (*flag(call.request, "only_columns"))
+    return respond_with(contract::TableImport{.dry_run = true, .columns = std::move(file.columns)});
   if (!file.errors.empty()) return file_problem(std::move(file.errors));
   const protocol::Version version = node.state.version();
   if (version < protocol::kNewest && version < version_needed_by(file.op)) return upgrade_pending();
@@ -176,6 +181,7 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
                                .removals = plan.steps.size() - harmless.size(),
                                .changes = changes_of(node.state.tables(), plan),
                                .notes = std::move(file.notes)};
+  if (is_dry_run) report.columns = std::move(file.columns);
   if (std::optional<Problem> too_large = fit_into_entry(file.op, plan)) return std::move(*too_large);
   // With a key, the log may have the response to an earlier attempt.
   if (is_dry_run || (plan.steps.empty() && call.request.header("idempotency-key") == nullptr))
@@ -188,9 +194,52 @@ Step import_file(SdwanService& node, const Call& call, const std::string& what, 
                    });
 }
 
-FileOptions file_options(SdwanService& node, const Call& call) {
-  const std::string* sheet = call.request.param("sheet");
-  return {&node.state.meter(), sheet == nullptr ? std::string_view() : *sheet};
+Checked<FileOptions> file_options(SdwanService& node, const Call& call) {
+  FileOptions options{&node.state.meter()};
+  if (const std::string* sheet = call.request.param("sheet")) options.sheet = *sheet;
+  if (const std::string* columns = call.request.param("columns")) options.columns = *columns;
+  options.is_preview = TRY(flag(call.request, "only_columns"));
+  return options;
+}
+
+// Names in JSON lose their stray spaces as cells do, unless a site has exactly that name.
+void clean_names(const Tables& tables, TableFile<ImportSitesOp>& file) {
+  std::set<std::string> cleaned;
+  for (ImportedSite& site : file.op.rows) {
+    std::string& name = site.fields.name;
+    if (is_ascii(name) || tables.site_by_name(name) != nullptr || sheets::cleaned(name) == composed(name))
+      continue;
+    name = sheets::cleaned(name);
+    cleaned.insert(name);
+  }
+  std::set<std::string_view> seen;
+  for (const ImportedSite& site : file.op.rows) {
+    if (cleaned.contains(site.name()) && !seen.insert(site.name()).second)
+      file.errors.push_back({"site '" + site.name() + "', name:", "is there twice, once with a stray space"});
+  }
+}
+
+// Two sites can't both answer there, unless they are in separate private networks.
+void note_shared_addresses(const Tables& tables, TableFile<ImportSitesOp>& file) {
+  std::unordered_map<std::string_view, std::string_view> owners;  // names by addresses
+  std::unordered_set<std::string_view> replaced;
+  const auto look_at = [&](const SiteFields& site, bool is_of_file) {
+    for (const SiteEndpoint& line : site.endpoints) {
+      const auto at =
+          is_of_file ? owners.try_emplace(line.address, site.name).first : owners.find(line.address);
+      if (at != owners.end() && at->second != site.name && !is_automatic(line.address) &&
+          file.notes.size() < kSharedAddressNotesMax)
+        file.notes.push_back("the sites '" + std::string(at->second) + "' and '" + site.name +
+                             "' both have the line " + line.address);
+    }
+  };
+  for (const ImportedSite& site : file.op.rows) {
+    look_at(site.fields, true);
+    if (!site.keeps_lines && !file.op.adds_lines) replaced.insert(site.name());
+  }
+  for (const auto& [id, site] : tables.sites()) {
+    if (!replaced.contains(site.fields.name)) look_at(site.fields, false);
+  }
 }
 
 // Checks a site of a file against the site that it would change, which may be null.
@@ -215,7 +264,7 @@ void compare_with_state(ImportedSite& site, const Site* before, protocol::Versio
 }
 
 Step import_sites(SdwanService& node, Call& call, Now) {
-  FileOptions options = file_options(node, call);
+  FileOptions options = TRY(file_options(node, call));
   const bool adds_lines = TRY(flag(call.request, "add"));
   options.adds_lines = adds_lines;
   if (const std::string* text = call.request.param("default_port")) {
@@ -225,6 +274,8 @@ Step import_sites(SdwanService& node, Call& call, Now) {
   }
   const Tables& tables = node.state.tables();
   TableFile<ImportSitesOp> file = read_sites_file(call.request.body, options);
+  if (file.columns.empty()) clean_names(tables, file);
+  note_shared_addresses(tables, file);
   for (ImportedSite& site : file.op.rows)
     compare_with_state(site, tables.site_by_name(site.name()), node.state.version(), file);
   return import_file(node, call, "site", tables.sites(), std::move(file));
@@ -232,8 +283,9 @@ Step import_sites(SdwanService& node, Call& call, Now) {
 
 Step import_policies(SdwanService& node, Call& call, Now) {
   const Tables& tables = node.state.tables();
+  const FileOptions options = TRY(file_options(node, call));
   return import_file(node, call, "policy", tables.policies(),
-                     read_policies_file(call.request.body, tables, file_options(node, call)));
+                     read_policies_file(call.request.body, tables, options));
 }
 
 Step export_response(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
@@ -254,6 +306,10 @@ Step export_response(SdwanService& node, const http::Request& request, const Rea
 
 constexpr Parameter kFileFormat{"format", one_of("json csv"), "By default json."};
 constexpr Parameter kSheetName{"sheet", kText, "Of a workbook. By default the sheet whose header fits best."};
+constexpr Parameter kChosenColumns{
+    "columns", kText, "Lines of HEADING=COLUMN, which say what a heading means. The column none ignores it."};
+constexpr Parameter kOnlyColumns{"only_columns", kFlag,
+                                 "1: imports nothing, and lists the columns even if the file has errors."};
 constexpr Parameter kAddsLines{
     "add", kFlag, "1: sites keep the lines that the file doesn't name, and empty cells remove nothing."};
 constexpr Parameter kDefaultPort{"default_port", integer(1, UINT16_MAX), "For addresses that have no port."};
@@ -263,19 +319,20 @@ constexpr std::string_view kAboutImports =
     "matched by name; "
     "others stay, and so does what a missing column would say. All rows are imported or none: 422 lists the "
     "errors by row and column.";
-const Operation kSiteImport{.route = contract::kImportSites,
-                            .id = "importSites",
-                            .summary = "Creates and changes sites from a file",
-                            .description = kAboutImports,
-                            .need = Need::kOperator,
-                            .freshness = Freshness::kCaughtUp,
-                            .writes = true,
-                            .query = {kDryRun, kSheetName, kAddsLines, kDefaultPort, kRedirect},
-                            .headers = {kIdempotencyKey},
-                            .body = kTableFile,
-                            .results = {{200, "What was done."}},
-                            .errors = {409, 422},
-                            .handler = import_sites};
+const Operation kSiteImport{
+    .route = contract::kImportSites,
+    .id = "importSites",
+    .summary = "Creates and changes sites from a file",
+    .description = kAboutImports,
+    .need = Need::kOperator,
+    .freshness = Freshness::kCaughtUp,
+    .writes = true,
+    .query = {kDryRun, kSheetName, kChosenColumns, kOnlyColumns, kAddsLines, kDefaultPort, kRedirect},
+    .headers = {kIdempotencyKey},
+    .body = kTableFile,
+    .results = {{200, "What was done."}},
+    .errors = {409, 422},
+    .handler = import_sites};
 const Operation kSiteExport{.route = contract::kExportSites,
                             .id = "exportSites",
                             .summary = "All sites as a file",
@@ -295,7 +352,7 @@ const Operation kImportOperations[] = {
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .query = {kDryRun, kSheetName, kRedirect},
+     .query = {kDryRun, kSheetName, kChosenColumns, kOnlyColumns, kRedirect},
      .headers = {kIdempotencyKey},
      .body = kTableFile,
      .results = {{200, "What was done."}},

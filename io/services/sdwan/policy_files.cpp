@@ -170,6 +170,8 @@ TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tab
       in.error(fault.field, fault.reason);
   };
   const auto read_rows = [&](const sheets::Sheet& sheet, SheetErrors& errors) {
+    file.op = {};
+    names.clear();
     if (!sheet.has_column[policy_sheet::kSource] && !sheet.has_column[policy_sheet::kTag]) {
       errors.add(sheet.header_row, policy_sheet::kSource, "this column is missing, and so is source_tag");
       return;
@@ -184,8 +186,8 @@ TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tab
   };
   read_file(bytes,
             {"policies", limits::kWidePoliciesMax, policy_sheet::kColumns, limits::kWidePoliciesMax,
-             read_item, read_rows},
-            file.errors, file.notes, options);
+             read_item, read_rows, policy_sheet::kTag},
+            options, file);
   return file;
 }
 

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "io/contract/codec.h"
 #include "io/services/sdwan/file_reading.h"
+#include "io/services/sdwan/site_columns.h"
 #include "io/services/sdwan/site_json.h"
 #include "io/services/sdwan/site_sheet.h"
 #include "io/services/sdwan/table_files.h"
@@ -66,12 +67,14 @@ TableFile<ImportSitesOp> read_sites_file(std::string_view bytes, const FileOptio
     if (!site.name().empty() && !names.insert(site.name()).second) in.error("name", "is there twice");
   };
   const auto read_rows = [&](const sheets::Sheet& sheet, SheetErrors& errors) {
+    file.op = {};
+    lines = {true, options.default_port};
     notes = site_sheet::read(sheet, errors, lines, file.op);
   };
   read_file(bytes,
             {"sites", limits::kSitesMax, site_sheet::columns(), limits::kWideEndpointsMax + limits::kSitesMax,
-             read_item, read_rows},
-            file.errors, file.notes, options);
+             read_item, read_rows, site_sheet::kNetworks, site_sheet::revise},
+            options, file);
   file.notes.insert(file.notes.end(), notes.begin(), notes.end());
   if (lines.costs == std::set{false}) file.op.has_costs = false;
   if (lines.costs.size() > 1)

@@ -10,50 +10,29 @@
 #include <utility>
 
 #include "core/base/limits.h"
+#include "core/base/network.h"
 #include "core/base/result.h"
 #include "io/base/text.h"
 #include "io/contract/limits.h"
 #include "io/contract/sdwan/site_texts.h"
 #include "io/node/operations/tables.h"
 #include "io/protocols/sheets/cells.h"
+#include "io/services/sdwan/site_columns.h"
 
 namespace patronus::api::site_sheet {
 namespace {
 
-// An export has the columns before kPort, or those before kNetworks.
-enum : uint8_t {
-  kName,
-  kAddress,
-  kType,
-  kCost,
-  kTags,
-  kLatitude,
-  kLongitude,
-  kNetworks,
-  kGateway,
-  kDevice,
-  kPort
-};
-// Without a clearer heading for the type, `interface` is the type, as in the files of earlier releases.
-constexpr sheets::Column kColumns[] = {
-    {"name", true, "site sitename"},
-    {"address", false, "endpoint", false,
-     "ipaddress ip wanip wanipaddress publicip publicipaddress ipv4address ipv4 ipv6address ipv6 host "
-     "hostname"},
-    {"interface_type", false, "", false,
-     "linetype linktype connectiontype circuittype wantype accesstype interface type kind"},
-    {"cost_per_gb", false, "cost costgb", true,
-     "pricepergb pricegb costpergbusd costpergbeur costusdgb costeurgb"},
-    {"tags", false, "tag"},
-    {"latitude", false, "lat", true},
-    {"longitude", false, "lon lng long", true},
-    {"networks", false, "", false, "network subnets subnet lansubnets lansubnet cidr"},
-    {"gateway", false, "", false, "defaultgateway nexthop gw"},
-    {"interface", false, "", false, "interfacename ifname"},
-    {"port", false, "", false, "udpport probeport"}};
 // The address in the row of a site without endpoints. An empty one is a mistake, such as a sum below the
 // rows.
 constexpr std::string_view kNoAddress = "none";
+constexpr std::string_view kDynamicWords = "dhcp dynamic dyn auto automatic pppoe nat cgnat";
+constexpr std::string_view kUnknownWords = "tbd tba tbc todo pending unknown n/a na null - ?";
+constexpr uint64_t kImplausibleCostMicros = 20'000'000;
+
+bool is_one_of(const std::string& word, std::string_view words) {
+  return word.size() < 10 && word.find_first_of(". :") == std::string::npos &&
+         std::ranges::count(list_items(words), word) > 0;
+}
 
 class Reader {
  public:
@@ -69,6 +48,7 @@ class Reader {
     for (const sheets::SheetRow& row : sheet_.rows) {
       if (errors_.count() < limits::kImportErrorsMax) add(row);
     }
+    question_costs();
     return std::move(notes_);
   }
 
@@ -76,8 +56,8 @@ class Reader {
   bool has(size_t column) const { return sheet_.has_column[column]; }
 
   bool has_usable_header() {
-    const auto names_a_destination = [](const std::string& heading) {
-      return heading.starts_with("destination");
+    const auto names_a_destination = [](const sheets::Heading& heading) {
+      return heading.column == sheets::kNoColumn && heading.essence.starts_with("destination");
     };
     if (has(kAddress) && !has(kType)) {
       errors_.add(sheet_.header_row, kType,
@@ -87,7 +67,7 @@ class Reader {
       errors_.add(sheet_.header_row, kAddress,
                   "this column is missing, although other columns describe lines. If a column such as Type "
                   "is about the site, rename it");
-    } else if (!has(kAddress) && std::ranges::any_of(sheet_.ignored_headings, names_a_destination)) {
+    } else if (!has(kAddress) && std::ranges::any_of(sheet_.headings, names_a_destination)) {
       errors_.add(sheet_.header_row, kAddress, "this column is missing; is this a file of policies?");
     }
     return errors_.count() == 0;
@@ -113,6 +93,27 @@ class Reader {
     }
     last_row_ = row.number;
     return last_name_ = name;
+  }
+
+  // Beside "Cost per GB", a plain "Cost" is more often the price of a month.
+  void question_costs() {
+    const sheets::Heading* heading = sheet_.heading_of(kCost);
+    if (heading == nullptr || heading->essence != "cost" || highest_cost_ < kImplausibleCostMicros) return;
+    notes_.push_back("the column " + sheets::shown(heading->text) + " is read as the cost per GB, but " +
+                     std::to_string(highest_cost_ / 1'000'000) +
+                     " looks like a monthly price; if it is one, ignore the column");
+  }
+
+  // Why the cell names no host; empty if it may.
+  static std::string doubt_about(const std::string& address) {
+    const std::string word = ascii_lower(address);
+    if (is_one_of(word, kDynamicWords))
+      return " is no address; for a line without a fixed one, write auto@ and its device, such as auto@eth1";
+    if (is_one_of(word, kUnknownWords)) return " is no address; remove the row until the line has one";
+    const std::optional<Network> network = Network::parse(address);
+    if (network && !network->is_v6 && network->length <= 30 && network->masked() == *network)
+      return " is a network; write the address that the site's machine has in it";
+    return "";
   }
 
   std::string address_with_port(const sheets::SheetRow& row, const std::string& address) {
@@ -149,16 +150,26 @@ class Reader {
   }
 
   void read_line(const sheets::SheetRow& row, SiteContent& content) {
-    const std::string address = sheets::text_in(row.cells[kAddress]);
+    std::string address = sheets::text_in(row.cells[kAddress]);
     if (address.empty())
       return errors_.add(row.number, kAddress,
                          "is empty; write host:port, or none for a site without endpoints");
     if (ascii_lower(address) == kNoAddress) return;
-    const SiteEndpoint& line = content.endpoints.emplace_back(SiteEndpoint{
-        address_with_port(row, address), lines_.type_in(sheets::text_in(row.cells[kType])), cost_in(row)});
+    std::string device = typed::interface_in(sheets::text_in(row.cells[kDevice]));
+    if (!device.empty() && is_one_of(ascii_lower(address), kDynamicWords))
+      address = std::string(kAutomaticLine) + std::exchange(device, "");
+    if (const std::string doubt = doubt_about(address); !doubt.empty())
+      return errors_.add(row.number, kAddress, sheets::shown(address) + doubt);
+    if (address.find_first_of(".:@") == std::string::npos && !std::exchange(has_bare_name_, true))
+      notes_.push_back("row " + std::to_string(row.number) + " is the first whose address, " +
+                       sheets::shown(address) + ", is taken for a host name although it has no domain");
+    const SiteEndpoint& line = content.endpoints.emplace_back(
+        SiteEndpoint{is_automatic(address) ? address : address_with_port(row, address),
+                     lines_.type_in(sheets::text_in(row.cells[kType])), cost_in(row)});
+    highest_cost_ = std::max(highest_cost_, line.cost_or_zero());
     LineExit exit{line.address,
                   value_of(row, kGateway, typed::gateway_in(sheets::text_in(row.cells[kGateway]))),
-                  typed::interface_in(sheets::text_in(row.cells[kDevice]))};
+                  std::move(device)};
     if (!exit.gateway.empty() || !exit.interface.empty()) content.details.exits.push_back(std::move(exit));
   }
 
@@ -193,8 +204,9 @@ class Reader {
     if (errors_.count() > known) return;
     if (const std::optional<FieldFault> fault = fault_of(content)) {
       const std::string column = fault->field.substr(fault->field.rfind('.') + 1);
-      const auto at = std::ranges::find(kColumns, column, &sheets::Column::name);
-      const std::string cell = at == std::end(kColumns) ? "" : row.cells[static_cast<size_t>(at - kColumns)];
+      const auto at = std::ranges::find(columns(), column, &sheets::Column::name);
+      const std::string cell =
+          at == columns().end() ? "" : row.cells[static_cast<size_t>(at - columns().begin())];
       return errors_.add(row.number, column, (cell.empty() ? "" : sheets::shown(cell) + " ") + fault->reason);
     }
     const auto [at, is_new] = places_.try_emplace(content.name, op_.rows.size());
@@ -255,6 +267,8 @@ class Reader {
   size_t last_row_ = 0;
   std::string last_name_;
   bool has_nameless_row_ = false;
+  bool has_bare_name_ = false;
+  uint64_t highest_cost_ = 0;
 };
 
 void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
@@ -285,11 +299,10 @@ void add_rows(sheets::SheetWriter& out, const SiteContent& site, size_t width) {
 
 }  // namespace
 
-std::span<const sheets::Column> columns() { return kColumns; }
-
 std::vector<std::string> read(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines,
                               ImportSitesOp& op) {
-  return Reader(sheet, errors, lines, op).read();
+  const std::optional<sheets::Sheet> plain = unfolded(sheet);
+  return Reader(plain ? *plain : sheet, errors, lines, op).read();
 }
 
 std::string csv_of(const Tables& tables) {

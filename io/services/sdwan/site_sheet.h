@@ -1,7 +1,6 @@
 // Sites as a sheet. It has a row for each endpoint, and rows with the same name are one site.
 #pragma once
 
-#include <span>
 #include <string>
 #include <vector>
 
@@ -12,8 +11,6 @@
 #include "io/services/sdwan/site_json.h"
 
 namespace patronus::api::site_sheet {
-
-[[nodiscard]] std::span<const sheets::Column> columns();
 
 // Adds the sheet's sites to the operation, and returns notes on what was assumed.
 [[nodiscard]] std::vector<std::string> read(const sheets::Sheet& sheet, SheetErrors& errors, LinesRead& lines,

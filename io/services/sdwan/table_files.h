@@ -11,15 +11,19 @@
 #include "core/base/work.h"
 #include "core/state/tables/tables.h"
 #include "io/base/json/fields.h"
+#include "io/contract/sdwan/files.h"
 
 namespace patronus::api {
 
-// If there are errors, the operation is incomplete. Their `field` names the row and column.
+struct FileFindings {
+  std::vector<json::FieldError> errors;  // their `field` names the row and column
+  std::vector<std::string> notes;        // what was assumed or ignored
+  std::vector<contract::ImportColumn> columns;
+};
+// If there are errors, the operation is incomplete.
 template <typename Op>
-struct TableFile {
+struct TableFile : FileFindings {
   Op op;  // without its id
-  std::vector<json::FieldError> errors;
-  std::vector<std::string> notes;  // what was assumed or ignored
 };
 struct FileOptions {
   WorkMeter* meter = nullptr;   // for what a workbook takes beyond the size of its file
@@ -27,6 +31,9 @@ struct FileOptions {
   // Only for sites.
   std::optional<uint16_t> default_port = {};
   bool adds_lines = false;
+  // For both again.
+  std::string_view columns = {};  // lines of HEADING=COLUMN, where COLUMN may be none
+  bool is_preview = false;        // only the columns are read
 };
 // The content decides whether it is CSV, JSON or a workbook.
 [[nodiscard]] TableFile<ImportSitesOp> read_sites_file(std::string_view bytes,

@@ -69,6 +69,10 @@ class Network(NetworkCase):
         self.choose_file(b"name;address;interface_type\nBern;127.0.0.1:9;lte\nBasel;nowhere;lte\n")
         page.wait_text("the file has 1 error", "row 3, address\t'nowhere' must be host:port", selector="dialog")
         self.assertEqual(page.call("getAttribute", "dialog button.main", "aria-disabled"), "true")
+        self.choose_file(b"Branch;WAN;interface_type\nBern;127.0.0.1:9;lte\n")
+        for heading, meaning in (("Branch", "name"), ("WAN", "address")):
+            page.call("selectOption", f"select[aria-label='Meaning of the column {heading}']", meaning)
+        page.wait_text("1 new site, 0 changed", "Bern\tnew", selector="dialog")
         self.choose_file("name;address;interface_type;cost_per_gb;colour\nGenève;127.0.0.1:9;lte;0,5;red\n".encode("cp1252"))
         page.wait_text("1 new site, 0 changed", "Genève\tnew", "'colour' is unknown", selector="dialog")
         self.assertIsNone(self.site_named("Genève"))

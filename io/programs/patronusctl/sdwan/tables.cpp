@@ -26,6 +26,7 @@ struct TableFileGiven {
   bool dry_run = false;
   std::string sheet;
   std::string default_port;
+  std::vector<std::string> columns;
   bool adds_lines = false;
 };
 
@@ -53,15 +54,35 @@ int remove_entity(Cluster& cluster, const TableFileGiven& given) {
   return print_done(cluster, "removed", title + " is removed");
 }
 
-int explain_file(const Cluster& cluster, const HttpReply& reply) {
+void print_columns(const contract::TableImport& preview) {
+  Table rows;
+  for (const contract::ImportColumn& column : preview.columns)
+    rows.push_back(
+        {column.heading, column.meaning.empty() ? "(ignored)" : column.meaning, shown(column.samples)});
+  if (rows.empty()) return;
+  print_table({"COLUMN", "READ AS", "SAMPLES"}, rows);
+  print_line("To read a column otherwise, give --column 'HEADING=MEANING'; the meaning none ignores it.");
+  print_line("");
+}
+
+using ImportRequest = Request<contract::TableImport, contract::Nothing>;
+
+int explain_file(Cluster& cluster, const HttpReply& reply, ImportRequest request) {
   const contract::Problem problem = problem_of(reply);
   if (problem.code != "invalid_file") return explain(reply);
-  if (cluster.format() == Format::kJson) print_line(reply.body);
+  if (cluster.format() == Format::kJson) {
+    print_line(reply.body);
+  } else {
+    print_columns(*attempt(cluster, request.query("only_columns", "1").repeatable()));
+    flush_output();
+  }
   for (const contract::WrongField& error : problem.errors) print_error(error.field + " " + error.reason);
   throw Stop{kError, problem.detail};
 }
 
 void print_import_details(const contract::TableImport& done) {
+  print_columns(done);
+  flush_output();
   for (const std::string& note : done.notes) print_warning(note);
   Table rows;
   for (const contract::ImportChange& change : done.changes)
@@ -83,7 +104,10 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
 
 int import_table(Cluster& cluster, const TableFileGiven& given) {
   auto request = to(given.kind.import_file).query("dry_run", given.dry_run ? "1" : "");
+  std::string columns;
+  for (const std::string& choice : given.columns) columns += (columns.empty() ? "" : "\n") + choice;
   request.query("sheet", given.sheet)
+      .query("columns", columns)
       .query("default_port", given.default_port)
       .query("add", given.adds_lines ? "1" : "");
   request.body = content_of(read_input(given.file, limits::kHttpFileBytesMax));
@@ -91,11 +115,11 @@ int import_table(Cluster& cluster, const TableFileGiven& given) {
   if (!given.dry_run && !cluster.yes()) {
     auto trial = request;
     const auto preview = attempt(cluster, trial.query("dry_run", "1").repeatable());
-    if (!is_success(preview)) return explain_file(cluster, preview);
+    if (!is_success(preview)) return explain_file(cluster, preview, request);
     if (!may_take_steps(cluster, removals_in(given.kind, *preview))) return kUsage;
   }
-  const auto done = attempt(cluster, request.once());
-  if (!is_success(done)) return explain_file(cluster, done);
+  const auto done = attempt(cluster, ImportRequest(request).once());
+  if (!is_success(done)) return explain_file(cluster, done, request);
   if (cluster.format() != Format::kJson) print_import_details(*done);
   const std::string tense = done->dry_run ? " would be" : "";
   return tell(cluster, done,
@@ -221,7 +245,11 @@ void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
                 {import_table, given},
                 {{"FILE", given.file, "CSV, JSON or .xlsx; - for standard input"},
                  {"--dry-run", given.dry_run, "says what would change"},
-                 {"--sheet", given.sheet, "the sheet of an .xlsx file [the sheet whose header fits best]"}});
+                 {"--sheet", given.sheet, "the sheet of an .xlsx file [the sheet whose header fits best]"},
+                 Option("--column", given.columns,
+                        "what a heading means, such as 'WAN=address'; 'Cost=none' ignores it")
+                     .repeated()
+                     .type_name("HEADING=MEANING")});
   if (kind.noun == "site") {
     importing.with({{"--add", given.adds_lines,
                      "sites keep the lines that the file doesn't name, and empty cells remove nothing"},

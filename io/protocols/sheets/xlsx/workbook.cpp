@@ -88,12 +88,13 @@ std::string tab_names(const SheetTabs& tabs) {
 }
 
 // The visible sheets whose headers name the most columns. If none has a header, it is the first sheet.
-SheetTabs fitting_tabs(Worksheets& book, const SheetTabs& tabs, std::span<const Column> columns) {
+SheetTabs fitting_tabs(Worksheets& book, const SheetTabs& tabs, std::span<const Column> columns,
+                       const Choices& choices) {
   SheetTabs best{tabs.front()};
   size_t most = 0;
   for (const SheetTab& tab : tabs) {
     if (tab.is_hidden || tabs.size() == 1) continue;
-    const size_t known = columns_in_header(book.read(tab.part, limits::kSheetTitleRowsMax), columns);
+    const size_t known = columns_in_header(book.read(tab.part, limits::kSheetTitleRowsMax), columns, choices);
     if (known > most) best.clear();
     if (known >= most && known > 0) best.push_back(tab);
     most = std::max(most, known);
@@ -104,7 +105,8 @@ SheetTabs fitting_tabs(Worksheets& book, const SheetTabs& tabs, std::span<const 
 }  // namespace
 
 std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view sheet_name,
-                                         std::span<const Column> columns, size_t rows_max, WorkMeter& meter) {
+                                         std::span<const Column> columns, size_t rows_max, WorkMeter& meter,
+                                         const Choices& choices) {
   Package package(bytes, meter);
   const std::string workbook = main_part(package);
   const Relations relations(package, workbook);
@@ -112,7 +114,7 @@ std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_vie
   Worksheets book(package, relations.part("sharedStrings"), relations.part("styles"), meter);
   if (package.refusal()) return Fault{0, "", *package.refusal()};
 
-  SheetTabs chosen = sheet_name.empty() ? fitting_tabs(book, tabs, columns) : tabs;
+  SheetTabs chosen = sheet_name.empty() ? fitting_tabs(book, tabs, columns, choices) : tabs;
   if (!sheet_name.empty()) {
     const std::string wanted = folded(trimmed(sheet_name));
     std::erase_if(chosen, [&](const SheetTab& tab) { return folded(trimmed(tab.name)) != wanted; });
@@ -125,7 +127,7 @@ std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_vie
 
   Grid grid = book.read(chosen.front().part, limits::kSheetRecordsMax);
   if (package.refusal()) return Fault{0, "", *package.refusal()};
-  std::variant<Sheet, Fault> read = read_sheet(std::move(grid), columns, rows_max);
+  std::variant<Sheet, Fault> read = read_sheet(std::move(grid), columns, rows_max, choices);
   if (tabs.size() == 1) return read;
   const std::string name = shown(chosen.front().name);
   if (auto* fault = std::get_if<Fault>(&read)) {

@@ -18,6 +18,6 @@ namespace patronus::sheets {
 // columns. A formula counts with its saved result, and a merged cell in each of its rows.
 [[nodiscard]] std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_view sheet_name,
                                                        std::span<const Column> columns, size_t rows_max,
-                                                       WorkMeter& meter);
+                                                       WorkMeter& meter, const Choices& choices = {});
 
 }  // namespace patronus::sheets

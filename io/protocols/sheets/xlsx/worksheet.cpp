@@ -94,7 +94,7 @@ class Worksheets::Reader {
     if (element == "c") {
       end_cell();
     } else if (element == "v") {
-      text_.append(text);
+      value_.append(text);
       has_value_ = type_ == "str" || !text.empty();
     } else if (element == "f") {
       has_formula_ = true;
@@ -113,6 +113,7 @@ class Worksheets::Reader {
     style_ = index_in(attributes["s"]).value_or(0);
     has_value_ = has_formula_ = false;
     (void)text_.take();
+    (void)value_.take();
   }
 
   GridCell cell_of(std::string text) {
@@ -130,7 +131,11 @@ class Worksheets::Reader {
   }
 
   void end_cell() {
-    GridCell cell = cell_of(text_.take());
+    // Some writers store both an inline string and a value. The cell's type says which counts.
+    std::string inline_text = text_.take();
+    std::string value = value_.take();
+    const bool is_inline = value.empty() || (type_ == "inlineStr" && !inline_text.empty());
+    GridCell cell = cell_of(std::move(is_inline ? inline_text : value));
     const size_t column = at_.column++;
     if (cell.text.empty() || has_enough() || column >= limits::kSheetColumnsMax) return;
     if (grid_.empty() || grid_.back().number != at_.row) grid_.push_back({at_.row, {}});
@@ -168,6 +173,7 @@ class Worksheets::Reader {
   bool has_value_ = false;
   bool has_formula_ = false;
   RichText text_;
+  RichText value_;
 };
 
 Worksheets::Worksheets(Package& package, std::string_view strings_part, std::string_view styles_part,

@@ -22,7 +22,7 @@ class ManySitesApi : public testing::Test {
                "Site;IP Address;Port;Line type;Cost per GB;Tags;Subnets;Gateway;Interface\n"
                "site-10;192.0.2.1;7001;Dark Fiber;0,15 €;shop;10.1.0.0 255.255.255.0;192.0.2.254;eth1\n"
                ";2001:db8::1;;4G/LTE;4 €;;;;\n"
-               "Site-2;192.0.2.12/30;;dsl;n/a;shop, eu;;;\n"
+               "Site-2;192.0.2.13/30;;dsl;n/a;shop, eu;;;\n"
                "Zürich;hub.example.org:9;;fiber;0;;\"10.9.0.0/16; fd00::/8\";;\n");
     ASSERT_EQ(answer.text("created"), "3") << answer.body;
     EXPECT_NE(answer.body.find("the type '4G/LTE' is stored as 4G-LTE"), std::string::npos);
@@ -60,7 +60,7 @@ TEST_F(ManySitesApi, AnOperatorsFileIsExportedInCleanFormAndComesBackUnchanged) 
   EXPECT_EQ(exported(),
             "\xEF\xBB\xBFname,address,interface_type,cost_per_gb,tags,latitude,longitude,networks,gateway,"
             "interface\r\n"
-            "Site-2,192.0.2.12:7000,dsl,,\"shop, eu\",,,,,\r\n"
+            "Site-2,192.0.2.13:7000,dsl,,\"shop, eu\",,,,,\r\n"
             "Zürich,hub.example.org:9,fiber,0,,,,\"10.9.0.0/16, fd00::/8\",,\r\n"
             "site-10,192.0.2.1:7001,Dark-Fiber,0.15,shop,,,10.1.0.0/24,'192.0.2.254,eth1\r\n"
             "site-10,[2001:db8::1]:7000,4G-LTE,4,shop,,,10.1.0.0/24,,\r\n");
@@ -105,7 +105,7 @@ TEST_F(ManySitesApi, MistakesInAFileNameTheirCause) {
   const std::string header = "name,address,type,port,cost,gateway,networks\n";
   for (const auto& [file, message] : std::vector<std::pair<std::string, std::string>>{
            {header + "a,h,dsl,,,,", "unless there is a column port or a default port"},
-           {header + "a,h:1,dsl,2,,,", "differs from the port in the address"},
+           {header + "a,h:1,dsl,7700,,,", "differs from the port in the address"},
            {header + "a,h,dsl,70000,,,", "is no port"},
            {header + "a,192168100200,dsl,1,,,", "is a number"},
            {header + "a,Main Street 1,dsl,1,,,", "postal addresses"},
@@ -174,7 +174,7 @@ TEST_F(ManySitesApi, ManyAreChangedAllOrNone) {
 TEST(ManySitesBeforeAnUpgrade, OnlyWhatNeedsTheNewVersionIsRefused) {
   test::ApiNode api({}, true, protocol::kSiteRouting - 1);
   const std::string import = "POST /api/v1/sites/import?dry_run=1";
-  EXPECT_EQ(api.ask(import, "name,ip,port,type,gateway,networks\na,h,1,4G/LTE,,\n").outcome(), "200");
+  EXPECT_EQ(api.ask(import, "name,ip,port,type,gateway,networks\na,h,7700,4G/LTE,,\n").outcome(), "200");
   EXPECT_EQ(api.ask(import, "name,address,type,networks\na,h:1,lte,10.0.0.0/8\n").outcome(),
             "409 upgrade_pending");
   EXPECT_EQ(api.ask(import + "&add=1", "name,address,type\na,h:1,lte\n").outcome(), "409 upgrade_pending");

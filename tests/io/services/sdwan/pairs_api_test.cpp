@@ -166,7 +166,7 @@ TEST_F(PairsApi, FilesKeepTagsNetworksAndPriorities) {
     EXPECT_EQ(api_.ask("POST /api/v1/policies/import", exported).text("changed"), "2");
     EXPECT_EQ(api_.ask("GET /api/v1/policies/export?format=" + format).body, exported);
   }
-  for (const char* row : {"x,,hub,1", "x,a,hub,1.5", "x,a,hub,high"})
+  for (const char* row : {"x,,hub,1", "x,a,hub,1.5", "x,a,hub,1001"})
     EXPECT_EQ(
         api_.ask("POST /api/v1/policies/import", std::string("name,source,destination,priority\n") + row)
             .outcome(),

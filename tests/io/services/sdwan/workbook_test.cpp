@@ -147,5 +147,10 @@ TEST(Workbooks, WhatASmallFileCanExpandToIsLimitedAndCounted) {
                   .starts_with("the file: is a damaged"));
 }
 
+TEST(Workbooks, ACellWithAnInlineStringAndAValueIsReadOnce) {
+  const std::string cell = "<c t='inlineStr'><v>Bern</v><is><t>Bern</t></is></c>";
+  EXPECT_EQ(read_sites_file(book_of(row_with(cell))).op.rows.at(0).name(), "Bern");
+}
+
 }  // namespace
 }  // namespace patronus::api::workbook_test

@@ -13,7 +13,8 @@ import { button, count, isolated, sentence, state } from "./ui.js";
 /**
  * @typedef {"sites" | "policies"} Table
  * @typedef {{created: number, changed: number, unchanged: number, notes: string[],
- *   changes: {name: string, action: string, fields: string[], text?: string}[]}} ImportReport
+ *   changes: {name: string, action: string, fields: string[], text?: string}[], columns?: FileColumn[]}} ImportReport
+ * @typedef {{heading: string, meaning: ?string, samples: string[]}} FileColumn
  */
 
 const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
@@ -22,6 +23,10 @@ const NOUNS = { sites: "site", policies: "policy" };
 const COLUMNS = {
   sites: "name; for each line of a site a row with address and interface_type; optional: port, cost_per_gb, gateway, interface, networks, tags, latitude, longitude.",
   policies: "name, source_site or source_tag, destination_site; optional: prefer, enabled, networks, priority, max_latency_ms, max_jitter_ms, max_packet_loss_pct.",
+};
+const MEANINGS = {
+  sites: "name address interface_type port cost_per_gb gateway interface networks tags latitude longitude",
+  policies: "name source_site source_tag destination_site prefer enabled networks priority max_latency_ms max_jitter_ms max_packet_loss_pct",
 };
 
 /** The node finds out format and encoding, so it gets the bytes. @type {(table: Table, bytes: ?ArrayBuffer, query: Record<string, string>) => Promise<ImportReport>} */
@@ -44,6 +49,26 @@ const listing = (label, heads, rows) =>
       h("thead", {}, h("tr", {}, heads.map(head => h("th", { scope: "col" }, head)))),
       h("tbody", {}, rows.map(cells => h("tr", {}, cells.map(cell => h("td", {}, cell))))),
     ),
+  );
+
+/** @type {(table: Table, columns: FileColumn[], choose: (heading: string, meaning: string) => void) => object | false} */
+const column_choices = (table, columns, choose) =>
+  listing(
+    "Columns",
+    ["Column", "Read as", "Samples"],
+    columns.map(({ heading, meaning, samples }) => [
+      isolated(heading),
+      h(
+        "select",
+        {
+          "aria-label": `Meaning of the column ${heading}`,
+          value: meaning ?? "none",
+          onchange: (/** @type {{target: HTMLSelectElement}} */ { target }) => choose(heading, target.value),
+        },
+        [...new Set(["none", ...MEANINGS[table].split(" "), meaning ?? "none"])].map(value => h("option", { value }, value === "none" ? "ignored" : value)),
+      ),
+      isolated(samples.join(", ")),
+    ]),
   );
 
 /** @type {(table: Table, report: ImportReport) => string} */
@@ -92,6 +117,10 @@ function import_file(table) {
   let chosen = NOTHING;
   /** @type {Record<string, string>} */
   const query = {};
+  /** @type {FileColumn[]} */
+  let columns = [];
+  /** @type {Map<string, string>} */
+  const meanings = new Map();
   /** @param {File} [file] */
   async function check(file) {
     if (!file) return;
@@ -103,9 +132,13 @@ function import_file(table) {
       if (own !== chosen) return;
       own.bytes = await file.arrayBuffer();
       const report = await send(table, own.bytes, { ...query, dry_run: "1" });
+      if (own === chosen) columns = report.columns ?? [];
       Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file changes nothing." });
     } catch (problem) {
       Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Correct the file, and choose it again." });
+      update();
+      const listed = await send(table, own.bytes, { ...query, dry_run: "1", only_columns: "1" }).catch(() => null);
+      if (own === chosen) columns = listed?.columns ?? [];
     }
     update();
   }
@@ -113,14 +146,32 @@ function import_file(table) {
   function forget({ target }) {
     target.value = "";
     chosen = NOTHING;
+    begin_anew();
     update();
+  }
+  function begin_anew() {
+    columns = [];
+    meanings.clear();
+    query.columns = "";
+  }
+  /** @type {(heading: string, meaning: string) => void} */
+  function choose(heading, meaning) {
+    for (const [other, its] of meanings) if (its === meaning && its !== "none") meanings.set(other, "none");
+    meanings.set(heading, meaning);
+    columns = columns.map(column => (column.heading === heading ? { ...column, meaning } : column));
+    query.columns = [...meanings].map(([text, its]) => `${text.replaceAll("\n", " ")}=${its}`).join("\n");
+    check(chosen.file);
   }
   /** The preview always shows what the options would do. @param {{target: HTMLInputElement}} event */
   function oninput({ target }) {
     query[target.name] = target.type === "checkbox" ? String(target.checked || "") : target.value.trim();
     check(chosen.file);
   }
-  const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => check(target.files?.[0]);
+  /** @param {{target: HTMLInputElement}} event */
+  function onchange({ target }) {
+    begin_anew();
+    check(target.files?.[0]);
+  }
   const label = needs_version_3() ? "CSV or JSON file" : "Excel workbook (.xlsx), CSV or JSON file";
   ask({
     title: `Import ${table}`,
@@ -129,6 +180,7 @@ function import_file(table) {
     fields: [
       { name: "file", label, type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
       ...import_options(table).map(option => ({ ...option, oninput })),
+      { name: "columns", view: () => h("div", { key: "columns" }, column_choices(table, columns, choose)) },
       { name: "preview", view: () => h("div", { class: "stack", key: "preview", role: "status" }, chosen.shown) },
     ],
     why_not: () => chosen.why_not,

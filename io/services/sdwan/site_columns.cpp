@@ -1,0 +1,144 @@
+#include "io/services/sdwan/site_columns.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <deque>
+#include <string_view>
+
+#include "core/base/number_text.h"
+#include "io/base/text.h"
+#include "io/protocols/sheets/cells.h"
+
+namespace patronus::api::site_sheet {
+namespace {
+
+// Without a clearer heading for the type, `interface` is the type, as in the files of earlier releases.
+constexpr sheets::Column kColumns[] = {
+    {"name", true, "site sitename"},
+    {"address", false, "endpoint", false,
+     "ipaddress ip wanip wanipaddress publicip publicipaddress ipv4address ipv4 ipv6address ipv6 host "
+     "hostname"},
+    {"interface_type", false, "", false,
+     "linetype linktype connectiontype circuittype wantype accesstype interface type kind"},
+    {"cost_per_gb", false, "cost costgb", true,
+     "pricepergb pricegb costpergbusd costpergbeur costusdgb costeurgb"},
+    {"tags", false, "tag"},
+    {"latitude", false, "lat", true},
+    {"longitude", false, "lon lng long", true},
+    {"networks", false, "", false, "network subnets subnet lansubnets lansubnet cidr"},
+    {"gateway", false, "", false, "defaultgateway nexthop gw"},
+    {"interface", false, "", false, "interfacename ifname"},
+    {"port", false, "", false, "udpport probeport"}};
+constexpr size_t kPlainColumns = std::size(kColumns);
+constexpr size_t kGroups = 4;
+constexpr int64_t kRouterPortMax = 64;
+
+struct Grouped {
+  size_t column;
+  std::string_view endings;  // of the headings, after such as "WAN1"
+};
+constexpr std::array<Grouped, 5> kGrouped{{{kAddress, "ip ipaddress address ipv4 publicip"},
+                                           {kType, "type linetype circuittype"},
+                                           {kCost, "costpergb costgb pricepergb"},
+                                           {kGateway, "gateway gw"},
+                                           {kDevice, "interface device"}}};
+
+std::span<const sheets::Column> grouped_columns() {
+  struct Table {
+    std::deque<std::string> texts;
+    std::vector<sheets::Column> columns{std::begin(kColumns), std::end(kColumns)};
+
+    Table() {
+      for (size_t i = 0; i < kGroups * kGrouped.size(); ++i) {
+        const auto& [column, endings] = kGrouped[i % kGrouped.size()];
+        const std::string number = std::to_string(i / kGrouped.size() + 1);
+        std::string& headings = texts.emplace_back();
+        for (const char* stem : {"wan", "line", "uplink", "isp", "circuit"}) {
+          for (const std::string& ending : list_items(endings))
+            headings.append(stem).append(number).append(ending).append(" ");
+        }
+        const std::string& name =
+            texts.emplace_back(std::string(kColumns[column].name) + " of line " + number);
+        columns.push_back({name, false, "", kColumns[column].is_number, headings});
+      }
+    }
+  };
+  static const Table kTable;
+  return kTable.columns;
+}
+
+bool names_a_groups_address(const sheets::Heading& heading) {
+  for (size_t group = 0; heading.column == sheets::kNoColumn && group < kGroups; ++group) {
+    const sheets::Column& address = grouped_columns()[kPlainColumns + group * kGrouped.size()];
+    if (std::ranges::count(list_items(address.fallbacks), heading.essence) > 0) return true;
+  }
+  return false;
+}
+
+bool has_only(const sheets::Heading& heading, bool (*holds)(const std::string&)) {
+  return !heading.samples.empty() && std::ranges::all_of(heading.samples, holds);
+}
+
+}  // namespace
+
+std::span<const sheets::Column> columns() { return kColumns; }
+
+std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& choices,
+                                std::span<const sheets::Column>& wanted) {
+  std::vector<std::string> notes;
+  const auto ignore = [&](const sheets::Heading* heading, const char* what) {
+    if (!choices.columns.emplace(sheets::heading_key(heading->text), sheets::kNoColumn).second) return false;
+    notes.push_back("the column " + sheets::shown(heading->text) + " was ignored, since it seems to hold " +
+                    what + " such as " + sheets::shown(heading->samples.front()));
+    return true;
+  };
+  const bool has_groups = std::ranges::any_of(sheet.headings, names_a_groups_address);
+  const sheets::Heading* address = sheet.heading_of(kAddress);
+  const bool has_rival =
+      has_groups || std::ranges::count(sheet.headings, size_t{kAddress}, &sheets::Heading::outranked) > 0;
+  const auto is_postal = [](const std::string& cell) {
+    return sheets::cleaned(cell).find_first_of(" \n") != std::string::npos;
+  };
+  if (address != nullptr && has_rival && std::ranges::any_of(address->samples, is_postal) &&
+      ignore(address, "postal addresses"))
+    address = nullptr;
+  const sheets::Heading* port = sheet.heading_of(kPort);
+  const auto is_small = [](const std::string& cell) {
+    return exact_number(sheets::cleaned(cell)).value_or(INT64_MAX) <= kRouterPortMax;
+  };
+  if (port != nullptr && port->essence == "port" && has_only(*port, is_small))
+    ignore(port, "a router's ports");
+  if (address == nullptr && has_groups) {
+    wanted = grouped_columns();
+    notes.emplace_back("each group of columns with a number is read as one line of the site");
+  }
+  return notes;
+}
+
+std::optional<sheets::Sheet> unfolded(const sheets::Sheet& sheet) {
+  if (sheet.has_column.size() == kPlainColumns) return std::nullopt;
+  sheets::Sheet plain{sheet.separator,  sheet.has_column, {}, {}, {kCost, kLatitude, kLongitude},
+                      sheet.header_row, sheet.headings};
+  plain.has_column.resize(kPlainColumns);
+  for (size_t i = kPlainColumns; i < sheet.has_column.size(); ++i) {
+    if (sheet.has_column[i]) plain.has_column[kGrouped[(i - kPlainColumns) % kGrouped.size()].column] = true;
+  }
+  plain.has_column[kType] = true;
+  for (const sheets::SheetRow& row : sheet.rows) {
+    const size_t before = plain.rows.size();
+    const sheets::SheetRow site{row.number, {row.cells.begin(), row.cells.begin() + kPlainColumns}};
+    for (size_t group = 0; group < kGroups; ++group) {
+      const size_t first = kPlainColumns + group * kGrouped.size();
+      if (sheets::cleaned(row.cells[first]).empty()) continue;
+      std::vector<std::string>& cells = plain.rows.emplace_back(site).cells;
+      // A plain column of a line, such as Type, can't be that of each one.
+      for (size_t i = 0; i < kGrouped.size(); ++i) cells[kGrouped[i].column] = row.cells[first + i];
+      if (cells[kType].empty()) cells[kType] = "wan" + std::to_string(group + 1);
+    }
+    if (plain.rows.size() == before) plain.rows.emplace_back(site).cells[kAddress] = "none";
+  }
+  return plain;
+}
+
+}  // namespace patronus::api::site_sheet
