@@ -33,7 +33,7 @@ GET applications/{name}/access?limit=1000; GET users/{id}/access?limit=1000; GET
 POST auth/personal-tokens personal_token; DELETE auth/personal-tokens/{id} new_personal_token
 GET applications/{name}/keys; POST applications/{name}/rotate; POST applications/{name}/adopt; DELETE applications/{name} new
 GET sites?limit=1000&sort=name; GET sites/export; GET sites/{id}; GET sites/{id}/probe-key; POST sites site; PUT sites/{id} site
-DELETE sites/{id} new; POST sites/import site_file; POST sites/change all_sites
+DELETE sites/{id} new; POST sites/import site_file; POST sites/change all_sites; GET sites/{id}/probe-traffic
 POST site-invitations invited_sites; GET site-invitations; DELETE site-invitations/{id} refused; GET site-agents?limit=1000
 GET sites/{id}/agent; DELETE sites/{id}/agent refused; POST site-agent/join refused; POST site-agent/plan refused
 POST site-agent/report refused

@@ -126,7 +126,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "GET",    "/api/v1/sites/{id}/probe-key"},
     {kAdmin,    kUnlimited, "GET POST", "/api/v1/site-invitations"},
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/site-invitations/{id}"},
-    {kViewer,   kUnlimited, "GET",    "/api/v1/site-agents /api/v1/sites/{id}/agent"},
+    {kViewer,   kUnlimited, "GET",    "/api/v1/site-agents /api/v1/sites/{id}/agent /api/v1/sites/{id}/probe-traffic"},
     {kOperator, kUnlimited, "DELETE", "/api/v1/sites/{id}/agent"},
     {kNobody,   kNone,      "POST",   "/api/v1/site-agent/join /api/v1/site-agent/plan /api/v1/site-agent/report"},
     {kViewer,   kUnlimited, "GET",    "/api/v1/sites/export /api/v1/policies/export"},

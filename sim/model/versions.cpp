@@ -61,7 +61,8 @@ bool is_too_new(const State& state, const Request& request) {
       request.action.find("/applications") != std::string::npos && !request.action.starts_with("GET");
   const bool is_of_fourth = request.action.ends_with("}/etcd") ||
                             request.action == "POST /api/v1/auth/personal-tokens" ||
-                            has(request.body, "username") || request.args.contains("revoke_tokens");
+                            has(request.body, "username") || request.args.contains("revoke_tokens") ||
+                            request.body.serialize().find("\"auto@") != std::string::npos;
   return (!state.is_upgraded && (needs_upgrade(request) || names_wide_key(request))) ||
          (!state.is_third && (changes_application || needs_site_routing(request))) ||
          (!state.is_fourth && is_of_fourth);

@@ -131,6 +131,8 @@ Json draw_site(const Draw& d) {
                                 {"cost_per_gb", static_cast<double>(d.number(3)) / 4}}));
     if (d.state().is_third && d.chance(150))
       endpoints.back() = with(endpoints.back(), {{"cost_per_gb", 0}, {"cost_unknown", true}});
+    if (d.state().is_fourth && d.chance(150))
+      endpoints.back() = with(endpoints.back(), {{"address", "auto@eth" + std::to_string(port)}});
   }
   Json site = object({{"name", "site " + std::to_string(d.number(4))}, {"endpoints", endpoints}});
   if (d.chance(200)) site = with(site, {{"tags", model::List{Json(d.pick({"hub", "shop"}))}}});

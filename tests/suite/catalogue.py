@@ -209,6 +209,7 @@ def add_tests_of_other_builds(tests: list[Test]) -> None:
     releases = Group(tests, "full", "earlier-releases", ("build-releases",))
     releases.e2e("e2e/full_upgrade", "full_upgrade", make=["build-optimised"], env=FOR_PRODUCTION, min_load=1)
     releases.e2e("e2e/full_pages_upgrade", "full_pages_upgrade")
+    releases.e2e("e2e/full_earlier_agent", "full_earlier_agent")
     releases.e2e("e2e/full_older_proxies", "full_older_proxies")
 
 
@@ -235,6 +236,7 @@ def add_soaks(soak: Group) -> None:
         soak.units(f"asan/full_{name}", ASAN, folder, selection, make=["build-asan"], background=name != "storage")
     soak.add("lint/all_files", "make", "-C", ROOT, "lint", background=True, timeout=2 * HOUR, inputs=inputs.CODE)
     for name, settings in (("failover_drills", {"DRILL_REQUESTS": 10000}), ("site_routing", {"WAIT_FOR_HOLD_TIME": 1}),
+                           ("branch", {"IDLE_SECONDS": 480}),
                            ("redis_differential", {"REDIS_COMMANDS": 50000, "REDIS_SEED": 2}),
                            ("etcd_differential", {"ETCD_REQUESTS": 20000, "ETCD_SEED": 2}), ("soak", {"SOAK_SECONDS": 300})):
         soak.e2e(f"e2e/full_{name}", f"test_{name}", make=["build-optimised"], env=FOR_PRODUCTION | settings)

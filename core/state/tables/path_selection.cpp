@@ -105,6 +105,20 @@ Decision decide(const Tables& tables, const PolicyPair& pair, const Selection& b
   return {std::nullopt, due};
 }
 
+// By score, whatever the policy prefers: a cheap path that loses half of its packets is of no use.
+uint64_t second_choice_of(const Tables& tables, const PolicyPair& pair, uint64_t before) {
+  const PathVerdict* best = nullptr;
+  const PathVerdict* used = nullptr;
+  for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination)) {
+    if (!row->second || row->second->verdict.status == PathStatus::kDown) continue;
+    const PathVerdict& path = row->second->verdict;
+    if (best == nullptr || path.score > best->score) best = &path;
+    if (before != 0 && path_number(path.key) == before) used = &path;
+  }
+  if (best == nullptr) return 0;
+  return used != nullptr && used->score + kScoreMargin > best->score ? before : path_number(best->key);
+}
+
 // Adds the time from since_wall_ms until `now_ms` to the lapses.
 void close_period(Selection& selection, int64_t now_ms) {
   std::vector<Lapse>& lapses = selection.lapses;
@@ -236,11 +250,14 @@ std::optional<Selection> next_selection(const Tables& tables, const PolicyPair& 
   }
   const PathSurvey survey = survey_paths(tables, pair);
   const Decision decision = decide(tables, pair, *before, survey.best, at, stamp.lease_ms);
-  if (!decision.leaves && decision.due_lease_ms == before->due_lease_ms &&
+  const bool needs_second = survey.best == nullptr && survey.is_any_up && tables.has(protocol::kUplinks);
+  const uint64_t second = needs_second ? second_choice_of(tables, pair, before->second_choice) : 0;
+  if (!decision.leaves && second == before->second_choice && decision.due_lease_ms == before->due_lease_ms &&
       survey.compliance == before->compliance)
     return next;
   if (!next) next = *before;
   next->due_lease_ms = decision.due_lease_ms;
+  next->second_choice = second;
   if (survey.compliance != next->compliance) close_period(*next, stamp.wall_ms);
   next->compliance = survey.compliance;
   if (decision.leaves) switch_path(*next, survey.best, *decision.leaves, stamp);

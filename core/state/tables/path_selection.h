@@ -83,6 +83,8 @@ struct Selection {
   int64_t since_wall_ms = 0;  // of that
   int64_t first_wall_ms = 0;  // of this record
   std::vector<Lapse> lapses;  // that ended before since_wall_ms, the latest last
+  // While no path is within the limits: the path_number() of the best one that works. Otherwise 0.
+  uint64_t second_choice = 0;
 
   // The share of the measured time within the limits, from 0 to 1, in the present hour and so many before it.
   // nullopt if nothing was measured.
@@ -99,6 +101,9 @@ struct Selection {
     ar.time(since_wall_ms);
     ar.time(first_wall_ms);
     ar(lapses, limits::kComplianceHoursKept + 1, 16);
+    if (!ar.continues(second_choice != 0)) return;
+    ar(second_choice);
+    ar.check(second_choice != 0 && !path);
   }
   friend bool operator==(const Selection&, const Selection&) = default;
 };

@@ -32,6 +32,25 @@ struct AgentStatus {
   friend bool operator==(const AgentStatus&, const AgentStatus&) = default;
 };
 
+// What the agents of its peers need to reach an agent's site. Addresses are IP addresses as text.
+struct AgentReach {
+  static constexpr size_t kKeyBytes = 44;
+  static constexpr size_t kApartMax = 3;
+  std::string tunnel_key = {};  // its public WireGuard key in base64; empty: it creates no tunnels
+  std::vector<std::string> inside =
+      {};  // its machine's addresses in the site's networks, one for each family
+  std::vector<std::string> learned = {};  // of the site's lines, in their order; empty where there is none
+  std::vector<std::string> apart = {};    // the ids of the peers for which it has tunnel devices of their own
+
+  void serialize(auto& ar) {
+    ar(tunnel_key, kKeyBytes);
+    ar(inside, size_t{2}, size_t{4}, limits::kGatewayBytesMax);
+    ar(learned, limits::kSiteEndpointsMax, size_t{4}, limits::kGatewayBytesMax);
+    ar(apart, kApartMax, size_t{4}, limits::kTableIdBytesMax);
+  }
+  friend bool operator==(const AgentReach&, const AgentReach&) = default;
+};
+
 enum class RouteState : uint8_t {
   kApplied = 1,
   kDryRun = 2,
@@ -40,6 +59,7 @@ enum class RouteState : uint8_t {
   kLeftDeadLine = 5,  // the selected path doesn't answer the agent, which routes over another one
   kFailed = 6,
   kNothingToRoute = 7,  // there are no networks, or policies with a higher priority take all of them
+  kUnconfirmed = 8,     // the route is set, but the agent can't show that traffic passes
 };
 
 // What one end of a pair has done.
@@ -49,7 +69,8 @@ struct AppliedRoute {
   std::string message = {};
 
   void serialize(auto& ar) {
-    ar(state, RouteState::kNothingToRoute);
+    ar(state, RouteState::kUnconfirmed);
+    if (state == RouteState::kUnconfirmed) ar.needs(protocol::kUplinks);
     ar(path);
     ar(message, limits::kAgentMessageBytesMax);
   }
@@ -94,6 +115,7 @@ struct ClaimSiteOp {
   std::string site;
   std::string credential_hash;
   AgentStatus status = {};
+  AgentReach reach = {};
 
   void serialize(auto& ar) {
     ar.needs(protocol::kSiteRouting);
@@ -101,6 +123,7 @@ struct ClaimSiteOp {
     ar(site, limits::kTableIdBytesMax);
     ar(credential_hash, limits::kAgentSecretHashBytesMax);
     ar(status);
+    ar.added(protocol::kUplinks, reach);
   }
   friend bool operator==(const ClaimSiteOp&, const ClaimSiteOp&) = default;
 };
@@ -122,11 +145,13 @@ struct AgentHeartbeat {
   std::string site;
   Index claim;
   AgentStatus status = {};
+  AgentReach reach = {};
 
   void serialize(auto& ar) {
     ar(site, limits::kTableIdBytesMax);
     ar(claim);
     ar(status);
+    ar.added(protocol::kUplinks, reach);
   }
   friend bool operator==(const AgentHeartbeat&, const AgentHeartbeat&) = default;
 };

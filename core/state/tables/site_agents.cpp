@@ -12,6 +12,11 @@ const SiteAgent* agent_at_end(const Tables& tables, const PolicyPair& pair, Pair
   return tables.agents().active((end == PairEnd::kSource ? pair.source : pair.destination)->id);
 }
 
+bool has_automatic_line(const Site& site) {
+  return std::ranges::any_of(site.fields.endpoints,
+                             [](const SiteEndpoint& line) { return is_automatic(line.address); });
+}
+
 EndRouting::Verdict compare_with_selection(const RouteRecord* record, const PathKey* selected) {
   using enum EndRouting::Verdict;
   if (record == nullptr) return selected == nullptr ? kNotRouting : kDiffers;
@@ -22,6 +27,7 @@ EndRouting::Verdict compare_with_selection(const RouteRecord* record, const Path
       return kNotRouting;
     case RouteState::kNotAllowed:
     case RouteState::kFailed:
+    case RouteState::kUnconfirmed:
       return kDiffers;
     case RouteState::kApplied:
     case RouteState::kLeftDeadLine:
@@ -41,6 +47,18 @@ bool SiteInvitation::names(std::string_view site) const {
 const SiteAgent* SiteAgents::active(std::string_view site) const {
   const SiteAgent* agent = agents.find(site);
   return agent == nullptr || agent->is_revoked ? nullptr : agent;
+}
+
+bool measures_itself(const Tables& tables, const Site& site) {
+  const SiteAgent* agent = tables.agents().active(site.id);
+  return (agent != nullptr && !agent->reach.tunnel_key.empty()) || has_automatic_line(site);
+}
+
+// An automatic line may be behind NAT, where only its own probes open the way.
+const Site* measurer_of(const Tables& tables, const Site& source, const Site& destination) {
+  if (has_automatic_line(destination) && !has_automatic_line(source)) return &destination;
+  if (measures_itself(tables, source)) return &source;
+  return measures_itself(tables, destination) ? &destination : nullptr;
 }
 
 const RouteRecord* route_record(const Tables& tables, const PolicyPair& pair, PairEnd end) {

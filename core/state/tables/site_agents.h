@@ -50,6 +50,8 @@ struct SiteAgent {
   int64_t heard_lease_ms = 0;
   int64_t heard_wall_ms = 0;
   AgentStatus status = {};
+  AgentReach reach = {};
+  Index key_revision = {};  // since when it has its tunnel key. Of two sites with one key, the first owns it
 
   [[nodiscard]] bool is_silent(int64_t now_lease_ms) const {
     return !is_revoked && now_lease_ms - heard_lease_ms >= limits::kAgentSilenceMs;
@@ -62,6 +64,10 @@ struct SiteAgent {
     ar.time(heard_lease_ms);
     ar.time(heard_wall_ms);
     ar(status);
+    if (!ar.continues(reach != AgentReach{})) return;
+    ar(reach);
+    ar(key_revision);
+    ar.check(reach != AgentReach{});
   }
   friend bool operator==(const SiteAgent&, const SiteAgent&) = default;
 };
@@ -102,6 +108,13 @@ struct SiteAgents {
   [[nodiscard]] const SiteAgent* active(std::string_view site) const;
   [[nodiscard]] size_t bytes() const { return agents.bytes() + invitations.bytes() + routes.bytes(); }
 };
+
+// True if the site's agent measures its lines, and the nodes don't probe them: a line has no fixed address,
+// or the agent creates tunnels.
+[[nodiscard]] bool measures_itself(const Tables& tables, const Entity<SiteContent>& site);
+// The site whose agent measures the paths from one site to the other; null if the nodes do.
+[[nodiscard]] const Entity<SiteContent>* measurer_of(const Tables& tables, const Entity<SiteContent>& source,
+                                                     const Entity<SiteContent>& destination);
 
 struct PairSide {
   PolicyPair pair;

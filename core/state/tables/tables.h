@@ -121,8 +121,8 @@ class Tables : public TableComponent<Tables> {
   // Those of a link, in the order of their keys.
   using PathRow = std::pair<const PathKey, std::optional<PathState>>;
   [[nodiscard]] std::vector<const PathRow*> paths_of(const Site& source, const Site& destination) const;
-  // It notes each change of a site, of a pair's policy, sites, selected path or applied routes, and of the
-  // status of a path.
+  // It notes each change of a site, of a pair's policy, sites, selected path, second choice or applied
+  // routes, of an agent's reach, and of the status of a path.
   [[nodiscard]] const LinkJournal& journal() const { return journal_; }
   [[nodiscard]] const SiteAgents& agents() const { return agents_; }
 
@@ -144,7 +144,12 @@ class Tables : public TableComponent<Tables> {
   // One step, also if nothing changes. It doesn't check the id and the revision.
   [[nodiscard]] ImportPlan<PolicyFields> plan(const PutPolicyOp& op) const;
   // The cluster's version determines the limits. Until this is called, it is the newest.
-  void follow(protocol::Version version) { protocol_ = version; }
+  void follow(protocol::Version version) {
+    // From this version on, pairs that nothing touches have a second choice too.
+    if (protocol_ < protocol::kUplinks && version >= protocol::kUplinks) reconsiders_all_ = true;
+    protocol_ = version;
+  }
+  [[nodiscard]] bool has(protocol::Version since) const { return protocol_ >= since; }
   [[nodiscard]] TableLimits limits_in_force() const { return table_limits(protocol_); }
   // Call it after each entry that may have changed the tables (path_selection.h). It looks only at the pairs
   // that were touched since the last call, and at those whose hold time has ended.
@@ -201,6 +206,9 @@ class Tables : public TableComponent<Tables> {
   WriteResult execute(const ClaimSiteOp& op, Index at, const Stamp& stamp);
   WriteResult execute(const RevokeAgentOp& op, Index at, const Stamp& stamp);
   WriteResult execute(const AgentReportsOp& op, Index at, const Stamp& stamp);
+  // Returns whether it differs from what the site's agent has said before.
+  [[nodiscard]] bool take_reach(const std::string& id, const AgentReach& reach, Index at);
+  void note_links_of(const std::string& id, Index at);
   void replace_probe_key(const std::string& id, Index at, const Stamp& stamp);
   // Drops the routes that were reported under this selection for a pair that no longer exists.
   void drop_routes_of(const std::string& selection_key);

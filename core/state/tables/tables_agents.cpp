@@ -67,6 +67,8 @@ WriteResult Tables::execute(const ClaimSiteOp& op, Index at, const Stamp& stamp)
   agents_.agents.put(
       op.site, {op.credential_hash, false, at, stamp.wall_ms, stamp.lease_ms, stamp.wall_ms, op.status});
   journal_.note({op.site, {}}, at);
+  (void)take_reach(op.site, op.reach, at);
+  note_links_of(op.site, at);
   WriteResult result = done(op.site);
   result.created = true;
   return result;
@@ -83,6 +85,23 @@ WriteResult Tables::execute(const RevokeAgentOp& op, Index at, const Stamp& stam
   });
   journal_.note({op.site, {}}, at);
   return done(op.site);
+}
+
+bool Tables::take_reach(const std::string& id, const AgentReach& reach, Index at) {
+  if (agents_.agents.find(id)->reach == reach) return false;
+  agents_.agents.edit(id, [&](SiteAgent& agent) {
+    if (agent.reach.tunnel_key != reach.tunnel_key)
+      agent.key_revision = reach.tunnel_key.empty() ? Index{} : at;
+    agent.reach = reach;
+  });
+  return true;
+}
+
+void Tables::note_links_of(const std::string& id, Index at) {
+  for (const SiteLink& link : index_.links_of(id)) {
+    journal_.note(link, at);
+    spend(limits::kCopiedRowWork);
+  }
 }
 
 void Tables::replace_probe_key(const std::string& id, Index at, const Stamp& stamp) {
@@ -106,6 +125,7 @@ WriteResult Tables::execute(const AgentReportsOp& op, Index at, const Stamp& sta
       agent.heard_wall_ms = stamp.wall_ms;
       agent.status = heartbeat.status;
     });
+    if (take_reach(heartbeat.site, heartbeat.reach, at)) note_links_of(heartbeat.site, at);
     ++result.number;
   }
   for (const AgentRoute& route : op.routes) {

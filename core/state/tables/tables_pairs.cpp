@@ -227,7 +227,7 @@ void Tables::select_path(const std::string& key, Index at, const Stamp& stamp) {
           (limits::kPairWork + found->destination->fields.endpoints.size()));
     next = next_selection(*this, *found, before, at, stamp);
     if (!next) return;
-    if (before == nullptr || before->path != next->path)
+    if (before == nullptr || before->path != next->path || before->second_choice != next->second_choice)
       journal_.note({found->source->id, found->destination->id}, at);
   }
   if (before != nullptr) holds_.erase({before->due_lease_ms, key});

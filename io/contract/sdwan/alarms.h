@@ -14,7 +14,7 @@ namespace patronus::contract {
 
 inline constexpr std::string_view kAlarmCodes =
     "probes_cut_off site_down line_down sites_never_seen policy_no_path policy_outside_limits "
-    "policy_overlap agent_silent route_differs";
+    "policy_overlap agent_silent route_differs cost_missing";
 
 struct NamedEntity {
   std::string id = {};

@@ -8,6 +8,7 @@
 #include "core/base/limits.h"
 #include "core/base/number_text.h"
 #include "core/base/result.h"
+#include "core/state/tables/table_ops.h"
 #include "io/base/text.h"
 #include "io/base/unicode.h"
 #include "io/protocols/sheets/cells.h"
@@ -134,6 +135,7 @@ Result<uint16_t> port_in(std::string_view text) {
 }
 
 std::optional<std::string> with_port(std::string_view address, uint16_t port) {
+  if (is_automatic(address)) return std::nullopt;
   const std::string end = ":" + std::to_string(port);
   if (const std::optional<Network> host = Network::parse(address))
     return (host->is_v6 ? "[" + host->address_text() + "]" : host->address_text()) + end;

@@ -28,7 +28,7 @@ Result<std::vector<Network>> networks_in(std::string_view text);
 [[nodiscard]] std::string interface_type_in(std::string_view text);
 
 Result<uint16_t> port_in(std::string_view text);
-// Adds the port to a host such as 192.0.2.1, 192.0.2.1/30 or 2001:db8::1. nullopt if it has a port already.
+// Adds the port to a host such as 192.0.2.1, 192.0.2.1/30 or 2001:db8::1. nullopt if it lacks none.
 [[nodiscard]] std::optional<std::string> with_port(std::string_view address, uint16_t port);
 
 // These two are empty for "" and "none".

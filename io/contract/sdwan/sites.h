@@ -36,13 +36,15 @@ struct LineView {
   std::string interface = {};
 
   Object table() {
-    return {{"address", address, "host:port of the site's probe responder, UDP."},
-            {"interface_type", interface_type},
-            {"cost_per_gb", cost_per_gb, "0 if it is unknown."},
-            {"cost_unknown", cost_unknown, kOptional, "Present only if it is true."},
-            {"reachable", reachable, "null: not probed yet."},
-            {"gateway", gateway, kOptional, "The next hop on this line, for the site's agent."},
-            {"interface", interface, kOptional, "The line's device on the site's machine."}};
+    return {
+        {"address", address,
+         "host:port of the site's probe responder, UDP; or auto@DEVICE for a line without a fixed address."},
+        {"interface_type", interface_type},
+        {"cost_per_gb", cost_per_gb, "0 if it is unknown."},
+        {"cost_unknown", cost_unknown, kOptional, "Present only if it is true."},
+        {"reachable", reachable, "null: not probed yet."},
+        {"gateway", gateway, kOptional, "The next hop on this line, for the site's agent."},
+        {"interface", interface, kOptional, "The line's device on the site's machine."}};
   }
 };
 
@@ -131,15 +133,16 @@ struct WantedLine {
   std::optional<std::string> interface = {};
 
   Object table() {
-    return {{"address", address, text(limits::kEndpointAddressBytesMax),
-             "host:port of the site's probe responder, UDP."},
-            {"interface_type", interface_type, text(limits::kInterfaceTypeBytesMax)},
-            {"cost_per_gb", cost_per_gb, kOptional,
-             "null or missing: unknown. If it is missing, a cost of 0 stays. May be a text such as $0.15."},
-            {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is above 0."},
-            {"gateway", gateway, kOptional,
-             "An IP address. If it is missing, it stays as it is, like interface. An empty text removes it."},
-            {"interface", interface, kOptional, "The name of a Linux device, such as eth1."}};
+    return {
+        {"address", address, text(limits::kEndpointAddressBytesMax),
+         "host:port of the site's probe responder, UDP; or auto@DEVICE for a line without a fixed address."},
+        {"interface_type", interface_type, text(limits::kInterfaceTypeBytesMax)},
+        {"cost_per_gb", cost_per_gb, kOptional,
+         "null or missing: unknown. If it is missing, a cost of 0 stays. May be a text such as $0.15."},
+        {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is above 0."},
+        {"gateway", gateway, kOptional,
+         "An IP address. If it is missing, it stays as it is, like interface. An empty text removes it."},
+        {"interface", interface, kOptional, "The name of a Linux device, such as eth1."}};
   }
 };
 
@@ -218,6 +221,21 @@ struct ProbeKey {
   }
 };
 
+struct LineProbeTraffic {
+  std::string address = {};
+  bool is_metered = false;
+  uint64_t bytes_per_month = 0;
+  std::optional<double> cost_per_month = {};
+
+  Object table() {
+    return {{"address", address},
+            {"is_metered", is_metered, "Its agent probes it rarely while it is idle."},
+            {"bytes_per_month", bytes_per_month,
+             "An estimate for 30 days with the present selections, in both directions."},
+            {"cost_per_month", cost_per_month, "null: the line's cost is unknown."}};
+  }
+};
+
 // Its parameters: find (a part of the name), tag, status, address, and sort=name.
 constexpr Route<Page<SiteView>> kListSites{"/api/v1/sites"};
 constexpr Route<ChangedSites, SitesChange> kChangeSites{"/api/v1/sites/change", Method::kPost};
@@ -226,5 +244,6 @@ constexpr Route<SiteView> kGetSite{"/api/v1/sites/{id}"};
 constexpr Route<SiteView, WantedSite> kPutSite{kGetSite.path, Method::kPut};
 constexpr Route<> kDeleteSite{kGetSite.path, Method::kDelete};
 constexpr Route<ProbeKey> kGetProbeKey{"/api/v1/sites/{id}/probe-key"};
+constexpr Route<List<LineProbeTraffic>> kGetProbeTraffic{"/api/v1/sites/{id}/probe-traffic"};
 
 }  // namespace patronus::contract

@@ -70,7 +70,8 @@ struct Recorder::Look {
   }
   // The lines and paths of a site don't fail and return in the same second.
   [[nodiscard]] bool is_consequence(const ClusterEvent& event) const {
-    if (event.code == "site_down" || event.code == "policy_overlap") return false;
+    if (event.code == "site_down" || event.code == "policy_overlap" || event.code == "cost_missing")
+      return false;
     return touches(event, down_sites) || (event.code != "line_down" && touches(event, sites_with_down_lines));
   }
   // The problem may last although it isn't seen.

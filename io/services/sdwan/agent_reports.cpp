@@ -12,6 +12,7 @@ namespace {
 
 constexpr Duration kAgentNewsDelay = std::chrono::milliseconds(100);
 constexpr Duration kAgentHeartbeatDelay = std::chrono::seconds(2);
+static_assert(limits::kAgentReportsPerEntryMax <= limits::kVerdictsPerEntryMax);
 
 template <typename Key, typename Report>
 std::vector<Report> take_agent_batch(std::map<Key, Report>& waiting, Key& last) {
@@ -40,13 +41,36 @@ void AgentReports::add(AgentRoute route, Instant now) {
   due_ = std::min(due_, now + kAgentNewsDelay);
 }
 
+void AgentReports::add(EndpointVerdict line, Instant now) {
+  EndpointVerdict& place = lines_[{line.site, line.address}];
+  place = std::move(line);
+  due_ = std::min(due_, now + kAgentNewsDelay);
+}
+
+void AgentReports::add(PathVerdict path, Instant now) {
+  PathVerdict& place = paths_[path.key];
+  place = std::move(path);
+  due_ = std::min(due_, now + kAgentNewsDelay);
+}
+
 void AgentReports::write(Gateway& gateway, Now now) {
   if (deadline() > now.mono) return;
-  AgentReportsOp op{take_agent_batch(heartbeats_, last_heartbeat_), take_agent_batch(routes_, last_route_)};
-  gateway.meter().add((op.heartbeats.size() + op.routes.size()) * limits::kCopiedRowWork);
-  due_ = heartbeats_.empty() && routes_.empty() ? Instant::never() : now.mono + kAgentNewsDelay;
+  const auto has_verdicts = [this] { return !lines_.empty() || !paths_.empty(); };
+  const auto has_others = [this] { return !heartbeats_.empty() || !routes_.empty(); };
+  wrote_verdicts_ = has_verdicts() && (!wrote_verdicts_ || !has_others());
+  ClientWrite write;
+  if (wrote_verdicts_) {
+    VerdictsOp op{take_agent_batch(lines_, last_line_), take_agent_batch(paths_, last_path_)};
+    gateway.meter().add((op.endpoints.size() + op.paths.size()) * limits::kCopiedRowWork);
+    write.op = TableOp{std::move(op)};
+  } else {
+    AgentReportsOp op{take_agent_batch(heartbeats_, last_heartbeat_), take_agent_batch(routes_, last_route_)};
+    gateway.meter().add((op.heartbeats.size() + op.routes.size()) * limits::kCopiedRowWork);
+    write.op = SiteAgentOp{std::move(op)};
+  }
+  due_ = has_verdicts() || has_others() ? now.mono + kAgentNewsDelay : Instant::never();
   is_writing_ = true;
-  gateway.submit({this, {}}, ClientWrite{{}, SiteAgentOp{std::move(op)}, std::nullopt, {}}, now);
+  gateway.submit({this, {}}, std::move(write), now);
 }
 
 }  // namespace patronus::api

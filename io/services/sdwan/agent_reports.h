@@ -8,6 +8,7 @@
 
 #include "core/base/time.h"
 #include "core/state/tables/site_agent_ops.h"
+#include "core/state/tables/tables.h"
 #include "io/node/gateway/gateway.h"
 
 namespace patronus::api {
@@ -17,6 +18,8 @@ class AgentReports final : private Gateway::Codec {
   // `is_news`: its status differs from the state's, or it counts as silent.
   void add(AgentHeartbeat heartbeat, bool is_news, Instant now);
   void add(AgentRoute route, Instant now);
+  void add(EndpointVerdict line, Instant now);
+  void add(PathVerdict path, Instant now);
   // Submits a batch if one is due, and none is under way.
   void write(Gateway& gateway, Now now);
   [[nodiscard]] Instant deadline() const { return is_writing_ ? Instant::never() : due_; }
@@ -28,9 +31,14 @@ class AgentReports final : private Gateway::Codec {
 
   std::map<std::string, AgentHeartbeat> heartbeats_;
   std::map<RouteKey, AgentRoute> routes_;
+  std::map<EndpointKey, EndpointVerdict> lines_;
+  std::map<PathKey, PathVerdict> paths_;
   // The next batch continues after these, so that no site can keep the others waiting.
   std::string last_heartbeat_;
   RouteKey last_route_;
+  EndpointKey last_line_;
+  PathKey last_path_;
+  bool wrote_verdicts_ = false;  // in the last batch; the two kinds take turns
   Instant due_ = Instant::never();
   bool is_writing_ = false;
 };

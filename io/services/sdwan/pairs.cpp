@@ -77,12 +77,14 @@ class PairPage {
     if (!matches(request_.param("state"), state_of(from)) && !matches(request_.param("state"), state_of(to)))
       return true;
     const PathKey* selected = selected_path(tables_, *pair);
+    const Selection* selection = tables_.selection(*pair);
+    const uint64_t second = selection == nullptr ? 0 : selection->second_choice;
     contract::PairView view{.policy = policy.id,
                             .policy_name = policy.fields.name,
-                            .source = end_view(*pair->source, from, selected != nullptr),
-                            .destination = end_view(*pair->destination, to, selected != nullptr),
+                            .source = end_view(*pair->source, from, selected != nullptr, second),
+                            .destination = end_view(*pair->destination, to, selected != nullptr, second),
                             .compliance = std::string(compliance)};
-    if (const Selection* selection = tables_.selection(*pair)) view.since = {selection->since_wall_ms};
+    if (selection != nullptr) view.since = {selection->since_wall_ms};
     if (selected == nullptr) {
       view.why = sdwan::no_path_reason(tables_, *pair);
     } else {
@@ -101,10 +103,11 @@ class PairPage {
     return kEndStates.at(static_cast<size_t>(routing.verdict));
   }
 
-  static contract::PairEndView end_view(const Site& site, const EndRouting& routing, bool has_path) {
+  static contract::PairEndView end_view(const Site& site, const EndRouting& routing, bool has_path,
+                                        uint64_t second) {
     const uint64_t applied = routing.record == nullptr ? 0 : routing.record->applied.path;
     return {site.id, site.fields.name, std::string(state_of(routing)), applied == 0 ? "" : to_hex(applied),
-            sdwan::routing_text(routing, has_path)};
+            sdwan::routing_text(routing, has_path, second)};
   }
 
   std::vector<contract::PathChoice> choices_of(const PolicyPair& pair) {

@@ -20,6 +20,7 @@
 #include "io/node/operations/responses.h"
 #include "io/protocols/auth/secret.h"
 #include "io/protocols/auth/tokens/bearer.h"
+#include "io/services/sdwan/agent_measurements.h"
 #include "io/services/sdwan/service.h"
 
 namespace patronus::api {
@@ -113,7 +114,7 @@ Step claim_response(SdwanService& node, const std::string& id, const WriteResult
       // This node may have applied a revocation since, and the key that follows it is not for this agent.
       const SiteAgent* agent = node.state.tables().agents().active(id);
       if (agent == nullptr || agent->revision > result.revision) return site_agent_revoked();
-      return respond_with(planned_site(*site, node.crypto));
+      return respond_with(planned_site(node.state.tables(), *site, node.crypto));
     }
     case Outcome::kNotFound:
       return invalid_site_invitation();
@@ -144,6 +145,7 @@ Step claim_site(SdwanService& node, Call& call, Now now) {
   const auto check = [&](json::Fields& in) {
     if (!in.is_wrong("credential") && !is_alphanumeric(claim.credential, "-_"))
       in.error("credential", "may have only letters, digits, - and _");
+    check_reach(in, claim.reach);
   };
   if (auto wrong = read_into(claim, call, check)) return std::move(*wrong);
   const Site* site = invited_site(tables, *invitation, claim);
@@ -152,7 +154,8 @@ Step claim_site(SdwanService& node, Call& call, Now now) {
   if (site == nullptr) return site_not_invited(tables, *invitation, claim.site);
   ClientWrite write;
   write.op = SiteAgentOp{ClaimSiteOp{id, site->id, site_secret_hash(claim.credential, node.crypto),
-                                     status_in_lines(claim.status)}};
+                                     status_in_lines(claim.status),
+                                     claim.reach.value_or(contract::AgentReachView{})}};
   return Write{std::move(write), [&node, site_id = site->id](const WriteResult& result, Now) {
                  return claim_response(node, site_id, result);
                }};
@@ -213,6 +216,7 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
   const auto check = [&](json::Fields& in) {
     parts = contract::decode_digests(request.digests);
     if (!parts) in.error("digests", "is not a list of numbers of parts and their digests, in base64url");
+    check_reach(in, request.reach);
   };
   if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
   auto poll =
@@ -222,9 +226,11 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
   const SiteAgent& agent = *node.state.tables().agents().active(poll->agent.site);
   const AgentStatus status = status_in_lines(request.status);
   const int64_t lease_ms = node.cluster_stamp(now).lease_ms;
-  const bool is_news = agent.status != status || agent.is_silent(lease_ms);
+  const bool has_reach = request.reach && node.state.version() >= protocol::kUplinks;
+  const AgentReach reach = has_reach ? static_cast<const AgentReach&>(*request.reach) : AgentReach{};
+  const bool is_news = agent.status != status || agent.reach != reach || agent.is_silent(lease_ms);
   if (is_news || lease_ms - agent.heard_lease_ms >= limits::kAgentHeartbeatMs)
-    node.agent_reports.add({poll->agent.site, poll->agent.claim, status}, is_news, now.mono);
+    node.agent_reports.add({poll->agent.site, poll->agent.claim, status, reach}, is_news, now.mono);
   return continue_plan_poll(node, poll, 0, now);
 }
 
@@ -239,17 +245,30 @@ Step take_route_report(SdwanService& node, Call& call, Now now) {
     if (std::ranges::any_of(report.routes, is_wrong)) in.error("routes", "has a path that is no path's id");
   };
   if (auto wrong =
-          read_into(report, call, check, {limits::kHttpBodyBytesMax, 8 * limits::kRoutesPerReportMax}))
+          read_into(report, call, check, {limits::kHttpBodyBytesMax, 18 * limits::kRoutesPerReportMax}))
     return std::move(*wrong);
-  node.gateway.meter().add(report.routes.size() * limits::kChangedRowWork);
+  node.gateway.meter().add((report.routes.size() + report.lines.size() + report.paths.size()) *
+                           limits::kChangedRowWork);
   contract::RouteReceipt receipt;
   for (contract::ReportedRoute& route : report.routes) {
     if (!pair_between(node.state.tables(), route.policy, agent.site, route.peer)) continue;
+    if (route.applied.state == RouteState::kUnconfirmed && node.state.version() < protocol::kUplinks)
+      continue;
     AppliedRoute applied{route.applied.state, contract::parse_hex_id(route.applied.path).value_or(0),
                          agent_text(std::move(route.applied.message))};
     node.agent_reports.add({agent.site, agent.claim, route.policy, route.peer, std::move(applied)}, now.mono);
     ++receipt.accepted;
   }
+  const auto take = [&](auto verdict) {
+    if (!verdict) return;
+    node.agent_reports.add(std::move(*verdict), now.mono);
+    ++receipt.accepted;
+  };
+  const Tables& tables = node.state.tables();
+  const Site& site = *tables.site(agent.site);
+  for (const auto& line : report.lines)
+    take(verdict_from(tables, site, line, node.cluster_stamp(now).wall_ms));
+  for (const auto& path : report.paths) take(verdict_from(tables, site, path));
   return respond_with(receipt, 202);
 }
 
@@ -278,7 +297,7 @@ const Operation kSiteAgentOperations[] = {
      .handler = poll_plan},
     {.route = contract::kReportRoutes,
      .id = "reportRoutes",
-     .summary = "Takes what an agent has applied",
+     .summary = "Takes what an agent has applied and measured",
      .description = "With Authorization: Site SITE_ID.CREDENTIAL. The plan shows when it is recorded.",
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kSiteRouting,

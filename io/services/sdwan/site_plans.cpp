@@ -13,6 +13,7 @@
 #include "io/contract/codec.h"
 #include "io/contract/sdwan/site_agent.h"
 #include "io/protocols/auth/hmac.h"
+#include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/probe_key.h"
 
 namespace patronus::api {
@@ -42,6 +43,58 @@ std::vector<std::string> network_texts_for_agent(const std::vector<Network>& net
   return texts;
 }
 
+const Site& own_site_of(const PairSide& side) {
+  return *(side.end == PairEnd::kSource ? side.pair.source : side.pair.destination);
+}
+
+uint64_t second_choice_of_side(const Tables& tables, const PairSide& side) {
+  const Selection* selection = tables.selection(side.pair);
+  return selection == nullptr ? 0 : selection->second_choice;
+}
+
+// Of an agent's addresses within its site, the one of this family that the other end routes to it.
+std::string routed_inside(const SiteAgent* agent, const std::vector<Network>& routed, bool is_v6) {
+  if (agent == nullptr) return "";
+  for (const std::string& text : agent->reach.inside) {
+    const std::optional<Network> address = Network::parse_address(text);
+    const auto has_it = [&](const Network& network) { return network.contains(*address); };
+    if (address && address->is_v6 == is_v6 && std::ranges::any_of(routed, has_it)) return text;
+  }
+  return "";
+}
+
+std::optional<contract::PlannedPeer> peer_agent_of(const Tables& tables, const PairSide& side) {
+  const SiteAgent* agent = tables.agents().active(peer_of_side(side).id);
+  if (agent == nullptr) return std::nullopt;
+  const std::string& own_id = own_site_of(side).id;
+  contract::PlannedPeer peer{agent->reach.tunnel_key, agent->key_revision};
+  const std::vector<std::string>& apart = agent->reach.apart;
+  if (const auto at = std::ranges::find(apart, own_id); at != apart.end())
+    peer.slot = static_cast<uint32_t>(at - apart.begin()) + 1;
+  const PairSide other{side.pair, side.end == PairEnd::kSource ? PairEnd::kDestination : PairEnd::kSource};
+  for (const bool is_v6 : {false, true}) {
+    std::string address = routed_inside(agent, networks_of_side(side), is_v6);
+    if (!address.empty() &&
+        !routed_inside(tables.agents().active(own_id), networks_of_side(other), is_v6).empty())
+      peer.inside.push_back(std::move(address));
+  }
+  return peer;
+}
+
+contract::PlannedPath planned_path(const Tables& tables, const PairSide& side, const PathKey& key) {
+  const bool is_source = side.end == PairEnd::kSource;
+  contract::PlannedPath path{path_id(key), is_source ? key.source_endpoint : key.destination_endpoint,
+                             is_source ? key.destination_endpoint : key.source_endpoint};
+  const Site& peer = peer_of_side(side);
+  const auto line = std::ranges::find(peer.fields.endpoints, path.peer_line, &SiteEndpoint::address);
+  path.peer_line_number = static_cast<uint32_t>(line - peer.fields.endpoints.begin());
+  path.is_peer_metered = sdwan::is_metered(line->interface_type);
+  const SiteAgent* agent = is_automatic(path.peer_line) ? tables.agents().active(peer.id) : nullptr;
+  if (agent != nullptr && path.peer_line_number < agent->reach.learned.size())
+    path.peer_address = agent->reach.learned[path.peer_line_number];
+  return path;
+}
+
 // It covers only what the journal of links follows, or nodes would disagree. So it has the statuses of the
 // paths and not their order, which changes with every measurement.
 uint64_t digest_of_side(const Tables& tables, const PairSide& side) {
@@ -52,6 +105,17 @@ uint64_t digest_of_side(const Tables& tables, const PairSide& side) {
   for (const std::string* text : {&policy.id, &peer.id, &peer.fields.name}) out.bytes(*text);
   out.u64(policy.mod_revision.value);
   out.u32(peer.fields.key_generation);
+  for (const SiteEndpoint& line : peer.fields.endpoints) out.bytes(line.address + " " + line.interface_type);
+  out.u64(second_choice_of_side(tables, side));
+  const SiteAgent* own_agent = tables.agents().active(own_site_of(side).id);
+  const SiteAgent* peer_agent = tables.agents().active(peer.id);
+  out.bytes(peer_agent == nullptr ? "" : serialized(peer_agent->reach));
+  const Site* measurer = measurer_of(tables, *side.pair.source, *side.pair.destination);
+  out.bytes(measurer == nullptr ? "" : measurer->id);
+  if (own_agent != nullptr) {
+    for (const std::string& address : own_agent->reach.inside) out.bytes(address);
+  }
+  out.bytes(networks_text(own_site_of(side).fields.details.networks));
   out.boolean(side.end == PairEnd::kSource);
   out.bytes(networks_text(networks_of_side(side)));
   const PathKey* selected = selected_path(tables, side.pair);
@@ -72,22 +136,34 @@ contract::PlannedPair planned_pair(const Tables& tables, const PairSide& side, a
   const bool is_source = side.end == PairEnd::kSource;
   const Policy& policy = *side.pair.policy;
   const Site& peer = peer_of_side(side);
-  const std::string& own_id = (is_source ? side.pair.source : side.pair.destination)->id;
-  const std::string key =
+  const std::string& own_id = own_site_of(side).id;
+  const std::string peer_key =
       sdwan::peer_key(sdwan::probe_key(peer.id, peer.fields.key_generation, crypto), own_id, hmac);
   contract::PlannedPair planned{.policy = policy.id,
                                 .policy_name = policy.fields.name,
                                 .peer = peer.id,
                                 .peer_name = peer.fields.name,
-                                .peer_key = json::base64url_encode(key),
+                                .peer_key = json::base64url_encode(peer_key),
                                 .is_source = is_source,
                                 .priority = policy.fields.priority,
                                 .networks = network_texts_for_agent(networks_of_side(side))};
   if (const PathKey* selected = selected_path(tables, side.pair)) planned.selected_path = path_id(*selected);
-  for (const PathKey* path : fallback_order(tables, side.pair)) {
-    planned.paths.push_back({path_id(*path), is_source ? path->source_endpoint : path->destination_endpoint,
-                             is_source ? path->destination_endpoint : path->source_endpoint});
+  if (const uint64_t second = second_choice_of_side(tables, side); second != 0) {
+    planned.selected_path = to_hex(second);
+    planned.is_second_choice = true;
   }
+  planned.peer_agent = peer_agent_of(tables, side);
+  if (const Site* measurer = measurer_of(tables, *side.pair.source, *side.pair.destination))
+    planned.verdicts = contract::PlannedVerdicts{measurer != &peer};
+  for (const PathKey* key : fallback_order(tables, side.pair)) {
+    const std::string& id = planned.paths.emplace_back(planned_path(tables, side, *key)).id;
+    const std::optional<PathState>& state = tables.paths().at(*key);
+    if (planned.verdicts && state)
+      (state->verdict.status == PathStatus::kDown ? planned.verdicts->down : planned.verdicts->up)
+          .push_back(id);
+  }
+  std::ranges::stable_partition(planned.paths,
+                                [&](const auto& path) { return path.id == planned.selected_path; });
   if (const RouteRecord* record = route_record(tables, side.pair, side.end)) {
     const AppliedRoute& applied = record->applied;
     planned.recorded = {applied.state, applied.path == 0 ? "" : to_hex(applied.path), applied.message};
@@ -97,15 +173,18 @@ contract::PlannedPair planned_pair(const Tables& tables, const PairSide& side, a
 
 }  // namespace
 
-contract::PlannedSite planned_site(const Site& site, auth::Crypto& crypto) {
+contract::PlannedSite planned_site(const Tables& tables, const Site& site, auth::Crypto& crypto) {
   contract::PlannedSite planned{
       .id = site.id,
       .name = site.fields.name,
       .probe_key = json::base64url_encode(sdwan::probe_key(site.id, site.fields.key_generation, crypto)),
-      .networks = network_texts_for_agent(site.fields.details.networks)};
+      .networks = network_texts_for_agent(site.fields.details.networks),
+      .takes_reach = tables.has(protocol::kUplinks)};
   for (const SiteEndpoint& line : site.fields.endpoints) {
     const LineExit& exit = site.fields.details.exit_of(line.address);
     planned.lines.push_back({line.address, line.interface_type, exit.gateway, exit.interface});
+    const EndpointState* state = tables.endpoint(site.id, line.address);
+    if (state != nullptr && measures_itself(tables, site)) planned.lines.back().reachable = state->reachable;
   }
   return planned;
 }
@@ -200,7 +279,7 @@ const SitePlans::Plan& SitePlans::current_plan(const StateView& state, const Sit
 contract::PlanChanges SitePlans::changes(const StateView& state, auth::Crypto& crypto, const Site& site,
                                          const KnownPlan& known) {
   const Plan& plan = current_plan(state, site);
-  contract::PlanChanges changes{.site = planned_site(site, crypto)};
+  contract::PlanChanges changes{.site = planned_site(state.tables(), site, crypto)};
   changes.site_digest = to_hex(hash64(contract::to_json(*changes.site)));
   if (changes.site_digest == known.site_digest) changes.site.reset();
   state.meter().add(limits::kRequestWork + (plan.parts.size() + known.parts.size()) * limits::kLookedKeyWork);

@@ -29,7 +29,8 @@ struct KnownPlan {
   std::map<uint32_t, uint64_t> parts = {};
 };
 
-[[nodiscard]] contract::PlannedSite planned_site(const Site& site, auth::Crypto& crypto);
+[[nodiscard]] contract::PlannedSite planned_site(const Tables& tables, const Site& site,
+                                                 auth::Crypto& crypto);
 
 class SitePlans {
  public:

@@ -1,4 +1,5 @@
 // The operations on sites. Segment 3 of a path is the id.
+#include <cmath>
 #include <utility>
 
 #include "io/base/text.h"
@@ -7,6 +8,7 @@
 #include "io/node/operations/operations.h"
 #include "io/node/operations/tables.h"
 #include "io/services/sdwan/entity_writes.h"
+#include "io/services/sdwan/probes/metering.h"
 #include "io/services/sdwan/probes/probe_key.h"
 #include "io/services/sdwan/service.h"
 #include "io/services/sdwan/site_changes.h"
@@ -33,6 +35,28 @@ Step get_probe_key(SdwanService& node, const http::Request& request, const ReadR
   const Site* site = node.state.tables().site(request.path_param("id"));
   if (site == nullptr) return no_such("site");
   return json_response(200, sdwan::probe_key_answer(*site, node.crypto));
+}
+
+Step get_probe_traffic(SdwanService& node, const http::Request& request, const ReadResult&, Now) {
+  const Tables& tables = node.state.tables();
+  const Site* site = tables.site(request.path_param("id"));
+  if (site == nullptr) return no_such("site");
+  const double interval = node.samples == nullptr ? 0 : node.samples->interval_seconds();
+  const auto nodes = static_cast<double>(node.state.members().configuration().members.size());
+  const std::vector<uint64_t> bytes =
+      sdwan::monthly_probe_bytes(tables, *site, interval > 0 ? nodes / interval : 0);
+  node.gateway.meter().add(tables.pairs_of(*site).size() * bytes.size() * limits::kPairWork);
+  contract::List<contract::LineProbeTraffic> traffic;
+  for (const SiteEndpoint& line : site->fields.endpoints) {
+    const uint64_t monthly = bytes[traffic.items.size()];
+    traffic.items.push_back(
+        {line.address, measures_itself(tables, *site) && sdwan::is_metered(line.interface_type), monthly});
+    if (line.has_cost())
+      traffic.items.back().cost_per_month = std::round(static_cast<double>(monthly) / 1e9 *
+                                                       static_cast<double>(line.cost_per_gb_micros) / 1e4) /
+                                            100;
+  }
+  return respond_with(traffic);
 }
 
 void read_site(json::Fields& in, PutSiteOp& op, SdwanService& node, Now now) {
@@ -145,6 +169,14 @@ const Operation kSiteOperations[] = {
      .results = {{200, "The key.", {kStaleness}}},
      .errors = {404},
      .handler = reading(Consistency::kLinearizable, get_probe_key)},
+    {.route = contract::kGetProbeTraffic,
+     .id = "probeTraffic",
+     .summary = "What probes cost on each line of a site",
+     .need = Need::kViewer,
+     .query = {kConsistency, kMinRevision, kMaxStaleness},
+     .results = {{200, "In the order of the lines.", {kStaleness}}},
+     .errors = {404},
+     .handler = reading(Consistency::kStale, get_probe_traffic)},
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 // When a policy leaves its path, what is recorded about it, and how long it was within its limits.
 #include "core/state/tables/path_selection.h"
+#include "core/base/archive.h"
 
 #include <gtest/gtest.h>
 
@@ -138,6 +139,37 @@ TEST_F(PathSelection, KeepsABoundedRecordThatCanBeLoaded) {
   tables_.set_back(stamp_);
   EXPECT_NEAR(share(24), 0.75, 0.01);
   EXPECT_LE(selection().switches.back().wall_ms, stamp_.wall_ms);
+}
+
+TEST_F(PathSelection, WithoutAPathWithinTheLimitsTheBestThatWorksIsTheSecondChoice) {
+  const auto slow = [&](int number, uint8_t score) {
+    apply(VerdictsOp{{}, {{path(number), PathStatus::kDegraded, 200'000, 0, 0, score}}});
+  };
+  slow(1, 40);
+  EXPECT_EQ(selection().second_choice, 0U);
+  slow(2, 75);
+  EXPECT_EQ(used(), "none");
+  EXPECT_EQ(selection().second_choice, path_number(path(2)));
+  EXPECT_EQ(deserialized<Selection>(serialized(selection())), selection());
+  slow(1, 84);
+  EXPECT_EQ(selection().second_choice, path_number(path(2))) << "not better by the margin";
+  slow(1, 85);
+  EXPECT_EQ(selection().second_choice, path_number(path(1)));
+  measure(1, 0, 0, PathStatus::kDown);
+  EXPECT_EQ(selection().second_choice, path_number(path(2)));
+  measure(1, 40);
+  EXPECT_EQ(selection().second_choice, 0U);
+}
+
+// A node that loads a snapshot looks at all pairs, so the others must too.
+TEST_F(PathSelection, AnUpgradeGivesUntouchedPairsTheirSecondChoice) {
+  tables_.follow(protocol::kUplinks - 1);
+  measure(1, 200);
+  measure(2, 200);
+  EXPECT_EQ(selection().second_choice, 0U);
+  tables_.follow(protocol::kUplinks);
+  pass(1);
+  EXPECT_EQ(selection().second_choice, path_number(path(1)));
 }
 
 }  // namespace

@@ -182,5 +182,16 @@ TEST_F(SiteAgentRows, EachEndIsComparedWithTheSelectedPath) {
   EXPECT_EQ(verdict(PairEnd::kSource, limits::kAgentSilenceMs), Verdict::kNotRouting);
 }
 
+TEST_F(SiteAgentRows, AReachIsStoredAndItsKeyKeepsItsAge) {
+  (void)feeder_.write(RaiseVersionOp{protocol::kUplinks});
+  AgentReach reach{"key"};
+  ASSERT_EQ(write(ClaimSiteOp{"all", "a", "first", {}, reach}), Outcome::kOk);
+  reach.learned = {"", "192.0.2.1"};
+  ASSERT_EQ(write(AgentReportsOp{{{"a", claim_of("a"), {}, reach}}, {}}), Outcome::kOk);
+  const SiteAgent loaded = *copy_of(feeder_.store).tables().agents().active("a");
+  EXPECT_EQ(loaded.reach, reach);
+  EXPECT_EQ(loaded.key_revision, claim_of("a"));
+}
+
 }  // namespace
 }  // namespace patronus::test::site_agents_test

@@ -24,7 +24,7 @@ FIBER, LTE = 1, 2
 ETH_P_IP = 0x0800
 VXLAN_PORT = 4789
 TICK_SECONDS = 0.02
-MANUAL = ROOT / "deploy/docs/reference/site-agent.md"
+MANUAL = ROOT / "deploy/docs/reference/site-tunnels.md"
 
 
 def shell(script: str, *before: str) -> str:
@@ -35,9 +35,11 @@ def shell(script: str, *before: str) -> str:
 
 class Namespace:
     def __init__(self, stack: contextlib.ExitStack) -> None:
-        self.pid = stack.enter_context(_namespace("a site", "--net"))
-        self.enter = ["nsenter", "-t", str(self.pid), "-n"]
-        self.sh("ip link set lo up")
+        self.pid = stack.enter_context(_namespace("a site", "--net", "--mount"))
+        self.enter = ["nsenter", "-t", str(self.pid), "-n", "-m"]
+        self.sh("ip link set lo up; mkdir -p /run/wireguard; mount -t tmpfs none /run/wireguard")
+        # wireguard-go ends with its device.
+        stack.callback(self.sh, "for name in $(ls /run/wireguard); do ip link delete ${name%.sock} || true; done")
 
     def sh(self, script: str) -> str:
         return shell(script, *self.enter)
@@ -95,15 +97,14 @@ class Site:
 
 
 @contextlib.contextmanager
-def hub_and_branches(branches: int) -> Iterator[list[Site]]:
+def hub_and_branches(branches: int, has_tunnels: bool = True) -> Iterator[list[Site]]:
     """The hub is first. The calling thread, and what it starts, is on the Internet meanwhile."""
     with contextlib.ExitStack() as stack:
         stack.enter_context(_own_network())
         shell(f"ip address add {CLUSTER_ADDRESS}/32 dev lo; sysctl -q net.ipv4.ip_forward=1")
         hub, *others = sites = [Site(number + 1, stack) for number in range(branches + 1)]
-        hub.add_tunnels(others)
-        for branch in others:
-            branch.add_tunnels([hub])
+        for site in sites if has_tunnels else []:
+            site.add_tunnels(others if site is hub else [hub])
         yield sites
 
 

@@ -8,20 +8,13 @@ from __future__ import annotations
 import contextlib
 import json
 import os
-import subprocess
 import time
-import unittest
 from datetime import datetime
-from pathlib import Path
 from typing import Any
 
 from case import main
-from certificates import patronusctl
-from cluster import Cluster, clean_environment
-from operators import Ctl
-from processes import end_with_parent
-from programs import require_program
-from site_network import CLUSTER_ADDRESS, FIBER, LTE, Site, Traffic, hub_and_branches
+from site_network import CLUSTER_ADDRESS, FIBER, LTE, Site, Traffic
+from sites_case import SitesCase
 from waiting import wait_for
 
 HOLD_SECONDS = 400 if os.environ.get("WAIT_FOR_HOLD_TIME") == "1" else 0
@@ -35,51 +28,11 @@ cat >>calls
 """
 
 
-@unittest.skipUnless(os.geteuid() == 0, "sites out of namespaces need root")
-class SiteRouting(Ctl):
+class SiteRouting(SitesCase):
     """Bern is the hub. Oslo has the traffic, and the third site has a program for its routes."""
 
-    has_passed = False
-
     def setUp(self) -> None:
-        require_program("nft")
-        self.stack = contextlib.ExitStack()
-        self.addCleanup(self.stack.close)
-        self.bern, self.oslo, self.third = self.stack.enter_context(hub_and_branches(2))
-        self.cluster = Cluster(tls=True, settings={"PATRONUS_PROBE_INTERVAL": "250ms"})
-        assert self.cluster.authority is not None
-        for node in self.cluster.nodes:
-            self.cluster.authority.renew(node.name, "--name", CLUSTER_ADDRESS)
-            node.environment["PATRONUS_NODE_ADDR"] = f"0.0.0.0:{node.port}"
-        self.stack.enter_context(self.cluster.start())
-        self.ids: dict[Site, str] = {}
-        self.fields: dict[str, dict[str, Any]] = {}  # of sites and policies, by their path
-        self.agents: dict[Site, subprocess.Popen[bytes]] = {}
-        self.stack.callback(self.end_agents)
-
-    def end_agents(self) -> None:
-        for site, agent in self.agents.items():
-            agent.kill()
-            agent.wait()
-            if not self.has_passed:
-                print(f"--- agent of site {site.number}\n{(self.home(site) / 'log').read_text()[-6000:]}")
-
-    def api(self, method: str, path: str, body: Any = None) -> Any:
-        answer = self.cluster.running()[0].ask(method, f"/api/v1/{path}", json.dumps(body).encode() if body else None,
-                                               {"Content-Type": "application/json"} if body else None)
-        return self.assert_status(answer, 200, 201).json()
-
-    def create(self, kind: str, **fields: Any) -> str:
-        made: str = self.api("POST", kind, fields)["id"]
-        self.fields[f"{kind}/{made}"] = fields
-        return made
-
-    def change(self, path: str, **fields: Any) -> None:
-        self.fields[path] |= fields
-        self.api("PUT", path, self.fields[path])
-
-    def home(self, site: Site) -> Path:
-        return self.cluster.directory / f"site{site.number}"
+        self.bern, self.oslo, self.third = self.start_sites(2)
 
     def lines(self, site: Site, **fiber: str) -> list[dict[str, Any]]:
         return [{"address": f"{site.address(FIBER)}:7700", "interface_type": "fiber", "cost_per_gb": 0.1, "interface": "line1", **fiber},
@@ -87,37 +40,16 @@ class SiteRouting(Ctl):
 
     def join_sites(self) -> None:
         for site, name in ((self.bern, "Bern"), (self.oslo, "Oslo"), (self.third, COMMAND_AS_NAME)):
-            self.home(site).mkdir()
             self.ids[site] = self.create("sites", name=name, tags=["europe"], networks=[site.network], endpoints=self.lines(site))
         self.program = self.home(self.third) / "route"
         self.program.write_text(ROUTE_PROGRAM)
         self.program.chmod(0o700)
-        operator = self.operator(self.cluster)
-        flags = operator.flags() + [f"--address=https://{CLUSTER_ADDRESS}:{node.port}" for node in self.cluster.nodes]
-        invitation = self.shown(operator.run("site", "invite", "--tag", "europe", "-o", "json", *flags,
-                                             PATRONUS_TOKEN=str(self.cluster.nodes[0].token)))["invitation"]
+        invitation = self.invite("--tag", "europe")
         self.join(self.bern, invitation, "--route", "10.0.0.0/8")
         self.join(self.oslo, invitation, "--route", "0.0.0.0/0,::/0")
         self.join(self.third, invitation, "--route", "10.0.0.0/8", "--route-program", str(self.program))
         self.policy = "policies/" + self.create("policies", name="office", source_tag="europe", destination_site=self.ids[self.bern],
                                                 prefer="cost", max_packet_loss_pct=5, max_latency_ms=1000)
-
-    def command_at(self, site: Site, *arguments: str) -> list[str]:
-        return [*site.router.enter, str(patronusctl()), "site", *arguments, "--dir", str(self.home(site) / "agent")]
-
-    def run_at(self, site: Site, *arguments: str) -> subprocess.CompletedProcess[str]:
-        return subprocess.run(self.command_at(site, *arguments), env=clean_environment({}), capture_output=True, text=True, timeout=60,
-                              check=False)
-
-    def join(self, site: Site, invitation: str, *options: str) -> None:
-        """The test starts the agent, since these namespaces have no systemd."""
-        self.ok(self.run_at(site, "join", invitation, "--site", self.ids[site], *options))
-        self.start_agent(site)
-
-    def start_agent(self, site: Site) -> None:
-        with (self.home(site) / "log").open("ab") as log:
-            self.agents[site] = subprocess.Popen(self.command_at(site, "agent"), cwd=self.home(site), env=clean_environment({}),
-                                                 stdin=subprocess.DEVNULL, stdout=log, stderr=log, preexec_fn=end_with_parent)
 
     def pair(self, site: Site) -> Any:
         """Empty while the cluster has no leader."""
@@ -208,20 +140,20 @@ class SiteRouting(Ctl):
         router.sh("ip route add 10.50.0.0/16 dev lan table 7700 protocol static; ip address add fd00:21::2/64 dev wan1 nodad")
         before = router.sh(others)
         self.change(self.policy, networks=["0.0.0.0/0", "::/0"])
-        wait_for("the default route", lambda: "dev line1" in router.sh("ip route get 198.19.0.1"))
+        wait_for("the default route", lambda: "dev line1" in router.sh("ip route get 198.19.0.1 || true"))
         self.assertEqual(router.sh(others), before)
 
         router.sh("ip route delete default table 7700; ip rule delete priority 30000")
-        wait_for("the route and the rule to be restored", lambda: "dev line1" in router.sh("ip route get 198.19.0.1"))
+        wait_for("the route and the rule to be restored", lambda: "dev line1" in router.sh("ip route get 198.19.0.1 || true"))
 
         oslo = f"sites/{self.ids[self.oslo]}"
         self.change(oslo, endpoints=self.lines(self.oslo, interface=""))
         wait_for("the cause to be shown", lambda: "has no gateway and no interface" in self.pair(self.oslo)["source"]["text"])
-        self.change(oslo, endpoints=self.lines(self.oslo, interface="", gateway="fd00:21::1"))
+        self.change(oslo, endpoints=[line | {"interface": "", "gateway": "fd00:21::1"} for line in self.lines(self.oslo)])
         wait_for("routes over the gateway",
-                 lambda: router.sh("ip route get 198.19.0.1; ip route get fd99::1").count("fd00:21::1 dev wan1") == 2)
+                 lambda: router.sh("ip route get 198.19.0.1 && ip route get fd99::1 || true").count("fd00:21::1 dev wan1") == 2)
 
-        self.change(oslo, endpoints=self.lines(self.oslo, gateway=""))
+        self.change(oslo, endpoints=[line | {"gateway": ""} for line in self.lines(self.oslo)])
         self.change(self.policy, networks=[])
         wait_for("the default routes to be removed",
                  lambda: "default" not in router.sh("ip route show table 7700; ip -6 route show table 7700"))

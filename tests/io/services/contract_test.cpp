@@ -384,6 +384,7 @@ void Contract::check_tables() {
   check("importSites", "POST /api/v1/sites/import", 200,
         check("exportSites", "GET /api/v1/sites/export", 200).body);
   check("probeKey", "GET /api/v1/sites/" + first + "/probe-key", 200);
+  check("probeTraffic", "GET /api/v1/sites/" + first + "/probe-traffic", 200);
   const std::string policy = R"({"name":"p","source_site":")" + first + R"(","destination_site":")" + second +
                              R"(","prefer":"loss","max_latency_ms":1.5})";
   const std::string id = check("createPolicy", "POST /api/v1/policies", 201, policy).text("id");

@@ -5,7 +5,6 @@
 #include <vector>
 
 namespace patronus::ctl::routing {
-namespace {
 
 // Cuts between characters of UTF-8.
 std::string as_agent_message(std::string text) {
@@ -17,8 +16,6 @@ std::string as_agent_message(std::string text) {
   while (end > 0 && (static_cast<unsigned char>(text[end]) & 0xC0U) == 0x80U) --end;
   return text.substr(0, end) + "...";
 }
-
-}  // namespace
 
 void RouteKeeper::follow(Wanted wanted, MachineNetworks machine) {
   std::map<PairKey, size_t> index;
@@ -132,8 +129,9 @@ RouterProgress RouteKeeper::apply() {
     outcome.message = as_agent_message(std::move(outcome.message));
     const auto [told, is_new] = told_.try_emplace(pair.key, outcome);
     if (!is_new && told->second == outcome) return;
-    const bool is_trouble =
-        outcome.state == RouteState::kFailed ? error_.empty() : layout_.shares[i].is_restricted;
+    const bool is_trouble = outcome.state == RouteState::kFailed
+                                ? error_.empty()
+                                : layout_.shares[i].is_restricted || layout_.shares[i].hides_route;
     if (is_trouble && mode_ != RoutingMode::kOff && (is_new || told->second.message != outcome.message))
       progress.log.push_back("policy " + pair.policy_name + " to " + pair.peer_name + ": " + outcome.message);
     told->second = outcome;

@@ -31,10 +31,11 @@ class RouteKeeper {
   // Gives the target at most one batch.
   [[nodiscard]] RouterProgress apply();
   [[nodiscard]] const Wanted& wanted() const { return wanted_; }
+  [[nodiscard]] const RouteLayout& layout() const { return layout_; }
+  [[nodiscard]] bool has_unresolved_name() const;
 
  private:
   void take_layout(RouteLayout layout, const Wanted& wanted);
-  [[nodiscard]] bool has_unresolved_name() const;
   [[nodiscard]] RouteBatch next_batch() const;
   [[nodiscard]] Outcome outcome_of(size_t pair) const;
 

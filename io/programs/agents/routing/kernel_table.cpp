@@ -1,65 +1,19 @@
 #include "io/programs/agents/routing/kernel_table.h"
 
-#include <net/if.h>
-
 #include <algorithm>
-#include <charconv>
 #include <optional>
 #include <set>
 #include <sstream>
 #include <string_view>
 
+#include "core/state/tables/table_ops.h"
 #include "io/base/text.h"
 
 namespace patronus::ctl::routing {
-namespace {
-
-// No routing daemon has this protocol number. It is the metric too: Linux replaces a route of the same metric
-// whatever its protocol is.
-constexpr std::string_view kOwnProtocol = "157";
-
-// ip splits its input at blanks, and gives quotes, # and \ a meaning.
-bool is_plain_device_name(std::string_view name) {
-  const auto is_visible = [](char c) { return c > ' ' && c < '\x7f'; };
-  return name.size() < IFNAMSIZ && std::all_of(name.begin(), name.end(), is_visible) &&
-         name.find_first_of("\"'#\\,") == std::string_view::npos;
-}
-
-// Linux finds the device of a gateway itself.
-bool is_same_hop(const NextHop& present, const NextHop& wanted) {
-  return present.gateway == wanted.gateway &&
-         (present.device == wanted.device || (wanted.device.empty() && !wanted.gateway.empty()));
-}
-
-std::string route_arguments(const Network& network, const NextHop& hop) {
-  if (hop.gateway.empty() && hop.device.empty()) return "throw " + network.text();
-  std::string text = network.text();
-  const bool crosses_families = !network.is_v6 && hop.gateway.find(':') != std::string::npos;
-  if (!hop.gateway.empty()) text += (crosses_families ? " via inet6 " : " via ") + hop.gateway;
-  if (!hop.device.empty()) text += " dev " + hop.device;
-  return hop.is_onlink ? text + " onlink" : text;
-}
-
-// A line such as "10.2.0.0/24 via 192.0.2.1 dev eth1 metric 157" or "throw 192.0.2.7 metric 157".
-std::optional<std::pair<Network, NextHop>> parse_route_line(std::string_view line, bool is_v6) {
-  std::vector<std::string> items = list_items(line);
-  const bool is_throw = !items.empty() && items.front() == "throw";
-  if (is_throw) items.erase(items.begin());
-  if (items.empty()) return std::nullopt;
-  const auto network = items.front() == "default" ? Network{.is_v6 = is_v6} : Network::parse(items.front());
-  if (!network) return std::nullopt;
-  NextHop hop;
-  for (size_t i = 1; !is_throw && i + 1 < items.size() && hop.device.empty(); ++i) {
-    if (items[i] == "dev") hop.device = items[i + 1];
-    if (const auto gateway = Network::parse_address(items[i])) hop.gateway = gateway->address_text();
-  }
-  return std::pair(*network, hop);
-}
-
-}  // namespace
 
 Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
                             const std::vector<balancer::Interface>& interfaces) {
+  if (!path.tunnel.empty()) return NextHop{"", path.tunnel};
   const std::string line = "the line " + path.line;
   if (!is_plain_device_name(path.interface))
     return Error::invalid("the interface of " + line + " has a name that ip can't take");
@@ -81,6 +35,7 @@ Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
   if (path.interface.empty())
     return Error::invalid(line + " has no gateway and no interface; set one of them for this site");
   const auto peer = Network::parse_address(path.peer_address);
+  if (!peer && is_automatic(path.peer_line)) return NextHop{"", path.interface};
   if (!peer) return Error::invalid("the name of the peer's line " + path.peer_line + " is not resolved yet");
   if (peer->is_v6 != network.is_v6) return NextHop{"", path.interface};
   return NextHop{peer->address_text(), path.interface, true};
@@ -91,27 +46,14 @@ std::string KernelTable::in_own_table() const {
 }
 
 std::string KernelTable::read_family(bool is_v6) {
-  const auto list = [&](const std::string& kind) {
-    std::vector<std::string> command = list_items((is_v6 ? "-6 " : "-4 ") + kind + " show" + in_own_table());
-    command.insert(command.begin(), ip_);
-    ProgramResult listed = run_(command, "");
-    // A table exists from its first route on, and a kernel may lack IPv6.
-    const auto says = [&](std::string_view text) { return listed.output.find(text) != std::string::npos; };
-    if (!listed.error.empty() && (says("table does not exist") || (is_v6 && says("not supported"))))
-      listed = {};
-    return listed;
-  };
+  const auto list = [&](const std::string& kind) { return ip_.list(kind + " show" + in_own_table(), is_v6); };
   const ProgramResult routes = list("route");
   if (!routes.error.empty()) return failure_of(routes);
   const ProgramResult rules = list("-Numeric rule");
   if (!rules.error.empty()) return failure_of(rules);
 
   std::erase_if(present_, [&](const auto& route) { return route.first.is_v6 == is_v6; });
-  std::istringstream route_lines(routes.output);
-  for (std::string line; std::getline(route_lines, line);) {
-    const auto route = parse_route_line(line, is_v6);
-    if (route && route->first.is_v6 == is_v6) present_.insert(*route);
-  }
+  for (const ListedRoute& route : routes_in(routes.output, is_v6)) present_.emplace(route.network, route.hop);
   rules_[is_v6].clear();
   std::istringstream rule_lines(rules.output);
   for (std::string line; std::getline(rule_lines, line);) {
@@ -125,28 +67,7 @@ std::string KernelTable::read_family(bool is_v6) {
 std::map<size_t, std::string> KernelTable::run_commands(const std::vector<std::string>& commands, bool is_v6,
                                                         BatchResult& result) {
   std::map<size_t, std::string> errors;
-  if (!commands.empty() && !options_.dry_run) {
-    std::string input;
-    for (const std::string& command : commands) input += command + "\n";
-    std::vector<std::string> ip{ip_, "-force", "-batch", "-"};
-    if (is_v6) ip.insert(ip.begin() + 1, "-6");
-    const ProgramResult done = run_(ip, input);
-    // For each command that fails, ip prints the cause and then this, with the number of the line.
-    constexpr std::string_view kFailed = "Command failed -:";
-    std::string cause;
-    std::istringstream lines(done.output);
-    for (std::string line; std::getline(lines, line);) {
-      size_t number = 0;
-      if (line.starts_with(kFailed))
-        std::from_chars(&line[kFailed.size()], line.data() + line.size(), number);
-      if (number >= 1 && number <= commands.size()) errors[number - 1] = std::exchange(cause, "");
-      if (number == 0) cause = line.starts_with("Error: ") ? line.substr(line.find(' ') + 1) : line;
-    }
-    if (!done.error.empty() && (errors.empty() || !cause.empty())) {
-      result.error = failure_of(done);
-      for (size_t i = 0; i < commands.size(); ++i) errors.emplace(i, result.error);
-    }
-  }
+  if (!options_.dry_run) errors = ip_.run_batch(commands, is_v6, result.error);
   const std::string before = std::string(options_.dry_run ? "dry run: " : "") + (is_v6 ? "ip -6 " : "ip ");
   for (size_t i = 0; i < commands.size(); ++i) {
     if (!errors.contains(i)) result.log.push_back(before + commands[i]);

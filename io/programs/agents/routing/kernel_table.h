@@ -9,19 +9,13 @@
 
 #include "core/base/network.h"
 #include "core/base/result.h"
+#include "io/programs/agents/routing/ip_program.h"
 #include "io/programs/agents/routing/options.h"
 #include "io/programs/agents/routing/program_result.h"
 #include "io/programs/agents/routing/target.h"
 #include "io/programs/patronusctl/balancer/network.h"
 
 namespace patronus::ctl::routing {
-
-// A route without its network. One without gateway and device is an exception, which Linux calls throw.
-struct NextHop {
-  std::string gateway = {};
-  std::string device = {};
-  bool is_onlink = false;  // the gateway needn't be in a network of the device
-};
 
 // A line's gateway is the next hop. A line with only an interface has the peer's endpoint as the next hop, so
 // that a tunnel with many remote ends sends to the selected one. The text says why there is no next hop.
@@ -32,7 +26,7 @@ class KernelTable final : public RouteTarget {
  public:
   // `ip` is the path of that program.
   KernelTable(RoutingOptions options, std::string ip, RunProgram run)
-      : options_(std::move(options)), ip_(std::move(ip)), run_(std::move(run)) {}
+      : options_(std::move(options)), ip_(std::move(ip), std::move(run)) {}
 
   BatchResult apply(const RouteBatch& batch) override;
   bool repairs() const override { return !options_.dry_run; }
@@ -52,8 +46,7 @@ class KernelTable final : public RouteTarget {
   [[nodiscard]] std::string in_own_table() const;
 
   const RoutingOptions options_;
-  const std::string ip_;
-  const RunProgram run_;
+  const IpProgram ip_;
   // What the kernel has; in a dry run, what it would have.
   Hops present_;
   std::map<bool, std::vector<std::string>> rules_;  // their priorities, by is_v6

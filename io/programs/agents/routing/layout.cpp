@@ -8,6 +8,8 @@
 #include <tuple>
 #include <utility>
 
+#include "io/base/text.h"
+
 namespace patronus::ctl::routing {
 namespace {
 
@@ -61,8 +63,8 @@ std::vector<size_t> in_order_of_priority(const std::vector<WantedPair>& pairs) {
   std::vector<size_t> order(pairs.size());
   for (size_t i = 0; i < order.size(); ++i) order[i] = i;
   const auto rank = [&](size_t i) {
-    return std::tuple<bool, uint32_t, const PairKey&>(pairs[i].priority == 0, pairs[i].priority,
-                                                      pairs[i].key);
+    return std::tuple<Trouble, bool, uint32_t, const PairKey&>(pairs[i].trouble, pairs[i].priority == 0,
+                                                               pairs[i].priority, pairs[i].key);
   };
   std::sort(order.begin(), order.end(), [&](size_t a, size_t b) { return rank(a) < rank(b); });
   return order;
@@ -86,7 +88,30 @@ void take_network(const Network& network, const WantedPair& pair, PrefixMap<cons
   }
 }
 
+std::vector<Network> networks_of(std::string_view list) {
+  std::vector<Network> networks;
+  for (const std::string& text : list_items(list))
+    networks.push_back(Network::parse(text).value_or(Network{}));
+  return networks;
+}
+
+// RFC 1918 and RFC 4193.
+const std::vector<Network>& private_networks() {
+  static const std::vector<Network> kAll = networks_of("10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 fc00::/7");
+  return kAll;
+}
+
+bool is_within(const Network& network, const std::vector<Network>& all) {
+  return std::ranges::any_of(all, [&](const Network& one) { return one.contains(network); });
+}
+
 }  // namespace
+
+bool is_public(const Network& address) {
+  static const std::vector<Network> kSpecial = networks_of(
+      "0.0.0.0/8 100.64.0.0/10 127.0.0.0/8 169.254.0.0/16 192.0.0.0/24 224.0.0.0/3 ::/3 fe00::/7");
+  return !is_within(address, private_networks()) && !is_within(address, kSpecial);
+}
 
 RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
   const PrefixMap<std::string_view> untouchable = untouchable_networks(wanted, machine);
@@ -114,8 +139,22 @@ RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
       }
     }
   }
+  for (const Network& network : private_networks()) {
+    for (const Network& part : allowed_parts(network, machine.allowed)) layout.private_parts.push_back(part);
+  }
   for (const auto& [network, reason] : untouchable.entries()) {
+    if (network.length == network.full_length() && is_within(network, layout.private_parts))
+      layout.private_exceptions.push_back(network);
     if (taken.around(network) != nullptr) layout.exceptions.insert(network);
+  }
+  for (const Network& route : machine.statics) {
+    const auto* summary = taken.around(route);
+    if (summary == nullptr || summary->first == route || untouchable.around(route) != nullptr) continue;
+    PairShare& share = layout.shares[static_cast<size_t>(summary->second - wanted.pairs.data())];
+    if (!share.note.empty()) continue;
+    share.hides_route = true;
+    share.note = summary->first.text() + " hides this machine's static route to " + route.text() +
+                 "; to keep that route, add its network to this site";
   }
   return layout;
 }

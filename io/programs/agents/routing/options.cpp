@@ -65,20 +65,23 @@ void add_routing_options(const Verb& verb, RoutingOptions& options) {
   const auto routing = [](const Option& option) {
     return option.under("Routing, which is off without --route");
   };
-  verb.with({routing({"--route", options.networks,
-                      "turn routing on, but only for the policies' networks that lie within these, such as "
-                      "10.0.0.0/8,fd00::/8"})
-                 .repeated()
-                 .type_name("NETWORKS"),
-             routing({"--route-program", options.program,
-                      "give the routes to this program as JSON, instead of setting them in Linux"})
-                 .type_name("PATH"),
-             routing({"--dry-run", options.dry_run, "log what would be routed, and change no route"}),
-             routing({"--route-table", options.table_number, "the number of the agent's own routing table"})
-                 .with_default(),
-             routing({"--rule-priority", options.rule_priority,
-                      "the priority of the ip rule that selects the agent's routing table"})
-                 .with_default()});
+  verb.with(
+      {routing({"--route", options.networks,
+                "turn routing on, but only for the policies' networks that lie within these, such as "
+                "10.0.0.0/8,fd00::/8"})
+           .repeated()
+           .type_name("NETWORKS"),
+       routing({"--wireguard", options.wireguard,
+                "create an encrypted tunnel for each path to a site that has joined with this option too"}),
+       routing({"--route-program", options.program,
+                "give the routes to this program as JSON, instead of setting them in Linux"})
+           .type_name("PATH"),
+       routing({"--dry-run", options.dry_run, "log what would be routed, and change no route"}),
+       routing({"--route-table", options.table_number, "the number of the agent's own routing table"})
+           .with_default(),
+       routing({"--rule-priority", options.rule_priority,
+                "the priority of the ip rule that selects the agent's routing table"})
+           .with_default()});
 }
 
 RoutingOptions checked(RoutingOptions options) {
@@ -86,6 +89,15 @@ RoutingOptions checked(RoutingOptions options) {
   if (options.networks.empty() && (options.dry_run || !options.program.empty()))
     throw Stop{kUsage, std::string(options.dry_run ? "--dry-run" : "--route-program") +
                            " needs --route with the networks that may be routed, such as --route 10.0.0.0/8"};
+  if (options.wireguard && !options.uses_kernel())
+    throw Stop{
+        kUsage,
+        options.networks.empty()
+            ? "--wireguard needs --route with the networks that may be routed, such as --route 10.0.0.0/8"
+            : "--wireguard sets the routes itself, so it can't be combined with --dry-run or "
+              "--route-program"};
+  if (options.wireguard && find_program("wg").empty())
+    throw Stop{kError, "--wireguard needs the program wg; install the package wireguard-tools"};
   const int64_t table = options.table_number;
   if (table < 1 || table > kTableNumberMax || (table >= 253 && table <= 255))
     throw Stop{kUsage, "--route-table must be from 1 to " + std::to_string(kTableNumberMax) +
@@ -105,6 +117,7 @@ std::string describe(const RoutingOptions& options) {
   if (options.networks.empty()) return "routing is off; --route NETWORKS turns it on";
   std::string text = options.dry_run ? "dry run of routes within " : "routes within ";
   for (const std::string& network : options.networks) text += network + ", ";
+  if (options.wireguard) text += "through WireGuard, ";
   return text + (options.program.empty() ? "in table " + std::to_string(options.table_number)
                                          : "by " + options.program);
 }

@@ -24,7 +24,9 @@ struct RoutingOptions {
   bool dry_run = false;
   int64_t table_number = kDefaultTable;
   int64_t rule_priority = kDefaultRulePriority;
+  bool wireguard = false;
 
+  [[nodiscard]] bool uses_kernel() const { return mode() == RoutingMode::kOn && program.empty(); }
   [[nodiscard]] RoutingMode mode() const {
     if (networks.empty()) return RoutingMode::kOff;
     return dry_run ? RoutingMode::kDryRun : RoutingMode::kOn;
@@ -34,12 +36,13 @@ struct RoutingOptions {
             {"program", program},
             {"dry_run", dry_run},
             {"table", table_number},
-            {"rule_priority", rule_priority}};
+            {"rule_priority", rule_priority},
+            {"wireguard", wireguard}};
   }
   friend bool operator==(const RoutingOptions&, const RoutingOptions&) = default;
 };
 
-// Adds --route, --route-program, --dry-run, --route-table and --rule-priority.
+// Adds --route, --wireguard, --route-program, --dry-run, --route-table and --rule-priority.
 void add_routing_options(const Verb& verb, RoutingOptions& options);
 
 // Returns the options as they are stored: networks in their usual spelling, and the program's absolute path.

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <iterator>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "io/base/worker.h"
@@ -12,6 +13,7 @@
 #include "io/programs/agents/routing/keeper.h"
 #include "io/programs/agents/routing/kernel_table.h"
 #include "io/programs/agents/routing/route_program.h"
+#include "io/programs/agents/routing/underlay.h"
 #include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/services.h"
 
@@ -24,6 +26,7 @@ constexpr auto kRouteProgramTimeLimit = std::chrono::seconds(30);
 // Checks take at most one part in kCheckShare of the time, unless they would then be too rare.
 constexpr CheckClock::duration kCheckIntervalMin = std::chrono::seconds(3);
 constexpr CheckClock::duration kCheckIntervalMax = std::chrono::seconds(60);
+constexpr CheckClock::duration kStaticRoutesKept = std::chrono::seconds(15);
 constexpr int kCheckShare = 50;
 constexpr size_t kLogLinesPerBatchMax = 40;  // but a dry run prints all
 
@@ -33,10 +36,14 @@ RunProgram runner_until(const std::atomic<bool>& is_stopping) {
   };
 }
 
+std::string path_of_ip() {
+  const std::string ip = find_program("ip");
+  return ip.empty() ? "/sbin/ip" : ip;
+}
+
 std::unique_ptr<RouteTarget> target_for(const RoutingOptions& options, RunProgram run) {
   if (!options.program.empty()) return std::make_unique<RouteProgram>(options, std::move(run));
-  const std::string ip = find_program("ip");
-  return std::make_unique<KernelTable>(options, ip.empty() ? "/sbin/ip" : ip, std::move(run));
+  return std::make_unique<KernelTable>(options, path_of_ip(), std::move(run));
 }
 
 std::vector<Network> connected_networks() {
@@ -71,6 +78,8 @@ class Router::Threads {
     if (!worker_.wait([](const Shared& shared) { return shared.wanted.has_value(); })) return;
     const std::unique_ptr<RouteTarget> target = target_for(options_, runner_until(worker_.is_stopping()));
     RouteKeeper keeper(options_.mode(), *target);
+    if (options_.uses_kernel())
+      underlay_.emplace(options_, path_of_ip(), runner_until(worker_.is_stopping()));
     auto next_check = CheckClock::now() + kCheckIntervalMin;
     while (worker_.wait_until(next_check, has_work)) {
       auto [wanted, switches] = worker_.locked([&](Shared& shared) {
@@ -80,17 +89,29 @@ class Router::Threads {
       if (wanted) {
         MachineNetworks machine = machine_for(*wanted);
         keeper.follow(std::move(*wanted), std::move(machine));
+        keep_underlay(keeper);
       }
       for (auto& [pair, path] : switches) keeper.switch_path(pair, std::move(path));
       publish(keeper.apply());
       const auto began = CheckClock::now();
       if (began < next_check) continue;
       keeper.set_machine(machine_for(keeper.wanted()));
+      keep_underlay(keeper);
       keeper.check();
       publish(keeper.apply());
       const auto ended = CheckClock::now();
       next_check = ended + std::clamp(kCheckShare * (ended - began), kCheckIntervalMin, kCheckIntervalMax);
     }
+  }
+
+  // Before the routes, which need the tunnels' devices.
+  void keep_underlay(const RouteKeeper& keeper) {
+    if (!underlay_) return;
+    UnderlayState state = underlay_->apply(keeper.wanted(), keeper.layout(), keeper.has_unresolved_name());
+    if (state == underlay_state_) return;
+    RouterProgress progress{{}, {}, state};
+    underlay_state_ = std::move(state);
+    publish(std::move(progress));
   }
 
   // Errors are ignored: an agent that doesn't route may lack ip, or the right to use it.
@@ -110,11 +131,17 @@ class Router::Threads {
     ClusterAddresses::Found cluster = cluster_.of(wanted.cluster_hosts);
     machine.cluster = std::move(cluster.addresses);
     machine.has_unresolved_cluster = cluster.has_unresolved;
+    if (underlay_ && CheckClock::now() >= statics_until_) {
+      statics_ = underlay_->static_routes();
+      statics_until_ = CheckClock::now() + kStaticRoutesKept;
+    }
+    machine.statics = statics_;
     return machine;
   }
 
   void publish(RouterProgress progress) {
-    if (worker_.is_stopping() || (progress.outcomes.empty() && progress.log.empty())) return;
+    if (worker_.is_stopping() || (progress.outcomes.empty() && progress.log.empty() && !progress.underlay))
+      return;
     if (const size_t lines = progress.log.size(); lines > kLogLinesPerBatchMax && !options_.dry_run) {
       // The last lines have the errors.
       progress.log.erase(progress.log.begin(), progress.log.end() - kLogLinesPerBatchMax);
@@ -125,11 +152,16 @@ class Router::Threads {
       std::move(progress.outcomes.begin(), progress.outcomes.end(),
                 std::back_inserter(shared.progress.outcomes));
       std::move(progress.log.begin(), progress.log.end(), std::back_inserter(shared.progress.log));
+      if (progress.underlay) shared.progress.underlay = std::move(progress.underlay);
     });
   }
 
   const RoutingOptions options_;
   ClusterAddresses cluster_;
+  std::optional<Underlay> underlay_;
+  UnderlayState underlay_state_;
+  std::vector<Network> statics_;
+  CheckClock::time_point statics_until_;
   Worker<Shared> worker_;
 };
 
@@ -169,7 +201,9 @@ Result<> remove_routes(const RoutingOptions& options) {
   const bool has_routed = options.mode() == RoutingMode::kOn;
   const RoutingOptions used = has_routed ? options : RoutingOptions{.table_number = options.table_number};
   const std::atomic<bool> never = false;
-  const BatchResult result = target_for(used, runner_until(never))->apply({.is_complete = true});
+  BatchResult result = target_for(used, runner_until(never))->apply({.is_complete = true});
+  if (options.uses_kernel() && result.error.empty())
+    result.error = Underlay(options, path_of_ip(), runner_until(never)).apply({}, {}, false).problem;
   if (result.error.empty() || !has_routed) return {};
   return Error::invalid(result.error);
 }

@@ -36,8 +36,8 @@ class Router {
   std::unique_ptr<Threads> threads_;
 };
 
-// Removes the routes and rules that a Router with these options has made, and waits for that. For a site that
-// leaves, and for options that are replaced by others.
+// Removes the routes, rules and tunnels that a Router with these options has made, and waits for that. For a
+// site that leaves, and for options that are replaced by others.
 Result<> remove_routes(const RoutingOptions& options);
 
 }  // namespace patronus::ctl::routing

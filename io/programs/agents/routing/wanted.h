@@ -1,7 +1,9 @@
 // What a site's agent wants routed. All of it comes from the cluster, and is treated as data.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -27,9 +29,13 @@ struct PathInUse {
   std::string interface = {};
   std::string peer_line = {};     // the peer's endpoint, as host:port
   std::string peer_address = {};  // its IP address, without a port; empty while its name isn't resolved
+  std::string tunnel = {};        // a device of the agent's own, which then is the whole next hop
 
   friend bool operator==(const PathInUse&, const PathInUse&) = default;
 };
+
+// Where networks overlap, it counts before the priority.
+enum class Trouble : uint8_t { kNone, kBeyondLimits, kNoPath };
 
 struct WantedPair {
   PairKey key = {};
@@ -38,6 +44,38 @@ struct WantedPair {
   uint32_t priority = 0;               // 0: none
   std::vector<Network> networks = {};  // behind the peer
   std::optional<PathInUse> path = {};  // nullopt: none is usable, so the pair keeps its last route
+  Trouble trouble = Trouble::kNone;
+  bool uses_tunnels = false;  // of the operator; then its networks are blocked while their route is missing
+};
+
+// In the order of the site's lines.
+struct WantedUplink {
+  bool is_open = false;
+  std::string device = {};   // empty: that of the default route
+  std::string gateway = {};  // empty: that of the device's default route
+};
+
+struct TunnelPeer {
+  std::string key = {};
+  std::string name = {};
+  std::vector<Network> allowed = {};  // ascending
+  std::string endpoint = {};          // ip:port; empty: the peer must call
+  bool keeps_alive = false;
+};
+
+// A WireGuard device, which sends through one uplink to one line of each of its peers.
+struct WantedTunnel {
+  size_t uplink = 0;
+  uint16_t port = 0;
+  std::vector<TunnelPeer> peers = {};
+};
+
+// The route of a path's traffic, for the probes that carry the mark of these two lines.
+struct ProbeRoute {
+  size_t line = 0;
+  size_t peer_line = 0;
+  Network address = {};
+  PathInUse path = {};
 };
 
 struct Wanted {
@@ -49,6 +87,11 @@ struct Wanted {
   std::vector<std::string> peer_addresses = {};  // IP addresses of all lines of all peers
   bool has_unresolved_peer = false;              // a line's name has no address in peer_addresses
   std::vector<WantedPair> pairs = {};
+  std::vector<WantedUplink> uplinks = {};  // empty if no gateway has to be learned, and there are no tunnels
+  std::map<std::string, WantedTunnel> tunnels = {};  // by device
+  std::vector<Network> tunnel_addresses = {};        // each device has them all
+  std::string key_file = {};
+  std::vector<ProbeRoute> probe_routes = {};
 };
 
 }  // namespace patronus::ctl::routing

@@ -1,20 +1,26 @@
 #include "io/programs/agents/site/agent.h"
 
+#include <algorithm>
 #include <chrono>
 #include <csignal>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "io/base/process_state.h"
 #include "io/base/values/address.h"
+#include "io/base/version.h"
 #include "io/contract/codec.h"
 #include "io/contract/sdwan/plan_copy.h"
 #include "io/programs/agents/routing/router.h"
+#include "io/programs/agents/site/carriers.h"
 #include "io/programs/agents/site/cluster_link.h"
 #include "io/programs/agents/site/events.h"
 #include "io/programs/agents/site/file_writer.h"
+#include "io/programs/agents/site/line_checks.h"
 #include "io/programs/agents/site/lines.h"
+#include "io/programs/agents/site/machine.h"
 #include "io/programs/agents/site/pairs.h"
 #include "io/programs/agents/site/resolver.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -29,18 +35,31 @@ constexpr Duration kReportEvery = std::chrono::milliseconds(200);
 // The plan is written whole, so a large one is written less often: that of 16,000 pairs once a minute.
 constexpr Duration kSavePauseForEachPair = std::chrono::milliseconds(4);
 
+void forget_digests(contract::PlanChanges& plan) {
+  plan.site_digest.clear();
+  for (contract::PlanPart& part : plan.parts) part.digest.clear();
+}
+
+uint16_t port_of_url(const std::string& url) {
+  const size_t from = url.find("//") + 2;
+  const std::optional<Address> authority = parse_address(url.substr(from, url.find('/', from) - from));
+  return authority ? authority->port : url.starts_with("https") ? 443 : 80;
+}
+
 class SiteAgent {
  public:
   SiteAgent(Directory directory, Enrolment self, const RunState& before)
       : directory_(std::move(directory)),
         self_(std::move(self)),
-        state_{.join = self_.join, .routing = before.routing},
-        resolver_(loop_.get()),
+        tunnel_key_(self_.routing.wireguard ? public_tunnel_key(directory_.key_file()) : ""),
+        state_{.join = self_.join, .routing = before.routing, .version = before.version},
+        resolver_(loop_.get(), before.names),
         lines_(loop_.get(), resolver_,
                [this](const probe::Head& head, std::string_view datagram) {
                  pairs_.on_peer_answer(head, datagram);
                }),
-        pairs_(loop_.get(), self_, plan_, lines_, resolver_, before.detours),
+        carriers_(self_.routing, directory_.key_file(), plan_, lines_, resolver_),
+        pairs_(loop_.get(), self_, plan_, lines_, carriers_, before),
         review_(loop_.get(), [this] { review(); }),
         report_(loop_.get(), [this] { report(); }),
         received_(loop_.get(), [this] { take_received(); }),
@@ -54,13 +73,16 @@ class SiteAgent {
   }
 
   int run() {
-    if (contract::PlanChanges stored = directory_.plan(); stored.site && stored.site->id == self_.site)
+    if (contract::PlanChanges stored = directory_.plan(); stored.site && stored.site->id == self_.site) {
+      // Another release has stored only the fields that it knows.
+      if (state_.version != kProgramVersion) forget_digests(stored);
       follow(std::move(stored));
+    }
     is_plan_saved_ = true;
     review();
     poll();
     review_.start(kReviewEvery, kReviewEvery);
-    if (self_.routing.mode() != RoutingMode::kOff) report_.start(kReportEvery, kReportEvery);
+    report_.start(kReportEvery, kReportEvery);
     loop_.run();
     save_state();
     save_plan();
@@ -84,18 +106,22 @@ class SiteAgent {
     contract::PlanRequest request = plan_.request();
     request.status = status_of(self_);
     std::string problems;
-    for (const LineState& line : lines_.states()) {
-      if (!line.is_open)
-        problems += (problems.empty() ? "line " : "; line ") + line.address + " " + line.text;
-    }
+    for (const std::string& problem : state_.problems) problems += (problems.empty() ? "" : "; ") + problem;
     request.status.problem = tls::printable(problems).substr(0, limits::kAgentMessageBytesMax);
+    if (plan_.site().takes_reach || !tunnel_key_.empty()) {
+      request.reach = carriers_.reach(pairs_.answers_inside());
+      request.reach->tunnel_key = tunnel_key_;
+    }
     link_.poll(std::move(request));
   }
 
   void take_received() {
     ClusterLink::Received received = link_.take_received();
     if (received.changes) {
+      if (!received.changes->more && std::exchange(state_.version, kProgramVersion) != kProgramVersion)
+        is_plan_saved_ = false;
       follow(std::move(*received.changes));
+      note_problems();
       poll();
       if (!std::exchange(state_.has_reported, true)) review();
     }
@@ -109,21 +135,40 @@ class SiteAgent {
 
   void review() {
     lines_.follow(plan_.site());
-    pairs_.follow_names();
+    pairs_.review();
+    note_problems();
     ClusterLink::Reach reach{lines_.ways(), {}};
+    std::vector<sdwan::UdpAddress> nodes;
     for (const std::string& endpoint : self_.endpoints) {
       const Address host{curl::host_of(endpoint), 1};
-      if (!host.is_loopback()) reach.ips.emplace(endpoint, resolver_.ip_of(host.text()));
+      const std::string ip = resolver_.ip_of(host.text());
+      if (!host.is_loopback()) reach.ips.emplace(endpoint, ip);
+      if (const auto node = Network::parse_address(ip); node && carriers_.measures())
+        nodes.push_back({*node, port_of_url(endpoint)});
     }
+    checks_.review(plan_.site(), lines_, nodes, monotonic_now());
+    reach.unmetered = checks_.free_ways(lines_, monotonic_now());
     link_.set_reach(std::move(reach));
     if (monotonic_now() >= save_plan_at_) save_plan();
     save_state();
   }
 
+  void note_problems() {
+    std::vector<std::string> problems = pairs_.problems();
+    for (const std::string& problem : problems) {
+      if (std::ranges::count(state_.problems, problem) == 0) log_line(problem);
+    }
+    for (const LineState& line : lines_.states()) {
+      if (!line.is_open) problems.push_back("line " + line.address + " " + line.text);
+    }
+    state_.problems = std::move(problems);
+  }
+
   void report() {
     if (!link_.can_report()) return;
-    contract::RouteReport report = pairs_.reports().next(monotonic_now());
-    if (!report.routes.empty()) link_.report(std::move(report));
+    contract::RouteReport report = pairs_.next_report(monotonic_now());
+    report.lines = checks_.news(plan_.site(), monotonic_now());
+    if (!report.is_empty()) link_.report(std::move(report));
   }
 
   void save_plan() {
@@ -134,7 +179,15 @@ class SiteAgent {
 
   void save_state() {
     state_.lines = lines_.states();
-    state_.detours = pairs_.detours();
+    for (LineState& line : state_.lines) {
+      line.works = checks_.works(line.address);
+      const auto& gateways = carriers_.underlay().gateways;
+      const auto at = gateways.find(lines_.way_of(line.address).value_or(Way{}).device);
+      if (at != gateways.end()) line.gateway = at->second;
+    }
+    pairs_.describe(state_);
+    state_.names = resolver_.known();
+    state_.cluster = link_.way_text();
     if (state_ == saved_state_) return;
     saved_state_ = state_;
     writer_.write(directory_.state_file(), [state = state_] { return contract::to_json(state); });
@@ -142,6 +195,7 @@ class SiteAgent {
 
   const Directory directory_;
   const Enrolment self_;
+  const std::string tunnel_key_;  // the public one
   RunState state_;
   RunState saved_state_;
   contract::PlanCopy plan_;
@@ -151,6 +205,8 @@ class SiteAgent {
   uv::Loop loop_;
   Resolver resolver_;
   Lines lines_;
+  LineChecks checks_;
+  Carriers carriers_;
   Pairs pairs_;
   Timer review_;
   Timer report_;
@@ -167,7 +223,7 @@ routing::RoutingOptions take_over_routes(const routing::RoutingOptions& earlier,
   if (present.mode() == RoutingMode::kDryRun) return earlier;
   const bool is_same_place = present.mode() == RoutingMode::kOn &&
                              earlier.table_number == present.table_number &&
-                             earlier.program == present.program;
+                             earlier.program == present.program && (present.wireguard || !earlier.wireguard);
   if (const auto error = is_same_place ? std::nullopt : routing::remove_routes(earlier).failure())
     log_line("the routes of the earlier options stay: " + error->message);
   return present;

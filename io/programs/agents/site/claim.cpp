@@ -15,6 +15,7 @@
 #include "io/base/unicode.h"
 #include "io/contract/codec.h"
 #include "io/programs/agents/site/cluster_link.h"
+#include "io/programs/agents/site/machine.h"
 #include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/scratch.h"
@@ -99,6 +100,8 @@ Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText&
   Enrolment self = pending_claim(directory, invitation);
   self.routing = routing;
   contract::SiteClaim claim{.site = site, .credential = self.credential, .status = status_of(self)};
+  // With the claim, so that no peer takes the site for one without tunnels meanwhile.
+  if (routing.wireguard) claim.reach.emplace().tunnel_key = public_tunnel_key(directory.key_file());
   for (const balancer::Interface& one : balancer::interfaces_here()) {
     if (site.empty() && claim.addresses.size() < limits::kAgentAddressesMax)
       claim.addresses.push_back(one.address.address_text());

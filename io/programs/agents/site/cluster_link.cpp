@@ -34,10 +34,21 @@ constexpr Duration kRoundPauseMax = std::chrono::seconds(4);
 constexpr Duration kRefusedAfter = std::chrono::seconds(3);
 // A cluster that was restored from an old backup may refuse thousands of agents.
 constexpr Duration kRefusedPause = std::chrono::seconds(60);
+// An unmetered line may reach the peers but not the cluster.
+constexpr Duration kLeaveMeteredPause = std::chrono::minutes(2);
 
 bool set_socket_number(int socket, int level, int option, int value) {
   return setsockopt(socket, level, option, &value, sizeof(value)) == 0;
 }
+
+bool set_up_link_socket(int socket, const Way& way) {
+  return set_socket_number(socket, SOL_SOCKET, SO_KEEPALIVE, 1) &&
+         set_socket_number(socket, IPPROTO_TCP, TCP_KEEPIDLE, kKeepAliveIdleSeconds) &&
+         set_socket_number(socket, IPPROTO_TCP, TCP_KEEPINTVL, 1) &&
+         set_socket_number(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, kSilenceMaxMs) && bind_to_way(socket, way);
+}
+
+}  // namespace
 
 // The address selects the operator's rules by source. One of another family than the socket's is left out.
 bool bind_to_way(int socket, const Way& way) {
@@ -53,15 +64,6 @@ bool bind_to_way(int socket, const Way& way) {
   return !ip || from.ss_family != own.ss_family ||
          ::bind(socket, reinterpret_cast<const sockaddr*>(&from), size) == 0;
 }
-
-bool set_up_link_socket(int socket, const Way& way) {
-  return set_socket_number(socket, SOL_SOCKET, SO_KEEPALIVE, 1) &&
-         set_socket_number(socket, IPPROTO_TCP, TCP_KEEPIDLE, kKeepAliveIdleSeconds) &&
-         set_socket_number(socket, IPPROTO_TCP, TCP_KEEPINTVL, 1) &&
-         set_socket_number(socket, IPPROTO_TCP, TCP_USER_TIMEOUT, kSilenceMaxMs) && bind_to_way(socket, way);
-}
-
-}  // namespace
 
 std::unique_ptr<HttpClient> client_of_cluster(const std::string& authorities_file, Duration timeout) {
   if (!is_there(authorities_file)) return std::make_unique<HttpClient>("", timeout);
@@ -148,6 +150,8 @@ std::optional<contract::PlanChanges> ClusterLink::poll_until_answered(contract::
     {
       const std::scoped_lock guard(mutex_);
       if (is_ending_) return std::nullopt;
+      leave_metered_way();
+      target.attempt = chooser_.current();
       // Every other round lets libcurl try all addresses of the name.
       if (failed_rounds_ % 2 == 0) target.ip = reach_.ips[self_.endpoints[target.attempt.endpoint]];
       if (working_) target = *working_;
@@ -168,10 +172,29 @@ std::optional<contract::PlanChanges> ClusterLink::poll_until_answered(contract::
   }
 }
 
+std::string ClusterLink::text_of(const Attempt& attempt) const {
+  return self_.endpoints[attempt.endpoint] +
+         (attempt.way.device.empty() ? "" : " through " + attempt.way.device);
+}
+
+std::string ClusterLink::way_text() {
+  const std::scoped_lock guard(mutex_);
+  return working_ ? text_of(working_->attempt) : "";
+}
+
+// The long poll and its keep-alives would take hundreds of megabytes a month.
+void ClusterLink::leave_metered_way() {
+  if (!working_ || reach_.unmetered.empty()) return;
+  if (std::ranges::count(reach_.unmetered, working_->attempt.way) > 0) leave_at_ = {};
+  if (std::ranges::count(reach_.unmetered, working_->attempt.way) > 0 || LinkClock::now() < leave_at_) return;
+  leave_at_ = LinkClock::now() + kLeaveMeteredPause;
+  chooser_.take(reach_.unmetered.front());
+  working_.reset();
+  client_.reset();
+}
+
 void ClusterLink::note_success(const Target& target, Duration took) {
-  const Way& way = target.attempt.way;
-  log_line("reaches the cluster at " + self_.endpoints[target.attempt.endpoint] +
-           (way.device.empty() ? "" : " through " + way.device));
+  log_line("reaches the cluster at " + text_of(target.attempt));
   chooser_.succeeded();
   failed_rounds_ = 0;
   refused_since_.reset();

@@ -29,11 +29,15 @@ namespace patronus::ctl::agent {
 // What has gone wrong with a request, in one line.
 [[nodiscard]] std::string failure_at(const std::string& endpoint, const HttpReply& reply);
 
+// Makes a socket leave the machine this way. False on an error.
+[[nodiscard]] bool bind_to_way(int socket, const Way& way);
+
 class ClusterLink {
  public:
   struct Reach {
     std::vector<Way> lines;                  // the most promising first
     std::map<std::string, std::string> ips;  // by endpoint; the name server may be behind a dead line
+    std::vector<Way> unmetered = {};         // that work; the link returns to one of them
   };
   struct Received {
     std::optional<contract::PlanChanges> changes;
@@ -51,6 +55,8 @@ class ClusterLink {
   void poll(contract::PlanRequest request);
   [[nodiscard]] Received take_received();
 
+  // Such as "https://192.0.2.1:8443 through eth1"; empty while no node responds.
+  [[nodiscard]] std::string way_text();
   // True while the cluster responds and no report is under way.
   [[nodiscard]] bool can_report();
   // Sends it once. The plan shows whether it has arrived.
@@ -66,6 +72,9 @@ class ClusterLink {
   void run_polls();
   // Returns nullopt when the link ends.
   std::optional<contract::PlanChanges> poll_until_answered(contract::PlanRequest request);
+  [[nodiscard]] std::string text_of(const Attempt& attempt) const;
+  // It needs the mutex.
+  void leave_metered_way();
   void note_success(const Target& target, Duration took);
   // Returns false if the agent is revoked.
   bool note_failure(const Target& target, const HttpReply& reply);
@@ -85,6 +94,7 @@ class ClusterLink {
   size_t failed_rounds_ = 0;
   bool is_in_transfer_ = true;  // the next response may be large
   std::optional<std::chrono::steady_clock::time_point> refused_since_;
+  std::chrono::steady_clock::time_point leave_at_;  // the earliest time for leave_metered_way()
 
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -1,6 +1,7 @@
 // The files of a site's agent. The functions throw Stop.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "io/contract/fields.h"
 #include "io/contract/sdwan/site_agent.h"
 #include "io/programs/agents/routing/options.h"
+#include "io/programs/agents/routing/outcome.h"
 #include "io/storage/file.h"
 
 namespace patronus::ctl::agent {
@@ -38,9 +40,17 @@ struct Enrolment {
 struct LineState {
   std::string address = {};  // the endpoint's
   bool is_open = false;
-  std::string text = {};  // where it answers probes, or why it doesn't
+  std::string text = {};           // where it answers probes, or why it doesn't
+  std::optional<bool> works = {};  // if the agent measures it, like the next
+  std::string gateway = {};
 
-  contract::Object table() { return {{"address", address}, {"is_open", is_open}, {"text", text}}; }
+  contract::Object table() {
+    return {{"address", address},
+            {"is_open", is_open},
+            {"text", text},
+            {"works", works, contract::kOptional},
+            {"gateway", gateway, contract::kOptional}};
+  }
   friend bool operator==(const LineState&, const LineState&) = default;
 };
 
@@ -53,7 +63,30 @@ struct Detour {
   friend bool operator==(const Detour&, const Detour&) = default;
 };
 
-// Written by the agent, for site join and for its own next start.
+struct KnownName {
+  std::string address = {};  // host:port
+  std::string ip = {};
+
+  contract::Object table() { return {{"address", address}, {"ip", ip}}; }
+  friend bool operator==(const KnownName&, const KnownName&) = default;
+};
+
+struct PairState {
+  std::string policy = {};  // names
+  std::string peer = {};
+  std::vector<std::string> networks = {};
+  std::string path = {};  // its two lines; empty if it has none
+  std::string state = {};
+  std::string reason = {};
+
+  contract::Object table() {
+    return {{"policy", policy}, {"peer", peer},   {"networks", networks},
+            {"path", path},     {"state", state}, {"reason", reason}};
+  }
+  friend bool operator==(const PairState&, const PairState&) = default;
+};
+
+// Written by the agent, for site join, site status and its own next start.
 struct RunState {
   std::string join = {};  // of the enrolment that it runs with
   bool has_reported = false;
@@ -61,10 +94,30 @@ struct RunState {
   std::vector<LineState> lines = {};
   routing::RoutingOptions routing = {};  // of the routes that are in place
   std::vector<Detour> detours = {};
+  std::vector<std::string> silent_pairs = {};
+  std::vector<KnownName> names = {};
+  std::string version = {};  // of the program that has stored the plan
+  std::string cluster = {};  // how it reaches a node; empty if it doesn't
+  std::vector<std::string> problems = {};
+  std::vector<routing::TunnelState> tunnels = {};
+  std::vector<PairState> pairs = {};  // some, those with a reason first
+  uint64_t pair_count = 0;
 
   contract::Object table() {
-    return {{"join", join},   {"has_reported", has_reported}, {"is_revoked", is_revoked},
-            {"lines", lines}, {"routing", routing},           {"detours", detours}};
+    return {{"join", join},
+            {"has_reported", has_reported},
+            {"is_revoked", is_revoked},
+            {"lines", lines},
+            {"routing", routing},
+            {"detours", detours},
+            {"silent_pairs", silent_pairs},
+            {"names", names},
+            {"version", version},
+            {"cluster", cluster},
+            {"problems", problems},
+            {"tunnels", tunnels},
+            {"pairs", pairs},
+            {"pair_count", pair_count}};
   }
   friend bool operator==(const RunState&, const RunState&) = default;
 };
@@ -79,6 +132,7 @@ struct Directory {
   [[nodiscard]] std::string authorities_file() const { return path + "/ca.crt"; }
   [[nodiscard]] std::string plan_file() const { return path + "/plan.json"; }
   [[nodiscard]] std::string state_file() const { return path + "/state.json"; }
+  [[nodiscard]] std::string key_file() const { return path + "/wireguard.key"; }
 
   // The verb with this directory's option, for messages.
   [[nodiscard]] std::string command(const std::string& verb) const;

@@ -65,6 +65,22 @@ ResponderSocket* Lines::socket_of(const std::string& address) const {
   return at == lines_.end() ? nullptr : at->second.socket.get();
 }
 
+std::optional<Way> Lines::way_of(const std::string& address) const {
+  const auto at = lines_.find(address);
+  if (at == lines_.end() || !at->second.placement) return std::nullopt;
+  return Way{at->second.placement->address.host, at->second.placement->device};
+}
+
+std::optional<Instant> Lines::heard(const std::string& address) const {
+  const auto at = lines_.find(address);
+  return at == lines_.end() || at->second.heard() == Instant{} ? std::nullopt
+                                                               : std::optional(at->second.heard());
+}
+
+void Lines::note_heard(const std::string& address, Instant now) {
+  if (const auto at = lines_.find(address); at != lines_.end()) at->second.heard_inside = now;
+}
+
 std::vector<LineState> Lines::states() const {
   std::vector<LineState> states;
   states.reserve(lines_.size());
@@ -77,8 +93,7 @@ std::vector<Way> Lines::ways() const {
   for (const auto& [address, line] : lines_) {
     if (line.socket && !line.placement->device.empty()) open.push_back(&line);
   }
-  std::ranges::sort(open,
-                    [](const Line* a, const Line* b) { return a->socket->heard() > b->socket->heard(); });
+  std::ranges::sort(open, [](const Line* a, const Line* b) { return a->heard() > b->heard(); });
   std::vector<Way> ways;
   ways.reserve(open.size());
   for (const Line* line : open) ways.push_back({line->placement->address.host, line->placement->device});

@@ -3,6 +3,7 @@
 
 #include <uv.h>
 
+#include <algorithm>
 #include <map>
 #include <memory>
 #include <optional>
@@ -29,6 +30,11 @@ class Lines {
 
   // Null unless the line with this endpoint is open.
   [[nodiscard]] ResponderSocket* socket_of(const std::string& address) const;
+  [[nodiscard]] std::optional<Way> way_of(const std::string& address) const;
+  // When something has last arrived over the line; nullopt: never.
+  [[nodiscard]] std::optional<Instant> heard(const std::string& address) const;
+  // For what arrives through a tunnel.
+  void note_heard(const std::string& address, Instant now);
   [[nodiscard]] std::vector<LineState> states() const;
   // Of the open lines, beginning with the one on which something has arrived last.
   [[nodiscard]] std::vector<Way> ways() const;
@@ -39,6 +45,11 @@ class Lines {
     unsigned device_number = 0;  // another one after a link such as ppp0 was made again
     std::unique_ptr<ResponderSocket> socket;
     LineState state;
+    Instant heard_inside;
+
+    [[nodiscard]] Instant heard() const {
+      return std::max(heard_inside, socket ? socket->heard() : Instant{});
+    }
   };
 
   void open(const std::string& site, const std::string& address, Line& line);

@@ -143,12 +143,28 @@ void Liveness::run_round(size_t index, Instant now, std::vector<Probe>& probes) 
 }
 
 void Liveness::send(Place place, Instant now, std::vector<Probe>& probes) {
+  note_probe(place, now);
+  probes.push_back({place, token_of(place)});
+}
+
+void Liveness::note_probe(Place place, Instant now) {
   Path& path = pairs_[place.pair].paths[place.path];
   if (path.silence.probes > 0) path.answers_in_a_row = 0;
   path.silence.add(now);
+  pairs_[place.pair].silence.add(now);
   lines_[path.line].second.add(now);
   pace_.sent(now);
-  probes.push_back({place, path.token});
+}
+
+bool Liveness::is_silent(size_t pair, Instant now) const {
+  const Pair& watched = pairs_[pair];
+  return watched.in_use && watched.silence.probes >= kQuickRounds + 2 * watched.paths.size() &&
+         now - watched.silence.since >= kDeadAfter + limits::kProbeTimeout;
+}
+
+bool Liveness::is_steady(size_t pair) const {
+  const Pair& watched = pairs_[pair];
+  return watched.in_use && watched.paths[*watched.in_use].answers_in_a_row >= limits::kProbesHeardToRise;
 }
 
 bool Liveness::is_line_dead(const Path& path, Instant now) const {
@@ -193,7 +209,7 @@ void Liveness::answered(uint64_t token, Instant sent, Instant now) {
   Path& path = pair.paths[place->path];
   if (path.answered && sent <= *path.answered) return;
   path.answered = sent;
-  path.silence = {};
+  path.silence = pair.silence = {};
   lines_[path.line].second = {};
   if (++path.answers_in_a_row < pair.answers_to_return || place->path != pair.selected ||
       pair.in_use == pair.selected)

@@ -57,6 +57,15 @@ class Liveness {
   // nullopt until the cluster selects a path.
   [[nodiscard]] std::optional<size_t> in_use(size_t pair) const { return pairs_[pair].in_use; }
 
+  // No path of the pair answers, although each was tried.
+  [[nodiscard]] bool is_silent(size_t pair, Instant now) const;
+  // The path in use has answered as often in a row as a return needs.
+  [[nodiscard]] bool is_steady(size_t pair) const;
+  [[nodiscard]] Duration interval() const { return interval_; }
+
+  [[nodiscard]] uint64_t token_of(Place place) const { return pairs_[place.pair].paths[place.path].token; }
+  // For a probe that the caller sends besides those that are due.
+  void note_probe(Place place, Instant now);
   // The probes to send. One that can't be sent counts as lost.
   [[nodiscard]] std::vector<Probe> due(Instant now);
   // When to call due() again. It lies in the past while the rate holds probes back.
@@ -96,6 +105,7 @@ class Liveness {
     size_t answers_to_return = 0;
     std::optional<Instant> returned;  // when it last came back to the selected path
     size_t next_candidate = 0;
+    Silence silence;     // of all its paths together
     Instant next_probe;  // of a path that answers
     Instant round;
   };

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/state/tables/table_ops.h"
+#include "io/programs/agents/site/tunnel_plan.h"
+
 namespace patronus::ctl::agent {
 namespace {
 
@@ -19,10 +22,24 @@ Placement behind_nat(const Address& any, const std::string& device,
   return {ips.size() == 1 ? Address{ips.front(), any.port} : any, device};
 }
 
+// IPv4 comes first.
+Result<Placement> at_own_address(const std::string& device, const std::vector<balancer::Interface>& here) {
+  for (const bool is_v6 : {false, true}) {
+    for (const balancer::Interface& one : here) {
+      const std::string ip = one.address.address_text();
+      if (one.name == device && one.address.is_v6 == is_v6 && !ip.starts_with("fe80:") &&
+          !ip.starts_with("169.254."))
+        return Placement{{ip, kAutomaticLinePort}, device};
+    }
+  }
+  return Error::invalid("its interface " + device + " is missing or has no address");
+}
+
 }  // namespace
 
 Result<Placement> place_line(const contract::PlannedLine& line, const std::string& ip, bool is_only_line,
                              const std::vector<balancer::Interface>& here) {
+  if (is_automatic(line.address)) return at_own_address(line.address.substr(kAutomaticLine.size()), here);
   const std::optional<Address> endpoint = parse_address(line.address);
   if (!endpoint) return Error::invalid("this is no address with a port");
   const Address own{ip, endpoint->port};

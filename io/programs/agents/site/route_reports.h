@@ -2,6 +2,7 @@
 // and no clock.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
@@ -13,6 +14,15 @@
 
 namespace patronus::ctl::agent {
 
+// What the agent's own probes and checks say about a route that is set.
+struct Proof {
+  enum class State : uint8_t { kGiven, kPending, kMissing };
+  State state = State::kGiven;
+  std::string text = {};  // why it is missing, or else a remark
+
+  friend bool operator==(const Proof&, const Proof&) = default;
+};
+
 class RouteReports {
  public:
   using PairId = contract::PlanCopy::PairId;
@@ -22,6 +32,9 @@ class RouteReports {
   // The router was asked for this path. Until it has it, an outcome with another path isn't reported.
   void expect(const PairId& id, const std::string& path) { routes_[id].expected = path; }
   void take(const PairId& id, routing::Outcome outcome);
+  void take(const PairId& id, Proof proof);
+  // nullopt while a route is being set or confirmed.
+  [[nodiscard]] std::optional<contract::RouteView> view_of(const PairId& id) const;
 
   // May be empty. A route that the plan doesn't show after some seconds is reported again.
   [[nodiscard]] contract::RouteReport next(Instant now);
@@ -30,6 +43,7 @@ class RouteReports {
   struct Route {
     std::string expected;
     std::optional<routing::Outcome> outcome;
+    Proof proof;
   };
 
   const contract::PlanCopy& plan_;

@@ -15,6 +15,18 @@ namespace {
 
 constexpr const char* kCopiedUnit = "/etc/systemd/system/patronus-site.service";
 constexpr std::string_view kCopyHeading = "# Copied by patronusctl site join.\n";
+constexpr const char* kDropIns = "/etc/systemd/system/patronus-site.service.d";
+constexpr const char* kTunnelDropIn = "/etc/systemd/system/patronus-site.service.d/wireguard.conf";
+constexpr std::string_view kTunnelSettings = R"(# Written by patronusctl site join --wireguard.
+# wireguard-go needs the TUN device and a place for its sockets, and its tunnels outlive a restart of the agent.
+[Service]
+PrivateDevices=no
+DevicePolicy=closed
+DeviceAllow=/dev/net/tun rw
+RuntimeDirectory=wireguard
+RuntimeDirectoryPreserve=yes
+KillMode=process
+)";
 
 bool is_unit_copied() { return read_small_file(kCopiedUnit).content.starts_with(kCopyHeading); }
 
@@ -22,7 +34,10 @@ bool is_unit_copied() { return read_small_file(kCopiedUnit).content.starts_with(
 
 bool has_service(const Directory& directory) { return directory.path == kSiteDirectory && has_systemd(); }
 
-void install_service() {
+void install_service(bool has_tunnels) {
+  if (has_tunnels) or_stop(make_directory(kDropIns, 0755));
+  or_stop(has_tunnels ? write_file(kTunnelDropIn, kTunnelSettings, kPublic, IfThere::kReplace)
+                      : remove_file(kTunnelDropIn));
   systemctl({"daemon-reload"}, "systemd can't be told about the service: ");
   if (systemctl_agrees({"cat", kSiteService})) return;
   std::error_code ignored;
@@ -55,6 +70,7 @@ void remove_service() {
   systemctl({"disable", "--now", kSiteService}, "the service can't be stopped: ");
   // That of a revoked agent has failed.
   (void)systemctl_agrees({"reset-failed", kSiteService});
+  or_stop(remove_file(kTunnelDropIn));
   if (is_unit_copied()) or_stop(remove_file(kCopiedUnit));
 }
 

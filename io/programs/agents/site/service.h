@@ -10,7 +10,7 @@ inline constexpr const char* kSiteService = "patronus-site";
 // The service runs only the agent of the usual directory.
 [[nodiscard]] bool has_service(const Directory& directory);
 // Makes sure that systemd knows the unit, also that of a tarball which was unpacked anywhere.
-void install_service();
+void install_service(bool has_tunnels);
 void restart_service();
 void remove_service();
 

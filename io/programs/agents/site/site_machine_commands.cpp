@@ -1,4 +1,4 @@
-// patronusctl site join, agent and leave: the verbs that work on a site's machine.
+// patronusctl site join, agent, status and leave: the verbs that work on a site's machine.
 #include "io/programs/patronusctl/client/commands.h"
 
 #include <unistd.h>
@@ -19,7 +19,9 @@
 #include "io/programs/agents/site/agent.h"
 #include "io/programs/agents/site/claim.h"
 #include "io/programs/agents/site/directory.h"
+#include "io/programs/agents/site/machine.h"
 #include "io/programs/agents/site/service.h"
+#include "io/programs/agents/site/status.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/services.h"
 #include "io/programs/patronusctl/base/stop.h"
@@ -117,6 +119,9 @@ void tell_joined(Format format, const Directory& directory, const Enrolment& sel
     rows.emplace_back("line", "none yet; the agent opens each endpoint that the site gets");
   rows.emplace_back("routing", routing::describe(self.routing));
   print_rows(rows);
+  for (const std::string& problem : state ? state->problems : std::vector<std::string>()) {
+    if (!problem.starts_with("line ")) print_warning(problem);
+  }
   if (state)
     return print_line(
         "The service patronus-site follows the cluster from here on; journalctl -u patronus-site shows what "
@@ -134,8 +139,9 @@ int join_as_site(const Connection& connection, const JoinGiven& given) {
   if (directory.path == kSiteDirectory && ::geteuid() != 0)
     throw Stop{kError, "run this as root, or give --dir DIRECTORY to run an agent without the service"};
   // What can fail on this machine comes before the claim, which uses up the invitation.
-  if (has_service(directory)) install_service();
+  if (has_service(directory)) install_service(routing.wireguard);
   or_stop(make_directory(directory.path));
+  if (routing.wireguard && !is_there(directory.key_file())) create_tunnel_key(directory.key_file());
   Enrolment self = enrolment_for(connection, given, std::move(invitation), routing);
   self.join = to_hex(random_word());
   or_stop(write_file(directory.enrolment_file(), contract::to_json(self), kPrivate, IfThere::kReplace));
@@ -162,8 +168,9 @@ int leave_as_site(const Directory& directory, Format format) {
     throw Stop{kConflict, "an agent still runs with the directory '" + directory.path + "'; stop it first"};
   const RunState state = directory.state();
   or_stop(routing::remove_routes(state.routing), "the routes can't be removed: ");
-  for (const std::string& file : {directory.plan_file(), directory.state_file(), directory.claim_file(),
-                                  directory.authorities_file(), directory.enrolment_file()})
+  for (const std::string& file :
+       {directory.plan_file(), directory.state_file(), directory.claim_file(), directory.key_file(),
+        directory.authorities_file(), directory.enrolment_file()})
     or_stop(remove_file(file));
   std::string text;
   if (format == Format::kJson) {
@@ -208,7 +215,13 @@ void add_site_machine_commands(const Verb& top) {
             "A site's agent: responds to probes on all its lines, and routes as its policies say. The "
             "service patronus-site runs it. Exit code 5 if the agent is revoked.",
             {agent::be_site_agent, directory}, {directory_option});
-  verbs.add("leave", "Stops the agent on this machine, and removes its routes and its credential.",
+  verbs.add("status",
+            "Shows the lines, tunnels and routes of the agent on this machine, also without the cluster. "
+            "Exit code 1 if "
+            "the agent doesn't run.",
+            {agent::show_site_status, directory}, {directory_option});
+  verbs.add("leave",
+            "Stops the agent on this machine, and removes its routes, its tunnels and its credential.",
             {agent::leave_as_site, directory}, {directory_option});
 }
 

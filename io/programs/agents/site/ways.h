@@ -34,6 +34,7 @@ class WayChooser {
 
   [[nodiscard]] const Attempt& current() const { return current_; }
   void succeeded();
+  void take(const Way& way) { current_.way = way; }
   // Moves on to the way and the endpoint that have failed least. `lines` are the ways besides the machine's
   // routes, the most promising first. `was_reached`: the endpoint has refused, so the way works. Returns
   // false if all have been tried, and a new round begins.

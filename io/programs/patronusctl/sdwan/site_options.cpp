@@ -158,7 +158,8 @@ void add_site_options(const Verb& verb, SiteOptions& given) {
   verb.with(
       {Option("--endpoint", given.endpoints,
               "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
-              "unknown. For routing, add ,gateway=IP or ,interface=DEVICE; an empty value removes it. May be "
+              "unknown. ADDRESS is auto@DEVICE for a line without a fixed one. For routing, add ,gateway=IP "
+              "or ,interface=DEVICE; an empty value removes it. May be "
               "repeated. An existing line with the same address is changed"),
        {"--default-port", given.default_port, "for the addresses of endpoints that have no port"},
        {"--networks", given.networks,

@@ -55,6 +55,7 @@ void Engine::start() {
   next_probe_ = now;
   next_second_ = now;
   last_heard_ = now;
+  deciding_since_ = now;
   wanted_ = now;
   wake();
 }
@@ -106,6 +107,7 @@ void Engine::sweep() {
 }
 
 void Engine::probe(const std::shared_ptr<Target>& target, Now now) {
+  if (follow_agent(*target, now)) return;
   const Names::Found where = names_.find(target->receiver().place.second, now.mono);
   if (!where.address) {
     if (where.failed) missed(target, now.mono, false, now);

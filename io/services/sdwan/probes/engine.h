@@ -77,6 +77,7 @@ class Engine final : public Samples {
   std::vector<Sample> since(const EndpointKey& endpoint, WallTime from) const override;
   std::vector<Sample> since(const PathKey& path, WallTime from) const override;
   const PathKey* path_numbered(uint64_t number) const override;
+  double interval_seconds() const override { return figures_.interval_seconds; }
 
  private:
   // Quick probes of a target that may be down, kQuickProbeSpacing apart.
@@ -126,6 +127,15 @@ class Engine final : public Samples {
   void heard(const std::shared_ptr<Target>& endpoint, Now now);
   void look_for_cut_off(Instant now);
 
+  // engine_agents.cpp
+  // The site whose agent measures the target; null if the nodes do.
+  const Site* measurer(const Target& target) const;
+  // In place of a probe. False if no agent measures the target.
+  bool follow_agent(Target& target, Now now);
+  bool has_lost(const Site& site, Now now) const;
+  void examine_reported(Target& target, Now now, std::vector<EndpointFinding>& endpoints,
+                        std::vector<PathFinding>& paths);
+
   // engine_verdicts.cpp
   void each_second(Now now);
   void propose_verdicts(Now now);
@@ -157,9 +167,11 @@ class Engine final : public Samples {
   size_t scan_cursor_ = 0;  // the next target to check for verdicts
   Instant next_probe_;
   Instant next_second_;
-  Instant wanted_;       // the wake-up time that was requested
-  Instant last_heard_;   // when the last authentic answer arrived
-  Instant judged_from_;  // results of probes sent before that are ignored
+  Instant wanted_;          // the wake-up time that was requested
+  Instant last_heard_;      // when the last authentic answer arrived
+  Instant judged_from_;     // results of probes sent before that are ignored
+  Instant deciding_since_;  // this node has been the leader since then
+  Instant decided_;         // when it could last propose
   bool is_cut_off_ = false;
 };
 

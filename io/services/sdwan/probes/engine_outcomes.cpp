@@ -124,7 +124,7 @@ void Engine::missed(const std::shared_ptr<Target>& target, Instant sent, bool is
 }
 
 void Engine::judge(const std::shared_ptr<Target>& judged, bool answered, Instant sent) {
-  if (is_cut_off_ || sent < judged_from_ || judged->is_removed) return;
+  if (is_cut_off_ || sent < judged_from_ || judged->is_removed || judged->is_reported) return;
   Target& target = *judged;
   bool is_quality_unexpected = false;
   if (target.is_path) {
@@ -177,7 +177,7 @@ void Engine::heard(const std::shared_ptr<Target>& endpoint, Now now) {
 // This is noticed before any target can count as down: quick probes start after two intervals and
 // kProbeTimeout at the earliest, and have a timeout themselves.
 void Engine::look_for_cut_off(Instant now) {
-  if (options_.interval == Duration{0} || targets_.endpoints() < limits::kProbeEndpointsForCutOff) {
+  if (options_.interval == Duration{0} || targets_.probed_endpoints() < limits::kProbeEndpointsForCutOff) {
     last_heard_ = now;
     is_cut_off_ = false;
     return;

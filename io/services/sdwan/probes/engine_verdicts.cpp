@@ -48,6 +48,7 @@ void Engine::propose_verdicts(Now now) {
   if (options_.interval == Duration{0} || is_cut_off_) return keeper_.rest();
   // A leader may just have entries to apply. Then it goes on where it was.
   if (!world_.may_propose()) return;
+  if (now.mono - std::exchange(decided_, now.mono) > limits::kVerdictRetry) deciding_since_ = now.mono;
   const Tables& tables = world_.tables();
   has_turned_ = !changed_.empty();
   if (!keeper_.may_propose(tables, now.mono)) return;
@@ -56,6 +57,7 @@ void Engine::propose_verdicts(Now now) {
   std::vector<PathFinding> paths;
   const auto examine = [&](Target& target) {
     if (target.is_removed) return;
+    if (target.is_reported) return examine_reported(target, now, endpoints, paths);
     if (target.is_path) {
       if (const std::optional<PathFinding> found = finding_of(target)) paths.push_back(*found);
       return;
@@ -98,7 +100,7 @@ std::string Engine::remark() const {
   if (options_.interval == Duration{0}) return "probes are off";
   if (targets_.size() == 0) return "there are no sites";
   if (is_cut_off_)
-    return "hears none of " + std::to_string(targets_.endpoints()) +
+    return "hears none of " + std::to_string(targets_.probed_endpoints()) +
            " endpoints, so that it is taken to be cut off itself; it gives no verdicts";
   if (round().duration > options_.interval) {
     std::array<char, 32> seconds{};

@@ -43,7 +43,7 @@ std::string limits_reason(const PolicyFields& policy, const PathVerdict& path, b
   return reason;
 }
 
-// Empty if the line answers the nodes, or wasn't probed yet.
+// Empty if the line works, or wasn't probed yet.
 std::string line_reason(const Tables& tables, const std::string& site_id, const std::string& address) {
   const EndpointState* state = tables.endpoint(site_id, address);
   if (state == nullptr || state->reachable) return "";
@@ -98,6 +98,8 @@ std::string record_text(const AppliedRoute& applied, bool is_selected) {
       return "the selected path doesn't answer the agent, which routes over another one";
     case RouteState::kFailed:
       return "the agent could not set the route";
+    case RouteState::kUnconfirmed:
+      return "the route is set, but traffic may not pass";
     case RouteState::kNothingToRoute:
       return "it has no networks to route for this policy";
   }
@@ -146,25 +148,62 @@ std::string no_path_reason(const Tables& tables, const PolicyPair& pair) {
   return survey.is_any_up ? "no path keeps the policy's limits" : "all its paths are down";
 }
 
+// A line without a cost matters if it would win at the cost 0.
+std::optional<EndpointKey> line_losing_without_cost(const Tables& tables, const PolicyPair& pair) {
+  const PathKey* selected =
+      pair.policy->fields.prefer == PathPreference::kCost ? selected_path(tables, pair) : nullptr;
+  if (selected == nullptr) return std::nullopt;
+  const auto least = [&](const PathKey& key) { return cost_of(tables, key) % SiteEndpoint::kUnknownCost; };
+  for (const Tables::PathRow* row : tables.paths_of(*pair.source, *pair.destination)) {
+    if (!row->second || obstacle_of(pair.policy->fields, row->second->verdict) ||
+        cost_of(tables, row->first) <= cost_of(tables, *selected) || least(row->first) >= least(*selected))
+      continue;
+    const auto& lines = pair.source->fields.endpoints;
+    const bool is_at_source =
+        row->first.source_endpoint != selected->source_endpoint &&
+        !std::ranges::find(lines, row->first.source_endpoint, &SiteEndpoint::address)->has_cost();
+    return is_at_source ? EndpointKey{pair.source->id, row->first.source_endpoint}
+                        : EndpointKey{pair.destination->id, row->first.destination_endpoint};
+  }
+  return std::nullopt;
+}
+
+std::string missing_cost_text(const Tables& tables, const PolicyPair& pair) {
+  const std::optional<EndpointKey> place = line_losing_without_cost(tables, pair);
+  if (!place) return "";
+  const SiteContent& site = tables.site(place->first)->fields;
+  return "the " + std::ranges::find(site.endpoints, place->second, &SiteEndpoint::address)->interface_type +
+         " line of site \"" + site.name + "\" (" + place->second +
+         ") has no cost, so it counts as the most expensive";
+}
+
 PairReasons::PairReasons(const Tables& tables, const PolicyPair& pair, int64_t now_lease_ms)
     : tables_(tables), policy_(pair.policy->fields), best_(survey_paths(tables, pair).best) {
   const PathKey* key = selected_path(tables, pair);
   const auto row = key == nullptr ? tables.paths().end() : tables.paths().find(*key);
   if (row != tables.paths().end() && row->second) selected_ = &row->second->verdict;
-  if (const Selection* selection = tables.selection(pair))
+  if (const Selection* selection = tables.selection(pair)) {
     hold_left_ms_ = std::max<int64_t>(selection->due_lease_ms - now_lease_ms, 0);
+    second_choice_ = selection->second_choice;
+  }
+  missing_cost_ = missing_cost_text(tables, pair);
 }
 
 PathUse PairReasons::use_of(const PathVerdict* path) const {
   if (!policy_.enabled) return {"disabled", "the policy is disabled"};
   if (path == nullptr) return {"unmeasured", "it has no result yet"};
   if (path->status == PathStatus::kDown) return {"unusable", down_reason(tables_, path->key)};
-  if (obstacle_of(policy_, *path)) return {"unusable", limits_reason(policy_, *path, false)};
+  if (obstacle_of(policy_, *path)) {
+    const bool is_used = second_choice_ == path_number(path->key);
+    return {"unusable", limits_reason(policy_, *path, false) +
+                            (is_used ? "; it is the second choice, as the best path that works" : "")};
+  }
   if (path != selected_) return {"standby", standby_reason(*path)};
   if (path != best_)
     return {"selected", "it stays until another path has been clearly better for the hold time"};
   return {"selected", "no usable path has a better " +
-                          std::string(kPreferenceNames.at(static_cast<size_t>(policy_.prefer)))};
+                          std::string(kPreferenceNames.at(static_cast<size_t>(policy_.prefer))) +
+                          (missing_cost_.empty() ? "" : ", but " + missing_cost_)};
 }
 
 std::string PairReasons::standby_reason(const PathVerdict& path) const {
@@ -184,7 +223,7 @@ std::string PairReasons::standby_reason(const PathVerdict& path) const {
          (&path == best_ ? "not by the margin" : "not the best");
 }
 
-std::string routing_text(const EndRouting& routing, bool has_path) {
+std::string routing_text(const EndRouting& routing, bool has_path, uint64_t second_choice) {
   using Verdict = EndRouting::Verdict;
   if (routing.verdict == Verdict::kNoAgent) return "the site has no agent";
   if (routing.verdict == Verdict::kSilent) return "the agent is silent";
@@ -193,6 +232,8 @@ std::string routing_text(const EndRouting& routing, bool has_path) {
     return has_path ? "the agent has not reported a route yet" : "there is no path to route over";
   }
   const AppliedRoute& applied = routing.record->applied;
+  if (second_choice != 0 && applied.state == RouteState::kApplied && applied.path == second_choice)
+    return "routes over the second choice, since no path keeps the limits";
   if (!has_path && applied.state == RouteState::kApplied)
     return applied.path == 0 ? "there is no path to route over"
                              : "keeps its last route, since no path is selected";

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -19,6 +20,11 @@ namespace patronus::sdwan {
 [[nodiscard]] std::string_view compliance_text(Compliance compliance);
 // For a pair without a selected path.
 [[nodiscard]] std::string no_path_reason(const Tables& tables, const PolicyPair& pair);
+
+// A line that a policy with `prefer cost` passes over because it has no cost, and a clause that says so.
+[[nodiscard]] std::optional<EndpointKey> line_losing_without_cost(const Tables& tables,
+                                                                  const PolicyPair& pair);
+[[nodiscard]] std::string missing_cost_text(const Tables& tables, const PolicyPair& pair);
 
 struct PathUse {
   std::string_view use;  // contract::PathChoice
@@ -39,9 +45,11 @@ class PairReasons {
   const PathVerdict* best_;
   const PathVerdict* selected_ = nullptr;
   int64_t hold_left_ms_ = 0;
+  uint64_t second_choice_ = 0;
+  std::string missing_cost_;
 };
 
 // `has_path`: the pair has a selected path.
-[[nodiscard]] std::string routing_text(const EndRouting& routing, bool has_path);
+[[nodiscard]] std::string routing_text(const EndRouting& routing, bool has_path, uint64_t second_choice = 0);
 
 }  // namespace patronus::sdwan

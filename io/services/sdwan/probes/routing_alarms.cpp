@@ -53,6 +53,10 @@ std::optional<Alarm> differing_routes(const Tables& tables, const Site& site, co
     const EndRouting routing =
         routing_at(tables, pair, is_source ? PairEnd::kSource : PairEnd::kDestination, now.lease_ms);
     if (routing.verdict != EndRouting::Verdict::kDiffers) continue;
+    // A pair without a working path has an alarm that names the cause.
+    if (routing.record != nullptr && routing.record->applied.state == RouteState::kUnconfirmed &&
+        selected_path(tables, pair) == nullptr)
+      continue;
     const Selection* selection = tables.selection(pair);
     const int64_t since_ms = std::max(
         {routing.agent->since_wall_ms, routing.record == nullptr ? 0 : routing.record->since_wall_ms,
@@ -72,6 +76,26 @@ std::optional<Alarm> differing_routes(const Tables& tables, const Site& site, co
   if (alarm.pairs == 0) return std::nullopt;
   if (alarm.pairs > 1) alarm.text += "; " + std::to_string(alarm.pairs) + " of its pairs differ";
   return alarm;
+}
+
+// One for each policy.
+void add_missing_costs(const Tables& tables, const Stamp& now, std::vector<Alarm>& all) {
+  size_t found = 0;
+  for (const auto& [id, policy] : tables.policies()) {
+    if (policy.fields.prefer != PathPreference::kCost) continue;
+    for (const PolicyPair& pair : tables.pairs_of(policy)) {
+      const std::optional<EndpointKey> line = line_losing_without_cost(tables, pair);
+      const Site* site = line ? tables.site(line->first) : nullptr;
+      if (site == nullptr || is_in_maintenance(site->fields.details, now.wall_ms)) continue;
+      all.push_back({.code = "cost_missing",
+                     .site = site,
+                     .text = "policy \"" + policy.fields.name + "\" prefers the lowest cost, but " +
+                             missing_cost_text(tables, pair),
+                     .remedy = "give the line a cost; 0 stands for a flat rate"});
+      if (++found == limits::kAlarmFindingsMax) return;
+      break;
+    }
+  }
 }
 
 }  // namespace
@@ -95,6 +119,7 @@ std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now, std::s
   merge_if_many(silent, "are silent",
                 "check that the sites reach the cluster by HTTPS; `patronusctl site agents` lists them");
   all.insert(all.end(), silent.begin(), silent.end());
+  add_missing_costs(tables, now, all);
   for (const Overlap& overlap : overlaps) {
     const Site* site = tables.site(overlap.site);
     if (site == nullptr) continue;

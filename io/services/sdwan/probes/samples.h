@@ -49,6 +49,8 @@ class Samples {
   virtual std::vector<Sample> since(const PathKey& path, WallTime from) const = 0;
   // By its path_number(); null if this node doesn't probe it. The tables may no longer have it.
   virtual const PathKey* path_numbered(uint64_t number) const = 0;
+  // Between two probes of one target; 0: there are none.
+  virtual double interval_seconds() const = 0;
 };
 
 }  // namespace patronus::sdwan

@@ -30,6 +30,7 @@ enum class Tally : uint8_t { kNone, kPathUp, kPathDegraded, kPathDown, kEndpoint
 struct Target {
   bool is_path = false;
   bool is_removed = false;      // from the tables; queues may still hold it
+  bool is_reported = false;     // an agent measures it, so this node doesn't
   bool is_followed = false;     // it is in FollowUps
   bool awaits_verdict = false;  // it is in the engine's queue of changes
   bool is_first_line = false;   // of its site; for a path: at both ends
@@ -81,12 +82,14 @@ struct Target {
     // Without any answer, a line may just not have been measured yet, as after a start of this node. It has
     // failed once it could have been judged.
     if (window.answers() == 0 && window.size() < limits::kProbesJudged) return;
+    keep(figures(), window.answers() > 0, now, spacing, kept);
+  }
+  void keep(const PathFigures& figures_now, bool is_answered, Now now, Duration spacing, size_t kept) {
     // Probes don't arrive exactly on time, so accept a sample that is a little early.
     if (!samples.empty() && now.mono - sampled < spacing - spacing / 8) return;
-    const PathFigures figures_now = figures();
     sampled = now.mono;
     samples.push_back({now.wall, figures_now.latency_us, figures_now.jitter_us, figures_now.loss_ppm,
-                       figures_now.score, window.answers() > 0});
+                       figures_now.score, is_answered});
     if (samples.size() > kept) samples.erase(samples.begin(), samples.end() - static_cast<ptrdiff_t>(kept));
   }
 };

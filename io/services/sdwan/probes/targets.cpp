@@ -172,7 +172,16 @@ void Targets::add(const std::shared_ptr<Target>& target, Swept& swept) {
   swept.added.push_back(target);
 }
 
+void Targets::set_reported(Target& target, bool is_reported) {
+  if (target.is_removed || std::exchange(target.is_reported, is_reported) == is_reported) return;
+  if (!target.is_path) is_reported ? ++reported_endpoints_ : --reported_endpoints_;
+  target.judged.forget();
+  target.path_judged.forget();
+  target.window.forget();
+}
+
 void Targets::remove(Target& target) {
+  set_reported(target, false);
   if (!target.is_path) --endpoints_;
   target.is_removed = true;
   has_removed_ = true;

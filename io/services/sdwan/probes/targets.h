@@ -40,6 +40,10 @@ class Targets {
 
   size_t size() const { return order_.size(); }
   size_t endpoints() const { return endpoints_; }
+  // Those that no agent measures.
+  size_t probed_endpoints() const { return endpoints_ - reported_endpoints_; }
+  // A change drops what this node has measured.
+  void set_reported(Target& target, bool is_reported);
   size_t paths() const { return paths_.size(); }
   // Pairs of sites that have paths.
   size_t links() const { return links_; }
@@ -86,6 +90,7 @@ class Targets {
   std::vector<std::shared_ptr<Target>> order_;
   Random shuffle_{1};
   size_t endpoints_ = 0;
+  size_t reported_endpoints_ = 0;
   size_t links_ = 0;
   std::array<size_t, 5> tallies_{};
   std::optional<uint64_t> version_;  // of the tables, when the last sweep began

@@ -30,6 +30,7 @@ const needs_version = (/** @type {number} */ version) =>
   app.data.status?.value?.cluster_version >= version ? "" : `This needs cluster version ${version}: finish the upgrade of all nodes.`;
 export const needs_version_2 = () => needs_version(2);
 export const needs_version_3 = () => needs_version(3);
+export const needs_version_4 = () => needs_version(4);
 
 /** Shows what a form would destroy, and lets it pass when it is sent again. @param {string[]} losses */
 export function confirm_losses(losses) {

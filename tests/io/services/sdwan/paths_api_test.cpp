@@ -182,6 +182,7 @@ struct TwoSamples : sdwan::Samples {
   std::vector<sdwan::Sample> since(const PathKey&, WallTime from) const override {
     return {{from, 12'500, 250, 25'000, 77, true}, {from, 0, 0, 1'000'000, 0, false}};
   }
+  double interval_seconds() const override { return 1; }
   const PathKey* path_numbered(uint64_t) const override { return nullptr; }
 };
 

@@ -68,6 +68,11 @@ class SiteAgentsApi : public testing::Test {
     ASSERT_EQ(join(secret_, site, site).outcome(), "200");
     ASSERT_EQ(take(site, begin_poll(site, 0)), "200");
   }
+  // A plan changes when a peer joins.
+  void join_all(const Texts& sites) {
+    for (const std::string& site : sites) join(site);
+    for (const std::string& site : sites) ASSERT_EQ(take(site, begin_poll(site, 0)), "200");
+  }
   static std::string as(const std::string& site, const std::string& machine) {
     return "Authorization: " + contract::agent_authorization(site, credential(machine)) + "\r\n";
   }
@@ -75,6 +80,7 @@ class SiteAgentsApi : public testing::Test {
     contract::PlanRequest request = copies_[site].request();
     request.wait_seconds = wait_seconds;
     request.status.routing = routing_;
+    if (reaches_.contains(site)) request.reach = reaches_.at(site);
     return api_.send("POST /api/v1/site-agent/plan", contract::to_json(request), as(site, site));
   }
   // "0" while it waits.
@@ -90,6 +96,24 @@ class SiteAgentsApi : public testing::Test {
     pass(200ms);
     return response;
   }
+  // Returns the outcome.
+  std::string announce(const std::string& site, const AgentReach& reach) {
+    reaches_[site] = {reach};
+    std::string outcome = take(site, begin_poll(site, 0));
+    pass(200ms);
+    return outcome;
+  }
+  const contract::PlannedPair& planned(const std::string& site, const std::string& policy,
+                                       const std::string& peer) {
+    EXPECT_EQ(take(site, begin_poll(site, 0)), "200");
+    return copies_[site].pairs().at({policy, peer});
+  }
+  uint64_t accepted(const std::string& site, const contract::RouteReport& report) {
+    const ApiAnswer response =
+        ask("POST /api/v1/site-agent/report", contract::to_json(report), as(site, site));
+    pass(200ms);
+    return contract::from_json<contract::RouteReceipt>(response.body).accepted;
+  }
   Texts alarms() {
     Texts texts;
     const picojson::value page = ask("GET /api/v1/alarms").json();
@@ -101,6 +125,7 @@ class SiteAgentsApi : public testing::Test {
   test::ApiNode api_{{}, true, protocol::kNewest, few_connections()};
   std::string secret_;
   std::map<std::string, contract::PlanCopy> copies_;
+  std::map<std::string, contract::AgentReachView> reaches_;
   contract::PlanChanges last_;
   RoutingMode routing_ = RoutingMode::kOn;
 };
@@ -179,7 +204,7 @@ TEST_F(SiteAgentsApi, ARevokedAgentLearnsNothingMoreEvenIfItWasWaiting) {
 
 TEST_F(SiteAgentsApi, ASwitchWakesBothEndsAndNobodyElse) {
   std::map<std::string, ConnId> polls;
-  for (const char* site : {"a", "b", "hub"}) join(site);
+  join_all({"a", "b", "hub"});
   for (const char* site : {"a", "b", "hub"}) polls[site] = begin_poll(site);
   api_.work();
   measure("a", "hub:2", PathStatus::kUp);
@@ -187,7 +212,7 @@ TEST_F(SiteAgentsApi, ASwitchWakesBothEndsAndNobodyElse) {
   EXPECT_EQ(take("hub", polls["hub"]), "200");
   const std::string id = path_id(path("a", "hub:2"));
   EXPECT_EQ(copies_["a"].pairs().at({"pa", "hub"}).paths.front(),
-            (contract::PlannedPath{id, "a:1", "hub:2"}));
+            (contract::PlannedPath{id, "a:1", "hub:2", 1, "", true}));
   EXPECT_EQ(copies_["hub"].pairs().at({"pa", "a"}).paths.front(),
             (contract::PlannedPath{id, "hub:2", "a:1"}));
   EXPECT_EQ(copies_["hub"].pairs().at({"pa", "a"}).selected_path, id);
@@ -200,7 +225,7 @@ TEST_F(SiteAgentsApi, ASwitchWakesBothEndsAndNobodyElse) {
 TEST_F(SiteAgentsApi, WaitingAgentsHaveLimitedPlacesAndLeaveANodeThatDrains) {
   write(PutSiteOp{"c", true, {"c", {}, 1}, {}});
   secret_ = invite(R"({"all":true})").text("secret");
-  for (const char* site : {"a", "b", "c", "hub"}) join(site);
+  join_all({"a", "b", "c", "hub"});
   const ConnId first = begin_poll("a");
   const ConnId second = begin_poll("a");
   EXPECT_EQ(take("a", first), "200") << "an agent has one place";
@@ -243,6 +268,54 @@ TEST_F(SiteAgentsApi, AnAgentThatStopsAskingIsSilentUnlessItsSiteIsInMaintenance
   EXPECT_EQ(take("a", begin_poll("a", 0)), "200");
   pass(200ms);
   EXPECT_EQ(ask("GET /api/v1/sites/a/agent").text("state"), "online");
+}
+
+const std::string kTunnelKey = std::string(43, 'A') + "=";
+
+TEST_F(SiteAgentsApi, PeersLearnKeysAndAddressesUntilTheSiteIsRevoked) {
+  write(PutSiteOp{"a", false, {"Shop a", {{"auto@eth1", "lte", 0}}, 1}, {}});
+  join("a");
+  join("hub");
+  EXPECT_EQ(announce("a", {"-" + kTunnelKey.substr(1)}).substr(0, 3), "422");
+  EXPECT_EQ(announce("a", {kTunnelKey, {}, {"1.2.3.4 dev x"}}).substr(0, 3), "422");
+  ASSERT_EQ(announce("a", {kTunnelKey, {}, {"198.51.100.9"}, {"b", "hub"}}), "200");
+  const contract::PlannedPair pair = planned("hub", "pa", "a");
+  EXPECT_EQ(pair.peer_agent.value().tunnel_key, kTunnelKey);
+  EXPECT_EQ(pair.peer_agent.value().slot, 2U);
+  EXPECT_EQ(pair.paths.at(0).peer_address, "198.51.100.9");
+  EXPECT_TRUE(pair.paths.at(0).is_peer_metered);
+  ASSERT_EQ(ask("DELETE /api/v1/sites/a/agent").status, 204);
+  EXPECT_EQ(planned("hub", "pa", "a").peer_agent, std::nullopt);
+}
+
+TEST_F(SiteAgentsApi, AnAgentMeasuresOnlyItsOwnLinesAndPaths) {
+  for (const char* site : {"a", "b", "hub"}) join(site);
+  const auto up = [](const std::string& site, const std::string& peer) {
+    return contract::ReportedPath{"p" + site, peer, path_id(path(site, "hub:1")), true, 1'000};
+  };
+  EXPECT_EQ(accepted("a", {{}, {{"a:1", true}}, {up("a", "hub")}}), 0U) << "the nodes measure this site";
+  ASSERT_EQ(announce("a", {kTunnelKey}), "200");
+  contract::ReportedPath foreign = up("b", "hub");
+  foreign.policy = "pa";
+  EXPECT_EQ(accepted("a", {{}, {{"b:1", true}, {"hub:1", false}}, {up("b", "hub"), foreign}}), 0U);
+  EXPECT_EQ(accepted("hub", {{}, {}, {up("a", "a")}}), 0U);
+
+  EXPECT_EQ(accepted("a", {{}, {{"a:1", true}}, {up("a", "hub")}}), 2U);
+  EXPECT_EQ(planned("a", "pa", "hub").selected_path, path_id(path("a", "hub:1")));
+  EXPECT_EQ(copies_["a"].site().lines.at(0).reachable, true);
+  EXPECT_EQ(accepted("hub", {{}, {}, {{"pa", "a", path_id(path("a", "hub:1"))}}}), 1U);
+  EXPECT_EQ(planned("a", "pa", "hub").verdicts.value().down, Texts{path_id(path("a", "hub:1"))});
+}
+
+TEST_F(SiteAgentsApi, AMissingCostThatDecidesRaisesAnAlarm) {
+  write(PutSiteOp{
+      "hub", false, {"Hub", {{"hub:1", "fiber", SiteEndpoint::kUnknownCost}, {"hub:2", "lte", 4}}, 1}, {}});
+  write(PutPolicyOp{"pa", false, {"from a", true, "a", "hub", PathPreference::kCost, {}, {}, {}}, {}});
+  measure("a", "hub:2", PathStatus::kUp);
+  EXPECT_EQ(alarms(), Texts{});
+  measure("a", "hub:1", PathStatus::kUp);
+  EXPECT_EQ(alarms(), Texts{"cost_missing: Hub"});
+  EXPECT_NE(ask("GET /api/v1/policies/pa/pairs?paths=1").body.find("(hub:1) has no cost"), std::string::npos);
 }
 
 }  // namespace

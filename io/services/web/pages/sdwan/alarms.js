@@ -116,7 +116,7 @@ export const policy_alarms = (policy, astray = []) =>
       const is_at_end = site?.id === policy.source_site || site?.id === policy.destination_site;
       if (code === "route_differs") return astray.includes(site?.id ?? "");
       if (is_at_end && (code.endsWith("_down") || code === "agent_silent")) return true;
-      if (code === "policy_overlap") return text.includes(`policy "${policy.name}"`);
+      if (code === "policy_overlap" || code === "cost_missing") return text.includes(`policy "${policy.name}"`);
       if (!policy.source_site) return is_listed;
       return !policy.selected_path && (is_listed ? is_at_end || !site : is_at_end && policy_count > policies.length);
     }),

@@ -2,7 +2,7 @@
 import { h } from "./view.js";
 import { app } from "./state.js";
 import { all_alarms, site_alarms } from "./alarms.js";
-import { needs_version_2, needs_version_3 } from "./forms.js";
+import { needs_version_2, needs_version_3, needs_version_4 } from "./forms.js";
 import { card_search, excerpt_interval, read_excerpt } from "./list_parts.js";
 import { memoized } from "./lists.js";
 import { maintenance_notes, plan_maintenance } from "./maintenance.js";
@@ -13,7 +13,7 @@ import { path_table } from "./paths.js";
 import { policy_table } from "./policies.js";
 import { agent_card, agent_need } from "./site_agents.js";
 import { edit_site, remove_site } from "./site_forms.js";
-import { ago, button, card, empty, facts, pending, state, table, title, under } from "./ui.js";
+import { ago, button, bytes, card, empty, facts, pending, state, table, title, under } from "./ui.js";
 
 /**
  * @typedef {import("./network.js").Site} Site
@@ -56,11 +56,20 @@ export const site_needs = () => [
   all_policies,
   { name: "own_paths", path: app.id, every: excerpt_interval("own_paths"), of: app.id, load: () => read_own_paths(app.id) },
   ...(needs_version_3() ? [all_paths] : [agent_need(), site_pairs_need(app.id)]),
+  ...(needs_version_4() ? [] : [{ name: "probe_traffic", path: `sites/${encodeURIComponent(app.id)}/probe-traffic`, every: 10, of: app.id }]),
   past_of_paths(charted_paths()),
 ];
 
 /** @param {Endpoint} line */
 const next_hop = ({ gateway, interface: device }) => [gateway && `via ${gateway}`, device && `on ${device}`].filter(Boolean).join(" ");
+
+/** @type {(line: Endpoint) => {bytes_per_month: number, cost_per_month: ?number} | undefined} */
+const probe_traffic = line => app.data.probe_traffic?.value?.items.find((/** @type {Endpoint} */ one) => one.address === line.address);
+/** @param {Endpoint} line */
+function probe_traffic_view(line) {
+  const traffic = probe_traffic(line);
+  return traffic && [`about ${bytes(traffic.bytes_per_month)}`, traffic.cost_per_month != null && under(`costs ${traffic.cost_per_month.toFixed(2)}`)];
+}
 
 /** @type {{name: string, value: (one: Endpoint) => any, view?: (one: Endpoint) => any, class?: string, width?: string}[]} */
 const ENDPOINT_COLUMNS = [
@@ -74,6 +83,7 @@ const ENDPOINT_COLUMNS = [
   { name: "Address", class: "middle", value: one => one.address, view: one => h("code", { title: one.address }, one.address), width: "26%" },
   { name: "Gateway and interface", class: "middle", value: one => next_hop(one) || null, width: "26%" },
   { name: "Cost per GB", class: "middle end", value: one => (one.cost_unknown ? "unknown" : one.cost_per_gb) },
+  { name: "Probes a month", class: "end", value: one => probe_traffic(one)?.bytes_per_month ?? null, view: probe_traffic_view },
 ];
 
 /** @param {Site} site */

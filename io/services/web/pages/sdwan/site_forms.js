@@ -28,6 +28,7 @@ const endpoints_of = site =>
 /** Completes a host such as 192.0.2.1, 192.0.2.1/30 or 2001:db8::1. The node judges the result. @param {string} text */
 function with_port(text) {
   const host = text.trim().replace(/\/\d+$/, "");
+  if (host.startsWith("auto@")) return host;
   if (/^[^:]+$|\]$/.test(host)) return `${host}:${USUAL_PORT}`;
   return /^[^[]*:.*:/.test(host) ? `[${host}]:${USUAL_PORT}` : host;
 }
@@ -126,7 +127,7 @@ function endpoint_rows(endpoints) {
         "fieldset",
         { class: has_routes ? "endpoints lines" : "endpoints", key: "endpoints" },
         h("legend", {}, "Endpoints"),
-        h("p", { class: "hint" }, `One for each internet connection, with the address and UDP port at which it answers probes (${USUAL_PORT} if you give none).`, has_routes && " The agent routes over its gateway or interface."),
+        h("p", { class: "hint" }, `One for each internet connection, with the address and UDP port at which it answers probes (${USUAL_PORT} if you give none).`, has_routes && " Write auto@eth1 for a line without a fixed address. The agent routes over its gateway or interface."),
         rows.map((row, at) => row_view(row, at, problem?.errors ?? [])),
         button("Add endpoint", add, { role: "", why_not: rows.length < ENDPOINTS_MAX ? "" : `A site has at most ${ENDPOINTS_MAX} endpoints.` }),
       ),

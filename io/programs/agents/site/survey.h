@@ -1,0 +1,76 @@
+// Measures the paths of a site whose agent does that in place of the nodes, and decides which results the
+// cluster needs. Paths are known by Liveness's tokens. It has no socket and no clock.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <set>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "core/base/time.h"
+#include "io/services/sdwan/probes/judgement.h"
+#include "io/services/sdwan/probes/window.h"
+
+namespace patronus::ctl::agent {
+
+class Survey {
+ public:
+  struct Watch {
+    Duration usual{};                // between probes while the path behaves as expected
+    Duration quick{};                // while its state or its loss is in doubt
+    std::optional<bool> is_up = {};  // as the cluster believes
+    bool is_reported = false;
+
+    friend bool operator==(const Watch&, const Watch&) = default;
+  };
+  struct Finding {
+    uint64_t token = 0;
+    bool is_up = false;
+    sdwan::PathFigures figures = {};
+  };
+
+  // Begins, changes or (with nullopt) ends the measuring of a path.
+  void watch(uint64_t token, const std::optional<Watch>& how, Instant now);
+  void keep_only(const std::function<bool(uint64_t)>& exists);
+
+  // The paths to probe. Call sent() for each probe, whoever has asked for it.
+  [[nodiscard]] std::vector<uint64_t> due(Instant now);
+  void sent(uint64_t token, Instant now);
+  void answered(uint64_t token, Instant sent, Instant now);
+  [[nodiscard]] Instant deadline() const;
+
+  // A state that the cluster doesn't show after some seconds is found again.
+  [[nodiscard]] std::vector<Finding> findings(Instant now, size_t most);
+  // nullopt until there are enough results.
+  [[nodiscard]] std::optional<bool> is_up(uint64_t token) const;
+
+ private:
+  struct Track {
+    Watch how;
+    sdwan::ProbeWindow window;
+    sdwan::Reachability reachability;
+    std::optional<bool> is_up;
+    bool was_answered = false;  // the latest result
+    std::vector<Instant> under_way;
+    std::optional<Instant> last_sent;
+    Instant next = Instant::never();
+    std::optional<Finding> told;
+    Instant told_at;
+  };
+
+  void take_result(uint64_t token, Track& track, bool is_answered, Instant now);
+  void schedule(uint64_t token, Track& track, Instant now);
+  static bool is_news(const Track& track, const Finding& found, Instant now);
+
+  std::unordered_map<uint64_t, Track> tracks_;
+  std::set<std::pair<Instant, uint64_t>> schedule_;
+  std::deque<std::pair<Instant, uint64_t>> sent_;  // the oldest first
+  std::set<uint64_t> to_compare_;
+};
+
+}  // namespace patronus::ctl::agent

@@ -1,0 +1,108 @@
+#include "io/services/sdwan/probes/metering.h"
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/state/tables/path_selection.h"
+#include "core/state/tables/site_agents.h"
+#include "io/base/text.h"
+#include "io/services/sdwan/probes/probe.h"
+
+namespace patronus::sdwan {
+namespace {
+
+constexpr double kMonthSeconds = 30 * 86'400;
+// Each is a probe with its answer.
+constexpr double kUdpBytes = 28;
+constexpr double kExchangeBytes = 2 * (probe::kProbeBytes + kUdpBytes);
+constexpr double kPathExchangeBytes = probe::kPathProbeBytes + probe::kPathAnswerBytes + 2 * kUdpBytes;
+constexpr double kTunnelExchangeBytes = 2 * (144 + 32 + kUdpBytes);    // IPv6, padded, in WireGuard
+constexpr double kHandshakeBytes = 148 + 92 + 2 * 32 + 4 * kUdpBytes;  // with two keep-alives
+
+bool creates_tunnels(const Tables& tables, const Site& site) {
+  const SiteAgent* agent = tables.agents().active(site.id);
+  return agent != nullptr && !agent->reach.tunnel_key.empty();
+}
+
+bool is_metered_line(const Site& site, const std::string& address) {
+  return is_metered(
+      std::ranges::find(site.fields.endpoints, address, &SiteEndpoint::address)->interface_type);
+}
+
+class ProbeBytes {
+ public:
+  ProbeBytes(const Tables& tables, const Site& site, double node_rate)
+      : tables_(tables), site_(site), node_rate_(node_rate) {}
+
+  std::vector<uint64_t> monthly() {
+    std::vector<PolicyPair> pairs = tables_.pairs_of(site_);
+    std::erase_if(pairs, [](const PolicyPair& pair) { return !pair.policy->fields.enabled; });
+    for (const PolicyPair& pair : pairs) paths_per_line_ += peer_of(pair).fields.endpoints.size();
+    for (const PolicyPair& pair : pairs) add(pair);
+    const double of_nodes = measures_itself(tables_, site_) ? 0 : node_rate_ * kExchangeBytes;
+    std::vector<uint64_t> bytes;
+    bytes.reserve(site_.fields.endpoints.size());
+    for (const SiteEndpoint& line : site_.fields.endpoints)
+      bytes.push_back(static_cast<uint64_t>((per_second_[line.address] + of_nodes) * kMonthSeconds));
+    return bytes;
+  }
+
+ private:
+  const Site& peer_of(const PolicyPair& pair) const {
+    return pair.source == &site_ ? *pair.destination : *pair.source;
+  }
+
+  void add(const PolicyPair& pair) {
+    const bool is_source = pair.source == &site_;
+    const Site* measurer = measurer_of(tables_, *pair.source, *pair.destination);
+    const bool has_tunnel = creates_tunnels(tables_, site_) && creates_tunnels(tables_, peer_of(pair));
+    const double exchange = has_tunnel ? kTunnelExchangeBytes : kExchangeBytes;
+    const int agents = (tables_.agents().active(pair.source->id) != nullptr ? 1 : 0) +
+                       (tables_.agents().active(pair.destination->id) != nullptr ? 1 : 0);
+    const bool is_new_link = links_.emplace(pair.source->id, pair.destination->id).second;
+    const PathKey* selected = selected_path(tables_, pair);
+    for (const Tables::PathRow* row : tables_.paths_of(*pair.source, *pair.destination)) {
+      const PathKey& path = row->first;
+      double& rate = per_second_[is_source ? path.source_endpoint : path.destination_endpoint];
+      if (measurer == nullptr && is_new_link)
+        rate += node_rate_ * (kExchangeBytes + (is_source ? kPathExchangeBytes : 0));
+      if (selected != nullptr && *selected == path) {
+        rate += agents * exchange;
+      } else if (measurer != nullptr && agents > 0) {
+        const bool is_idle =
+            selected != nullptr && (is_metered_line(*pair.source, path.source_endpoint) ||
+                                    is_metered_line(*pair.destination, path.destination_endpoint));
+        const Duration pause = idle_probe_interval(measurer == &site_ ? paths_per_line_ : 0);
+        rate += is_idle ? (exchange + (has_tunnel ? kHandshakeBytes : 0)) * 1e3 /
+                              static_cast<double>(in_ms(pause))
+                        : exchange;
+      }
+    }
+  }
+
+  const Tables& tables_;
+  const Site& site_;
+  double node_rate_;
+  size_t paths_per_line_ = 0;
+  std::set<SiteLink> links_;
+  std::map<std::string, double> per_second_;  // by the line's address
+};
+
+}  // namespace
+
+bool is_metered(std::string_view interface_type) {
+  std::string words = ascii_lower(interface_type);
+  std::ranges::replace_if(words, [](char c) { return c == '-' || c == '_' || c == '.'; }, ' ');
+  static const std::set<std::string> kWords{"lte",    "3g",   "4g",        "5g",     "cellular",
+                                            "mobile", "wwan", "satellite", "metered"};
+  return std::ranges::any_of(list_items(words),
+                             [](const std::string& word) { return kWords.contains(word); });
+}
+
+std::vector<uint64_t> monthly_probe_bytes(const Tables& tables, const Site& site,
+                                          double node_probes_per_second) {
+  return ProbeBytes(tables, site, node_probes_per_second).monthly();
+}
+
+}  // namespace patronus::sdwan

@@ -1,0 +1,30 @@
+// Which lines are paid by volume, and what probes cost on a line.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "core/base/time.h"
+#include "core/state/tables/tables.h"
+
+namespace patronus::sdwan {
+
+// By a word of the line's type, such as lte or 4G-backup.
+[[nodiscard]] bool is_metered(std::string_view interface_type);
+
+// Between two probes of an idle path on a metered line that has so many paths. So the line carries at most
+// one probe in 40 seconds, which takes 53 MB a month even if each needs a handshake of WireGuard.
+[[nodiscard]] inline Duration idle_probe_interval(size_t paths) {
+  return std::chrono::seconds(40) * static_cast<int64_t>(std::max<size_t>(paths, 4));
+}
+
+// For each line of the site, in 30 days and with the headers of IPv4. The nodes together probe each of their
+// targets `node_probes_per_second` times a second.
+[[nodiscard]] std::vector<uint64_t> monthly_probe_bytes(const Tables& tables, const Site& site,
+                                                        double node_probes_per_second);
+
+}  // namespace patronus::sdwan
