@@ -93,7 +93,6 @@ class Branch(SitesCase):
         self.saw(f"{what}: the longest pause was {pause:.1f} s")
 
     def check_idle_line(self) -> None:
-        wait_for("the link to the cluster to use the fibre", lambda: self.status()["cluster"].endswith("through eth1"))
         before = self.capture.bytes["port22"]
         time.sleep(IDLE_SECONDS)
         monthly = (self.capture.bytes["port22"] - before) * 30 * 86400 / IDLE_SECONDS
@@ -114,6 +113,7 @@ class Branch(SitesCase):
         self.oslo.lose(FIBER, 0)
         self.return_to_fibre()
         self.goes_on("the fibre returns", began)
+        wait_for("the link to the cluster to leave LTE", lambda: (self.status()["cluster"] or "").endswith("through eth1"), 180)
 
     def check_new_lease(self) -> None:
         began = time.monotonic()

@@ -100,6 +100,7 @@ ClusterLink::~ClusterLink() {
 
 void ClusterLink::set_reach(Reach reach) {
   const std::scoped_lock guard(mutex_);
+  if (reach.unmetered.empty()) leave_at_ = {};
   reach_ = std::move(reach);
 }
 

@@ -94,12 +94,12 @@ class ClusterLink {
   size_t failed_rounds_ = 0;
   bool is_in_transfer_ = true;  // the next response may be large
   std::optional<std::chrono::steady_clock::time_point> refused_since_;
-  std::chrono::steady_clock::time_point leave_at_;  // the earliest time for leave_metered_way()
 
   std::mutex mutex_;
   std::condition_variable changed_;
   bool is_ending_ = false;
   Reach reach_;
+  std::chrono::steady_clock::time_point leave_at_;  // the earliest time for leave_metered_way()
   std::optional<Target> working_;
   std::optional<contract::PlanRequest> request_;
   std::optional<contract::RouteReport> report_;
