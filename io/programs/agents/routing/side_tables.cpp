@@ -119,7 +119,8 @@ SideRoutes side_routes(const RoutingOptions& options, const Wanted& wanted, cons
 }
 
 bool SideTables::is_own(int64_t table) const {
-  return table >= guard_table(options_) && table < guard_table(options_) + kSideTables;
+  const int64_t first = guard_table(options_);
+  return table >= first && std::cmp_less(table - first, kSideTables);
 }
 
 std::string SideTables::apply(const SideRoutes& wanted, bool keeps_exceptions) {
@@ -193,7 +194,7 @@ std::string SideTables::set_rules(const std::set<uint32_t>& tables, bool is_v6) 
     if (items.end() - lookup < 4 || items.back() != kOwnProtocol) continue;
     const int64_t table = exact_number(lookup[1]).value_or(0);
     const Rule rule{exact_number(line.substr(0, line.find(':'))).value_or(0), static_cast<uint32_t>(table)};
-    if ((is_own(table) || table == kLinuxMainTable) && missing.erase(rule) == 0)
+    if ((is_own(table) || rule.second == kLinuxMainTable) && missing.erase(rule) == 0)
       commands.push_back("rule delete priority " + std::to_string(rule.first) + in_table(rule.second));
   }
   for (const auto& [priority, table] : missing) {

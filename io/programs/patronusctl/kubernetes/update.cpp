@@ -54,7 +54,7 @@ Pod pod_from(const std::string& name, const picojson::value& object, const std::
 std::vector<std::string> pod_names(const picojson::value& set) {
   std::vector<std::string> names;
   const int64_t replicas = std::strtol(text_at(set, {"spec", "replicas"}).c_str(), nullptr, 10);
-  while (static_cast<int64_t>(names.size()) < replicas)
+  while (std::cmp_less(names.size(), replicas))
     names.push_back(text_at(set, {"metadata", "name"}) + "-" + std::to_string(names.size()));
   return names;
 }
