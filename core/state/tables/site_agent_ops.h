@@ -69,7 +69,7 @@ struct AppliedRoute {
   std::string message = {};
 
   void serialize(auto& ar) {
-    ar(state, RouteState::kUnconfirmed);
+    ar(state, ar.has(protocol::kUplinks) ? RouteState::kUnconfirmed : RouteState::kNothingToRoute);
     if (state == RouteState::kUnconfirmed) ar.needs(protocol::kUplinks);
     ar(path);
     ar(message, limits::kAgentMessageBytesMax);

@@ -161,6 +161,7 @@ inline Named<WriteOp> access_operations() {
   const LoginRule rule{"/path", false, UserRole::kViewer, {}, {{"GET"}, {network()}, true}};
   const Application wiki{.hosts = {{"wiki", {"https://upstream"}, {rule}}}};
   const PersonalToken token{"token", "name", {{"wiki", 240}}, 241, 900'000'242, true, 243};
+  const AgentReach reach{"key", {"10.0.0.1"}, {"", "192.0.2.1"}, {"joined"}};
   return {
       {"PutApplicationOp", ApplicationOp{PutApplicationOp{"wiki", wiki, Index{}, {}}}},
       {"CreateUserOp",
@@ -182,7 +183,12 @@ inline Named<WriteOp> access_operations() {
       {"PutProviderUserOp", AccountOp{PutProviderUserOp{
                                 "u6", {"issuer", "6"}, "six@example.org", "name", UserRole::kMember, true}}},
       {"DeleteUserOp", AccountOp{DeleteUserOp{"u6", {}, true}}},
-      {"InviteSitesOp", SiteAgentOp{InviteSitesOp{"second", "hash", {"revoked"}, 900'233, "u5"}}}};
+      {"InviteSitesOp", SiteAgentOp{InviteSitesOp{"second", "hash", {"revoked"}, 900'233, "u5"}}},
+      {"ClaimSiteOp", SiteAgentOp{ClaimSiteOp{"second", "revoked", "third", {}, reach}}},
+      {"AgentReportsOp", SiteAgentOp{AgentReportsOp{
+                             {{"site", Index{244}, {}, reach}},
+                             {{"site", Index{245}, "policy", "peer", {RouteState::kUnconfirmed, 246}}}}}},
+      {"PutSiteOp", TableOp{PutSiteOp{"automatic", true, {"automatic", {{"auto@eth1", "lte", 0}}, 1}, {}}}}};
 }
 #endif
 

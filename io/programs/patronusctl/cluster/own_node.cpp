@@ -1,16 +1,17 @@
 #include "io/programs/patronusctl/cluster/own_node.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 
 #include "core/base/network.h"
 #include "io/contract/cluster/health.h"
-#include "io/programs/patronusctl/balancer/network.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/stop.h"
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/client/calls.h"
 #include "io/programs/patronusctl/cluster/renew.h"
+#include "io/programs/uv/net/own_addresses.h"
 #include "io/protocols/auth/openssl_crypto.h"
 #include "io/protocols/auth/tokens/recovery_token.h"
 
@@ -59,8 +60,10 @@ bool OwnNode::is_elsewhere(const std::string& address) {
 }
 
 bool OwnNode::has_lost_address() {
-  const std::string host = parse_address(config_.advertised_api).value_or(Address{}).host;
-  if (!parse_ip(host) || balancer::interface_with(balancer::interfaces_here(), host) != nullptr) return false;
+  const Address address = parse_address(config_.advertised_api).value_or(Address{});
+  const std::optional<Network> ip = parse_ip(address.host);
+  const auto is_it = [&](const std::string& own) { return parse_ip(own) == ip; };
+  if (!ip || address.is_loopback() || std::ranges::any_of(uv::own_addresses(), is_it)) return false;
   // Behind NAT no machine has its node's address, and it may not reach that itself. But the leader does.
   const std::optional<contract::ClusterStatus> status = status_at(kHere);
   const contract::NodeView* self = status ? status->node(config_.node_id) : nullptr;
