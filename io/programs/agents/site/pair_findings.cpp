@@ -16,6 +16,7 @@ namespace {
 
 constexpr size_t kSurveyProbesPerSecond = 1'000;
 constexpr Duration kDiscoveryInterval = std::chrono::seconds(3);
+constexpr Duration kRecoveryTime = std::chrono::seconds(3);
 constexpr Duration kProofPatience = std::chrono::seconds(8);
 // The results of two hubs' paths don't reach the cluster in the same moment.
 constexpr Duration kBeyondLimitsAfter = std::chrono::seconds(10);
@@ -29,7 +30,8 @@ std::optional<bool> believed_state(const contract::PlannedPair& pair, const std:
 
 }  // namespace
 
-std::optional<Survey::Watch> Pairs::watch_of(size_t index, const contract::PlannedPath& path) const {
+std::optional<Survey::Watch> Pairs::watch_of(size_t index, const contract::PlannedPath& path,
+                                             Instant now) const {
   const Entry& entry = entries_[index];
   const contract::PlannedPair& pair = entry.planned;
   const Duration quick = std::max<Duration>(kPeerProbeInterval, Duration(std::chrono::seconds(1)) *
@@ -48,16 +50,20 @@ std::optional<Survey::Watch> Pairs::watch_of(size_t index, const contract::Plann
       !entry.is_silent && pair.peer_agent.has_value() &&
       (pair.is_second_choice || pair.selected_path.empty() || pair.selected_path != entry.path);
   const Duration idle = sdwan::idle_probe_interval(is_own_metered ? path_count_ / lines.size() : 0);
-  const bool is_idle = (is_own_metered || path.is_peer_metered) && !is_needed;
+  const bool is_idle =
+      (is_own_metered || path.is_peer_metered) && !is_needed && now >= entry.recovering_until;
   // Liveness probes the path in use.
   const Duration usual = is_idle ? idle : path.id == entry.path ? 2 * quick : quick;
   return Survey::Watch{std::max(usual, quick), quick, believed_state(pair, path.id), true};
 }
 
 void Pairs::survey(size_t index, Instant now) {
-  const std::vector<contract::PlannedPath>& paths = entries_[index].planned.paths;
+  Entry& entry = entries_[index];
+  const size_t paths_up = entry.planned.verdicts ? entry.planned.verdicts->up.size() : 0;
+  if (std::exchange(entry.paths_up, paths_up) < paths_up) entry.recovering_until = now + kRecoveryTime;
+  const std::vector<contract::PlannedPath>& paths = entry.planned.paths;
   for (size_t path = 0; path < paths.size(); ++path)
-    survey_.watch(liveness_.token_of({index, path}), watch_of(index, paths[path]), now);
+    survey_.watch(liveness_.token_of({index, path}), watch_of(index, paths[path], now), now);
 }
 
 bool Pairs::judge(size_t index, Instant now) {

@@ -60,6 +60,8 @@ class Pairs {
     Instant taken_at = {};
     std::array<std::optional<Instant>, 2> confirmed = {};  // the last answers inside, over `path`
     Instant within_limits_at = {};
+    size_t paths_up = 0;            // as the cluster believes
+    Instant recovering_until = {};  // a path has come up, so idle ones may have too
     routing::Trouble trouble = routing::Trouble::kNone;
 
     [[nodiscard]] PairId id() const { return {planned.policy, planned.peer}; }
@@ -80,7 +82,8 @@ class Pairs {
 
   // pair_findings.cpp
   void survey(size_t index, Instant now);
-  [[nodiscard]] std::optional<Survey::Watch> watch_of(size_t index, const contract::PlannedPath& path) const;
+  [[nodiscard]] std::optional<Survey::Watch> watch_of(size_t index, const contract::PlannedPath& path,
+                                                      Instant now) const;
   // Returns whether its trouble has changed.
   [[nodiscard]] bool judge(size_t index, Instant now);
   [[nodiscard]] Proof proof_of(size_t index, Instant now);
