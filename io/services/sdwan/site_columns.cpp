@@ -8,6 +8,7 @@
 
 #include "core/base/number_text.h"
 #include "io/base/text.h"
+#include "io/contract/sdwan/site_texts.h"
 #include "io/protocols/sheets/cells.h"
 
 namespace patronus::api::site_sheet {
@@ -85,7 +86,7 @@ bool has_only(const sheets::Heading& heading, bool (*holds)(const std::string&))
 std::span<const sheets::Column> columns() { return kColumns; }
 
 std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& choices,
-                                std::span<const sheets::Column>& wanted) {
+                                std::span<const sheets::Column>& wanted, bool has_default_port) {
   std::vector<std::string> notes;
   const auto ignore = [&](const sheets::Heading* heading, const char* what) {
     if (!choices.columns.emplace(sheets::heading_key(heading->text), sheets::kNoColumn).second) return false;
@@ -107,8 +108,16 @@ std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& cho
   const auto is_small = [](const std::string& cell) {
     return exact_number(sheets::cleaned(cell)).value_or(INT64_MAX) <= kRouterPortMax;
   };
-  if (port != nullptr && port->essence == "port" && has_only(*port, is_small))
-    ignore(port, "a router's ports");
+  const auto has_port = [](const std::string& cell) { return !typed::with_port(sheets::cleaned(cell), 0); };
+  if (port != nullptr && port->essence == "port" && has_only(*port, is_small)) {
+    if (has_default_port || address == nullptr || has_only(*address, has_port)) {
+      ignore(port, "a router's ports");
+    } else if (!choices.columns.contains(sheets::heading_key(port->text))) {
+      notes.push_back("the column " + sheets::shown(port->text) +
+                      " is read as the UDP port for probes, but " + sheets::shown(port->samples.front()) +
+                      " looks like a router's port; if it is one, give a default port");
+    }
+  }
   if (address == nullptr && has_groups) {
     wanted = grouped_columns();
     notes.emplace_back("each group of columns with a number is read as one line of the site");

@@ -31,7 +31,7 @@ enum : uint8_t {
 // For FileForm::revise. It finds a postal address beside an IP address, a router's port, and a group of
 // columns for each line, such as WAN1 IP and WAN2 IP.
 [[nodiscard]] std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& choices,
-                                              std::span<const sheets::Column>& wanted);
+                                              std::span<const sheets::Column>& wanted, bool has_default_port);
 // A sheet with such groups as one with a row for each line; nullopt for any other.
 [[nodiscard]] std::optional<sheets::Sheet> unfolded(const sheets::Sheet& sheet);
 
