@@ -12,6 +12,7 @@ namespace {
 
 constexpr size_t kColumns = 80;
 constexpr size_t kTypingErrorsMax = 2;
+constexpr size_t kExclusionsShown = 5;
 
 // A verb that no task names is listed with the last.
 constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
@@ -132,8 +133,11 @@ std::string overview(const CLI::App& app) {
 
 void fit_help(CLI::App& app) {
   const size_t width = kColumns - app.get_formatter()->get_column_width();
-  for (CLI::Option* option : app.get_options())
+  for (CLI::Option* option : app.get_options()) {
     option->description(wrapped(option->get_description(), width));
+    // CLI11 doesn't wrap this list. Each of those options names the exclusion too.
+    if (option->get_excludes().size() > kExclusionsShown) option->option_text(" ");
+  }
   for (CLI::App* verb : app.get_subcommands([](CLI::App*) { return true; })) {
     verb->description(wrapped(verb->get_description(), width));
     fit_help(*verb);
