@@ -47,7 +47,7 @@ void check_reach(json::Fields& in, const std::optional<contract::AgentReachView>
     return !text.empty() && !Network::parse_address(text);
   };
   if (std::ranges::any_of(reach->inside, is_wrong) || std::ranges::any_of(reach->learned, is_wrong))
-    in.error("reach", "has a text that is no IP address");
+    in.error("reach", "has a text that is not an IP address");
 }
 
 }  // namespace patronus::api

@@ -30,7 +30,7 @@ class InsideSocket {
 
   InsideSocket(uv_loop_t* loop, OnDatagram take) : loop_(loop), take_(std::move(take)) {}
 
-  // A machine without IPv6 is no error.
+  // It succeeds on a machine without IPv6 too.
   Result<> open();
   // A datagram that can't be sent is lost.
   void send(const Route& route, std::string_view datagram);
