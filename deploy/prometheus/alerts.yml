@@ -12,8 +12,8 @@ groups:
         annotations:
           summary: No cluster leader elected
           description: >-
-            No node that Prometheus reaches leads or knows a leader, so nobody can write or log in. Start the nodes that are
-            down. `patronusctl doctor` says what is missing; if a majority is lost for good, use `patronusctl node recover`.
+            No node reachable from Prometheus reports a leader, so writes and logins are unavailable. Start any nodes that are down, and
+            run `patronusctl doctor` for details. If quorum is permanently lost, use `patronusctl node recover`.
 
       # Nodes of versions without patronus_writes_served are judged by the majority of all nodes.
       - alert: ClusterUnhealthy
@@ -24,10 +24,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Fewer healthy nodes than the cluster needs
+          summary: Not enough healthy nodes
           description: >-
-            Fewer than two nodes are healthy, or no majority of them can accept writes: they are down, cut off from each other,
-            or their disks are full. `patronusctl status` shows which ones, `patronusctl doctor` what to do.
+            Fewer than two nodes are healthy, or no majority can accept writes: nodes are down, partitioned or out of disk space. Run
+            `patronusctl status` to see the affected nodes and `patronusctl doctor` for suggested fixes.
 
       # A node can lead a term only with the votes of a majority, so two leaders of one term are never legitimate.
       - alert: ClusterTwoLeaders
@@ -35,10 +35,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} nodes lead in term {{ $labels.term }}"
+          summary: "{{ $value }} nodes claim leadership in term {{ $labels.term }}"
           description: >-
-            These nodes belong to different clusters and accept different data. `patronusctl doctor` with an --endpoint for each
-            node names the clusters. Stop the nodes of the wrong one, and let them join with empty data directories.
+            These nodes belong to different clusters and are accepting different data. To identify the clusters, run
+            `patronusctl doctor` with an --endpoint for each node. Stop the nodes of the wrong cluster and rejoin them with empty data
+            directories.
 
       # Clusters that parted seldom count the same terms. A leader that was cut off says that it leads for at most an election
       # timeout longer, which is a minute at most.
@@ -48,10 +49,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} nodes lead"
+          summary: "{{ $value }} nodes claim leadership"
           description: >-
-            These nodes belong to different clusters and accept different data. `patronusctl doctor` with an --endpoint for each
-            node names the clusters. Stop the nodes of the wrong one, and let them join with empty data directories.
+            These nodes belong to different clusters and are accepting different data. To identify the clusters, run
+            `patronusctl doctor` with an --endpoint for each node. Stop the nodes of the wrong cluster and rejoin them with empty data
+            directories.
 
       # A node that is rebuilt by itself differs for some seconds only.
       - alert: StateDiverged
@@ -60,10 +62,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The state of {{ $labels.instance }} differs from that of other nodes
+          summary: The state on {{ $labels.instance }} has diverged from the other nodes
           description: >-
-            A program is faulty or a data directory was changed, and that doesn't heal by itself. `patronusctl doctor` says what
-            to do.
+            This indicates a software bug or a modified data directory, and requires manual intervention. Run `patronusctl doctor` for
+            instructions.
 
       # One node alone may count more: when it is filled again it sees old records come by.
       - alert: StateDiffered
@@ -71,10 +73,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The state of a node has differed from that of the others within the last hour
+          summary: A node's state diverged from the other nodes within the last hour
           description: >-
-            `patronusctl history` names the node. If it was rebuilt, its data is kept in a directory named aside-1 or the like.
-            Check the memory and the disk of its machine.
+            Run `patronusctl history` to identify the node. If it was rebuilt, its old data is kept in a directory such as aside-1.
+            Check the host's memory and disk.
 
       # A rolling restart of seven nodes moves leadership at most seven times. One node alone may count more: when it is filled
       # again it sees old changes of leadership come by.
@@ -86,8 +88,8 @@ groups:
         annotations:
           summary: Frequent failover events detected
           description: >-
-            Leadership moved {{ $value | humanize }} times in half an hour, and writes wait each time. `patronusctl history` shows
-            the causes: a process that crashes, a network that loses packets, or slow disks.
+            The leader changed {{ $value | humanize }} times in 30 minutes, and each change stalls writes. Run `patronusctl history` to
+            find the cause, such as a crashing process, packet loss or slow disks.
 
       - alert: ClusterNoSpare
         expr: max(patronus_failure_tolerance) == 0 and max(patronus_writes_served) == 1
@@ -95,9 +97,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The next node that fails stops writes
+          summary: One more node failure will block writes
           description: >-
-            The cluster works, but only just with a majority. `patronusctl status` shows the node that is missing; start it, or
+            The cluster is available, but has only a bare majority. Run `patronusctl status` to find the missing node, then start it or
             replace it with `patronusctl node add` and `patronusctl node remove`.
 
       - alert: BalancerHasNoNode
@@ -109,10 +111,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Nodes are ready, but HAProxy at {{ $labels.instance }} sends them no clients
+          summary: Nodes are ready, but HAProxy at {{ $labels.instance }} is not routing traffic to them
           description: >-
-            It is down, or it refuses all nodes. If its log says that certificates can't be verified, its copy of ca.crl has
-            expired: sign a new one with `patronusctl tls crl`, copy it there and reload HAProxy.
+            HAProxy is down or is rejecting all nodes. If its log shows certificate verification errors, its copy of ca.crl has expired:
+            sign a new CRL with `patronusctl tls crl`, copy it to the HAProxy host and reload HAProxy.
 
       # Silent where no site has ever answered, since responders may not be set up yet. With fewer than three endpoints no node
       # counts as cut off: then the sites are down.
@@ -124,10 +126,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} leads, but reaches no site"
+          summary: Leader {{ $labels.instance }} cannot reach any site
           description: >-
-            The status of sites and paths is no longer updated, and policies keep their paths. Check this node's network: it needs
-            UDP to the sites. If other nodes reach them, use `patronusctl leader transfer` meanwhile.
+            Site and path status is no longer being updated, and policies stay on their current paths. Check that this node has UDP
+            connectivity to the sites. If other nodes can reach them, use `patronusctl leader transfer` as a workaround.
 
   # One alert for each cause. The nodes leave out sites in maintenance, and a node without a leader may know only old results.
   - name: patronus-network
@@ -152,15 +154,15 @@ groups:
         annotations:
           summary: "Site {{ $labels.site }} is down; policies without a path: {{ $value }}"
           description: >-
-            Check its power, router and probe responder. The dashboard shows it at #/sites/{{ $labels.site_id }}, and so does
+            Check the site's power, router and probe responder. For details, open #/sites/{{ $labels.site_id }} in the dashboard or run
             `patronusctl site show {{ $labels.site_id }}`.
       - alert: LineDown
         expr: max by (site, site_id, line, severity) (cause:patronus_alarm:lasting{code="line_down"})
         for: 1m
         annotations:
-          summary: "The {{ $labels.line }} line of site {{ $labels.site }} is down; policies without a path: {{ $value }}"
+          summary: "Uplink {{ $labels.line }} at site {{ $labels.site }} is down; policies without a path: {{ $value }}"
           description: >-
-            Check its modem and provider. The dashboard shows it at #/sites/{{ $labels.site_id }}, and so does
+            Check the uplink's modem and provider. For details, open #/sites/{{ $labels.site_id }} in the dashboard or run
             `patronusctl site show {{ $labels.site_id }}`.
       - alert: PolicyWithoutPath
         expr: |
@@ -170,10 +172,10 @@ groups:
         annotations:
           summary: >-
             {{ if $labels.policy }}Policy {{ $labels.policy }} has{{ else }}{{ $value }} policies through site {{ $labels.site }} have{{ end }}
-            no {{ if eq $labels.code "policy_no_path" }}working path{{ else }}path within the limits{{ end }}
+            no {{ if eq $labels.code "policy_no_path" }}working path{{ else }}path that meets the limits{{ end }}
           description: >-
-            The dashboard shows why at {{ if $labels.policy }}#/policies/{{ $labels.policy_id }}{{ else }}#/sites/{{ $labels.site_id }}{{ end }}.
-            `patronusctl alarm list` lists all alarms.
+            For details, open {{ if $labels.policy }}#/policies/{{ $labels.policy_id }}{{ else }}#/sites/{{ $labels.site_id }}{{ end }}
+            in the dashboard. Run `patronusctl alarm list` to see all alarms.
       - alert: SiteDoesNotFollow
         expr: max by (code, site, site_id) (cause:patronus_alarm:lasting{code=~"agent_silent|route_differs"})
         for: 2m
@@ -182,9 +184,10 @@ groups:
         annotations:
           summary: >-
             {{ if $labels.site }}Site {{ $labels.site }} has{{ else }}Many sites have{{ end }}
-            {{ if eq $labels.code "agent_silent" }}a silent agent{{ else }}routes that differ from the selected paths{{ end }}
+            {{ if eq $labels.code "agent_silent" }}an offline agent{{ else }}routes that differ from the selected paths{{ end }}
           description: >-
-            Traffic may stay on a bad line. `patronusctl alarm list` names the cause, and the agent's log on the site's machine has the details.
+            Traffic may remain on a faulty uplink. Run `patronusctl alarm list` to find the cause, and check the agent log on the site's
+            host for details.
 
   # Everything else that `patronusctl doctor` finds. The codes that are left out have alerts of their own, which also work with
   # nodes of release 0.3.0. A node without a leader has only its own view, so it doesn't count.
@@ -202,7 +205,7 @@ groups:
         annotations:
           summary: "The cluster has a problem: {{ $labels.code }}"
           description: >-
-            `patronusctl doctor` names the machine and the command that helps.
+            Run `patronusctl doctor` to see the affected host and the suggested fix.
 
   - name: patronus-nodes
     rules:
@@ -213,10 +216,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} does not answer"
+          summary: "{{ $labels.instance }} is unreachable"
           description: >-
-            The process or its machine is down, or Prometheus can't reach it. Start it. `patronusctl node list` shows whether the
-            other nodes hear it; if it never comes back, use `patronusctl node remove`.
+            The process or its host is down, or Prometheus can't reach it. Start the node. Run `patronusctl node list` to check whether
+            the other nodes can reach it. If it is permanently lost, use `patronusctl node remove`.
 
       - alert: BalancerDown
         expr: max by (balancer) (patronus_balancer_up) == 0
@@ -224,10 +227,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Load balancer {{ $labels.balancer }} doesn't work
+          summary: Load balancer {{ $labels.balancer }} is down
           description: >-
-            Its machine, its HAProxy or its agent is down; `patronusctl balancer list` shows which. If it never comes back, use
-            `patronusctl balancer remove`.
+            The host, HAProxy or the agent is down; run `patronusctl balancer list` to see which. If the load balancer is permanently
+            lost, use `patronusctl balancer remove`.
 
       - alert: NodeNotReady
         expr: patronus_ready == 0 or (min_over_time(patronus_ready[2m]) == 0 and changes(patronus_ready[4m]) >= 3)
@@ -237,8 +240,8 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running but not ready"
           description: >-
-            Balancers send it no new clients. `patronusctl doctor` gives the reason. If it was drained and forgotten, use
-            `patronusctl node undrain`.
+            Load balancers are not sending new clients to this node. Run `patronusctl doctor` for the reason. If it was left drained by
+            mistake, use `patronusctl node undrain`.
 
       - alert: NodeImpaired
         expr: patronus_component_ok == 0 and on (job, instance) patronus_ready == 1
@@ -246,10 +249,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} serves clients, but its component {{ $labels.component }} fails"
+          summary: "{{ $labels.instance }} is serving clients, but its {{ $labels.component }} component is unhealthy"
           description: >-
-            `patronusctl doctor` gives the reason. clock: the machine's time is wrong, set it with chrony or systemd-timesyncd;
-            database: the dashboard's database is behind; clients: connections or memory for them are used up.
+            Run `patronusctl doctor` for the reason. clock: the system time is wrong and must be synchronised with chrony or
+            systemd-timesyncd; database: the dashboard database is lagging; clients: client connections or memory are exhausted.
 
       # Only of nodes that answer: those that are down have an alert of their own.
       - alert: NodeLags
@@ -262,8 +265,9 @@ groups:
         annotations:
           summary: "{{ $labels.peer }} is {{ $value }} entries behind the leader"
           description: >-
-            It doesn't keep up: its disk is full or slow, or its network is. Until it has caught up it can't replace another node.
-            `patronusctl node list` shows the lag. If it stays stuck, refill it from the others with `patronusctl node reinit`.
+            The node can't keep up: its disk is full or slow, or its network is slow. It can't take over from another node until it
+            catches up. Run `patronusctl node list` to see the lag. If it stays stuck, resync it from the other nodes with
+            `patronusctl node reinit`.
 
       - alert: DiskFull
         expr: patronus_disk_full == 1
@@ -271,10 +275,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The disk of {{ $labels.instance }} is full
+          summary: The disk on {{ $labels.instance }} is full
           description: >-
-            The node takes no more entries; once this is so on a majority, all writes are refused. Make room on the disk of its data
-            directory, nothing has to be restarted. `patronusctl status` shows whose disks are full.
+            The node is not accepting new log entries. If this happens on a majority of nodes, all writes are rejected. Free up space on
+            the data disk; no restart is needed. Run `patronusctl status` to see which disks are full.
 
       - alert: DiskNearlyFull
         expr: patronus_disk_free_bytes < clamp_max(0.1 * patronus_disk_size_bytes, 10 * 2^30) unless patronus_disk_full == 1
@@ -282,10 +286,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The disk of {{ $labels.instance }} has {{ $value | humanize1024 }}B left
+          summary: The disk on {{ $labels.instance }} has {{ $value | humanize1024 }}B left
           description: >-
-            Make room on the disk of the data directory, or enlarge it, before the node can't take writes. Directories named
-            aside-1 and so on hold old data that may be removed. `patronusctl status` shows full disks.
+            Free up space on the data disk, or expand it, before the node stops accepting writes. Directories such as aside-1 contain
+            old data and can be deleted. Run `patronusctl status` to see which disks are full.
 
       # Redis clients leave the last 32nd to others.
       - alert: QuotaFull
@@ -294,10 +298,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: The state has used up its quota, so writes that need more room are refused
+          summary: The cluster's quota is exhausted; writes that need more space are rejected
           description: >-
-            Delete keys that aren't needed, or give them a time to live. `patronusctl namespace list` shows who takes the space, and
-            `patronusctl config set quota_bytes SIZE` raises the quota.
+            Delete unneeded keys or set a TTL on them. Run `patronusctl namespace list` to see usage by namespace, or
+            `patronusctl config set quota_bytes SIZE` to raise the quota.
 
       - alert: QuotaNearlyFull
         expr: max(cluster_state_size_bytes / patronus_state_quota_bytes) > 0.9 <= 31 / 32
@@ -305,10 +309,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The state takes {{ $value | humanizePercentage }} of its quota
+          summary: The cluster is using {{ $value | humanizePercentage }} of its quota
           description: >-
-            Delete keys that aren't needed, or give them a time to live. `patronusctl namespace list` shows who takes the space, and
-            `patronusctl config set quota_bytes SIZE` raises the quota.
+            Delete unneeded keys or set a TTL on them. Run `patronusctl namespace list` to see usage by namespace, or
+            `patronusctl config set quota_bytes SIZE` to raise the quota.
 
       - alert: MemoryNearlyFull
         expr: sum without (pool) (patronus_memory_pool_bytes) / patronus_memory_budget_bytes > 0.9
@@ -316,9 +320,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory, and may be killed"
+          summary: "{{ $labels.instance }} is using {{ $value | humanizePercentage }} of its memory and may be killed"
           description: >-
-            `patronusctl doctor` names the largest pool. Give the node more memory, or delete keys that aren't needed.
+            Run `patronusctl doctor` to find the largest memory pool. Give the node more memory or delete unneeded keys.
 
       # A namespace that evicts is always full. Only such a namespace has the counter.
       - alert: NamespaceNearlyFull
@@ -328,9 +332,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The namespace {{ $labels.name }} takes {{ $value | humanizePercentage }} of its quota
+          summary: Namespace {{ $labels.name }} is using {{ $value | humanizePercentage }} of its quota
           description: >-
-            Writes beyond its quota are refused. Delete keys that aren't needed, or raise the quota: `patronusctl doctor` has the command.
+            Writes that exceed the quota are rejected. Delete unneeded keys or raise the quota; run `patronusctl doctor` for the exact
+            command.
 
       - alert: ApplicationNearlyFull
         expr: >-
@@ -339,19 +344,20 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The application {{ $labels.application }} takes {{ $value | humanizePercentage }} of its quota
+          summary: Application {{ $labels.application }} is using {{ $value | humanizePercentage }} of its quota
           description: >-
-            Writes beyond its quota are refused. Delete keys that aren't needed, or raise the quota: `patronusctl doctor` has the command.
+            Writes that exceed the quota are rejected. Delete unneeded keys or raise the quota; run `patronusctl doctor` for the exact
+            command.
 
       - alert: LogLinesDropped
         expr: increase(patronus_log_lines_dropped_total[15m]) > 0
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.instance }} drops lines of its log"
+          summary: "{{ $labels.instance }} is dropping log lines"
           description: >-
-            Whatever reads its standard error has stopped, so the log will be missing when you need it. Restart the log collector.
-            Meanwhile `patronusctl doctor` and `patronusctl history` tell what happens.
+            The process reading the node's standard error has stalled, so log output is being lost. Restart the log collector. In the
+            meantime, use `patronusctl doctor` and `patronusctl history` for diagnostics.
 
   - name: patronus-upkeep
     rules:
@@ -360,10 +366,10 @@ groups:
         labels: &soon
           severity: warning
         annotations: &certificate
-          summary: A certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}
+          summary: A certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
           description: >-
-            After that neither clients nor other nodes connect to it ({{ $labels.cert }}). Run `patronusctl node renew --now` there, or
-            `patronusctl tls renew` if you make certificates by hand; the node reads new files by itself.
+            Once the certificate ({{ $labels.cert }}) expires, clients and other nodes can't connect. Run `patronusctl node renew --now`
+            on the node, or `patronusctl tls renew` if you issue certificates manually. The node reloads the files automatically.
       - alert: CertificateExpires
         expr: patronus_cert_not_after_timestamp_seconds - time() < 3 * 86400
         labels: &now
@@ -375,10 +381,11 @@ groups:
         expr: max by (balancer) (patronus_balancer_cert_not_after_timestamp_seconds) - time() < 21 * 86400
         labels: *soon
         annotations: &balancer
-          summary: The certificate of HAProxy at {{ $labels.balancer }} ends in {{ $value | humanizeDuration }}
+          summary: The HAProxy certificate on {{ $labels.balancer }} expires in {{ $value | humanizeDuration }}
           description: >-
-            After that no client connects. A timer should have renewed it: `systemctl status patronus-balancer` on HAProxy's
-            machine says why not. `patronusctl balancer renew --now` renews it. A certificate from elsewhere is renewed there.
+            Once it expires, clients can't connect. It should have been renewed automatically; run `systemctl status patronus-balancer`
+            on the HAProxy host to see why it wasn't, and `patronusctl balancer renew --now` to renew it. Renew an externally issued
+            certificate with its issuer.
       - alert: BalancerCertificateExpires
         expr: max by (balancer) (patronus_balancer_cert_not_after_timestamp_seconds) - time() < 3 * 86400
         labels: *now
@@ -388,10 +395,10 @@ groups:
         expr: patronus_crl_next_update_timestamp_seconds - time() < 21 * 86400
         labels: *soon
         annotations: &revocations
-          summary: The list of revoked certificates on {{ $labels.instance }} ends in {{ $value | humanizeDuration }}
+          summary: The certificate revocation list on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
           description: >-
-            After that HAProxy refuses all nodes. Sign a new list with `patronusctl tls crl` and copy it to every node. Then run
-            `patronusctl balancer renew` on HAProxy's machine.
+            Once it expires, HAProxy rejects all nodes. Sign a new list with `patronusctl tls crl` and copy it to every node. Then run
+            `patronusctl balancer renew` on the HAProxy host.
       - alert: RevocationListExpires
         expr: patronus_crl_next_update_timestamp_seconds - time() < 3 * 86400
         labels: *now
@@ -404,11 +411,11 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The backups of {{ $labels.instance }} fail or lag
+          summary: Backups on {{ $labels.instance }} are failing or lagging
           description: >-
-            An archive or a copy of the database is behind, can't be reached, or has failed its verification. If all nodes were lost
-            now, writes could be missing. `patronusctl backup status` names the target and the cause; `patronusctl backup verify`
-            checks the backups after it is fixed.
+            An archive or database backup is lagging, is unreachable or failed verification. If all nodes were lost now, writes could be
+            lost too. Run `patronusctl backup status` to see the target and the cause. After fixing the problem, check the backups with
+            `patronusctl backup verify`.
 
       # Every exporter of a schema reports its lag, also one that waits. Give each schema a job whose name begins like this.
       - alert: ExportLags
@@ -419,7 +426,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: The copy in PostgreSQL of {{ $labels.job }} is not kept up to date
+          summary: The PostgreSQL export {{ $labels.job }} is out of date
           description: >-
-            Queries there return old rows. `patronusctl export postgres` doesn't run, or it can't reach the cluster or the database.
-            `journalctl -u patronus-export` on its machine names the cause. It catches up by itself once that is fixed.
+            PostgreSQL queries are returning stale rows. `patronusctl export postgres` is not running, or can't reach the cluster or the
+            database. Run `journalctl -u patronus-export` on its host to find the cause. The export catches up automatically once the
+            problem is fixed.

@@ -397,11 +397,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
             exp_annotations:
-              summary: The backups of a fail or lag
+              summary: Backups on a are failing or lagging
               description: >-
-                An archive or a copy of the database is behind, can't be reached, or has failed its verification. If all nodes
-                were lost now, writes could be missing. `patronusctl backup status` names the target and the cause;
-                `patronusctl backup verify` checks the backups after it is fixed.
+                An archive or database backup is lagging, is unreachable or failed verification. If all nodes were lost now, writes
+                could be lost too. Run `patronusctl backup status` to see the target and the cause. After fixing the problem, check the
+                backups with `patronusctl backup verify`.
 
   - name: exports of which one exporter is well, of which all lag, and of which none runs
     interval: 1m
@@ -445,7 +445,7 @@ tests:
           - exp_labels: {code: policy_no_path, severity: critical, policy: voice, policy_id: "4"}
             exp_annotations:
               summary: Policy voice has no working path
-              description: "The dashboard shows why at #/policies/4. `patronusctl alarm list` lists all alarms."
+              description: "For details, open #/policies/4 in the dashboard. Run `patronusctl alarm list` to see all alarms."
 
   - name: a silent agent
     interval: 1m
@@ -459,9 +459,10 @@ tests:
         exp_alerts:
           - exp_labels: {code: agent_silent, severity: warning, site: Bern, site_id: "1"}
             exp_annotations:
-              summary: Site Bern has a silent agent
+              summary: Site Bern has an offline agent
               description: >-
-                Traffic may stay on a bad line. `patronusctl alarm list` names the cause, and the agent's log on the site's machine has the details.
+                Traffic may remain on a faulty uplink. Run `patronusctl alarm list` to find the cause, and check the agent log on the
+                site's host for details.
 
   - name: a site that is down 30 s in every 90 fires once, and one that is down 30 s once doesn't
     interval: 15s
