@@ -138,14 +138,14 @@ def digest() -> str:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--check", action="store_true", help="only say whether a file has changed since they were written; needs no helm")
+    parser.add_argument("--check", action="store_true", help="only check that the manifests are up to date; does not require helm")
     if parser.parse_args().check:
         if DIGEST.read_text() != digest():
             sys.exit("The chart or the plain manifests have changed. Make the change in deploy/helm/patronus, and run make manifests.")
-        print(f"{len(FILES)} files are as the chart wrote them")
+        print(f"{len(FILES)} files match the chart")
         return 0
     if shutil.which("helm") is None:
-        sys.exit("helm is missing. Install it from https://helm.sh, or as the package kubernetes-helm of conda-forge.")
+        sys.exit("helm not found. Install it from https://helm.sh or from conda-forge (package kubernetes-helm).")
     for file, text in rendered().items():
         (MANIFESTS / file).write_text(text)
     DIGEST.write_text(digest())

@@ -8,21 +8,28 @@ set -euo pipefail
 
 usage() {
   cat <<'END'
-Usage: keys.sh [--name HOST]... [--store-ca] [--namespace NAME] [--context NAME] RELEASE DIRECTORY
+Usage: keys.sh [--name HOST]... [--store-ca] [--namespace NAME] [--context NAME]
+               RELEASE DIRECTORY
 
-Run it before `helm install RELEASE`. It makes an authority, a cluster secret and the nodes' certificates in DIRECTORY, and stores
-what the pods need in the Secrets RELEASE-keys, RELEASE-replica-keys and RELEASE-authority. The authority's key stays in DIRECTORY.
-Run it again to renew the certificates that end within 90 days, or to add a name. It never replaces the cluster secret or the
-authority by another one. Needs kubectl, jq and patronusctl.
+Create a certificate authority (CA), a cluster secret and node certificates in
+DIRECTORY, and store the files the pods need in the Secrets RELEASE-keys,
+RELEASE-replica-keys and RELEASE-authority. The CA key stays in DIRECTORY.
 
-If the chart has made the keys, the authority is in the Secret RELEASE-ca. Then a new DIRECTORY gets a copy of all keys.
+Run this script before `helm install RELEASE`. Run it again to renew
+certificates that expire within 90 days, or to add a name. It never replaces the
+cluster secret or the CA. Requires kubectl, jq and patronusctl.
 
-  --name HOST           a further name or address under which clients reach the nodes, such as dashboard.example.org
-  --store-ca            also store the authority in the Secret RELEASE-ca, so that the chart renews the certificates
-  -n, --namespace NAME  as for kubectl (that of the context)
-  --context NAME        as for kubectl (the current one)
+If the chart created the keys, the CA is in the Secret RELEASE-ca. In that case,
+all keys are copied to DIRECTORY if it is new.
 
-Exit codes: 0 done, 1 error, 2 wrong usage.
+  --name HOST           additional host name or address that clients use to
+                        reach the nodes, such as dashboard.example.org
+  --store-ca            also store the CA in the Secret RELEASE-ca, so that the
+                        chart can renew the certificates
+  -n, --namespace NAME  Kubernetes namespace (default: from the context)
+  --context NAME        kubectl context (default: the current context)
+
+Exit codes: 0 success, 1 error, 2 usage error.
 END
 }
 
@@ -44,12 +51,12 @@ parse_arguments() {
       --store-ca) stores_ca=true ;;
       --name=* | --namespace=* | --context=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       --name)
-        [[ ${2:-} =~ ^[A-Za-z0-9*][A-Za-z0-9.:*,-]*$ ]] || fail 2 "--name needs a host name or an address, such as dashboard.example.org"
+        [[ ${2:-} =~ ^[A-Za-z0-9*][A-Za-z0-9.:*,-]*$ ]] || fail 2 "--name requires a host name or an address, such as dashboard.example.org"
         names+=("$2")
         shift
         ;;
       -n | --namespace | --context)
-        [[ ${2:-} == [!-]* ]] || fail 2 "$1 needs a name"
+        [[ ${2:-} == [!-]* ]] || fail 2 "$1 requires a name"
         kubectl+=("$1" "$2")
         shift
         ;;
@@ -58,11 +65,11 @@ parse_arguments() {
     esac
     shift
   done
-  [[ ${#operands[@]} = 2 && -n ${operands[1]} ]] || fail 2 "name the release and a directory, as in: keys.sh dashboard ~/patronus-keys"
+  [[ ${#operands[@]} = 2 && -n ${operands[1]} ]] || fail 2 "specify a release and a directory, for example: keys.sh dashboard ~/patronus-keys"
   release=${operands[0]}
   authority=${operands[1]}/authority
   tls=${operands[1]}/tls
-  [[ $release =~ ^[a-z][a-z0-9-]{0,39}$ ]] || fail 2 "'$release' can't name a release: take up to 40 small letters, digits and hyphens"
+  [[ $release =~ ^[a-z][a-z0-9-]{0,39}$ ]] || fail 2 "invalid release name '$release': use up to 40 lowercase letters, digits and hyphens"
 }
 
 # find_object KIND NAME prints the object, or nothing if it doesn't exist.
@@ -102,14 +109,14 @@ refuse_other_keys() {
   certificate=$(stored "$release-authority" ca.crt)
   volume=$(find_object persistentvolumeclaim "data-$release-0")
   if [ ! -e "$authority/cluster-secret" ]; then
-    [ -z "$secret$certificate$volume" ] || fail 1 "$release has keys or data in the namespace $namespace already, and new keys would \
-lock its nodes out. Name the directory in which its keys were made."
+    [ -z "$secret$certificate$volume" ] || fail 1 "$release already has keys or data in namespace $namespace, and new keys would \
+lock its nodes out. Specify the directory that contains its original keys."
   elif [ -n "$secret" ] && ! grep -qxFf <(grep . <<<"$secret") "$authority/cluster-secret"; then # While it is replaced, there are two lines.
-    fail 1 "$authority has another cluster secret than the Secret $release-keys. Name the directory in which the keys of $release were made."
+    fail 1 "the cluster secret in $authority does not match Secret $release-keys. Specify the original key directory for $release."
   elif [ -n "$certificate" ] && [ "$certificate" != "$(cat "$authority/ca.crt")" ]; then
-    fail 1 "$authority is another authority than that in the Secret $release-authority. Name the directory in which that was made."
+    fail 1 "the CA in $authority does not match Secret $release-authority. Specify the directory that contains the original CA."
   elif [ -z "$(a_certificate)" ] && [ -n "$(find "$tls" -name '*-0.crt' 2>/dev/null)" ]; then
-    fail 1 "$tls has the keys of another release. Give each release a directory of its own."
+    fail 1 "$tls contains keys for another release. Use a separate directory for each release."
   fi
 }
 
@@ -129,7 +136,7 @@ provision() {
   if [ "$all" = "$(jq -r 'join(",")' <<<"$earlier")" ]; then cp -p "$tls"/* "$scratch"; fi
   mkdir -p "$tls"
   patronusctl tls provision --dir "$authority" --out "$scratch" --node "$nodes" --name "$all" \
-    --replicas "$release-replicas.$namespace.svc.cluster.local" >/dev/null || fail 1 "patronusctl made no certificates"
+    --replicas "$release-replicas.$namespace.svc.cluster.local" >/dev/null || fail 1 "patronusctl could not create the certificates"
   cp -p "$scratch"/* "$tls"
 }
 
@@ -140,26 +147,26 @@ store() {
   wanted=$("${kubectl[@]}" create secret generic "$secret" "${@/#/--from-file=}" --dry-run=client -o json)
   before=$(find_object secret "$secret")
   if [ "$(jq -S .data <<<"$wanted")" = "$(jq -S .data <<<"$before")" ]; then
-    echo "The Secret $secret is up to date."
+    echo "Secret $secret is up to date."
     return
   fi
   "${kubectl[@]}" apply --server-side --force-conflicts -f - <<<"$wanted" >/dev/null
-  echo "Stored the Secret $secret."
+  echo "Stored Secret $secret."
   if [ -n "$before" ] && [ -n "$workload" ] && [ -n "$(find_object "${workload%/*}" "${workload#*/}")" ]; then
     "${kubectl[@]}" rollout restart "$workload" >/dev/null
-    [[ $workload != statefulset/* ]] || next="The nodes use the new keys after: $(dirname "$0")/update.sh${kubectl[1]:+ ${kubectl[*]:1}} --release $release"
+    [[ $workload != statefulset/* ]] || next="To apply the new keys, run: $(dirname "$0")/update.sh${kubectl[1]:+ ${kubectl[*]:1}} --release $release"
   fi
 }
 
 parse_arguments "$@"
 for program in kubectl jq patronusctl; do
-  command -v "$program" >/dev/null || fail 1 "$program is missing; install it"
+  command -v "$program" >/dev/null || fail 1 "$program is required but not installed"
 done
 umask 077
 # Asking the server also shows whether the namespace exists, before any key is made.
 namespace=$("${kubectl[@]}" create secret generic --dry-run=server "$release-trial-$$" -o 'jsonpath={.metadata.namespace}') ||
-  fail 1 "can't create Secrets. Check the context, and that the namespace exists: kubectl create namespace NAME"
-next="Keep ${operands[1]} safe and outside Kubernetes: it renews the certificates, and backups can't be read without its cluster secret."
+  fail 1 "can't create Secrets. Check the context, and create the namespace if needed: kubectl create namespace NAME"
+next="Keep ${operands[1]} safe, outside Kubernetes: you need it to renew certificates, and backups can't be read without its cluster secret."
 
 if [ -n "$(find_object secret "$release-ca")" ]; then
   stores_ca=true

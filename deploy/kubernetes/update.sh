@@ -8,20 +8,24 @@ set -euo pipefail
 
 usage() {
   cat <<'END'
-Usage: update.sh [--canary] [--timeout SECONDS] [--release NAME] [--namespace NAME] [--context NAME]
+Usage: update.sh [--canary] [--timeout SECONDS] [--release NAME]
+                 [--namespace NAME] [--context NAME]
 
-Run it after `helm upgrade`, `helm rollback` or `kubectl apply -k .`. It replaces the pods that differ from the StatefulSet, one at
-a time and the leader last, and waits until all pods are ready. It stops a pod only if writes go on without it and the disruption
-budget allows it.
-You can interrupt it at any time, and run it again to continue. Needs kubectl and jq.
+Replace the StatefulSet's outdated pods one at a time, leader last, and wait
+until all pods are ready. A pod is stopped only if writes remain available
+without it and the disruption budget allows it.
+
+Run this script after `helm upgrade`, `helm rollback` or `kubectl apply -k .`.
+You can interrupt it at any time and run it again to resume. Requires kubectl
+and jq.
 
   --canary              stop once one pod is up to date
-  --timeout SECONDS     give up if no pod could be replaced for this long (600)
-  --release NAME        the Helm release, which is also the StatefulSet's name (dashboard)
-  -n, --namespace NAME  as for kubectl (that of the context)
-  --context NAME        as for kubectl (the current one)
+  --timeout SECONDS     give up after this long without progress (default: 600)
+  --release NAME        Helm release and StatefulSet name (default: dashboard)
+  -n, --namespace NAME  Kubernetes namespace (default: from the context)
+  --context NAME        kubectl context (default: the current context)
 
-Exit codes: 0 done, 1 error, 2 wrong usage, 3 timed out, 130 interrupted.
+Exit codes: 0 success, 1 error, 2 usage error, 3 timed out, 130 interrupted.
 END
 }
 
@@ -45,17 +49,17 @@ parse_arguments() {
       --canary) canary=true ;;
       --timeout=* | --release=* | --namespace=* | --context=*) set -- "${1%%=*}" "${1#*=}" "${@:2}" && continue ;;
       --timeout)
-        [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || fail 2 "--timeout needs a number of seconds, such as 600"
+        [[ ${2:-} =~ ^[1-9][0-9]{0,8}$ ]] || fail 2 "--timeout requires a number of seconds, such as 600"
         timeout=$2
         shift
         ;;
       --release)
-        [[ ${2:-} == [!-]* ]] || fail 2 "$1 needs a name"
+        [[ ${2:-} == [!-]* ]] || fail 2 "$1 requires a name"
         release=$2
         shift
         ;;
       -n | --namespace | --context)
-        [[ ${2:-} == [!-]* ]] || fail 2 "$1 needs a name"
+        [[ ${2:-} == [!-]* ]] || fail 2 "$1 requires a name"
         kubectl+=("$1" "$2")
         shift
         ;;
@@ -104,16 +108,16 @@ of_pods() { jq -r "$@" <<<"$pods"; }
 
 # Sets `status` to the cluster's status with its list of nodes, from any ready pod that gives it.
 read_status() {
-  local pod problem="no pod is ready, so nobody can say whether writes would go on"
+  local pod problem="no pod is ready, so write availability cannot be checked"
   for pod in $(of_pods '.[] | select(.state == "ready").name'); do
     # The exit code also says whether the cluster is degraded, so only the output counts.
     status=$("${kubectl[@]}" exec "$pod" --container patronusd -- patronusctl status -o json 2>"$errors") || true
     case $(jq 'has("nodes")' <<<"$status" 2>/dev/null) in
       true) return 0 ;;
-      false) problem="the status lists the nodes only after a login: kubectl exec -it $pod -- patronusctl login --email ADDRESS" ;;
+      false) problem="listing the nodes requires a login: kubectl exec -it $pod -- patronusctl login --email ADDRESS" ;;
       *)
         if grep -q '(Forbidden)' "$errors"; then fail 1 "$(cat "$errors")"; fi
-        problem="$pod gives no status: $(head -n 1 "$errors")"
+        problem="could not get the status from $pod: $(head -n 1 "$errors")"
         ;;
     esac
   done
@@ -132,7 +136,7 @@ evict() {
     reason=
     deadline=$((SECONDS + timeout))
   elif grep -q 'disruption budget' "$errors"; then
-    waiting "the disruption budget keeps $1, since another pod is stopping or not ready"
+    waiting "the disruption budget blocks eviction of $1 because another pod is stopping or not ready"
   else
     kubectl_failed
   fi
@@ -150,8 +154,8 @@ evict_one_of() {
     ' <<<"$status")
   read -r pod if_lost role <<<"$choice"
   case $if_lost in
-    continues | no_spare) evict "$pod" "$role; writes go on without it" ;;
-    *) waiting "writes would stop without $pod; see why: kubectl exec $pod -- patronusctl doctor" ;;
+    continues | no_spare) evict "$pod" "$role; writes remain available" ;;
+    *) waiting "stopping $pod would block writes; for details, run: kubectl exec $pod -- patronusctl doctor" ;;
   esac
 }
 
@@ -182,7 +186,7 @@ finish() {
   local updated
   updated=$(of_pods 'map(select(.outdated | not).name) | join(", ")')
   if [ "$(of_pods 'any(.outdated)')" = true ]; then
-    echo "Canary: $updated. Run update.sh without --canary to update the others."
+    echo "Canary: $updated. Run update.sh without --canary to update the remaining pods."
   else
     echo "All $(of_pods length) pods are up to date and ready."
   fi
@@ -192,7 +196,7 @@ finish() {
 take_step() {
   local due pending unready
   if [ "$(of_statefulset '.status.observedGeneration == .metadata.generation')" != true ]; then
-    waiting "Kubernetes has not processed the last change of the StatefulSet yet"
+    waiting "Kubernetes has not yet processed the latest StatefulSet change"
     return
   fi
   $announced || announce
@@ -201,7 +205,7 @@ take_step() {
   pending=$(jq -r 'first(.[] | select(.state == "pending").name)' <<<"$due")
   unready=$(jq -c 'map(select(.state == "not ready"))' <<<"$due")
   if [ -n "$pending" ]; then
-    evict "$pending" "it has not started"
+    evict "$pending" "not started yet"
   elif [ "$unready" != "[]" ]; then
     evict_one_of "$unready"
   elif all_available; then
@@ -212,20 +216,20 @@ take_step() {
 
 parse_arguments "$@"
 for program in kubectl jq; do
-  command -v "$program" >/dev/null || fail 1 "$program is missing; install it"
+  command -v "$program" >/dev/null || fail 1 "$program is required but not installed"
 done
 errors=$(mktemp)
 trap 'rm -f "$errors"' EXIT
-trap 'fail 130 "interrupted; run it again to continue"' INT TERM
+trap 'fail 130 "interrupted; run the script again to resume"' INT TERM
 announced=false
 reason=
 deadline=$((SECONDS + timeout))
 
-read_objects || fail 1 "can't read the StatefulSet, its disruption budget and its pods. Check the context, the namespace, --release, \
-and that 'helm install' or 'kubectl apply -k .' has run. kubectl says:
+read_objects || fail 1 "can't read the StatefulSet, its disruption budget or its pods. Check the context, namespace and --release, \
+and make sure you have run 'helm install' or 'kubectl apply -k .'. kubectl reported:
 $(tail -n 2 "$errors")"
-[ "$(of_statefulset .spec.updateStrategy.type)" = OnDelete ] || fail 1 "Kubernetes replaces these pods itself (RollingUpdate), \
-and ignores the disruption budget. Apply the manifests beside this script first: \
+[ "$(of_statefulset .spec.updateStrategy.type)" = OnDelete ] || fail 1 "the StatefulSet uses RollingUpdate, \
+which ignores the disruption budget. Apply the manifests in this script's directory first: \
 see \"Move from RollingUpdate\" in deploy/docs/reference/upgrades.md"
 
 take_step
@@ -234,4 +238,4 @@ while [ "$SECONDS" -lt "$deadline" ]; do
   if read_objects; then take_step; else kubectl_failed; fi
 done
 fail 3 "gave up after $timeout s without progress: ${reason:-the last pod is still being replaced}
-Remove the cause and run it again, or undo the update: see \"Upgrade\" in deploy/docs/reference/kubernetes.md"
+Fix the problem and run the script again, or roll back the update: see \"Upgrade\" in deploy/docs/reference/kubernetes.md"

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: patronus
-description: A cluster for sessions, keys and locks that speaks HTTP, Redis and etcd
+description: A replicated store for sessions, keys and locks with HTTP, Redis and etcd APIs
 type: application
 version: 0.4.0
 appVersion: 0.4.0

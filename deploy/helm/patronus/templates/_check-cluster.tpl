@@ -34,13 +34,13 @@ only ever refuses: no manifest depends on it.
   {{- $data := (lookup "v1" "Secret" $.Release.Namespace $secret).data | default dict }}
   {{- range $files }}
     {{- if not (hasKey $data .) }}
-      {{- fail (printf "There is no Secret %s with %s in the namespace %s. Store the certificates and the cluster secret first. If volumes of the cluster exist, name the directory that has its keys:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
+      {{- fail (printf "No Secret %s containing %s was found in namespace %s. Store the certificates and the cluster secret first. If the cluster already has volumes, specify the directory that contains its keys:\n  %s" $secret . $.Release.Namespace (include "patronus.keysCommand" $)) }}
     {{- end }}
   {{- end }}
 {{- end }}
 {{- with .Values.backup.secret }}
   {{- if not (lookup "v1" "Secret" $.Release.Namespace .) }}
-    {{- fail (printf "backup.secret is %s, but the namespace %s has no such Secret. No pod would start." . $.Release.Namespace) }}
+    {{- fail (printf "backup.secret is %s, but that Secret does not exist in namespace %s. The pods cannot start without it." . $.Release.Namespace) }}
   {{- end }}
 {{- end }}
 {{- end }}
@@ -53,14 +53,14 @@ only ever refuses: no manifest depends on it.
     {{- $isPlain := not (hasKey $labels "app.kubernetes.io/instance") }}
     {{- if eq .metadata.name (include "patronus.name" $) }}
       {{- if ne $isPlain $.Values.likeManifests }}
-        {{- fail (printf "Set likeManifests=%t: the StatefulSet %s was made that way, and its labels can't change." $isPlain .metadata.name) }}
+        {{- fail (printf "Set likeManifests=%t: the StatefulSet %s was created with that setting, and its labels are immutable." $isPlain .metadata.name) }}
       {{- end }}
     {{- else if eq .metadata.name $.Release.Name }}
       {{- if eq (get (.metadata.annotations | default dict) "meta.helm.sh/release-name") $.Release.Name }}
-        {{- fail (printf "Set fullnameOverride=%s: this release has a cluster of that name, which an empty one would replace." .metadata.name) }}
+        {{- fail (printf "Set fullnameOverride=%s: otherwise this release's existing cluster would be replaced with an empty one." .metadata.name) }}
       {{- end }}
     {{- else if or $isPlain $.Values.likeManifests }}
-      {{- fail (printf "The namespace %s has the cluster %s already, and one with the labels of the plain manifests must be alone. Use another namespace." $.Release.Namespace .metadata.name) }}
+      {{- fail (printf "Namespace %s already contains cluster %s, and a cluster that uses the plain manifests' labels cannot share a namespace. Use another namespace." $.Release.Namespace .metadata.name) }}
     {{- end }}
   {{- end }}
 {{- end }}
@@ -76,7 +76,7 @@ only ever refuses: no manifest depends on it.
   {{- $pod := printf "%s-%s" $name . }}
   {{- $status := (lookup "v1" "Pod" $top.Release.Namespace $pod).status | default dict }}
   {{- if and (eq ($status.phase | default "") "Running") (not $set.status.readyReplicas) }}
-    {{- fail (printf "No pod is ready, so %s may be needed for the majority. Keep replicas=%d until the cluster works." $pod (int $set.spec.replicas)) }}
+    {{- fail (printf "No pod is ready, so %s may be needed for quorum. Keep replicas=%d until the cluster has recovered." $pod (int $set.spec.replicas)) }}
   {{- end }}
   {{- range $status.conditions }}
     {{- if and (eq .type "Ready") (eq .status "True") }}
@@ -85,7 +85,7 @@ only ever refuses: no manifest depends on it.
   {{- end }}
 {{- end }}
 {{- if $commands }}
-  {{- fail (printf "replicas=%d would stop nodes that still count for the majority. Keep replicas=%d, or remove them from the cluster first:%s" (int $top.Values.replicas) (int $set.spec.replicas) $commands) }}
+  {{- fail (printf "replicas=%d would stop nodes that still count towards quorum. Keep replicas=%d, or remove them from the cluster first:%s" (int $top.Values.replicas) (int $set.spec.replicas) $commands) }}
 {{- end }}
 {{- end }}
 
@@ -109,6 +109,6 @@ only ever refuses: no manifest depends on it.
 {{- define "patronus.checkVolumes" }}
 {{- $claim := printf "data-%s-%d" (include "patronus.name" .) (int .Values.replicas) }}
 {{- if lookup "v1" "PersistentVolumeClaim" .Release.Namespace $claim }}
-  {{- fail (printf "The volume %s is left from a cluster with more than %d nodes. Set replicas to the number that it had. If that node was removed, delete its PersistentVolumeClaim." $claim (int .Values.replicas)) }}
+  {{- fail (printf "Volume %s is left over from a cluster with more than %d nodes. Set replicas to the size of that cluster. If the node was removed, delete its PersistentVolumeClaim." $claim (int .Values.replicas)) }}
 {{- end }}
 {{- end }}

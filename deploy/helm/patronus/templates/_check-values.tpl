@@ -4,7 +4,7 @@
 
 {{- /* Services are named after the release. YAML would read the listed words as no text. */}}
 {{- if or (not (regexMatch "^[a-z][a-z0-9-]{0,39}$" (include "patronus.name" .))) (has (include "patronus.name" .) (list "y" "n" "yes" "no" "on" "off" "true" "false" "null")) }}
-  {{- fail (printf "The release can't be called %q. Take a name such as dashboard, or set fullnameOverride: up to 40 letters, digits and hyphens, with a letter first." (include "patronus.name" .)) }}
+  {{- fail (printf "Invalid release name %q. Use a name such as dashboard, or set fullnameOverride: up to 40 letters, digits and hyphens, starting with a letter." (include "patronus.name" .)) }}
 {{- end }}
 
 {{- if eq (toString $values.enabled) "false" }}
@@ -13,60 +13,60 @@
 
 {{- range list "name" "instance" "component" }}
   {{- if hasKey ($values.podLabels | default dict) (print "app.kubernetes.io/" .) }}
-    {{- fail (printf "Take app.kubernetes.io/%s out of podLabels: the chart selects its pods by it." .) }}
+    {{- fail (printf "Remove app.kubernetes.io/%s from podLabels: the chart uses this label in its pod selectors." .) }}
   {{- end }}
 {{- end }}
 
 {{- if not (has (int $values.replicas) (list 3 5 7)) }}
-  {{- fail (printf "replicas is %d, but must be 3, 5 or 7. Fewer nodes survive no failure, and an even number survives no more than the odd one below it. For more clients, set readReplicas.enabled=true." (int $values.replicas)) }}
+  {{- fail (printf "replicas is %d, but must be 3, 5 or 7. A smaller cluster cannot tolerate a node failure, and an even number of nodes adds no fault tolerance. To serve more clients, set readReplicas.enabled=true." (int $values.replicas)) }}
 {{- end }}
 
 {{- if not $values.image.repository }}
-  {{- fail "Set image.repository to where you have pushed what `make image` built, such as registry.example.org/patronus/dashboard." }}
+  {{- fail "Set image.repository to the repository you pushed the `make image` build to, such as registry.example.org/patronus/dashboard." }}
 {{- end }}
 {{- if regexMatch "[:@][^/]*$" $values.image.repository }}
-  {{- fail (printf "image.repository is %q, which has a tag or digest. Put that into image.tag." $values.image.repository) }}
+  {{- fail (printf "image.repository is %q, but must not include a tag or digest. Use image.tag instead." $values.image.repository) }}
 {{- end }}
 
 {{- if not (regexMatch "^[1-9][0-9]*[GT]i$" $values.storage.size) }}
-  {{- fail (printf "storage.size is %q, but must be a whole number with Gi or Ti, such as 10Gi." $values.storage.size) }}
+  {{- fail (printf "storage.size is %q, but must be a whole number followed by Gi or Ti, such as 10Gi." $values.storage.size) }}
 {{- end }}
 
 {{- if and (eq $values.zones.spread "required") $values.zones.names (lt (len (uniq $values.zones.names)) 3) }}
-  {{- fail "zones.spread=required needs at least three zones in zones.names: with two, one of them has the majority." }}
+  {{- fail "zones.spread=required needs at least three zones in zones.names: with only two, one zone would hold a majority of the nodes." }}
 {{- end }}
 
 {{- if and $values.service.loadBalancerSourceRanges (ne (include "patronus.serviceType" .) "LoadBalancer") }}
-  {{- fail "service.loadBalancerSourceRanges needs service.type=LoadBalancer." }}
+  {{- fail "service.loadBalancerSourceRanges requires service.type=LoadBalancer." }}
 {{- end }}
 
 {{- if $values.ingress.enabled }}
   {{- if not (regexMatch "^[a-z0-9-]+(\\.[a-z0-9-]+)*$" $values.ingress.host) }}
-    {{- fail (printf "ingress.host is %q, but must be a host name in lower case, such as dashboard.example.org." $values.ingress.host) }}
+    {{- fail (printf "ingress.host is %q, but must be a lowercase host name, such as dashboard.example.org." $values.ingress.host) }}
   {{- end }}
   {{- if not $values.ingress.trustedProxies }}
-    {{- fail "Set ingress.trustedProxies to the addresses of the controller's pods, such as {10.244.0.0/16}. Without them all clients count as one, and one's wrong passwords slow down the others' logins." }}
+    {{- fail "Set ingress.trustedProxies to the addresses of the ingress controller's pods, such as {10.244.0.0/16}. Otherwise all clients appear to share one address, and one client's failed logins throttle everyone else." }}
   {{- end }}
 {{- end }}
 
 {{- with $values.backup }}
   {{- if and .litestream.enabled (not .targets) (not .secret) }}
-    {{- fail "Litestream needs backup.targets, or a backup.secret that has PATRONUS_BACKUP_TARGETS." }}
+    {{- fail "Litestream requires backup.targets, or a backup.secret that contains PATRONUS_BACKUP_TARGETS." }}
   {{- end }}
   {{- if and .restore.enabled (not .restore.from) (not .secret) }}
-    {{- fail "Set backup.restore.from to the lost cluster's folder, such as s3://bucket/patronus/CLUSTER-ID." }}
+    {{- fail "Set backup.restore.from to the backup location of the cluster to restore, such as s3://bucket/patronus/CLUSTER-ID." }}
   {{- end }}
   {{- if and .restore.from (not .restore.enabled) }}
-    {{- fail "backup.restore.from is set, but backup.restore.enabled is not, so empty pods would begin an empty cluster. Set both or neither." }}
+    {{- fail "backup.restore.from is set, but backup.restore.enabled is not, so pods without data would start an empty cluster. Set both or neither." }}
   {{- end }}
 {{- end }}
 
 {{- with $values.readReplicas }}
   {{- if gt (int .min) (int .max) }}
-    {{- fail (printf "readReplicas.min is %d, which is above readReplicas.max, %d." (int .min) (int .max)) }}
+    {{- fail (printf "readReplicas.min (%d) must not exceed readReplicas.max (%d)." (int .min) (int .max)) }}
   {{- end }}
   {{- if and (eq (int .min) 0) (not .metrics) }}
-    {{- fail "readReplicas.min=0 needs an external metric in readReplicas.metrics, since no pod is left whose CPU time could rise." }}
+    {{- fail "readReplicas.min=0 requires an external metric in readReplicas.metrics, because CPU usage cannot trigger scaling from zero pods." }}
   {{- end }}
 {{- end }}
 
@@ -82,11 +82,11 @@
 {{- range $name, $_ := $values.settings }}
   {{- $short := trimPrefix "PATRONUS_" $name }}
   {{- if not (regexMatch "^PATRONUS_[A-Z0-9_]+$" $name) }}
-    {{- fail (printf "settings has %q, but takes the variables of a node, such as PATRONUS_LOG_LEVEL." $name) }}
+    {{- fail (printf "Invalid key %q in settings: expected a node environment variable, such as PATRONUS_LOG_LEVEL." $name) }}
   {{- else if has $short $fixed }}
-    {{- fail (printf "Take %s out of settings: the chart decides it." $name) }}
+    {{- fail (printf "Remove %s from settings: it is managed by the chart." $name) }}
   {{- else if hasKey $byValue $short }}
-    {{- fail (printf "Take %s out of settings, and use the value %s." $name (get $byValue $short)) }}
+    {{- fail (printf "Remove %s from settings and set the chart value %s instead." $name (get $byValue $short)) }}
   {{- end }}
 {{- end }}
 {{- end }}

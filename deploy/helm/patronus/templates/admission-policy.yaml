@@ -26,7 +26,7 @@ spec:
         object.spec.replicas >= oldObject.spec.replicas ||
         !has(oldObject.status.readyReplicas) || object.spec.replicas >= oldObject.status.readyReplicas
       message: >-
-        Fewer replicas would stop nodes that still count for the majority. Remove each of them first, the highest number first:
+        Scaling down would stop nodes that still count towards quorum. Remove them from the cluster first, starting with the highest number:
         {{ include "patronus.kubectl" . }} exec {{ include "patronus.name" . }}-0 -- patronusctl --yes node remove {{ include "patronus.name" . }}-NUMBER
 ---
 apiVersion: admissionregistration.k8s.io/v1

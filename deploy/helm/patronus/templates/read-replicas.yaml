@@ -160,5 +160,5 @@ metadata:
     {{- include "patronus.replicaLabels" . | nindent 4 }}
 value: -1
 preemptionPolicy: Never
-description: Replicas of Patronus give way to its voters.
+description: Patronus read replicas have lower priority than voters.
 {{- end }}

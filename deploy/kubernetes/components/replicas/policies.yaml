@@ -31,4 +31,4 @@ metadata:
     app.kubernetes.io/component: replica
 value: -1
 preemptionPolicy: Never
-description: Replicas of Patronus give way to its voters.
+description: Patronus read replicas have lower priority than voters.
