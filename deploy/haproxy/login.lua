@@ -62,7 +62,7 @@ local function check_names()
   environment:close()
   for name in variables:gmatch("([^=\0]*)=[^\0]*") do
     if name:upper():match(ours) and not is_setting(name) then
-      stop(name .. " is no setting of Patronus; the head of haproxy.cfg lists them")
+      stop(name .. " is not a valid Patronus setting; see the list at the top of haproxy.cfg")
     end
   end
 end
@@ -81,7 +81,7 @@ local function paths_in(name)
     local path = word:gsub("%*+$", "")
     local is_pattern = path:find("[][*?#{}|;\"'^]") or word:find("%.%*$") or path:find("%$$") or path:find("^~") or path:find("/:")
     if is_pattern or path:find("://") or ("/" .. path .. "/"):find("/%.%.?/") then
-      stop(name .. ": '" .. word .. "' is not the beginning of a path; write for example /admin, /users")
+      stop(name .. ": '" .. word .. "' is not a valid path prefix; expected a list such as /admin, /users")
     end
     paths[#paths + 1] = plain("/" .. path)
   end
@@ -90,15 +90,15 @@ end
 
 check_names()
 if (os.getenv("FRONT_APP1") or "") ~= "" and not (os.getenv("FRONT_APP_HOST") or ""):find("%S") then
-  stop("FRONT_APP1 names a server of an application; set FRONT_APP_HOST to the application's host name too, such as app.example.org")
+  stop("FRONT_APP1 requires FRONT_APP_HOST; set it to the application's host name, such as app.example.org")
 end
 if (os.getenv("FRONT_APP_HOST") or ""):find("[,;:/*\"']") then
-  stop("FRONT_APP_HOST has host names only, without scheme or port, and with blanks between them")
+  stop("FRONT_APP_HOST must be a space-separated list of host names, without scheme or port")
 end
 
 local GROUP = os.getenv("FRONT_APP_GROUP") or ""
 if GROUP ~= "" and (#GROUP > 63 or not GROUP:find("^%w[%w_.-]*$")) then
-  stop("FRONT_APP_GROUP is the name of one group, such as shop-team")
+  stop("FRONT_APP_GROUP must be a single group name, such as shop-team")
 end
 
 -- The highest role first.
@@ -139,7 +139,7 @@ local function refuse(txn, answer)
   end
   local is_refusal = answer.status == 401 or answer.status == 403
   if not is_refusal and #txn.sf:req_hdrs() + #txn.sf:pathq() > HEADERS_FITTING then
-    explain(txn, 431, "The request's address and headers are too large. Delete this site's cookies, or send fewer than 12,000 bytes.")
+    explain(txn, 431, "The request URL and headers are too large. Delete this site's cookies, or send fewer than 12,000 bytes.")
   end
   txn:done({
     status = is_refusal and answer.status or 503,
@@ -286,7 +286,7 @@ core.register_action("login_and_route", { "http-req" }, function(txn)
   local upstream = list and choose(list[0], txn:get_var("txn.cookie_hash"))
   if not upstream then return end
   if upstream.scheme == "https" and (os.getenv("FRONT_UPSTREAM_CA") or "") == "" then
-    explain(txn, 503, "The application's server uses HTTPS, but the load balancer has no FRONT_UPSTREAM_CA to verify it with.")
+    explain(txn, 503, "The upstream server uses HTTPS, but the load balancer cannot verify it because FRONT_UPSTREAM_CA is not set.")
   end
   txn:set_var("txn.upstream_scheme", upstream.scheme)
   -- HAProxy verifies only names, so a server that is given by its IP address must prove the application's.
@@ -351,9 +351,9 @@ local function close_all(requests)
     local stream = stream_of(request)
     if stream and command("shutdown session " .. stream) then closed = closed + 1 end
   end
-  if closed > 0 then core.log(core.notice, "closed connections to applications whose access has ended: " .. closed) end
-  if not control then core.log(core.warning, "can't close connections whose access has ended: no response at " .. CONTROL) end
-  if control and not channel_offset then core.log(core.warning, "can't find the connections whose access has ended") end
+  if closed > 0 then core.log(core.notice, "closed application connections that are no longer authorized: " .. closed) end
+  if not control then core.log(core.warning, "can't close connections that are no longer authorized: no response from " .. CONTROL) end
+  if control and not channel_offset then core.log(core.warning, "can't find the connections that are no longer authorized") end
 end
 
 -- Only a node's explicit refusal counts. Without a leader, there is none.
@@ -406,7 +406,7 @@ if CONTROL ~= "" then
       if seconds() >= due or seconds() < due - RECHECK_S then
         due = seconds() + RECHECK_S
         local is_done, reason = pcall(recheck)
-        if not is_done then core.log(core.warning, "the recheck of open connections has failed: " .. tostring(reason)) end
+        if not is_done then core.log(core.warning, "failed to recheck open connections: " .. tostring(reason)) end
       end
       -- The open connection would keep an old worker alive.
       if control and is_stopping() and not has_open_requests() then disconnect() end
