@@ -27,7 +27,7 @@ NODES := patronusd patronusctl
 link = [ -e build/CMakeCache.txt ] || { mkdir -p build && ln -sf $(addprefix ../build-$(1)/,$(2)) build; }
 # $(call provide,NAME,PROGRAMS,WHAT): brings build/PROGRAMS up to date, and says what they are.
 provide = if [ -e build/CMakeCache.txt ]; then \
-	  cmake --build build -j $(JOBS) --target $(2) && echo "build/ is a CMake build of your own, with its own optimisation."; \
+	  cmake --build build -j $(JOBS) --target $(2) && echo "build/ is your own CMake build; its optimisation settings were left unchanged."; \
 	else $(BUILD) $(1) $(2) && { $(call link,$(1),$(2)); } && echo "$(3)"; fi
 
 # The package and the benchmarks of real nodes take the node of `make build-optimised`, unless OPTIMISED=0. With OPTIMISED=1, the
@@ -48,7 +48,7 @@ FIRST := run stop test unit e2e sim format lint test-full clean
 describe = for target in $(1); do sed -n "s/^$$target:.*\#\# /$$(printf '  make %-18s ' $$target)/p" Makefile; done
 help:
 	@$(call describe,$(FIRST))
-	@echo "make help-more lists packages, fuzzing and other tools; make help-bench lists the benchmarks."
+	@echo "Run make help-more for packaging, fuzzing and other tools, or make help-bench for benchmarks."
 
 help-more:
 	@$(call describe,$(filter-out $(FIRST) bench%,$(TARGETS)))
@@ -60,7 +60,7 @@ deps:
 	@deploy/deps.sh build release
 
 build: deps ## build everything for production
-	@$(call provide,release,$(NODES) patronus-sim,build/ has the programs with full optimisation.)
+	@$(call provide,release,$(NODES) patronus-sim,Fully optimised binaries are in build/.)
 
 build-nodes: deps
 	@$(BUILD) release $(NODES) manuals
@@ -94,7 +94,7 @@ npm-packages:
 # The node, compiled as a whole and with a profile of itself under load. It has no hot loop but much warm code, and each wake-up
 # fetches that code again. patronusctl is the usual one.
 NODE_TRAINING := build-node-training
-build-optimised: build-nodes ## build the patronusd of the package, which is optimised by a profile, in 12 to 30 minutes more
+build-optimised: build-nodes ## build the packaged patronusd with profile-guided optimisation; takes another 12 to 30 minutes
 	@deploy/deps.sh optimised
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-load
 	@$(BUILD) node-training patronusd
@@ -128,15 +128,15 @@ build-fuzz:
 build-releases:
 	@python3 tests/e2e/releases/releases.py > /dev/null
 
-unit: ## run the unit tests of FOLDER=core/raft; FILTER='Quorum*' selects some, ASAN=1 adds the sanitizers
-	@[ -n "$(FOLDER)" ] || { echo "Say which folder, for example: make unit FOLDER=core/raft" >&2; exit 2; }
+unit: ## run the unit tests in FOLDER=core/raft; FILTER='Quorum*' selects a subset, ASAN=1 enables the sanitizers
+	@[ -n "$(FOLDER)" ] || { echo "Specify a folder, for example: make unit FOLDER=core/raft" >&2; exit 2; }
 	@tests/unit.sh '$(FOLDER)' '$(FILTER)'
 
 E2E_NAME = $(patsubst test_%,%,$(basename $(notdir $(TEST))))
 E2E_FILE = $(wildcard tests/e2e/*/test_$(E2E_NAME).py)
 E2E_ON_MACHINES = $(filter procedures three_machines clouds earlier_manual enrolment reconfigure acme,$(E2E_NAME))
-e2e: $(if $(E2E_ON_MACHINES)$(filter package,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by a part of their names
-	@[ -n "$(E2E_FILE)" ] || { echo "Name a tests/e2e/*/test_*.py, as in make e2e TEST=failover. For others use make test-full ONLY=NAME." >&2; exit 2; }
+e2e: $(if $(E2E_ON_MACHINES)$(filter package,$(E2E_NAME)),test-package) ## run one end-to-end test, TEST=failover; FILTER=leader selects cases by substring
+	@[ -n "$(E2E_FILE)" ] || { echo "Specify a test from tests/e2e/*/test_*.py, as in make e2e TEST=failover. For other tests, use make test-full ONLY=NAME." >&2; exit 2; }
 	@deploy/deps.sh build dev unit test
 	@if tests/suite/run.py ci --list --only '^e2e/$(E2E_NAME):' > /dev/null 2>&1; then \
 	  deploy/deps.sh e2e $(if $(E2E_ON_MACHINES),machines) $(filter spreadsheet manual,$(E2E_NAME:manual_site=manual)); fi
@@ -148,27 +148,27 @@ IMAGE ?= localhost/patronus/dashboard
 VERSION := $(shell sed -n "s|^project.*VERSION \([0-9.]*\).*|\1|p" CMakeLists.txt)
 image: ## build the container image
 	@engine=$$(docker info > /dev/null 2>&1 && echo docker || command -v podman) || \
-	  { echo "Neither a Docker daemon nor podman is here to build the image; install one of them" >&2; exit 1; }; \
+	  { echo "Building the image requires a running Docker daemon or podman; install one of them" >&2; exit 1; }; \
 	BUILDAH_FORMAT=docker $$engine build $(IMAGE_OPTIONS) -f deploy/container/Containerfile --target patronus -t $(IMAGE) -t $(IMAGE):$(VERSION) .
 
-manifests: ## write deploy/kubernetes from the Helm chart; needs helm
+manifests: ## generate deploy/kubernetes from the Helm chart; requires helm
 	@deploy/helm/render.py
 
 # The three levels of tests (tests/README.md). The suite calls make for what its tests need.
 SUITE = tests/suite/run.py --only '$(value ONLY)'
 CI_GROUPS := build dev unit test e2e machines spreadsheet manual package lint asan
-test: ## run all unit tests, a short swarm, and end-to-end tests of failover, Redis, etcd and backups; ONLY=REGEX selects some
+test: ## run all unit tests, a short swarm, and end-to-end tests of failover, Redis, etcd and backups; ONLY=REGEX selects a subset
 	@deploy/deps.sh build dev unit test
 	@$(SUITE) test
 
-test-rest: ## the tests that .ci/run adds to make test: all other end-to-end tests, more seeds, and the sanitizers
+test-rest: ## run the tests that .ci/run adds to make test: all other end-to-end tests, more seeds, and the sanitizers
 	@deploy/deps.sh $(CI_GROUPS)
 	@$(SUITE) ci
 
-test-costs: ## record the CPU times of the latest tests, by which the suite schedules them
+test-costs: ## record the CPU times of the latest test run, used for scheduling tests
 	@tests/suite/run.py test ci full --record-costs
 
-test-full: ## run all tests, as root; continues where it stopped; options ONLY=REGEX, KEEP=1, FRESH=1
+test-full: ## run all tests, as root; resumes an interrupted run; options ONLY=REGEX, KEEP=1, FRESH=1
 	@deploy/deps.sh $(CI_GROUPS) browser package-test containers
 	@$(SUITE) test ci full $(if $(filter 1,$(FRESH)),,--resume) $(if $(filter 1,$(KEEP)),--keep)
 
@@ -178,49 +178,49 @@ test-package: build-dev
 	@$(BUILD) dev manuals
 	@deploy/package/build.sh $(DEV) $(if $(OTHER_NODE),$(FASTEST) $(OTHER_NODE),$(DEV)) > /dev/null
 
-surface: build-dev ## record new routes, fields, verbs, flags and metrics in tests/fixtures/surface.txt and the manual's reference
+surface: build-dev ## record new routes, fields, commands, flags and metrics in tests/fixtures/surface.txt and the reference manual
 	@deploy/deps.sh unit
 	@$(BUILD) dev -DPATRONUS_TESTS=ON write-reference
 	@$(DEV)/write-reference deploy/docs/reference
 	@tests/tools/write_commands.py $(DEV) deploy/docs/reference
 	@tests/e2e/run.py tests/e2e/releases/test_surface.py --record
 
-fixtures: build-dev ## store one of everything in tests/fixtures/next, after a change of a format
+fixtures: build-dev ## regenerate the samples in tests/fixtures/next after a format change
 	@deploy/deps.sh unit test e2e
 	@$(BUILD) dev -DPATRONUS_TESTS=ON write-encodings write-archive
 	@tests/e2e/run.py tests/e2e/releases/make_fixtures.py next
 
-manual: ## build the manual as a site with search, in build/manual
+manual: ## build the manual as a searchable site in build/manual
 	@deploy/deps.sh manual
 	@deploy/site/build.sh build/manual --strict
 	@echo "Open this page in a browser: $(CURDIR)/build/manual/index.html"
 
 # The Debian package with units for systemd: build/patronus_VERSION_ARCHITECTURE.deb.
-package: build-nodes ## build the Debian package; OPTIMISED=0 builds sooner, and its node is slower
+package: build-nodes ## build the Debian package; OPTIMISED=0 builds faster but produces a slower patronusd
 	@deploy/deps.sh package manual
 	@deploy/package/build.sh $(RELEASE) build $(OTHER_NODE)
 
-dist: deps ## build a tarball whose programs need only the C and C++ runtime and OpenSSL
+dist: deps ## build a tarball of binaries that depend only on the C and C++ runtime and OpenSSL
 	@deploy/deps.sh dist manual
 	@deploy/package/static_libraries.sh $(RELEASE)/archives
 	@$(BUILD) release -DPATRONUS_ARCHIVES=$(CURDIR)/$(RELEASE)/archives manuals patronusd-static patronusctl-static
 	@deploy/package/dist.sh $(RELEASE)
 
 # What fails is kept in build/failures.
-sim: build-sim ## run simulator seeds, SEEDS=1..5000; continues where it was stopped
+sim: build-sim ## run simulator seeds, SEEDS=1..5000; resumes an interrupted run
 	@mkdir -p build/failures
 	@$(DEV)/patronus-sim --seeds $(SEEDS) --jobs $(JOBS) --keep-failures build/failures --resume build/seeds-$(SEEDS)
 
-swarm: sim ## another name for make sim
+swarm: sim ## alias for make sim
 
 SCENARIO ?= sim/scenarios/network-partition.scenario
-sim-demo: build-sim ## run a scenario file in the simulator and draw it as a page; SCENARIO=FILE, SEED=1
+sim-demo: build-sim ## run a scenario file in the simulator and render it as HTML; SCENARIO=FILE, SEED=1
 	@mkdir -p build && rm -f build/sim-demo.html
 	@$(DEV)/patronus-sim --scenario '$(SCENARIO)' --seed $(or $(SEED),1) --transcript --html build/sim-demo.html; \
 	  status=$$?; [ ! -e build/sim-demo.html ] || echo "Open this page in a browser: $(CURDIR)/build/sim-demo.html"; exit $$status
 
 # Where the simulator's time goes. Options in PROFILE, such as PROFILE='--long --seeds 1..10'.
-sim-profile: build-sim ## where the simulator spends its time
+sim-profile: build-sim ## profile the simulator
 	@deploy/deps.sh profile
 	@bench/sim_profile.py $(DEV)/patronus-sim $(PROFILE)
 
@@ -230,40 +230,40 @@ build-coverage:
 	@deploy/deps.sh build coverage
 	@$(BUILD) coverage patronus-sim
 
-sim-coverage: build-coverage ## which lines of core/ and io/ the simulator reaches
+sim-coverage: build-coverage ## report the simulator's line coverage of core/ and io/
 	@bench/sim_coverage.py $(COVERED) $(COVERAGE)
 
 # Takes each protection out in turn: how many seeds until the simulator notices.
-mutants: build-sim ## take out each protection in turn; the simulator must notice
+mutants: build-sim ## disable each safeguard in turn and check that the simulator detects it
 	@python3 tests/sim/mutants_test.py $(DEV)/patronus-sim
 
-bench: ## measure beside etcd and Redis, in the same run; BENCH=--help
+bench: ## benchmark against etcd and Redis in the same run; BENCH=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-floor core-bench
 	@$(RELEASE)/core-bench --benchmark_min_time=0.2
 	@bench/cluster.py $(if $(filter 1,$(OPTIMISED)),--usual $(RELEASE)/patronusd) $(BENCH)
 
 # Patronus, etcd, Redis, ZooKeeper and NATS in one run; options in PEERS, such as PEERS='--systems patronus,nats'.
-bench-peers: ## writes and reads beside etcd, Redis, ZooKeeper and NATS; PEERS=--help
+bench-peers: ## compare reads and writes with etcd, Redis, ZooKeeper and NATS; PEERS=--help
 	@deploy/deps.sh build bench peers
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk
 	@bench/peers.py $(PEERS)
 
 # Writes of 64 clients with a million keys, with up to seven nodes, with a slow network, and during checkpoints; options in
 # SCALING, such as SCALING='--cases base,seven'.
-bench-scaling: ## writes with many keys, more nodes, a slow network; SCALING=--help
+bench-scaling: ## measure writes with many keys, more nodes or a slow network; SCALING=--help
 	@deploy/deps.sh build bench scaling
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load patronus-disk patronus-delay
 	@bench/scaling.py $(SCALING)
 
-bench-zones: ## latencies in three zones beside etcd, and the loss of each zone; ZONES=--help
+bench-zones: ## compare three-zone latency with etcd, and test the loss of each zone; ZONES=--help
 	@deploy/deps.sh build bench scaling
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-delay
 	@bench/zones.py $(ZONES)
 
 # One write step by step, then where the CPU time of a write and a read goes; options of the latter in PROFILE, such as
 # PROFILE='--clients 1'.
-bench-profile: ## timeline of a write, CPU time by purpose; PROFILE=--help
+bench-profile: ## show the timeline of a write and a CPU time breakdown; PROFILE=--help
 	@deploy/deps.sh build bench profile
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-load patronus-disk
 	@bench/timeline.py
@@ -271,54 +271,54 @@ bench-profile: ## timeline of a write, CPU time by purpose; PROFILE=--help
 
 # How long nobody can write when the leader is killed, leaves or vanishes; exit code 3 if an aim is missed. Options
 # (bench/failover.py --help) come in FAILOVER, such as FAILOVER='--kills 50 -o json'.
-bench-failover: build-nodes ## how long writes stop when the leader fails; FAILOVER=--help
+bench-failover: build-nodes ## measure write downtime when the leader fails; FAILOVER=--help
 	@deploy/deps.sh failover
 	@bench/failover.py $(FAILOVER)
 
-bench-address: test-package ## how long clients of the virtual address wait when a machine fails, as root; ADDRESS=--help
+bench-address: test-package ## measure virtual IP address failover time when a machine fails, as root; ADDRESS=--help
 	@deploy/deps.sh test e2e machines
 	@PATRONUSD=$(CURDIR)/$(DEV)/patronusd bench/address.py $(ADDRESS)
 
 # Checks of tokens per second beside nginx; options in TOKENS.
-bench-tokens: build-nodes ## token checks per second beside nginx; TOKENS=--help
+bench-tokens: build-nodes ## compare token checks per second with nginx; TOKENS=--help
 	@deploy/deps.sh tokens
 	@bench/tokens.py $(TOKENS)
 
 # What probing 1,000 endpoints a second costs a node; options in PROBES.
-bench-probes: build-nodes ## what probing 1,000 endpoints costs; PROBES=--help
+bench-probes: build-nodes ## measure the cost of probing 1,000 uplinks; PROBES=--help
 	@bench/probes.py $(PROBES)
 
 # Sites made, read and listed in pages, 10,000 of them; options in SITES.
-bench-sites: build-nodes ## make, read and list 10,000 sites; SITES=--help
+bench-sites: build-nodes ## create, read and list 10,000 sites; SITES=--help
 	@deploy/deps.sh tokens
 	@bench/sites.py $(SITES)
 
 # Thousands of watches and WebSockets while nodes are killed; options in STREAMS.
-bench-streams: build-nodes ## watches and WebSockets while nodes are killed; STREAMS=--help
+bench-streams: build-nodes ## measure watches and WebSockets while nodes are killed; STREAMS=--help
 	@bench/streams.py $(STREAMS)
 
-bench-neighbours: build-nodes ## a quiet application beside a greedy one, and whether all work is counted; NEIGHBOURS=--help
+bench-neighbours: build-nodes ## measure noisy-neighbour isolation and check load accounting; NEIGHBOURS=--help
 	@deploy/deps.sh neighbours
 	@bench/neighbours.py $(NEIGHBOURS)
 
-bench-applications: build-nodes ## what 1,000 connected applications cost a node; APPLICATIONS=--help
+bench-applications: build-nodes ## measure the per-node cost of 1,000 connected applications; APPLICATIONS=--help
 	@deploy/deps.sh neighbours
 	@bench/applications.py $(APPLICATIONS)
 
 # How a node that was away comes back by the whole state, and what clients notice; options in RETURN.
-bench-return: ## how a node that was away catches up; RETURN=--help
+bench-return: ## measure how a node catches up after downtime; RETURN=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
 	@bench/return.py $(RETURN)
 
-bench-archive: ## what archiving costs, and the archive and restore of 3 GiB; ARCHIVE=--help
+bench-archive: ## measure archiving overhead and the time to archive and restore 3 GiB; ARCHIVE=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronusctl patronus-load
 	@bench/archive.py $(ARCHIVE)
 
 # Figure 16 of the Raft paper, in the simulator: the time without a leader after a crash. Options in FIGURE16, such as
 # FIGURE16='--trials 100'; the drawing is build/figure16.svg.
-bench-figure16: ## figure 16 of the Raft paper, in the simulator; FIGURE16=--help
+bench-figure16: ## reproduce figure 16 of the Raft paper in the simulator; FIGURE16=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-figure16
 	@mkdir -p build
@@ -331,34 +331,34 @@ testssl: build-nodes ## run testssl.sh against a node and HAProxy
 	@tests/deploy/testssl.sh
 
 # Hostile clients against three nodes, while an administrator must be served throughout. .ci/run does it for a moment.
-attack: build-nodes ## hostile clients against three nodes for SECONDS=60
+attack: build-nodes ## run hostile clients against three nodes for SECONDS=60
 	@deploy/deps.sh test e2e
 	@tests/e2e/run.py tests/e2e/security/attack.py --seconds $(or $(SECONDS),60)
 
 # Nothing may be lost, and in a run of an hour or more, memory, disk and descriptors must level off. .ci/run does it for a moment.
-soak: build-nodes ## real applications on three nodes, with kills and partitions, for SECONDS=3600
+soak: build-nodes ## run real applications on three nodes, with kills and partitions, for SECONDS=3600
 	@deploy/deps.sh test e2e
 	@tests/e2e/run.py tests/e2e/soak/soak.py --seconds $(or $(SECONDS),3600)
 
 # What a state of a million keys or sessions costs: memory, checkpoints, the loop's longest pause meanwhile, a start, the expiry of
 # all at once, and a restore of all keys into the running state; exit code 3 if a target is missed.
-bench-image: ## memory, checkpoints, start, expiry and restore with a million keys or sessions
+bench-image: ## measure memory, checkpoints, startup, expiry and restore with a million keys or sessions
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronus-image patronus-restore
 	@$(RELEASE)/patronus-image
 	@$(RELEASE)/patronus-restore
 
-bench-redis: ## collections and a script beside Redis, and their memory; COMMANDS=--help
+bench-redis: ## compare collections, a script and memory usage with Redis; COMMANDS=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd
 	@bench/redis_commands.py $(COMMANDS)
 
-bench-jobs: build-nodes ## BullMQ and Sidekiq beside one Redis, and beside Redis with Sentinel; QUEUES=--help
+bench-jobs: build-nodes ## compare BullMQ and Sidekiq performance with standalone Redis and Redis Sentinel; QUEUES=--help
 	@deploy/deps.sh jobs
 	@bench/jobs.py $(QUEUES)
 
 # Options in MEMORY, such as MEMORY='--keys 10000000 --writes 0'.
-bench-memory: ## memory of three nodes with a million keys, beside Redis and etcd; MEMORY=--help
+bench-memory: ## compare the memory usage of three nodes holding a million keys with Redis and etcd; MEMORY=--help
 	@deploy/deps.sh build bench
 	@$(BUILD) release -DPATRONUS_BENCH=ON patronusd patronus-load
 	@bench/memory.py $(MEMORY)
@@ -377,16 +377,16 @@ fuzz-tapes: build-sim ## let libFuzzer drive whole simulated clusters; TAPES=--h
 
 run: ## start three nodes and HAProxy on this machine; options DETACH=1, FRESH=1, PLAIN=1, REDIS=1, SENTINEL=1, ETCD=1, DEMO=1, INSTALL=0
 	@deploy/deps.sh build dev run
-	@$(call provide,dev,$(NODES),build/ has the programs of the development build. For production use make package or make dist.)
+	@$(call provide,dev,$(NODES),Development binaries are in build/. Use make package or make dist for production.)
 	@deploy/local.sh run
 
-example: ## start the application in deploy/example on three ports, beside `make run REDIS=1`
+example: ## start the application in deploy/example on three ports, alongside `make run REDIS=1`
 	@deploy/example/run.sh
 
-start: ## start the nodes of `make run` that are stopped, or NODE=...
+start: ## start any stopped nodes of the local cluster, or only NODE=...
 	@deploy/local.sh start $(NODE)
 
-stop: ## stop the nodes of `make run`
+stop: ## stop the local cluster started by `make run`
 	@deploy/local.sh stop
 
 restart: ## drain and restart NODE=...
@@ -402,7 +402,7 @@ lint lint-quick:
 	@deploy/deps.sh build unit lint
 	@UNITY=OFF $(BUILD) lint
 	@tests/lint/lint.py $(LINT_OPTIONS)
-lint: ## check the format, lint findings and types of all new code
+lint: ## run format, lint and type checks on all new code
 
 clean: ## stop the local cluster and delete all builds
 	@deploy/local.sh stop > /dev/null 2>&1 || true

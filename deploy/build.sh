@@ -12,7 +12,7 @@ while [[ ${1:-} == -D* ]]; do
   options+=("$1")
   shift
 done
-command -v cmake >/dev/null || { echo "cmake is missing; install version 3.25 or later" >&2; exit 1; }
+command -v cmake >/dev/null || { echo "cmake not found; install version 3.25 or later" >&2; exit 1; }
 if [ ! -e "build-$preset/build.ninja" ] && { [ -e "build-$preset/Makefile" ] || ! command -v ninja >/dev/null; }; then
   options+=(-G "Unix Makefiles" -DCMAKE_TARGET_MESSAGES=OFF)
 fi

@@ -118,8 +118,8 @@ get_demo_token() {
   fi
   demo_token=
   if [ -z "${ADMIN_EMAIL:-}" ] || [ -z "${ADMIN_PASSWORD:-}" ]; then
-    echo "There are no demo sites: this cluster has an administrator already. Name one with ADMIN_EMAIL and ADMIN_PASSWORD," \
-      "or begin with empty data: FRESH=1." >&2
+    echo "Cannot create the demo sites: this cluster already has an administrator. Set ADMIN_EMAIL and ADMIN_PASSWORD to log in," \
+      "or reset the cluster with FRESH=1." >&2
     return 1
   fi
   PATRONUS_PASSWORD=$ADMIN_PASSWORD demo_ctl login --email "$ADMIN_EMAIL" >/dev/null || return 1
@@ -155,7 +155,7 @@ wait_responders() {
   local name
   for name in $(demo_responders); do
     until grep -qs '^answers probes' ".run/demo/$name.log"; do
-      is_running "$name" || { echo "$name ended: $(tail -n 1 ".run/demo/$name.log")" >&2; return 1; }
+      is_running "$name" || { echo "$name exited: $(tail -n 1 ".run/demo/$name.log")" >&2; return 1; }
       sleep 0.05
     done
   done
@@ -177,5 +177,5 @@ start_demo() {
   mv .run/demo/new .run/demo/responders
   for name in $(demo_responders); do start_one "$name"; done
   wait_responders || return 1
-  echo "Demo sites are there; the first measurements come within half a minute."
+  echo "Demo sites are ready; the first measurements will appear within 30 seconds."
 }

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# deps.sh GROUP... provides the missing packages of these groups of deploy/deps/packages.txt, and lists them first.
-#   INSTALL=0  only lists them
-# Without apt or root, or if apt doesn't know a package, it names the package and succeeds: it may be in a place that this script doesn't
-# search, and the step that needs it says so if not. The exit code is not 0 if downloading or installing a required package fails.
+# deps.sh GROUP... lists and installs the missing packages of the given groups in deploy/deps/packages.txt.
+#   INSTALL=0  list them without installing
+# Without apt or root, or if apt doesn't know a package, the script reports the package and succeeds: it may be installed elsewhere, and
+# if not, the step that needs it will fail. The exit code is non-zero if a required package fails to download or install.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 # shellcheck source=deploy/deps/common.sh
@@ -48,7 +48,7 @@ find_missing() {
     done
   done <deploy/deps/packages.txt
   for group in "$@"; do
-    [[ $known == *,$group,* ]] || { echo "unknown group '$group'; deploy/deps/packages.txt lists the groups" >&2; exit 2; }
+    [[ $known == *,$group,* ]] || { echo "unknown group '$group'; see deploy/deps/packages.txt for valid groups" >&2; exit 2; }
   done
 }
 
@@ -65,7 +65,7 @@ install_as_root() {
     "${sudo[@]}" deploy/deps/install.sh "${needed[@]}" --optional "${optional[@]}" || status=$?
     if [ "$status" -gt 128 ] || { [ "$status" -ne 0 ] && [ ${#needed[@]} -gt 0 ]; }; then exit "$status"; fi
   else
-    echo "Nothing is installed, because sudo is missing or has refused. If the next step fails, run this as root: deploy/deps.sh $*" >&2
+    echo "Skipping installation: sudo is unavailable or denied access. If the next step fails, run this as root: deploy/deps.sh $*" >&2
   fi
   mkdir -p "$tools"
   printf '%s\n' "${optional[@]}" >>"$given_up"
@@ -76,17 +76,17 @@ find_missing "$@"
 if may_install && [ ${#needed[@]} -eq 0 ] && ! has_untried_option; then optional=(); fi
 list "Missing packages" "${needed[@]}"
 list "Missing optional packages" "${optional[@]}"
-list "Missing programs that can run from $tools, without an installation" "${servers[@]}"
+list "Missing programs that can run from $tools without being installed" "${servers[@]}"
 if has_our_policy; then
-  echo "An unfinished installation has left $policy, which keeps apt from starting services." >&2
+  echo "An interrupted installation left $policy behind, which prevents apt from starting services." >&2
 elif [ -z "${needed[*]}${optional[*]}${servers[*]}" ]; then
   exit 0
 fi
 
 if ! may_install; then
-  echo "Nothing is installed, because of INSTALL=$INSTALL." >&2
+  echo "Skipping installation because INSTALL=$INSTALL is set." >&2
 elif ! command -v apt-get >/dev/null; then
-  echo "This system has no apt. These are Debian's names; if the next step fails, install your system's equivalents." >&2
+  echo "apt is not available on this system. These are Debian package names; if the next step fails, install your system's equivalents." >&2
 else
   if [ -n "${needed[*]}${optional[*]}" ] || has_our_policy; then install_as_root "$@"; fi
   if [ ${#servers[@]} -gt 0 ]; then deploy/deps/unpack.sh "${servers[@]}"; fi

@@ -34,7 +34,7 @@ number_of() {
     dashboard1) echo 1 ;;
     dashboard2) echo 2 ;;
     dashboard3) echo 3 ;;
-    *) fail "NODE='$1' is not a node; use dashboard1, dashboard2 or dashboard3" ;;
+    *) fail "unknown node '$1': expected dashboard1, dashboard2 or dashboard3" ;;
   esac
 }
 
@@ -97,7 +97,7 @@ check_ports() {
   for port in "$@"; do
     while is_taken "$port" && [ $((tries--)) -gt 0 ]; do sleep 0.1; done
     if is_taken "$port"; then
-      fail "port $port, which $name needs, is in use by another program; end that one (ss -ltnp 'sport = :$port' names it)"
+      fail "cannot start $name: port $port is already in use; stop the process using it (find it with: ss -ltnp 'sport = :$port')"
     fi
   done
 }
@@ -211,7 +211,7 @@ prepare_backups() {
   if [ "$targets" != off ] && [ -n "${PATRONUS_LITESTREAM:-}" ]; then echo "$PATRONUS_LITESTREAM" >.run/litestream-program; fi
   for node in "${nodes[@]}"; do
     if [ "$targets" != "$before" ] && is_running "$node"; then
-      echo "$node runs already, and keeps its backup targets until make restart NODE=$node."
+      echo "$node is already running; to apply the new backup targets, run make restart NODE=$node."
     fi
     if [ -e .run/litestream-program ]; then continue; fi
     # A node that finds the report of an earlier run warns that its copies have stopped.
@@ -231,7 +231,7 @@ stop_one() {
     sleep 0.05
     if [ "$how" = now ]; then kill -TERM "$pid" 2>/dev/null || true; fi
     if [ "$SECONDS" -gt "$deadline" ]; then
-      echo "$name did not stop in $stop_seconds seconds; it is killed" >&2
+      echo "$name did not stop within $stop_seconds seconds; killing it" >&2
       kill -KILL "$pid" 2>/dev/null || true
       deadline=$((SECONDS + stop_seconds))
     fi
@@ -254,8 +254,8 @@ wait_ready() {
   local node deadline=$((SECONDS + 60))
   for node in "$@"; do
     until ask -f -o /dev/null --max-time 2 "$(url_of "$node")/health/ready"; do
-      is_running "$node" || fail "$node ended; its log ends with: $(tail -n 2 ".run/$node/log")"
-      [ "$SECONDS" -le "$deadline" ] || fail "$node is not ready after a minute: $(ask "$(url_of "$node")/health/ready")"
+      is_running "$node" || fail "$node exited; last log lines: $(tail -n 2 ".run/$node/log")"
+      [ "$SECONDS" -le "$deadline" ] || fail "$node is still not ready after 60 seconds: $(ask "$(url_of "$node")/health/ready")"
       sleep 0.05
     done
   done
@@ -266,8 +266,8 @@ wait_balanced() {
   local node deadline=$((SECONDS + 15))
   for node in "$@"; do
     until curl -s --max-time 2 "$statistics;csv" | grep -q "^patronus,$node,.*,UP,"; do
-      is_running haproxy || fail "HAProxy ended; .run/haproxy.log ends with: $(tail -n 3 .run/haproxy.log)"
-      [ "$SECONDS" -le "$deadline" ] || fail "HAProxy does not send clients to $node; see $statistics and .run/haproxy.log"
+      is_running haproxy || fail "HAProxy exited; last lines of .run/haproxy.log: $(tail -n 3 .run/haproxy.log)"
+      [ "$SECONDS" -le "$deadline" ] || fail "HAProxy is not routing traffic to $node; see $statistics and .run/haproxy.log"
       sleep 0.05
     done
   done
@@ -307,19 +307,19 @@ json_string() {
 # Secrets go to curl through its standard input and a pipe, not as arguments that everybody can list.
 make_admin() {
   local email=$1 password=$2 name=${ADMIN_NAME:-${1%%@*}} answer code body
-  [ -e .run/setup-token ] || { echo "The first administrator was made before."; return 0; }
+  [ -e .run/setup-token ] || { echo "An administrator already exists."; return 0; }
   if [[ $email$name$password == *[[:cntrl:]]* ]]; then
-    fail "ADMIN_EMAIL, ADMIN_NAME and ADMIN_PASSWORD can't hold control characters"
+    fail "ADMIN_EMAIL, ADMIN_NAME and ADMIN_PASSWORD must not contain control characters"
   fi
   body="{\"email\":$(json_string "$email"),\"name\":$(json_string "$name"),\"password\":$(json_string "$password")}"
   answer=$(printf '%s' "$body" | ask --max-time 20 -w '\n%{http_code}' -H 'Content-Type: application/json' --data-binary @- \
     --config <(printf 'header = "Authorization: Setup %s"\n' "$(cat .run/setup-token)") "$front/api/v1/auth/init-admin") ||
-    fail "the first administrator could not be made: no answer from $front"
+    fail "could not create the first administrator: no response from $front"
   code=${answer##*$'\n'}
   case "$code" in
-    201) echo "The first administrator is $email." ;;
-    409) echo "The first administrator was made before." ;;
-    *) fail "the first administrator could not be made: ${answer%$'\n'*}" ;;
+    201) echo "Created the first administrator, $email." ;;
+    409) echo "An administrator already exists." ;;
+    *) fail "could not create the first administrator: ${answer%$'\n'*}" ;;
   esac
   rm -f .run/setup-token
 }
@@ -346,13 +346,13 @@ EOT
     echo "  etcd token   build/patronusctl app add NAME --etcd"
   fi
   if [ -e .run/backup-targets ]; then echo "  archive      $(cat .run/backup-targets); build/patronusctl backup status"; fi
-  if [ -e .run/litestream-program ]; then echo "  copies       of each node's database, by Litestream, at the same place"; fi
-  if [ -e .run/demo/password ]; then echo "  demo login   $demo_admin, with the password in .run/demo/password"; fi
-  if [ -e .run/setup-token ]; then echo "  setup token  .run/setup-token, to make the first administrator"; fi
+  if [ -e .run/litestream-program ]; then echo "  copies       Litestream backs up each node's database to the same location"; fi
+  if [ -e .run/demo/password ]; then echo "  demo login   $demo_admin (password in .run/demo/password)"; fi
+  if [ -e .run/setup-token ]; then echo "  setup token  .run/setup-token (use it to create the first administrator)"; fi
   cat <<EOT
 
   status       curl --cacert .run/tls/ca.crt $front/api/v1/cluster/status
-  data and logs are in .run/; make stop ends everything, make restart NODE=dashboard2 drains and restarts one
+  data and logs are in .run/; make stop stops the cluster, make restart NODE=dashboard2 drains and restarts a node
 EOT
 }
 
@@ -370,7 +370,7 @@ end_worker_and_cluster() {
 # The terminal may be gone already.
 end_run() {
   trap '' INT TERM HUP
-  { echo && echo "Stopping; the data stays for the next run."; } 2>/dev/null || true
+  { echo && echo "Stopping; data is kept for the next run."; } 2>/dev/null || true
   end_worker_and_cluster
   exit 0
 }
@@ -382,13 +382,13 @@ run_in_foreground() {
   local code=0
   exec 9>.run/watch.lock
   # One that has just been stopped takes a moment to notice.
-  flock -w 3 9 || fail "make run runs already in another terminal; make stop ends it, DETACH=1 starts what is down"
+  flock -w 3 9 || fail "make run is already running in another terminal; stop it with make stop, or add DETACH=1 to start any stopped processes"
   trap end_run INT TERM HUP
   set -m # gives the worker a process group of its own, which the terminal's signals don't reach
   (
     trap '' TTOU # it writes to the terminal from the background
     start_cluster "$@"
-    echo "  Ctrl-C ends the cluster; the data stays for the next run. What happens meanwhile:"
+    echo "  Press Ctrl-C to stop the cluster; data is kept for the next run. Cluster events:"
     echo
     # shellcheck source=deploy/watch.sh
     . deploy/watch.sh
@@ -435,12 +435,12 @@ start_cluster() {
   for node in $(backups); do start_one "$node"; done
   start_one haproxy
   wait_balanced "${nodes[@]}"
-  echo "Three nodes are ready after $((SECONDS - began)) s, with HAProxy in front of them."
+  echo "Three nodes are ready behind HAProxy (took $((SECONDS - began)) s)."
   keep_setup_token "$had_data"
   if [ -n "${DEMO:-}" ]; then choose_demo_admin; fi
   if [ -n "${ADMIN_EMAIL:-}" ] && [ -n "${ADMIN_PASSWORD:-}" ]; then make_admin "$ADMIN_EMAIL" "$ADMIN_PASSWORD"; fi
   if [ -n "${DEMO:-}" ]; then
-    start_demo || echo "The cluster runs without the demo." >&2
+    start_demo || echo "The cluster is running without demo data." >&2
   else
     stop_demo
     rm -f .run/demo/responders
@@ -452,7 +452,7 @@ start_cluster() {
 # for: a node is not ready without a majority.
 start_stopped() {
   local name stopped=()
-  [ -e .run/tls/dashboard1.crt ] || fail "there is no cluster yet; begin with make run"
+  [ -e .run/tls/dashboard1.crt ] || fail "no cluster found; create one with make run"
   check_all_ports
   for name in "${nodes[@]}" $(backups) haproxy $(demo_responders); do is_running "$name" || stopped+=("$name"); done
   make_certificates
@@ -460,13 +460,13 @@ start_stopped() {
   wait_ready "${nodes[@]}"
   for name in $(backups) haproxy $(demo_responders); do start_one "$name"; done
   wait_balanced "${nodes[@]}"
-  if [ ${#stopped[@]} -eq 0 ]; then echo "everything runs already"; else echo "started ${stopped[*]}"; fi
+  if [ ${#stopped[@]} -eq 0 ]; then echo "everything is already running"; else echo "started ${stopped[*]}"; fi
 }
 
 one_node() {
-  [ -n "${1:-}" ] || fail "say which node: make $2 NODE=dashboard2"
+  [ -n "${1:-}" ] || fail "specify a node, for example: make $2 NODE=dashboard2"
   number_of "$1" >/dev/null
-  [ -e ".run/tls/$1.crt" ] || fail "there is no cluster yet; begin with make run"
+  [ -e ".run/tls/$1.crt" ] || fail "no cluster found; create one with make run"
 }
 
 # A node that serves is not taken down while another one does not: without both nobody could write.
@@ -478,8 +478,8 @@ spare_others() {
     status=$(ask -o /dev/null -w '%{http_code}' --max-time 2 "$(url_of "$node")/health/ready") || true
     case "$status" in
       200 | 404) ;;
-      000) fail "$node does not answer, and without $1 as well nobody could write; first make start NODE=$node (or FORCE=1)" ;;
-      *) fail "$node is not ready yet, and without $1 as well nobody could write; try again once it is (or FORCE=1)" ;;
+      000) fail "$node is unreachable, so restarting $1 would block writes; run make start NODE=$node first (or set FORCE=1)" ;;
+      *) fail "$node is not ready yet, so restarting $1 would block writes; retry once $node is ready (or set FORCE=1)" ;;
     esac
   done
 }

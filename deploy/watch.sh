@@ -16,7 +16,7 @@ bring_back() {
   if [ -z "${starts_at[$name]:-}" ]; then
     if [ $((SECONDS - ${started_at[$name]:-0})) -gt "$calm_seconds" ]; then delay_of[$name]=1; fi
     starts_at[$name]=$((SECONDS + ${delay_of[$name]:-1}))
-    say "$name has died; it is started again in ${delay_of[$name]:-1} s$(last_words "$name")"
+    say "$name exited unexpectedly; restarting in ${delay_of[$name]:-1} s$(last_words "$name")"
   elif [ "$SECONDS" -ge "${starts_at[$name]}" ]; then
     starts_at[$name]=
     delay_of[$name]=$((2 * ${delay_of[$name]:-1}))
@@ -42,16 +42,16 @@ note_state() {
 
 note_leader() {
   [ -n "$1" ] && [ "$1" != "$seen_leader" ] || return 0
-  if [ -z "$seen_leader" ]; then say "$1 leads"; else say "$1 leads now, instead of $seen_leader"; fi
+  if [ -z "$seen_leader" ]; then say "$1 is the leader"; else say "leader changed from $seen_leader to $1"; fi
   seen_leader=$1
 }
 
 state_of_code() {
   case "$1" in
     200) echo "is ready" ;;
-    404) echo "drains" ;;
-    000) echo "does not answer" ;;
-    *) echo "is up, not ready" ;;
+    404) echo "is draining" ;;
+    000) echo "is unreachable" ;;
+    *) echo "is up but not ready" ;;
   esac
 }
 
@@ -99,7 +99,7 @@ watch_cluster() {
       fi
     done
     if [ -z "$alive" ]; then
-      say "everything was stopped"
+      say "all processes have stopped"
       return 0
     fi
     sleep 0.5

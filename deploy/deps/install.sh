@@ -21,7 +21,7 @@ candidate() {
   for name in ${1//|/ }; do
     if grep -A2 -xF "$name:" <<<"$versions" | grep -q 'Candidate: [0-9]'; then echo "$name" && return 0; fi
   done
-  echo "apt has no package ${1//|/ or }; continuing without it." >&2
+  echo "apt cannot find package ${1//|/ or }; continuing without it." >&2
 }
 
 block_services() {
@@ -61,7 +61,7 @@ finish() {
 run_dpkg_and_finish() {
   local log worker progress shown='' status=0
   log=$(mktemp)
-  trap 'interrupted=1; echo "Stopping as soon as dpkg has finished, so that no package stays half installed." >&2 || true' INT TERM HUP
+  trap 'interrupted=1; echo "Waiting for dpkg to finish before stopping, so that no package is left half-installed." >&2 || true' INT TERM HUP
   trap '' PIPE
   (
     trap '' INT TERM HUP
@@ -86,15 +86,15 @@ run_dpkg_and_finish() {
 
 # Another checkout's installation must not be mistaken for a leftover.
 exec 9<"${policy%/*}"
-flock -n 9 || { echo "Waiting for another installation" && flock 9; }
+flock -n 9 || { echo "Waiting for another installation to finish" && flock 9; }
 if has_our_policy; then
   run_dpkg_and_finish dpkg --force-confold --configure --pending
-  echo "Finished that installation, and removed its policy-rc.d."
+  echo "Completed the interrupted installation and removed its policy-rc.d."
 fi
 [ "$*" != --optional ] || exit 0
 
 echo "Updating apt's package lists"
-apt-get update -qq || echo "Continuing with the package lists that apt has." >&2
+apt-get update -qq || echo "Continuing with the existing package lists." >&2
 IFS='| ' read -ra names <<<"${*/--optional/}"
 versions=$(apt-cache policy "${names[@]}")
 packages=()
@@ -111,7 +111,7 @@ fi
 mapfile -t new < <(new_in_plan <<<"$plan")
 mapfile -t upgraded < <(upgraded_in_plan <<<"$plan")
 list "Installing these packages, including dependencies" "${new[@]}"
-list "Upgrading these packages, because the new ones require it" "${upgraded[@]}"
+list "Upgrading these packages to satisfy dependencies" "${upgraded[@]}"
 "${apt_install[@]}" --download-only "${packages[@]}" | show_downloads || exit 1
 trap '' INT TERM HUP
 block_services "${new[@]}"

@@ -14,9 +14,9 @@ flock 9
 if cat "${files[@]}" | cmp -s - "$stamp"; then exit 0; fi
 
 mapfile -t packages < <(sed -n 's/^    "\(.*\)": "\(.*\)".*/\1@\2/p' "$1/package.json")
-list "Missing npm packages, which go into $2" "${packages[@]}"
-may_install || { echo "Nothing is installed, because of INSTALL=$INSTALL." >&2; exit 1; }
-command -v npm >/dev/null || { echo "npm is missing; on Debian, run apt-get install npm" >&2; exit 1; }
+list "Missing npm packages in $2" "${packages[@]}"
+may_install || { echo "Skipping installation because INSTALL=$INSTALL is set." >&2; exit 1; }
+command -v npm >/dev/null || { echo "npm not found; on Debian, run apt-get install npm" >&2; exit 1; }
 cp "${files[@]}" "$2"
 (cd "$2" && npm ci --ignore-scripts --no-audit --no-fund --loglevel=error)
 cat "${files[@]}" >"$stamp"

@@ -18,7 +18,7 @@ async function ask(url, options = {}) {
     if (answer && answer.status < 500 && answer.status !== 429) return answer;
     await wait(250);
   }
-  throw new Error('the cluster does not answer');
+  throw new Error('the cluster is unreachable');
 }
 
 async function read() {

@@ -6,7 +6,7 @@ cd "$(dirname "$0")/../.."
 
 fail() { echo "$*" >&2; exit 1; }
 
-[ -e .run/redis ] || fail "first start the cluster with Redis clients: make run REDIS=1"
+[ -e .run/redis ] || fail "start the cluster with Redis enabled first: make run REDIS=1"
 deploy/deps/npm.sh deploy/example .run/example
 
 export URL=https://127.0.0.1:8440 NODE_EXTRA_CA_CERTS=$PWD/.run/tls/ca.crt NODE_PATH=$PWD/.run/example/node_modules
@@ -18,7 +18,7 @@ is_valid() {
 }
 is_valid || { build/patronusctl token add example --role operator --redis example-sessions --namespace example --private |
   sed -n 1p >.run/example/token; } ||
-  fail "log in as an administrator first: the first command of the tour in README.md, or build/patronusctl login"
+  fail "log in as an administrator first: run the first command of the tour in README.md, or build/patronusctl login"
 TOKEN=$(cat .run/example/token) SECRET=$(cat .run/example/secret)
 export TOKEN SECRET REDIS_URL="redis://example:$TOKEN@127.0.0.1:6380"
 

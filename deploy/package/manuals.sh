@@ -40,14 +40,14 @@ describe_verbs() {
 }
 
 {
-  page patronusd 8 'node of a Patronus cluster' '[OPTIONS]' --help
-  printf '.SH FILES\n.TP\n%s\nsettings of the service\n.TP\n%s\ncertificates, keys and the cluster secret\n.TP\n%s\ndata\n' \
+  page patronusd 8 'Patronus cluster node' '[OPTIONS]' --help
+  printf '.SH FILES\n.TP\n%s\nservice configuration\n.TP\n%s\ncertificates, keys and the cluster secret\n.TP\n%s\ndata directory\n' \
     /etc/patronus/patronusd.conf /etc/patronus/tls /var/lib/patronus
   printf '.SH "SEE ALSO"\n.BR patronusctl (1)\n'
 } >"$directory/patronusd.8"
 {
-  page patronusctl 1 'operates a Patronus cluster' '[OPTIONS] VERB' --help-all
-  echo '.SH VERBS'
+  page patronusctl 1 'manage a Patronus cluster' '[OPTIONS] COMMAND' --help-all
+  echo '.SH COMMANDS'
   describe_verbs
   printf '.SH "SEE ALSO"\n.BR patronusd (8)\n'
 } >"$directory/patronusctl.1"

@@ -9,7 +9,7 @@ prefix=$(realpath "$1")
 script=$(realpath "$0")
 # Libraries that another version of this script has built may lack something.
 if cmp -s "$script" "$prefix/complete"; then exit 0; fi
-command -v apt-get >/dev/null || { echo "make dist takes the sources of four libraries from apt; use cmake --install here" >&2; exit 1; }
+command -v apt-get >/dev/null || { echo "make dist needs apt to fetch the sources of four libraries; use cmake --install instead" >&2; exit 1; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 cd "$work"
@@ -22,7 +22,7 @@ os=$(sed -n 's/^ID=//p' /etc/os-release)
 # shellcheck disable=SC2016 # apt fills in the fields
 apt-get indextargets --format '$(ORIGIN) $(REPO_URI) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' |
   awk -v os="$os" 'tolower($1) == os { $1 = "deb-src"; print }' | sort -u >sources.list
-[ -s sources.list ] || { echo "apt has no lists of packages; run apt-get update" >&2; exit 1; }
+[ -s sources.list ] || { echo "no apt package lists found; run apt-get update" >&2; exit 1; }
 apt=(apt-get -qq -o "Dir::Etc::SourceList=$work/sources.list" -o Dir::Etc::SourceParts=- -o "Dir::State::Lists=$work/lists"
   -o "Dir::Cache=$work/cache" -o "APT::Sandbox::User=$(id -un)")
 echo "Fetching the sources of curl, prometheus-cpp, qrencode and wslay"

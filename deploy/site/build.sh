@@ -3,7 +3,7 @@
 # error, and so is a page that the index doesn't list.
 set -euo pipefail
 
-directory=$(realpath -m "${1:?name the directory for the site}")
-command -v mkdocs >/dev/null || { echo "mkdocs is missing; install it with deploy/deps.sh manual" >&2; exit 1; }
+directory=$(realpath -m "${1:?specify an output directory}")
+command -v mkdocs >/dev/null || { echo "mkdocs not found; install it with deploy/deps.sh manual" >&2; exit 1; }
 # Its option --quiet would hide the warnings, and --strict wouldn't count them.
 mkdocs build --config-file "$(dirname "$0")/mkdocs.yml" --site-dir "$directory" "${@:2}" 2>&1 | sed '/^INFO/d' >&2

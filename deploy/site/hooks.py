@@ -68,7 +68,7 @@ def on_config(config: Any) -> None:
 def on_nav(nav: Any, files: Any, **_: Any) -> None:
     for file in files.documentation_pages():
         if file.page not in nav.pages:
-            log.warning("No table of %s lists %s, so the navigation lacks it", INDEX, file.src_path)
+            log.warning("No table in %s lists %s, so the page is missing from the navigation", INDEX, file.src_path)
 
 
 def on_post_build(config: Any) -> None:

@@ -59,7 +59,7 @@ function show(typed) {
   const words = lunr.tokenizer(typed).filter(lunr.stopWordFilter).map(String);
   const found = words.length > 0 ? find(words) : [];
   document.getElementById('summary')?.replaceChildren(
-    words.length > 0 ? `Sections found: ${found.length}` : 'Type what you are looking for into the search field.');
+    words.length > 0 ? `Sections found: ${found.length}` : 'Enter a search term.');
   document.getElementById('results')?.replaceChildren(...found.slice(0, RESULTS_MAX).map(result));
 }
 
