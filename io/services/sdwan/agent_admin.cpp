@@ -49,18 +49,18 @@ Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
   }
   for (const std::string& name : wanted.sites) {
     const Site* site = tables.site(name) != nullptr ? tables.site(name) : tables.site_by_name(name);
-    if (site == nullptr) return Problem::invalid("no_such_site", "there is no site \"" + name + "\"");
+    if (site == nullptr) return Problem::invalid("no_such_site", "unknown site \"" + name + "\"");
     if (!wanted.replace && tables.agents().active(site->id) != nullptr) {
-      return Problem::conflict("site_has_agent",
-                               "site \"" + site->fields.name +
-                                   "\" has an agent; with --replace, the machine that joins "
-                                   "takes its place");
+      return Problem::conflict(
+          "site_has_agent",
+          "site \"" + site->fields.name +
+              "\" already has an agent; use --replace to let the joining machine replace it");
     }
     ids.push_back(site->id);
   }
   if (ids.empty())
-    return Problem::invalid("no_such_site",
-                            wanted.all ? "there are no sites" : "no site has the tag \"" + wanted.tag + "\"");
+    return Problem::invalid("no_such_site", wanted.all ? "no sites are configured"
+                                                       : "no site has the tag \"" + wanted.tag + "\"");
   std::ranges::sort(ids);
   ids.erase(std::ranges::unique(ids).begin(), ids.end());
   return ids;
@@ -69,11 +69,11 @@ Checked<std::vector<std::string>> sites_to_invite(const Tables& tables,
 Problem site_invitation_problem(const WriteResult& result) {
   if (result.outcome != Outcome::kLimitReached) return write_problem(result);
   const std::string most = std::to_string(result.number);
-  return Problem::insufficient_storage(
-      "limit_reached",
-      (result.number == limits::kInvitedSitesMax ? "all invitations together name at most " + most + " sites"
-                                                 : "there are at most " + most + " invitations for sites") +
-          "; withdraw some with patronusctl site uninvite");
+  return Problem::insufficient_storage("limit_reached",
+                                       (result.number == limits::kInvitedSitesMax
+                                            ? "site invitations are limited to a total of " + most + " sites"
+                                            : "the cluster is limited to " + most + " site invitations") +
+                                           "; withdraw some with patronusctl site uninvite");
 }
 
 // The word that patronusctl site join takes; empty without addresses.
@@ -95,9 +95,9 @@ Step invite_sites(View& node, Call& call, Now now) {
   const auto check = [&](json::Fields& in) {
     const std::array given{!wanted.sites.empty(), !wanted.tag.empty(), wanted.all};
     if (std::ranges::count(given, true) != 1 && !in.is_wrong("sites"))
-      in.error("sites", "or tag or all must be given, and only one of them");
+      in.error("sites", "or tag or all is required; specify exactly one");
     if (!in.is_wrong("addresses") && !in.is_wrong("authorities") && !has_usable_authorities(wanted))
-      in.error("authorities", "must be one to four certificates in PEM");
+      in.error("authorities", "must contain one to four PEM certificates");
   };
   if (auto wrong = read_into(wanted, call, check, {limits::kHttpBodyBytesMax, limits::kSitesMax + 64}))
     return std::move(*wrong);
@@ -107,9 +107,9 @@ Step invite_sites(View& node, Call& call, Now now) {
   const size_t left_out = std::erase_if(
       ids, [&](const std::string& id) { return !wanted.replace && tables.agents().active(id) != nullptr; });
   if (ids.empty()) {
-    return Problem::conflict("site_has_agent",
-                             "each of these sites has an agent; with --replace, the machines that join take "
-                             "their places");
+    return Problem::conflict(
+        "site_has_agent",
+        "all of these sites already have an agent; use --replace to let the joining machines replace them");
   }
   const std::string secret = node.crypto.random(auth::kSiteInvitationSecretBytes);
   const std::string hash = site_secret_hash(secret, node.crypto);
@@ -164,7 +164,7 @@ Step list_site_agents(View& node, const http::Request& request, const ReadResult
   const std::string* state = request.param("state");
   if (state != nullptr && std::ranges::count(kAgentStateNames, *state) == 0)
     return Problem::bad_request("bad_parameter",
-                                "state is none, online, silent or revoked, not '" + *state + "'");
+                                "state must be none, online, silent or revoked, not '" + *state + "'");
   const PageWanted wanted = page_in(request);
   Pager<contract::SiteAgentView> page(wanted, read);
   const SiteTable::Rows& sites = node.state.tables().sites();
@@ -190,7 +190,7 @@ Step revoke_site_agent(View&, Call& call, Now) {
   return write_for(call, SiteAgentOp{RevokeAgentOp{id}}, [](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kOk) return no_content();
     if (result.outcome == Outcome::kNotFound)
-      return Problem::not_found("no_agent", "the site has no agent, or it is revoked already");
+      return Problem::not_found("no_agent", "the site has no agent, or its agent is already revoked");
     return result.outcome == Outcome::kNoSuchSite ? no_such("site") : write_problem(result);
   });
 }
@@ -198,61 +198,61 @@ Step revoke_site_agent(View&, Call& call, Now) {
 const Operation kAgentAdminOperations[] = {
     {.route = contract::kInviteSites,
      .id = "inviteSites",
-     .summary = "Creates an invitation with which the machine of each of these sites can join once",
+     .summary = "Create an invitation that lets one machine join for each of the given sites",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kSiteRouting,
      .writes = true,
      .body = {.schema = object<contract::SiteInvitationWanted>(), .is_large = true},
-     .results = {{201, "The invitation. Its secret is shown only now."}},
+     .results = {{201, "The invitation. Its secret is shown only once."}},
      .errors = {409, 507},
      .handler = invite_sites},
     {.route = contract::kListSiteInvitations,
      .id = "siteInvitations",
-     .summary = "The invitations for sites that haven't expired, without their secrets",
+     .summary = "List unexpired site invitations, without their secrets",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The one that expires first comes first."}},
+     .results = {{200, "The invitations, sorted by expiry time, earliest first."}},
      .handler = list_site_invitations},
     {.route = contract::kWithdrawSiteInvitation,
      .id = "withdrawSiteInvitation",
-     .summary = "Withdraws an invitation; the agents that have joined with it stay",
+     .summary = "Withdraw an invitation; agents that have already joined are not affected",
      .need = Need::kAdmin,
      .since = protocol::kSiteRouting,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{204, "It is withdrawn."}},
+     .results = {{204, "The invitation was withdrawn."}},
      .errors = {404},
      .handler = withdraw_site_invitation},
     {.route = contract::kListSiteAgents,
      .id = "siteAgents",
-     .summary = "The agent of each site; a site without one has the state none",
+     .summary = "List site agents; sites without an agent have the state none",
      .need = Need::kViewer,
      .query = {kLimit,
                kCursor,
-               {"state", contract::kAgentState, "Only those in this state."},
+               {"state", contract::kAgentState, "Filter by agent state."},
                kConsistency,
                kMinRevision,
                kMaxStaleness},
-     .results = {{200, "A page, in the order of the sites' ids.", {kStaleness}}},
+     .results = {{200, "A page of agents, sorted by site ID.", {kStaleness}}},
      .handler = reading(Consistency::kLinearizable, list_site_agents)},
     {.route = contract::kGetSiteAgent,
      .id = "siteAgent",
-     .summary = "The agent of a site",
+     .summary = "Get a site's agent",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "Its state is none if no machine has joined.", {kStaleness}}},
+     .results = {{200, "The agent. Its state is none if no machine has joined.", {kStaleness}}},
      .errors = {404},
      .handler = reading(Consistency::kLinearizable, get_site_agent)},
     {.route = contract::kRevokeSiteAgent,
      .id = "revokeSiteAgent",
-     .summary = "Revokes the agent of a site, and gives the site a new probe key",
-     .description = "Invitations that exist can't claim the site afterwards.",
+     .summary = "Revoke a site's agent and rotate the site's probe key",
+     .description = "Existing invitations can no longer be used to claim the site.",
      .need = Need::kOperator,
      .since = protocol::kSiteRouting,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{204, "It is revoked."}},
+     .results = {{204, "The agent was revoked."}},
      .errors = {404},
      .handler = revoke_site_agent},
 };

@@ -42,12 +42,12 @@ std::optional<PathVerdict> verdict_from(const Tables& tables, const Site& site,
 void check_reach(json::Fields& in, const std::optional<contract::AgentReachView>& reach) {
   if (!reach) return;
   if (!reach->tunnel_key.empty() && !contract::is_tunnel_key(reach->tunnel_key))
-    in.error("reach", "has a tunnel_key that is not 32 bytes in base64");
+    in.error("reach", "contains an invalid tunnel_key: expected 32 base64-encoded bytes");
   const auto is_wrong = [](const std::string& text) {
     return !text.empty() && !Network::parse_address(text);
   };
   if (std::ranges::any_of(reach->inside, is_wrong) || std::ranges::any_of(reach->learned, is_wrong))
-    in.error("reach", "has a text that is not an IP address");
+    in.error("reach", "contains an invalid IP address");
 }
 
 }  // namespace patronus::api

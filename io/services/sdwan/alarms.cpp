@@ -61,9 +61,9 @@ sdwan::Alarms current_alarms(const SdwanService& node, Now now) {
          .site = site,
          .line = is_line ? &*line : nullptr,
          .since_wall_ms = event.began_at.unix_ms,
-         .text = (is_line ? "the " + line->interface_type + " line of " + name + " (" + line->address + ")"
+         .text = (is_line ? "the " + line->interface_type + " uplink of " + name + " (" + line->address + ")"
                           : name) +
-                 " answers at the moment, but has failed " + std::to_string(event.flaps + 1) + " times",
+                 " is currently reachable, but has gone down " + std::to_string(event.flaps + 1) + " times",
          .remedy = event.remedy});
   }
   if (alarms.all.size() > present) std::ranges::stable_partition(alarms.all, &sdwan::Alarm::is_critical);
@@ -114,8 +114,9 @@ Step list_alarms(SdwanService& node, Call& call, Now now) {
 const Operation kAlarmOperations[] = {
     {.route = contract::kListAlarms,
      .id = "alarms",
-     .summary = "What is wrong with sites, lines and policies, grouped by cause",
-     .description = "From this node's own state, also without a leader. The most serious alarm comes first.",
+     .summary = "List alarms for sites, uplinks and policies, grouped by cause",
+     .description = "Served from this node's local state, even when there is no leader. Sorted by severity, "
+                    "highest first.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
@@ -133,17 +134,16 @@ std::vector<findings::Finding> alarm_findings(const SdwanService& node, Now now)
   if (node.settings.values().probe_interval == Duration{0} &&
       std::ranges::any_of(node.state.tables().paths(), has_result)) {
     found.push_back({findings::Severity::kOk, "probes_off", "",
-                     "probe_interval is 0, so sites and paths show their last results, however old those are",
-                     "give it a time such as 1s to measure them again", "", false, "warning"});
+                     "probe_interval is 0, so sites and paths show their last results, which may be stale",
+                     "set it to a duration such as 1s to resume probing", "", false, "warning"});
   }
   for (const contract::AlarmView& alarm : alarms.items) {
     findings::Finding& one = found.emplace_back();
     one.alarm = alarm.severity;
     if (found.size() > limits::kAlarmFindingsMax) {
       one.code = "more_alarms";
-      one.text =
-          "alarms that are not listed here: " + std::to_string(alarms.total - limits::kAlarmFindingsMax);
-      one.remedy = "`patronusctl alarm list` shows them";
+      one.text = "additional alarms not shown: " + std::to_string(alarms.total - limits::kAlarmFindingsMax);
+      one.remedy = "run `patronusctl alarm list` to see all alarms";
       break;
     }
     one.code = alarm.code;
@@ -172,7 +172,7 @@ events::Survey survey_alarms(const SdwanService& node, const events::SubjectIds&
                                .severity = alarm.is_critical ? contract::EventSeverity::kCritical
                                                              : contract::EventSeverity::kWarning,
                                .text = std::move(alarm.text),
-                               .remedy = alarm.remedy + ". This shows more: " + command,
+                               .remedy = alarm.remedy + ". For details, run: " + command,
                                .command = command,
                                .began_at = {alarm.code.ends_with("_down") ? alarm.since_wall_ms : 0}});
   }

@@ -43,7 +43,7 @@ std::optional<Problem> overlap_problem(SdwanService& node, const ImportPlan<Poli
   if (!overlap) return std::nullopt;
   return Problem::conflict(
       "policy_overlap",
-      overlap->text + "; give the two policies different priorities, of which the lower wins");
+      overlap->text + "; assign different priorities to the two policies (the lower number wins)");
 }
 
 Step put_entity(const EntityKind& kind, SdwanService& node, Call& call, TableOp op) {

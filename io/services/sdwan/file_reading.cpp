@@ -39,7 +39,8 @@ void read_json_file(const std::string& text, const FileForm& form, std::vector<j
     whole.swap(items);
   }
   json::Fields in(whole);
-  if (in.optional_value("cursor") != nullptr) in.error("cursor", "shows that this is only a page of a list");
+  if (in.optional_value("cursor") != nullptr)
+    in.error("cursor", "indicates that the file contains only one page of a list");
   (void)in.optional_value("revision");
   in.required_objects(in.has("items") ? "items" : form.list, form.items_max, [&](json::Fields& item) {
     skip_read_only(item);
@@ -63,8 +64,9 @@ sheets::Choices choices_in(std::string_view text, std::span<const sheets::Column
     } else if (!trimmed(line).empty()) {
       std::string names;
       for (const sheets::Column& one : columns) names.append(one.name).append(", ");
-      errors.push_back({"the choice of columns:",
-                        sheets::shown(line) + " must be a heading, =, and one of " + names + "none"});
+      errors.push_back({"column mapping:", sheets::shown(line) +
+                                               " must have the form HEADING=COLUMN, where COLUMN is one of " +
+                                               names + "none"});
     }
   }
   return choices;
@@ -109,9 +111,9 @@ void read_rows(sheets::Sheet& sheet, const FileForm& form, const sheets::Choices
     if (dropped.empty()) break;
     for (const auto& [column, why] : dropped) {
       sheets::Heading& heading = *std::ranges::find(sheet.headings, column, &sheets::Heading::column);
-      notes.push_back("the column " + sheets::shown(heading.text) +
-                      " was ignored, since it doesn't hold what " + std::string(form.columns[column].name) +
-                      " needs; " + why);
+      notes.push_back("ignored column " + sheets::shown(heading.text) +
+                      " because its values are not valid for " + std::string(form.columns[column].name) +
+                      "; " + why);
       heading.column = sheets::kNoColumn;
       sheet.has_column[column] = false;
       for (sheets::SheetRow& row : sheet.rows) row.cells[column].clear();
@@ -145,7 +147,7 @@ std::optional<int64_t> SheetErrors::number(const sheets::SheetRow& row, size_t c
   add(row.number, column,
       value == nullptr
           ? read.message()
-          : sheets::shown(cell) + " is not between " + std::to_string(std::llround(range.least)) + " and " +
+          : sheets::shown(cell) + " must be between " + std::to_string(std::llround(range.least)) + " and " +
                 std::to_string(std::llround(range.most)));
   return std::nullopt;
 }
@@ -164,7 +166,7 @@ void read_file(std::string_view bytes, const FileForm& form, const FileOptions& 
     // A title of a sheet may begin with '[' too.
     const std::string_view in_list = text.starts_with('[') ? trimmed(text.substr(1)) : text;
     if (in_list.starts_with('{') || in_list == "]") {
-      if (!chosen.columns.empty()) return refuse({0, "", "is JSON, which has no columns to choose"});
+      if (!chosen.columns.empty()) return refuse({0, "", "is JSON, so column mappings do not apply"});
       return read_json_file(std::get<sheets::FileText>(decoded).text, form, file.errors);
     }
   }
@@ -193,7 +195,7 @@ void read_file(std::string_view bytes, const FileForm& form, const FileOptions& 
     file.columns.push_back({std::move(heading.text), std::string(meaning), std::move(heading.samples)});
   }
   for (const auto& [heading, column] : chosen.columns)
-    refuse({sheet.header_row, "", "has no heading " + sheets::shown(heading)});
+    refuse({sheet.header_row, "", "missing column heading " + sheets::shown(heading)});
 }
 
 }  // namespace patronus::api

@@ -56,12 +56,13 @@ Checked<history::Query> history_query(const http::Request& request, int64_t now_
   const std::optional<int64_t> from =
       time_of(kHistoryFrom, to.value_or(0) - limits::kHistoryRangeDefaultSeconds);
   if (!to || !from)
-    return Problem::bad_request("bad_parameter", "from and to are times such as 2026-03-01T12:00:00Z");
+    return Problem::bad_request("bad_parameter",
+                                "from and to must be timestamps such as 2026-03-01T12:00:00Z");
   if (*from >= *to) return Problem::bad_request("bad_parameter", "from must be before to");
   const std::optional<int64_t> points = number_in(request, kHistoryPoints);
   if (!points)
     return Problem::bad_request(
-        "bad_parameter", "points is a whole number from 3 to " + std::to_string(limits::kHistoryPointsMax));
+        "bad_parameter", "points must be an integer from 3 to " + std::to_string(limits::kHistoryPointsMax));
   query.from = *from;
   query.to = *to;
   query.step = history::step_for(*from, *to, *points);
@@ -118,15 +119,14 @@ Step get_timeseries(SdwanService& node, Call& call, Now now) {
 const Operation kHistoryOperations[] = {
     {.route = contract::kGetTimeseries,
      .id = "timeseries",
-     .summary = "What this node has measured of itself and of the others, for up to 30 days",
-     .description = "Each sample has the mean of `step_seconds`, and the highest value as `max_...`. Samples "
-                    "are missing "
-                    "for the time in which the node did not run.",
+     .summary = "Get up to 30 days of this node's measurements of itself and its peers",
+     .description = "Each sample contains the mean over `step_seconds`, and the maximum as `max_...`. There "
+                    "are no samples for periods when the node was not running.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .query = {kHistoryFrom, kHistoryTo, kHistoryPoints, kAboutNode},
-     .results = {{200, "Samples, the oldest first."}},
+     .results = {{200, "The samples, oldest first."}},
      .handler = get_timeseries},
 };
 

@@ -14,8 +14,8 @@
 namespace patronus::api {
 
 inline constexpr Parameter kHistoryFrom{"from", kTime,
-                                        "Where the history begins: by default an hour before `to`."};
-inline constexpr Parameter kHistoryTo{"to", kTime, "Where the history ends: by default now."};
+                                        "Start of the time range. Defaults to one hour before `to`."};
+inline constexpr Parameter kHistoryTo{"to", kTime, "End of the time range. Defaults to the current time."};
 inline constexpr Parameter kHistoryPoints{
     "points", integer(3, limits::kHistoryPointsMax, limits::kHistoryPointsDefault),
     "The maximum number of samples."};

@@ -117,8 +117,8 @@ void note_similar_names(const Rows& present, const ImportPlan<Fields>& plan,
   for (const auto& step : plan.steps) {
     const auto [other, is_new] = names.emplace(folded(step.fields.name), &step.fields.name);
     if (step.before == nullptr && !is_new && notes.size() < limits::kImportItemsShown)
-      notes.push_back("'" + step.fields.name + "' is new, although it is nearly the name '" + *other->second +
-                      "'");
+      notes.push_back("'" + step.fields.name + "' is treated as a new name, although it closely resembles '" +
+                      *other->second + "'");
   }
 }
 
@@ -143,7 +143,7 @@ std::optional<Problem> fit_into_entry(Op& op, const ImportPlan<Fields>& plan) {
   if (bytes <= kImportOpBytesMax) return std::nullopt;
   return Problem::too_large(
       "import_too_large",
-      "nothing was imported: the changes are too large for one step; split the file into " +
+      "nothing was imported: the changes are too large for a single import; split the file into " +
           std::to_string(bytes / kImportOpBytesMax + 1) + " parts");
 }
 
@@ -215,7 +215,8 @@ void clean_names(const Tables& tables, TableFile<ImportSitesOp>& file) {
   std::set<std::string_view> seen;
   for (const ImportedSite& site : file.op.rows) {
     if (cleaned.contains(site.name()) && !seen.insert(site.name()).second)
-      file.errors.push_back({"site '" + site.name() + "', name:", "is there twice, once with a stray space"});
+      file.errors.push_back(
+          {"site '" + site.name() + "', name:", "appears twice, once with stray whitespace"});
   }
 }
 
@@ -229,8 +230,8 @@ void note_shared_addresses(const Tables& tables, TableFile<ImportSitesOp>& file)
           is_of_file ? owners.try_emplace(line.address, site.name).first : owners.find(line.address);
       if (at != owners.end() && at->second != site.name && !is_automatic(line.address) &&
           file.notes.size() < kSharedAddressNotesMax)
-        file.notes.push_back("the sites '" + std::string(at->second) + "' and '" + site.name +
-                             "' both have the line " + line.address);
+        file.notes.push_back("sites '" + std::string(at->second) + "' and '" + site.name +
+                             "' share the uplink address " + line.address);
     }
   };
   for (const ImportedSite& site : file.op.rows) {
@@ -253,12 +254,12 @@ void compare_with_state(ImportedSite& site, const Site* before, protocol::Versio
   for (const SiteEndpoint& line : site.fields.endpoints) {
     if (std::ranges::count(before->fields.endpoints, line.address, &SiteEndpoint::address) == 0) ++lines;
     if (!line.has_cost() && is_free(before, line.address) && file.notes.size() < limits::kImportItemsShown)
-      file.notes.push_back("the line " + line.address + " of '" + site.name() +
-                           "' has no cost in the file, and keeps the cost 0");
+      file.notes.push_back("uplink " + line.address + " of '" + site.name() +
+                           "' has no cost in the file, so its cost remains 0");
   }
   if (file.op.adds_lines && lines > limits::kSiteEndpointsMax) {
     file.errors.push_back({place, "the site would have " + std::to_string(lines) +
-                                      " endpoints, but may have " +
+                                      " uplinks, but the limit is " +
                                       std::to_string(limits::kSiteEndpointsMax)});
   }
 }
@@ -292,7 +293,7 @@ Step export_response(SdwanService& node, const http::Request& request, const Rea
   const std::string* given = request.param("format");
   const std::string format = given == nullptr ? "json" : *given;
   if (format != "csv" && format != "json")
-    return Problem::bad_request("bad_parameter", "format is csv or json, not '" + format + "'");
+    return Problem::bad_request("bad_parameter", "format must be csv or json, not '" + format + "'");
   const std::string& table = request.segments[2];
   const Tables& tables = node.state.tables();
   const bool as_json = format == "json";
@@ -304,25 +305,27 @@ Step export_response(SdwanService& node, const http::Request& request, const Rea
   return response;
 }
 
-constexpr Parameter kFileFormat{"format", one_of("json csv"), "By default json."};
-constexpr Parameter kSheetName{"sheet", kText, "Of a workbook. By default the sheet whose header fits best."};
+constexpr Parameter kFileFormat{"format", one_of("json csv"), "File format. Defaults to json."};
+constexpr Parameter kSheetName{"sheet", kText,
+                               "The worksheet to import. Defaults to the sheet whose header matches best."};
 constexpr Parameter kChosenColumns{
-    "columns", kText, "Lines of HEADING=COLUMN, which say what a heading means. The column none ignores it."};
-constexpr Parameter kOnlyColumns{"only_columns", kFlag,
-                                 "1: imports nothing, and lists the columns even if the file has errors."};
+    "columns", kText, "Column mappings, one HEADING=COLUMN per line. Map a heading to none to ignore it."};
+constexpr Parameter kOnlyColumns{
+    "only_columns", kFlag, "If 1, list the columns without importing anything, even if the file has errors."};
 constexpr Parameter kAddsLines{
-    "add", kFlag, "1: sites keep the lines that the file doesn't name, and empty cells remove nothing."};
-constexpr Parameter kDefaultPort{"default_port", integer(1, UINT16_MAX), "For addresses that have no port."};
+    "add", kFlag,
+    "If 1, keep uplinks that are not listed in the file, and leave values unchanged for empty cells."};
+constexpr Parameter kDefaultPort{"default_port", integer(1, UINT16_MAX),
+                                 "The port to use for addresses that do not specify one."};
 constexpr Content kTableFile{.schema = kAnything, .media_type = "*/*", .is_file = true};
 constexpr std::string_view kAboutImports =
-    "The body is CSV, JSON or an .xlsx workbook, as the export writes it or a spreadsheet saves it. Rows are "
-    "matched by name; "
-    "others stay, and so does what a missing column would say. All rows are imported or none: 422 lists the "
-    "errors by row and column.";
+    "The body is CSV, JSON or an .xlsx workbook, either exported by Patronus or saved from a spreadsheet. "
+    "Rows are matched by name. Entries and columns that are missing from the file are left unchanged. The "
+    "import is atomic: a 422 response lists the errors by row and column.";
 const Operation kSiteImport{
     .route = contract::kImportSites,
     .id = "importSites",
-    .summary = "Creates and changes sites from a file",
+    .summary = "Create and update sites from a file",
     .description = kAboutImports,
     .need = Need::kOperator,
     .freshness = Freshness::kCaughtUp,
@@ -330,16 +333,16 @@ const Operation kSiteImport{
     .query = {kDryRun, kSheetName, kChosenColumns, kOnlyColumns, kAddsLines, kDefaultPort, kRedirect},
     .headers = {kIdempotencyKey},
     .body = kTableFile,
-    .results = {{200, "What was done."}},
+    .results = {{200, "The import result."}},
     .errors = {409, 422},
     .handler = import_sites};
 const Operation kSiteExport{.route = contract::kExportSites,
                             .id = "exportSites",
-                            .summary = "All sites as a file",
+                            .summary = "Export all sites to a file",
                             .need = Need::kViewer,
                             .query = {kFileFormat, kConsistency, kMinRevision, kMaxStaleness},
-                            .results = {{200, "As JSON.", {kStaleness}, kAnything},
-                                        {200, "As CSV.", {kStaleness}, kText, "text/csv"}},
+                            .results = {{200, "The export in JSON format.", {kStaleness}, kAnything},
+                                        {200, "The export in CSV format.", {kStaleness}, kText, "text/csv"}},
                             .handler = reading(Consistency::kLinearizable, export_response)};
 
 const Operation kImportOperations[] = {
@@ -347,7 +350,7 @@ const Operation kImportOperations[] = {
     kSiteExport,
     {.route = contract::kImportPolicies,
      .id = "importPolicies",
-     .summary = "Creates and changes policies from a file",
+     .summary = "Create and update policies from a file",
      .description = kAboutImports,
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
@@ -355,10 +358,10 @@ const Operation kImportOperations[] = {
      .query = {kDryRun, kSheetName, kChosenColumns, kOnlyColumns, kRedirect},
      .headers = {kIdempotencyKey},
      .body = kTableFile,
-     .results = {{200, "What was done."}},
+     .results = {{200, "The import result."}},
      .errors = {409, 422},
      .handler = import_policies},
-    like(kSiteExport, contract::kExportPolicies, "exportPolicies", "All policies as a file",
+    like(kSiteExport, contract::kExportPolicies, "exportPolicies", "Export all policies to a file",
          reading(Consistency::kLinearizable, export_response)),
 };
 

@@ -31,11 +31,14 @@ class NetworkMetrics {
   void add_alarms(const std::vector<sdwan::Alarm>& alarms) {
     for (const char* severity : {"critical", "warning"}) {
       const auto count = std::ranges::count(alarms, std::string_view(severity), &sdwan::Alarm::severity);
-      add("patronus_alarms", "Alarms of the network", {{"severity", severity}}, static_cast<double>(count));
+      add("patronus_alarms", "Number of active network alarms", {{"severity", severity}},
+          static_cast<double>(count));
     }
     for (const sdwan::Alarm* alarm : chosen("alarms", alarms, [](const auto&) { return true; })) {
       const Policy* policy = alarm->policy();
-      add("patronus_alarm", "Policies that have no usable path for this cause; missing without the alarm",
+      add("patronus_alarm",
+          "Number of policies left without a usable path by this alarm's cause; absent when the alarm is not "
+          "active",
           {{"code", std::string(alarm->code)},
            {"severity", std::string(alarm->severity())},
            {"site", alarm->site == nullptr ? "" : alarm->site->fields.name},
@@ -55,10 +58,11 @@ class NetworkMetrics {
       const Site& site = row->second;
       const sdwan::SiteHealth health = sdwan::health_of(tables_, site);
       const Labels labels{{"site", site.fields.name}};
-      add("patronus_site_endpoints", "Endpoints of the site", labels,
+      add("patronus_site_endpoints", "Number of uplinks at the site", labels,
           static_cast<double>(site.fields.endpoints.size()));
       if (health.since_wall_ms != 0) {
-        add("patronus_site_endpoints_reachable", "Those that answer; missing until they were probed", labels,
+        add("patronus_site_endpoints_reachable",
+            "Number of reachable uplinks at the site; absent until they have been probed", labels,
             static_cast<double>(health.reachable));
       }
       add("patronus_site_in_maintenance", "1 during the site's maintenance window", labels,
@@ -82,15 +86,16 @@ class NetworkMetrics {
       const PolicyTotals totals = totals_of(row->second);
       if (totals.within + totals.outside > 0) {
         add("patronus_policy_within_limits",
-            "1 if the policy has a usable path; missing while it isn't measured", labels,
+            "1 if the policy has a usable path; absent while the policy is not being measured", labels,
             totals.outside == 0 ? 1 : 0);
       }
       if (totals.switches)
-        add("patronus_policy_switches_total", "Changes of the policy's path", labels,
+        add("patronus_policy_switches_total", "Number of times the policy has switched paths", labels,
             static_cast<double>(*totals.switches));
       if (row->second.fields.source_tag.empty()) continue;
-      add("patronus_policy_pairs_outside_limits", "Pairs of a policy from a tag that have no usable path",
-          labels, static_cast<double>(totals.outside));
+      add("patronus_policy_pairs_outside_limits",
+          "Number of site pairs of a tag-based policy that have no usable path", labels,
+          static_cast<double>(totals.outside));
     }
   }
 
@@ -139,8 +144,8 @@ class NetworkMetrics {
       std::ranges::stable_partition(all, [&](const auto* row) { return has_problem(*row); });
       all.resize(limits::kMeasuredObjects);
     }
-    add("patronus_network_unlisted", "Those that have no metrics of their own", {{"kind", kind}},
-        static_cast<double>(rows.size() - all.size()));
+    add("patronus_network_unlisted", "Number of objects omitted from the per-object metrics",
+        {{"kind", kind}}, static_cast<double>(rows.size() - all.size()));
     return all;
   }
 
@@ -161,12 +166,13 @@ class NetworkMetrics {
                         {"destination", destination.fields.name},
                         {"destination_line", line_of(destination, path.key.destination_endpoint)}};
     add("patronus_path_up", "1 unless the path is down", labels, path.status == PathStatus::kDown ? 0 : 1);
-    add("patronus_path_loss_ratio", "Share of its probes that are lost", labels, path.loss_ppm / 1e6);
-    add("patronus_path_score", "Its quality for calls, 0 to 100", labels, path.score);
+    add("patronus_path_loss_ratio", "Fraction of probes lost on the path", labels, path.loss_ppm / 1e6);
+    add("patronus_path_score", "Call quality score of the path, from 0 to 100", labels, path.score);
     if (path.status == PathStatus::kDown) return;
-    add("patronus_path_latency_seconds", "Its round trip; missing while it is down", labels,
+    add("patronus_path_latency_seconds", "Round-trip time of the path; absent while the path is down", labels,
         path.latency_us / 1e6);
-    add("patronus_path_jitter_seconds", "Its jitter; missing while it is down", labels, path.jitter_us / 1e6);
+    add("patronus_path_jitter_seconds", "Jitter of the path; absent while the path is down", labels,
+        path.jitter_us / 1e6);
   }
 
   const Tables& tables_;

@@ -149,11 +149,12 @@ Step pairs_response(SdwanService& node, const http::Request& request, const Read
   return page.response();
 }
 
-constexpr Parameter kPairSite{"site", kText, "Only those with this site at either end."};
-constexpr Parameter kPairCompliance{"compliance", contract::kCompliance, "Only those with this compliance."};
-constexpr Parameter kPairState{"state", contract::kEndState, "Only those with this state at either end."};
-constexpr Parameter kPairPaths{
-    "paths", kFlag, "1: with each pair's paths and the reasons for their use. Pages may then be shorter."};
+constexpr Parameter kPairSite{"site", kText, "Only pairs with this site at either end."};
+constexpr Parameter kPairCompliance{"compliance", contract::kCompliance, "Filter by compliance status."};
+constexpr Parameter kPairState{"state", contract::kEndState, "Only pairs with this state at either end."};
+constexpr Parameter kPairPaths{"paths", kFlag,
+                               "If 1, include each pair's paths and the reason why each is or is not used. "
+                               "Pages may be shorter as a result."};
 
 Step list_pairs(SdwanService& node, Call& call, Now now) {
   using Choices = std::span<const std::string_view>;
@@ -161,7 +162,7 @@ Step list_pairs(SdwanService& node, Call& call, Now now) {
        {std::pair(&kPairCompliance, Choices(kCompliances)), std::pair(&kPairState, Choices(kEndStates))}) {
     const std::string* given = call.request.param(parameter->name);
     if (given == nullptr || std::ranges::count(choices, *given) > 0) continue;
-    return Problem::bad_request("bad_parameter", std::string(parameter->name) + " is one of " +
+    return Problem::bad_request("bad_parameter", std::string(parameter->name) + " must be one of " +
                                                      std::string(parameter->schema.choices) + ", not '" +
                                                      *given + "'");
   }
@@ -172,20 +173,20 @@ Step list_pairs(SdwanService& node, Call& call, Now now) {
 const Operation kPairOperations[] = {
     {.route = contract::kListPairs,
      .id = "pairs",
-     .summary =
-         "Each policy with each of its source sites: the selected path, and what the agents have applied",
+     .summary = "List the site pairs of all policies, with the selected path and the routes applied by "
+                "the agents",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor, kPairSite, kPairCompliance,
                kPairState, kPairPaths},
-     .results = {{200, "A page.", {kStaleness}}},
+     .results = {{200, "A page of pairs.", {kStaleness}}},
      .handler = list_pairs},
     {.route = contract::kListPolicyPairs,
      .id = "policyPairs",
-     .summary = "The pairs of one policy",
+     .summary = "List a policy's site pairs",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor, kPairSite, kPairCompliance,
                kPairState, kPairPaths},
-     .results = {{200, "A page.", {kStaleness}}},
+     .results = {{200, "A page of pairs.", {kStaleness}}},
      .errors = {404},
      .handler = list_pairs},
 };

@@ -61,7 +61,8 @@ Step paths_response(SdwanService& node, const http::Request& request, const Read
 Step list_paths(SdwanService& node, Call& call, Now now) {
   const std::string* status = call.request.param("status");
   if (status != nullptr && *status != "up" && *status != "degraded" && *status != "down")
-    return Problem::bad_request("bad_parameter", "status is up, degraded or down, not '" + *status + "'");
+    return Problem::bad_request("bad_parameter",
+                                "status must be up, degraded or down, not '" + *status + "'");
   return reading(Consistency::kStale, paths_response).run(node, call, now);
 }
 
@@ -72,24 +73,26 @@ Step get_path(SdwanService& node, const http::Request& request, const ReadResult
 }
 
 constexpr Parameter kMinutes{"minutes", integer(1, limits::kSampleMinutesMax, 10),
-                             "How far back samples go."};
+                             "Number of minutes of samples to return."};
 
 const Object kSample{"",
                      {{"at", kTime},
-                      {"latency_ms", or_null(kNumber), "null: no probe was answered."},
+                      {"latency_ms", or_null(kNumber), "Null if no probe received a response."},
                       {"jitter_ms", or_null(kNumber)},
                       {"packet_loss_pct", or_null(kNumber)},
                       {"score", or_null(kNumber)},
-                      {"max_latency_ms", optional(or_null(kNumber)), "Only in the history, like the rest."},
+                      {"max_latency_ms", optional(or_null(kNumber)),
+                       "This and the following fields appear only in history responses."},
                       {"max_jitter_ms", optional(or_null(kNumber))},
                       {"max_packet_loss_pct", optional(or_null(kNumber))},
                       {"min_score", optional(or_null(kNumber))}}};
-const Object kSamples{"",
-                      {{"path", kText},
-                       {"samples", list_of(kSample)},
-                       {"from", optional(kTime), "Only with the history, like the rest."},
-                       {"to", optional(kTime)},
-                       {"step_seconds", optional(kInteger)}}};
+const Object kSamples{
+    "",
+    {{"path", kText},
+     {"samples", list_of(kSample)},
+     {"from", optional(kTime), "This and the following fields appear only in history responses."},
+     {"to", optional(kTime)},
+     {"step_seconds", optional(kInteger)}}};
 
 Step samples_response(SdwanService& node, const http::Request& request, const ReadResult&, Now now) {
   const std::string& id = request.path_param("id");
@@ -135,7 +138,7 @@ Step get_past_samples(SdwanService& node, const Call& call, Now now) {
 Step get_samples(SdwanService& node, Call& call, Now now) {
   if (wants_history(call.request)) return get_past_samples(node, call, now);
   if (!number_in(call.request, kMinutes)) {
-    return Problem::bad_request("bad_parameter", "minutes is a whole number from 1 to " +
+    return Problem::bad_request("bad_parameter", "minutes must be an integer from 1 to " +
                                                      std::to_string(limits::kSampleMinutesMax) + ", not '" +
                                                      *call.request.param("minutes") + "'");
   }
@@ -200,21 +203,21 @@ Step summary_response(SdwanService& node, const http::Request& request, const Re
 const Operation kPathOperations[] = {
     {.route = contract::kListPaths,
      .id = "paths",
-     .summary = "The paths of all policies, between the endpoints of their sites",
+     .summary = "List the paths between site uplinks for all policies",
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,
                kLimit,
                kCursor,
-               {"source_site", kText, "Only from this site."},
-               {"destination_site", kText, "Only to this site."},
-               {"status", contract::kPathStatus, "Only with this status."}},
-     .results = {{200, "A page.", {kStaleness}}},
+               {"source_site", kText, "Filter by source site."},
+               {"destination_site", kText, "Filter by destination site."},
+               {"status", contract::kPathStatus, "Filter by status."}},
+     .results = {{200, "A page of paths.", {kStaleness}}},
      .handler = list_paths},
     {.route = contract::kGetPath,
      .id = "path",
-     .summary = "A path",
+     .summary = "Get a path",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The path.", {kStaleness}}},
@@ -222,22 +225,22 @@ const Operation kPathOperations[] = {
      .handler = reading(Consistency::kLinearizable, get_path)},
     {.path = "/api/v1/paths/{id}/metrics",
      .id = "pathMetrics",
-     .summary = "What this node has measured on a path",
+     .summary = "Get this node's measurements of a path",
      .description =
-         "The latest samples, one a second. With `from`, `to` or `points`: the history of up to 30 days, in "
-         "steps of `step_seconds`, with the mean and the worst value of each.",
+         "Returns the latest samples, one per second. With `from`, `to` or `points`, returns up to 30 days "
+         "of history, with the mean and worst value for each interval of `step_seconds`.",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kMinutes, kHistoryFrom, kHistoryTo, kHistoryPoints,
                kAboutNode},
-     .results = {{200, "Samples, the oldest first.", {kStaleness}, object(kSamples)}},
+     .results = {{200, "The samples, oldest first.", {kStaleness}, object(kSamples)}},
      .errors = {404},
      .handler = get_samples},
     {.route = contract::kGetSummary,
      .id = "summary",
-     .summary = "Numbers of sites, endpoints, paths and policies",
+     .summary = "Get the number of sites, uplinks, paths and policies",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
-     .results = {{200, "The numbers.", {kStaleness}}},
+     .results = {{200, "The counts.", {kStaleness}}},
      .handler = reading(Consistency::kStale, summary_response)},
 };
 

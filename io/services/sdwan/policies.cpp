@@ -76,10 +76,11 @@ Step switches_response(SdwanService& node, const http::Request& request, const R
   const std::string* site = request.param("site");
   if (site == nullptr && !policy->fields.source_tag.empty())
     return Problem::bad_request(
-        "bad_parameter", "a policy from a tag has switches for each source site; name one with site=ID");
+        "bad_parameter",
+        "a tag-based policy has a separate failover history for each source site; specify one with site=ID");
   const std::optional<PolicyPair> pair =
       tables.pair(*policy, site == nullptr ? policy->fields.source_site : *site);
-  if (!pair) return no_such("source site of this policy");
+  if (!pair) return no_such("source site in this policy");
   const Selection none;
   const Selection* known = tables.selection(*pair);
   const Selection& selection = known == nullptr ? none : *known;
@@ -130,19 +131,19 @@ Step delete_policy(SdwanService&, Call& call, Now) {
 const Operation kPolicyOperations[] = {
     {.route = contract::kListPolicies,
      .id = "policies",
-     .summary = "All policies",
+     .summary = "List policies",
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,
                kLimit,
                kCursor,
-               {"name", kText, "Only the policy of this name."}},
-     .results = {{200, "A page.", {kStaleness}}},
+               {"name", kText, "Filter by exact policy name."}},
+     .results = {{200, "A page of policies.", {kStaleness}}},
      .handler = reading(Consistency::kStale, list_policies)},
     {.route = contract::kCreatePolicy,
      .id = "createPolicy",
-     .summary = "Creates a policy",
+     .summary = "Create a policy",
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -153,7 +154,7 @@ const Operation kPolicyOperations[] = {
      .handler = put_policy},
     {.route = contract::kGetPolicy,
      .id = "policy",
-     .summary = "A policy",
+     .summary = "Get a policy",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The policy.", {kEtag, kStaleness}}},
@@ -161,18 +162,18 @@ const Operation kPolicyOperations[] = {
      .handler = reading(Consistency::kLinearizable, get_policy)},
     {.route = contract::kGetSwitches,
      .id = "policySwitches",
-     .summary = "When and why a policy changed its path, and how long it was within its limits",
+     .summary = "Get a policy's failover history, with reasons, and the time it spent within its limits",
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,
-               {"site", kText, "The source site, for a policy from a tag."}},
-     .results = {{200, "The switches.", {kStaleness}}},
+               {"site", kText, "The source site, for a tag-based policy."}},
+     .results = {{200, "The failover history.", {kStaleness}}},
      .errors = {404},
      .handler = reading(Consistency::kStale, switches_response)},
     {.route = contract::kPutPolicy,
      .id = "changePolicy",
-     .summary = "Replaces a policy",
+     .summary = "Replace a policy",
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -183,7 +184,7 @@ const Operation kPolicyOperations[] = {
      .handler = put_policy},
     {.route = contract::kDeletePolicy,
      .id = "deletePolicy",
-     .summary = "Deletes a policy",
+     .summary = "Delete a policy",
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect},

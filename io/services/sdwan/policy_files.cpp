@@ -54,13 +54,13 @@ std::vector<FieldFault> complete(ImportedPolicy& policy, const Tables& tables, s
                                     std::pair("destination_site", &policy.destination_site)}) {
     if (text == &policy.source_site && text->empty()) {
       if (policy.source_tag.empty())
-        faults.push_back({field, "is missing; a policy needs a source_site or a source_tag"});
+        faults.push_back({field, "is missing; a policy requires either source_site or source_tag"});
       continue;
     }
     const Site* site = tables.site_by_name(*text);
     if (site == nullptr) site = tables.site(*text);
     if (site == nullptr) site = tables.site_by_name(sheets::cleaned(*text));
-    if (site == nullptr) faults.push_back({field, "there is no site " + sheets::shown(*text)});
+    if (site == nullptr) faults.push_back({field, "refers to unknown site " + sheets::shown(*text)});
     if (site != nullptr) *text = site->fields.name;
   }
   if (!faults.empty()) return faults;
@@ -70,7 +70,7 @@ std::vector<FieldFault> complete(ImportedPolicy& policy, const Tables& tables, s
     if (policy.priority == 0) policy.priority.reset();
   }
   if (std::optional<FieldFault> fault = fault_of(with_defaults(policy))) return {std::move(*fault)};
-  if (!names.insert(policy.name()).second) faults.push_back({"name", "is there twice"});
+  if (!names.insert(policy.name()).second) faults.push_back({"name", "appears more than once"});
   return faults;
 }
 
@@ -89,7 +89,7 @@ class Reader {
                           sheets::text_in(row.cells[kDestination]), sheets::boolean_in(row.cells[kEnabled]),
                           preference_of(ascii_lower(sheets::cleaned(row.cells[kPrefer])))};
     if (!policy.enabled && !row.cells[kEnabled].empty())
-      errors_.add(row.number, kEnabled, sheets::shown(row.cells[kEnabled]) + " is neither yes nor no");
+      errors_.add(row.number, kEnabled, sheets::shown(row.cells[kEnabled]) + " must be yes or no");
     if (!policy.prefer && !row.cells[kPrefer].empty())
       errors_.add(row.number, kPrefer,
                   sheets::shown(row.cells[kPrefer]) + " must be score, latency, loss or cost");
@@ -116,7 +116,7 @@ class Reader {
     const int64_t thousandths =
         errors_.number(row, kPriority, priorities_, {1e3, 0, limits::kPolicyPriorityMax}).value_or(0);
     if (thousandths % 1'000 != 0)
-      errors_.add(row.number, kPriority, sheets::shown(row.cells[kPriority]) + " is no whole number");
+      errors_.add(row.number, kPriority, sheets::shown(row.cells[kPriority]) + " must be an integer");
     return static_cast<uint16_t>(thousandths / 1'000);
   }
 
@@ -173,7 +173,8 @@ TableFile<ImportPoliciesOp> read_policies_file(std::string_view bytes, const Tab
     file.op = {};
     names.clear();
     if (!sheet.has_column[policy_sheet::kSource] && !sheet.has_column[policy_sheet::kTag]) {
-      errors.add(sheet.header_row, policy_sheet::kSource, "this column is missing, and so is source_tag");
+      errors.add(sheet.header_row, policy_sheet::kSource,
+                 "this column is required unless the file has a source_tag column");
       return;
     }
     policy_sheet::Reader reader(sheet, errors);

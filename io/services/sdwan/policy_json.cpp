@@ -20,7 +20,7 @@ ImportedPolicy::Limit read_threshold(json::Fields& in, const char* name, double 
   const std::optional<double> given = in.optional_number(name);
   const std::optional<uint64_t> value = scaled(given, factor, most);
   if (given && !value)
-    in.error(name, "must be a number of 0 to " + std::to_string(static_cast<uint64_t>(most / factor)));
+    in.error(name, "must be a number from 0 to " + std::to_string(static_cast<uint64_t>(most / factor)));
   return std::make_optional(value ? std::optional(static_cast<uint32_t>(*value)) : std::nullopt);
 }
 

@@ -49,14 +49,13 @@ AgentStatus status_in_lines(const AgentStatus& status) {
 Problem invalid_site_invitation() {
   return Problem::unauthenticated(
       "invalid_invitation",
-      "the invitation is unknown, withdrawn or expired; make another with patronusctl site invite");
+      "the invitation is unknown, withdrawn or expired; create a new one with patronusctl site invite");
 }
 
 Problem site_agent_revoked() {
-  return Problem::unauthenticated(
-      "agent_revoked",
-      "this agent was revoked; to join again it needs a new credential, and a new "
-      "invitation from patronusctl site invite");
+  return Problem::unauthenticated("agent_revoked",
+                                  "this agent was revoked; to rejoin, it needs a new credential and a new "
+                                  "invitation from patronusctl site invite");
 }
 
 // The same for a site that doesn't exist, so that an invitation reveals no other names.
@@ -68,11 +67,12 @@ Problem site_not_invited(const Tables& tables, const SiteInvitation& invitation,
       names += (names.empty() ? "\"" : ", \"") + tables.site(id)->fields.name + "\"";
   }
   if (open > kInvitedNamesShown) names += " and " + std::to_string(open - kInvitedNamesShown) + " more";
-  const std::string rest = open == 0 ? "; all its sites have been claimed" : "; it can claim " + names;
+  const std::string rest = open == 0 ? "; all of its sites have been claimed" : "; available sites: " + names;
   if (wanted.empty())
     return Problem::invalid("site_required",
-                            "the invitation is for several sites, so name one with --site NAME" + rest);
-  return Problem::forbidden("site_not_invited", "the invitation is not for a site \"" + wanted + "\"" + rest);
+                            "the invitation covers several sites, so specify one with --site NAME" + rest);
+  return Problem::forbidden("site_not_invited",
+                            "the invitation does not cover site \"" + wanted + "\"" + rest);
 }
 
 // Null unless exactly one of the invited sites has an endpoint at one of these IP addresses.
@@ -123,8 +123,8 @@ Step claim_response(SdwanService& node, const std::string& id, const WriteResult
     case Outcome::kExists:
       return Problem::conflict("site_claimed",
                                "site \"" + site->fields.name +
-                                   "\" was claimed or revoked after this invitation was made; make another "
-                                   "with patronusctl site invite --replace");
+                                   "\" was claimed or revoked after this invitation was created; create a "
+                                   "new one with patronusctl site invite --replace");
     default:
       return write_problem(result);
   }
@@ -144,7 +144,7 @@ Step claim_site(SdwanService& node, Call& call, Now now) {
   contract::SiteClaim claim;
   const auto check = [&](json::Fields& in) {
     if (!in.is_wrong("credential") && !is_alphanumeric(claim.credential, "-_"))
-      in.error("credential", "may have only letters, digits, - and _");
+      in.error("credential", "may contain only letters, digits, - and _");
     check_reach(in, claim.reach);
   };
   if (auto wrong = read_into(claim, call, check)) return std::move(*wrong);
@@ -172,9 +172,9 @@ Checked<ProvenAgent> prove_site_agent(const View& node, const http::Request& req
   const std::string hash = site_secret_hash(given.substr(std::min(dot + 1, given.size())), node.crypto);
   const SiteAgent* agent = node.state.tables().agents().agents.find(given.substr(0, dot));
   if (agent == nullptr || !auth::equal_secret(agent->credential_hash, hash)) {
-    return Problem::unauthenticated("unknown_agent",
-                                    "the cluster knows no agent with this credential: another machine has "
-                                    "joined as its site, or the site was deleted");
+    return Problem::unauthenticated(
+        "unknown_agent",
+        "unknown agent credential: another machine has joined as this site, or the site was deleted");
   }
   if (agent->is_revoked) return site_agent_revoked();
   return ProvenAgent{std::string(given.substr(0, dot)), agent->revision};
@@ -199,12 +199,12 @@ Step continue_plan_poll(SdwanService& node, const std::shared_ptr<const PlanPoll
   if (pause_ms > 0) return respond_with(changes);
   return AwaitNews{poll->agent.site, poll->until, [&node, poll](AwaitNews::Reason reason, Now later) -> Step {
                      if (reason == AwaitNews::Reason::kDraining)
-                       return Problem::unavailable("busy", "this node drains; ask another one");
+                       return Problem::unavailable("busy", "this node is draining; try another node");
                      if (reason == AwaitNews::Reason::kNoPlace)
                        return continue_plan_poll(node, poll, kAgentPauseMs, later);
                      if (!node.gateway.vouches(later))
-                       return Problem::unavailable("no_leader",
-                                                   "this node has lost its leader; ask another one");
+                       return Problem::unavailable(
+                           "no_leader", "this node has lost contact with the leader; try another node");
                      return continue_plan_poll(node, poll, 0, later);
                    }};
 }
@@ -215,7 +215,7 @@ Step poll_plan(SdwanService& node, Call& call, Now now) {
   std::optional<contract::PartDigests> parts;
   const auto check = [&](json::Fields& in) {
     parts = contract::decode_digests(request.digests);
-    if (!parts) in.error("digests", "is not a list of numbers of parts and their digests, in base64url");
+    if (!parts) in.error("digests", "must be a base64url-encoded list of part numbers and their digests");
     check_reach(in, request.reach);
   };
   if (auto wrong = read_into(request, call, check)) return std::move(*wrong);
@@ -242,7 +242,7 @@ Step take_route_report(SdwanService& node, Call& call, Now now) {
     const auto is_wrong = [](const contract::ReportedRoute& route) {
       return !route.applied.path.empty() && !contract::parse_hex_id(route.applied.path);
     };
-    if (std::ranges::any_of(report.routes, is_wrong)) in.error("routes", "has a path that is no path's id");
+    if (std::ranges::any_of(report.routes, is_wrong)) in.error("routes", "contains an invalid path ID");
   };
   if (auto wrong =
           read_into(report, call, check, {limits::kHttpBodyBytesMax, 18 * limits::kRoutesPerReportMax}))
@@ -277,9 +277,9 @@ Step take_route_report(SdwanService& node, Call& call, Now now) {
 const Operation kSiteAgentOperations[] = {
     {.route = contract::kClaimSite,
      .id = "claimSite",
-     .summary = "Makes the caller the agent of a site",
-     .description =
-         "With Authorization: Join SECRET, the secret of an invitation. The request may be repeated.",
+     .summary = "Register the caller as a site's agent",
+     .description = "Requires Authorization: Join SECRET, where SECRET is the invitation's secret. The "
+                    "request is safe to retry.",
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kSiteRouting,
      .writes = true,
@@ -288,21 +288,23 @@ const Operation kSiteAgentOperations[] = {
      .handler = claim_site},
     {.route = contract::kPollPlan,
      .id = "pollPlan",
-     .summary = "What differs from an agent's copy of its plan; it may wait for a difference",
-     .description = "With Authorization: Site SITE_ID.CREDENTIAL. It also shows that the agent is alive.",
+     .summary = "Get the changes to an agent's copy of its plan, optionally waiting for a change",
+     .description =
+         "Requires Authorization: Site SITE_ID.CREDENTIAL. The request also serves as the agent's heartbeat.",
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kSiteRouting,
-     .results = {{200, "The differences, which may be none."}},
+     .results = {{200, "The changes, if any."}},
      .errors = {401},
      .handler = poll_plan},
     {.route = contract::kReportRoutes,
      .id = "reportRoutes",
-     .summary = "Takes what an agent has applied and measured",
-     .description = "With Authorization: Site SITE_ID.CREDENTIAL. The plan shows when it is recorded.",
+     .summary = "Report an agent's applied routes and measurements",
+     .description = "Requires Authorization: Site SITE_ID.CREDENTIAL. The plan reflects the report once it "
+                    "has been recorded.",
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kSiteRouting,
      .body = {.schema = object<contract::RouteReport>(), .is_large = true},
-     .results = {{202, "The node will write it to the log."}},
+     .results = {{202, "The report was accepted and will be written to the log."}},
      .errors = {401},
      .handler = take_route_report},
 };

@@ -32,7 +32,7 @@ std::vector<std::string> read_site_ids(json::Fields& in, const StateView& state)
     if (site == nullptr) site = tables.site_by_name(sheets::cleaned(text));
     if (site != nullptr) ids.insert(site->id);
     if (site == nullptr && in.errors().size() < limits::kImportItemsShown)
-      in.error("sites", "names " + sheets::shown(text) + ", but there is no such site");
+      in.error("sites", "includes " + sheets::shown(text) + ", which does not exist");
   }
   return {ids.begin(), ids.end()};
 }
@@ -56,7 +56,7 @@ void read_sites_change(json::Fields& in, SdwanService& node, Now now, ChangeSite
   judge_change(in, "remove_tags", {op.removed_tags, {}, {}});
   for (const std::string& tag : op.removed_tags) {
     if (std::ranges::count(op.added_tags, tag) > 0)
-      in.error("remove_tags", sheets::shown(tag) + " is also to be added");
+      in.error("remove_tags", sheets::shown(tag) + " cannot be both added and removed");
   }
 }
 
@@ -64,7 +64,7 @@ void read_sites_change(json::Fields& in, SdwanService& node, Now now, ChangeSite
 Problem too_many_tags(const Site* site) {
   return Problem::invalid("invalid_fields", "nothing was changed")
       .with_errors(
-          {{"add_tags", (site == nullptr ? "a site" : "the site " + sheets::shown(site->fields.name)) +
+          {{"add_tags", (site == nullptr ? "a site" : "site " + sheets::shown(site->fields.name)) +
                             " would have more than " + std::to_string(limits::kSiteTagsMax) + " tags"}});
 }
 

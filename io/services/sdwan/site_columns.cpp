@@ -90,7 +90,7 @@ std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& cho
   std::vector<std::string> notes;
   const auto ignore = [&](const sheets::Heading* heading, const char* what) {
     if (!choices.columns.emplace(sheets::heading_key(heading->text), sheets::kNoColumn).second) return false;
-    notes.push_back("the column " + sheets::shown(heading->text) + " was ignored, since it seems to hold " +
+    notes.push_back("ignored column " + sheets::shown(heading->text) + " because it appears to contain " +
                     what + " such as " + sheets::shown(heading->samples.front()));
     return true;
   };
@@ -111,16 +111,16 @@ std::vector<std::string> revise(const sheets::Sheet& sheet, sheets::Choices& cho
   const auto has_port = [](const std::string& cell) { return !typed::with_port(sheets::cleaned(cell), 0); };
   if (port != nullptr && port->essence == "port" && has_only(*port, is_small)) {
     if (has_default_port || address == nullptr || has_only(*address, has_port)) {
-      ignore(port, "a router's ports");
+      ignore(port, "router ports");
     } else if (!choices.columns.contains(sheets::heading_key(port->text))) {
-      notes.push_back("the column " + sheets::shown(port->text) +
-                      " is read as the UDP port for probes, but " + sheets::shown(port->samples.front()) +
-                      " looks like a router's port; if it is one, give a default port");
+      notes.push_back("column " + sheets::shown(port->text) + " is treated as the UDP probe port, but " +
+                      sheets::shown(port->samples.front()) +
+                      " looks like a router port; if so, specify a default port");
     }
   }
   if (address == nullptr && has_groups) {
     wanted = grouped_columns();
-    notes.emplace_back("each group of columns with a number is read as one line of the site");
+    notes.emplace_back("each numbered group of columns is treated as one uplink of the site");
   }
   return notes;
 }

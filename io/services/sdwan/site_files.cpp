@@ -65,7 +65,7 @@ TableFile<ImportSitesOp> read_sites_file(std::string_view bytes, const FileOptio
     const ImportedSite& site = file.op.rows.emplace_back(read_site_fields(in, lines));
     if (in.errors().size() == known) judge_site(in, site);
     if (skip_unimported(in)) notes = {"maintenance and key_generation are not imported"};
-    if (!site.name().empty() && !names.insert(site.name()).second) in.error("name", "is there twice");
+    if (!site.name().empty() && !names.insert(site.name()).second) in.error("name", "appears more than once");
   };
   const auto read_rows = [&](const sheets::Sheet& sheet, SheetErrors& errors) {
     file.op = {};
@@ -83,9 +83,9 @@ TableFile<ImportSitesOp> read_sites_file(std::string_view bytes, const FileOptio
   file.notes.insert(file.notes.end(), notes.begin(), notes.end());
   if (lines.costs == std::set{false}) file.op.has_costs = false;
   if (lines.costs.size() > 1)
-    file.notes.emplace_back("some endpoints have no cost_per_gb, so their cost is unknown");
+    file.notes.emplace_back("some uplinks have no cost_per_gb, so their cost is unknown");
   for (const auto& [text, type] : lines.renamed_types)
-    file.notes.push_back("the type " + sheets::shown(text) + " is stored as " + type);
+    file.notes.push_back("type " + sheets::shown(text) + " is stored as " + type);
   file.op.adds_lines = options.adds_lines;
   for (ImportedSite& site : file.op.rows) {
     if (options.adds_lines) drop_removals(site.details);

@@ -58,7 +58,7 @@ void read_coordinates(json::Fields& in, DetailsChange& details) {
   if (!in.has("latitude") && !in.has("longitude")) return;
   details.coordinates.emplace();
   if (latitude.has_value() != longitude.has_value() && in.errors().size() == known)
-    in.error(latitude ? "longitude" : "latitude", "is needed too; give both coordinates or none");
+    in.error(latitude ? "longitude" : "latitude", "is also required; specify both coordinates or neither");
   // Larger values are refused like 1000.
   const auto micros = [](double degrees) { return std::llround(std::clamp(degrees, -1e3, 1e3) * kMicros); };
   if (latitude && longitude) *details.coordinates = Coordinates{micros(*latitude), micros(*longitude)};
@@ -79,7 +79,7 @@ SiteEndpoint read_site_line(json::Fields& in, LinesRead& lines, const Site* befo
   const std::optional<double> cost = read_price(in, lines);
   const std::optional<uint64_t> micros =
       scaled(cost.value_or(0), kMicros, static_cast<double>(limits::kCostMicrosMax));
-  if (!micros) in.error("cost_per_gb", "must be 0 to 1000000");
+  if (!micros) in.error("cost_per_gb", "must be between 0 and 1000000");
   // A program may send back what it has read, with a cost of its own.
   const bool is_unknown = (in.optional_bool("cost_unknown").value_or(false) && micros == 0U) || !cost;
   const bool stays_free = !in.has("cost_per_gb") && !in.has("cost_unknown") && is_free(before, line.address);
@@ -101,7 +101,8 @@ ExitChange read_line_exit(json::Fields& in, const std::string& address) {
 Maintenance read_single_window(json::Fields& in, int64_t now_ms) {
   const auto time_of = [&](const char* name, const std::optional<std::string>& text) {
     const std::optional<int64_t> ms = text ? parse_time(*text) : now_ms;
-    if (ms.value_or(-1) < 0 && in.errors().empty()) in.error(name, "is a time such as 2030-01-31T12:00:00Z");
+    if (ms.value_or(-1) < 0 && in.errors().empty())
+      in.error(name, "must be a timestamp such as 2030-01-31T12:00:00Z");
     return ms.value_or(0);
   };
   return {time_of("from", in.optional_string("from", kTypedWord)),
@@ -141,8 +142,8 @@ void show_maintenance(const SiteDetails& details, int64_t now_ms, contract::Site
     view.next_maintenance = shown(*next);
   } else {
     view.maintenance_problem =
-        "this node doesn't know the time zone " + details.recurrence->zone +
-        ", so it silences no alarms; install or update the package tzdata, and restart the node";
+        "this node does not recognise the time zone " + details.recurrence->zone +
+        ", so it will not silence alarms; install or update the tzdata package and restart the node";
   }
 }
 

@@ -84,8 +84,9 @@ std::optional<Problem> check_list_parameters(const http::Request& request) {
                                       std::pair("sort", contract::kSiteOrder.choices)}) {
     const std::string* given = request.param(name);
     if (given != nullptr && std::ranges::count(list_items(choices), *given) == 0) {
-      return Problem::bad_request("bad_parameter", std::string(name) + " is one of " + std::string(choices) +
-                                                       ", not " + sheets::shown(*given));
+      return Problem::bad_request(
+          "bad_parameter",
+          std::string(name) + " must be one of " + std::string(choices) + ", not " + sheets::shown(*given));
     }
   }
   return std::nullopt;

@@ -44,7 +44,8 @@ class Reader {
     op_.has_costs = has(kCost);
     if (!has(kAddress))
       notes_.emplace_back(
-          "the file has no column address, so sites keep their lines, and new sites get none");
+          "the file has no address column, so existing sites keep their uplinks and new sites are created "
+          "without any");
     for (const sheets::SheetRow& row : sheet_.rows) {
       if (errors_.count() < limits::kImportErrorsMax) add(row);
     }
@@ -61,14 +62,14 @@ class Reader {
     };
     if (has(kAddress) && !has(kType)) {
       errors_.add(sheet_.header_row, kType,
-                  "this column is missing; each line needs a type such as fiber or lte. If the addresses are "
-                  "postal ones, rename their column");
+                  "this column is missing; each uplink needs a type such as fiber or lte. If the address "
+                  "column contains postal addresses, rename it");
     } else if (!has(kAddress) && (has(kType) || has(kCost) || has(kGateway) || has(kDevice) || has(kPort))) {
       errors_.add(sheet_.header_row, kAddress,
-                  "this column is missing, although other columns describe lines. If a column such as Type "
-                  "is about the site, rename it");
+                  "this column is missing, but other columns describe uplinks. If a column such as Type "
+                  "describes the site, rename it");
     } else if (!has(kAddress) && std::ranges::any_of(sheet_.headings, names_a_destination)) {
-      errors_.add(sheet_.header_row, kAddress, "this column is missing; is this a file of policies?");
+      errors_.add(sheet_.header_row, kAddress, "this column is missing; is this a policy file?");
     }
     return errors_.count() == 0;
   }
@@ -88,7 +89,7 @@ class Reader {
       name = last_name_;
       if (!std::exchange(has_nameless_row_, true)) {
         notes_.push_back("row " + std::to_string(row.number) +
-                         " is the first without a name; such rows belong to the site above them");
+                         " has no name; this and any later unnamed rows are assigned to the preceding site");
       }
     }
     last_row_ = row.number;
@@ -99,20 +100,22 @@ class Reader {
   void question_costs() {
     const sheets::Heading* heading = sheet_.heading_of(kCost);
     if (heading == nullptr || heading->essence != "cost" || highest_cost_ < kImplausibleCostMicros) return;
-    notes_.push_back("the column " + sheets::shown(heading->text) + " is read as the cost per GB, but " +
+    notes_.push_back("column " + sheets::shown(heading->text) + " is treated as the cost per GB, but " +
                      std::to_string(highest_cost_ / 1'000'000) +
-                     " looks like a monthly price; if it is one, ignore the column");
+                     " looks like a monthly price; if so, ignore the column");
   }
 
   // Why the cell names no host; empty if it may.
   static std::string doubt_about(const std::string& address) {
     const std::string word = ascii_lower(address);
     if (is_one_of(word, kDynamicWords))
-      return " is no address; for a line without a fixed one, write auto@ and its device, such as auto@eth1";
-    if (is_one_of(word, kUnknownWords)) return " is no address; remove the row until the line has one";
+      return " is not a valid address; for an uplink with a dynamic address, use auto@ followed by the "
+             "interface name, such as auto@eth1";
+    if (is_one_of(word, kUnknownWords))
+      return " is not a valid address; remove the row until the address is known";
     const std::optional<Network> network = Network::parse(address);
     if (network && !network->is_v6 && network->length <= 30 && network->masked() == *network)
-      return " is a network; write the address that the site's machine has in it";
+      return " is a network address; enter the address of the site's machine on that network";
     return "";
   }
 
@@ -127,16 +130,16 @@ class Reader {
     const std::string shown = sheets::shown(address);
     if (!whole) {
       if (port != 0 && !address.ends_with(":" + std::to_string(port)))
-        errors_.add(row.number, kPort, "differs from the port in the address " + shown);
+        errors_.add(row.number, kPort, "does not match the port in the address " + shown);
     } else if (address.find(' ') != std::string::npos) {
       errors_.add(row.number, kAddress,
-                  shown + " must be host:port; rename or remove a column of postal addresses");
+                  shown + " must be host:port; if the column contains postal addresses, rename or remove it");
     } else if (address.find_first_not_of("0123456789,") == std::string::npos) {
       errors_.add(row.number, kAddress,
-                  shown + " is a number; format the column as text, and type the address again");
+                  shown + " is a number; format the column as text and re-enter the address");
     } else if (!has_port && !lines_.default_port) {
       errors_.add(row.number, kAddress,
-                  shown + " must be host:port, unless there is a column port or a default port");
+                  shown + " must be host:port unless a port column or a default port is provided");
     }
     return whole.value_or(address);
   }
@@ -153,7 +156,7 @@ class Reader {
     std::string address = sheets::text_in(row.cells[kAddress]);
     if (address.empty())
       return errors_.add(row.number, kAddress,
-                         "is empty; write host:port, or none for a site without endpoints");
+                         "is empty; enter host:port, or none for a site without uplinks");
     if (ascii_lower(address) == kNoAddress) return;
     std::string device = typed::interface_in(sheets::text_in(row.cells[kDevice]));
     if (!device.empty() && is_one_of(ascii_lower(address), kDynamicWords))
@@ -161,8 +164,8 @@ class Reader {
     if (const std::string doubt = doubt_about(address); !doubt.empty())
       return errors_.add(row.number, kAddress, sheets::shown(address) + doubt);
     if (address.find_first_of(".:@") == std::string::npos && !std::exchange(has_bare_name_, true))
-      notes_.push_back("row " + std::to_string(row.number) + " is the first whose address, " +
-                       sheets::shown(address) + ", is taken for a host name although it has no domain");
+      notes_.push_back("row " + std::to_string(row.number) + ": " + sheets::shown(address) +
+                       " has no domain but is treated as a host name (only the first such row is reported)");
     const SiteEndpoint& line = content.endpoints.emplace_back(
         SiteEndpoint{is_automatic(address) ? address : address_with_port(row, address),
                      lines_.type_in(sheets::text_in(row.cells[kType])), cost_in(row)});
@@ -178,7 +181,7 @@ class Reader {
     if (!degrees) return std::nullopt;
     if (std::abs(*degrees) <= most) return std::llround(*degrees * kMicros);
     errors_.add(row.number, column,
-                sheets::shown(row.cells[column]) + " is not between -" + std::to_string(most) + " and " +
+                sheets::shown(row.cells[column]) + " must be between -" + std::to_string(most) + " and " +
                     std::to_string(most));
     return std::nullopt;
   }
@@ -194,7 +197,8 @@ class Reader {
     const std::optional<int64_t> longitude = degrees_in(row, kLongitude, typed::Axis::kLongitude, 180);
     if (latitude && longitude) content.details.coordinates = Coordinates{*latitude, *longitude};
     if (latitude.has_value() != longitude.has_value() && errors_.count() == known)
-      errors_.add(row.number, latitude ? kLongitude : kLatitude, "is empty; give both coordinates or none");
+      errors_.add(row.number, latitude ? kLongitude : kLatitude,
+                  "is empty; specify both coordinates or neither");
     return content;
   }
 
@@ -223,7 +227,7 @@ class Reader {
   }
 
   static std::string earlier_row(const SiteContent& site) {
-    return "an earlier row of the site " + sheets::shown(site.name);
+    return "an earlier row for site " + sheets::shown(site.name);
   }
 
   // Tags, networks and coordinates may stand in one row of a site, or be the same in several.
@@ -232,23 +236,23 @@ class Reader {
       if (given.empty()) return;
       if (known->empty()) known = given;
       if (!std::ranges::is_permutation(*known, given))
-        errors_.add(row, column, "differs from " + earlier_row(content));
+        errors_.add(row, column, "conflicts with " + earlier_row(content));
     };
     merge_list(kTags, content.details.tags, site.tags);
     merge_list(kNetworks, content.details.networks, site.networks);
     if (!content.details.coordinates) return;
     if (!*site.coordinates) *site.coordinates = content.details.coordinates;
     if (*site.coordinates != content.details.coordinates)
-      errors_.add(row, kLatitude, "the coordinates differ from " + earlier_row(content));
+      errors_.add(row, kLatitude, "the coordinates conflict with " + earlier_row(content));
   }
 
   void merge_line(size_t row, const SiteContent& content, const SiteEndpoint& line, ImportedSite& site) {
     std::vector<SiteEndpoint>& endpoints = site.fields.endpoints;
     if (std::ranges::count(endpoints, line.address, &SiteEndpoint::address) > 0)
-      return errors_.add(row, kAddress, "is also in " + earlier_row(content));
+      return errors_.add(row, kAddress, "already appears in " + earlier_row(content));
     if (endpoints.size() == limits::kSiteEndpointsMax)
       return errors_.add(row, kAddress,
-                         "a site has at most " + std::to_string(endpoints.size()) + " endpoints");
+                         "a site can have at most " + std::to_string(endpoints.size()) + " uplinks");
     endpoints.push_back(line);
     if (!has(kGateway) && !has(kDevice)) return;
     const LineExit& given = content.details.exit_of(line.address);

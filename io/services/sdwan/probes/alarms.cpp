@@ -167,29 +167,28 @@ class AlarmSearch {
     if (alarm.code == "site_down") {
       alarm.text = site + " is down" + effect;
       alarm.remedy =
-          "check the site's power, router and probe responder. For planned work, give the site a "
-          "maintenance window";
+          "check the site's power, router and probe responder. For planned work, schedule a maintenance "
+          "window for the site";
     } else if (alarm.code == "line_down") {
-      alarm.text = "the " + alarm.line->interface_type + " line of " + site + " (" + alarm.line->address +
+      alarm.text = "the " + alarm.line->interface_type + " uplink of " + site + " (" + alarm.line->address +
                    ") is down" + effect;
-      alarm.remedy = "the site answers on another line, so check this one's modem and provider";
+      alarm.remedy = "the site is reachable over another uplink, so check this uplink's modem and provider";
     } else if (alarm.code == "sites_never_seen") {
       alarm.text = (never_seen_ == 1 ? site + " has" : std::to_string(never_seen_) + " sites have") +
-                   " never answered" + effect;
+                   " never responded" + effect;
       alarm.remedy =
-          "let the site's machine join (`patronusctl site invite`) or start a probe responder at each "
-          "endpoint, and let UDP reach it; the site's page has the commands";
+          "invite the site's machine to join (`patronusctl site invite`) or start a probe responder on "
+          "each uplink, and allow UDP traffic to it; see the site's page for the commands";
       if (never_seen_ > 1) alarm.site = nullptr;
     } else {
       const std::string through = site.empty() ? "" : " through " + site;
       const bool is_dead = alarm.code == "policy_no_path";
       alarm.text =
           policies_text(alarm) + (is_dead ? " no working path" : " no path within the limits") + through;
-      alarm.remedy = is_dead
-                         ? "the nodes reach the sites, so check that these have endpoints, and the routes "
-                           "and firewalls between them"
-                         : "a line is slow or loses packets; the policy's page and `patronusctl policy show` "
-                           "say which limit each path breaks";
+      alarm.remedy = is_dead ? "the sites are reachable from the nodes, so check that they have uplinks, and "
+                               "check the routes and firewalls between them"
+                             : "an uplink is slow or dropping packets; see the policy's page or run "
+                               "`patronusctl policy show` to find out which limit each path exceeds";
     }
   }
 
@@ -213,10 +212,9 @@ Alarms find_alarms(const Tables& tables, int64_t now_wall_ms, std::string_view c
       {.code = "probes_cut_off",
        .is_critical = true,
        .text = "the leader " + std::string(cut_off_leader) +
-               " reaches no site, so the states of sites and paths are not brought up to date",
-       .remedy =
-           "check that the sites' probe responders run, and that UDP passes between them and that node. "
-           "If other nodes reach them, transfer the leadership"});
+               " cannot reach any site, so site and path statuses are not being updated",
+       .remedy = "check that the sites' probe responders are running and that UDP traffic is allowed between "
+                 "them and the leader. If other nodes can reach them, transfer leadership"});
   return found;
 }
 

@@ -97,16 +97,16 @@ void Engine::count() {
 }
 
 std::string Engine::remark() const {
-  if (options_.interval == Duration{0}) return "probes are off";
-  if (targets_.size() == 0) return "there are no sites";
+  if (options_.interval == Duration{0}) return "probing is disabled";
+  if (targets_.size() == 0) return "no sites are configured";
   if (is_cut_off_)
-    return "hears none of " + std::to_string(targets_.probed_endpoints()) +
-           " endpoints, so that it is taken to be cut off itself; it gives no verdicts";
+    return "none of the " + std::to_string(targets_.probed_endpoints()) +
+           " uplinks is responding; assuming that this node is isolated and suspending status updates";
   if (round().duration > options_.interval) {
     std::array<char, 32> seconds{};
     std::snprintf(seconds.data(), seconds.size(), "%.1f", figures_.interval_seconds);
-    return std::string("probes each only every ") + seconds.data() + " s, since there are " +
-           std::to_string(targets_.size());
+    return std::string("probe interval increased to ") + seconds.data() + " s to cover " +
+           std::to_string(targets_.size()) + " targets";
   }
   return "";
 }

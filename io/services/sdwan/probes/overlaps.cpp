@@ -68,12 +68,12 @@ void visit_nested(std::vector<RoutedNetwork>& networks, WorkMeter& meter, const 
 
 Overlap overlap_of(const Site& site, const RoutedNetwork& one, const RoutedNetwork& other) {
   const auto route = [](const RoutedNetwork& routed) {
-    return routed.network->text() + " to \"" + routed.pair.peer->fields.name + "\" by policy \"" +
+    return routed.network->text() + " to \"" + routed.pair.peer->fields.name + "\" via policy \"" +
            routed.pair.policy->name + "\"";
   };
-  return {site.id, *one.pair.id, *other.pair.id,
-          "site \"" + site.fields.name + "\" has overlapping networks to route: " + route(one) + ", and " +
-              route(other)};
+  return {
+      site.id, *one.pair.id, *other.pair.id,
+      "site \"" + site.fields.name + "\" has overlapping routes: " + route(one) + ", and " + route(other)};
 }
 
 void add_present(const Tables& tables, SiteRoutes& routes, const std::set<std::string_view>& replaced,

@@ -37,7 +37,7 @@ std::string limits_reason(const PolicyFields& policy, const PathVerdict& path, b
                                    LimitedFigure{"loss", path.loss_ppm, policy.max_loss_ppm, percent_text}}) {
     if (!one.limit || one.value <= *one.limit - (is_recovering ? *one.limit / 10 : 0)) continue;
     reason += std::string(reason.empty() ? "" : ", and ") + "its " + one.name + " of " + one.text(one.value) +
-              (is_recovering ? " is not yet a tenth below" : " is above") + " the limit of " +
+              (is_recovering ? " is not yet 10% below" : " exceeds") + " the limit of " +
               one.text(*one.limit);
   }
   return reason;
@@ -49,14 +49,15 @@ std::string line_reason(const Tables& tables, const std::string& site_id, const 
   if (state == nullptr || state->reachable) return "";
   const SiteContent& site = tables.site(site_id)->fields;
   const auto line = std::ranges::find(site.endpoints, address, &SiteEndpoint::address);
-  return "the " + line->interface_type + " line of site \"" + site.name + "\" (" + address + ")" +
-         (state->seen_wall_ms == 0 ? " has never answered" : " is down");
+  return "the " + line->interface_type + " uplink of site \"" + site.name + "\" (" + address + ")" +
+         (state->seen_wall_ms == 0 ? " has never responded" : " is down");
 }
 
 std::string down_reason(const Tables& tables, const PathKey& key) {
   const std::string source = line_reason(tables, key.source_site, key.source_endpoint);
   const std::string destination = line_reason(tables, key.destination_site, key.destination_endpoint);
-  if (source.empty() && destination.empty()) return "neither line is down, but no probe passes between them";
+  if (source.empty() && destination.empty())
+    return "neither uplink is down, but no probes are getting through between them";
   return source + (source.empty() || destination.empty() ? "" : ", and ") + destination;
 }
 
@@ -68,7 +69,7 @@ std::string policies_reason(const Tables& tables, const PathVerdict& path, bool 
     if (++seen > kPoliciesExplained) break;
     const PolicyFields& policy = tables.policy(id)->fields;
     const std::string reason = policy.enabled ? limits_reason(policy, path, is_recovering) : "";
-    if (!reason.empty()) return reason + " of policy \"" + policy.name + "\"";
+    if (!reason.empty()) return reason + " set by policy \"" + policy.name + "\"";
   }
   return "";
 }
@@ -87,21 +88,22 @@ std::pair<uint64_t, std::string> preferred_figure(const Tables& tables, PathPref
 std::string record_text(const AppliedRoute& applied, bool is_selected) {
   switch (applied.state) {
     case RouteState::kApplied:
-      return is_selected ? "routes over the selected path" : "routes over a path that is not selected";
+      return is_selected ? "routing over the selected path"
+                         : "routing over a path other than the selected one";
     case RouteState::kDryRun:
-      return "dry run: it changes no route";
+      return "dry run: no routes are changed";
     case RouteState::kRoutingOff:
-      return "routing is off on the site's machine";
+      return "routing is disabled on the site's machine";
     case RouteState::kNotAllowed:
-      return "the site's machine doesn't allow these networks";
+      return "these networks are not allowed on the site's machine";
     case RouteState::kLeftDeadLine:
-      return "the selected path doesn't answer the agent, which routes over another one";
+      return "the agent gets no response on the selected path and is routing over another path";
     case RouteState::kFailed:
       return "the agent could not set the route";
     case RouteState::kUnconfirmed:
-      return "the route is set, but traffic may not pass";
+      return "the route is set, but traffic may not be getting through";
     case RouteState::kNothingToRoute:
-      return "it has no networks to route for this policy";
+      return "no networks to route for this policy";
   }
   return "";
 }
@@ -118,8 +120,8 @@ std::string status_reason(const Tables& tables, const PathVerdict& path) {
   if (path.score < limits::kScoreRestored)
     return score + " has not recovered to " + std::to_string(limits::kScoreRestored);
   if (std::string reason = policies_reason(tables, path, true); !reason.empty()) return reason;
-  return "it was beyond a limit, and counts as up again after " + std::to_string(limits::kRestoredAfter) +
-         " good probes in a row";
+  return "it exceeded a limit and will be marked up again after " + std::to_string(limits::kRestoredAfter) +
+         " consecutive good probes";
 }
 
 Compliance compliance_of(const Tables& tables, const PolicyPair& pair) {
@@ -139,13 +141,13 @@ std::string no_path_reason(const Tables& tables, const PolicyPair& pair) {
       const EndpointState* state = tables.endpoint(site->id, line.address);
       return state != nullptr && !state->reachable;
     };
-    if (site->fields.endpoints.empty()) return "site \"" + site->fields.name + "\" has no endpoints";
+    if (site->fields.endpoints.empty()) return "site \"" + site->fields.name + "\" has no uplinks";
     if (std::ranges::all_of(site->fields.endpoints, is_down))
-      return "no line of site \"" + site->fields.name + "\" answers";
+      return "all uplinks of site \"" + site->fields.name + "\" are unreachable";
   }
   const PathSurvey survey = survey_paths(tables, pair);
-  if (survey.compliance == Compliance::kUnmeasured) return "some of its paths have no result yet";
-  return survey.is_any_up ? "no path keeps the policy's limits" : "all its paths are down";
+  if (survey.compliance == Compliance::kUnmeasured) return "some of its paths have not been measured yet";
+  return survey.is_any_up ? "no path meets the policy's limits" : "all of its paths are down";
 }
 
 // A line without a cost matters if it would win at the cost 0.
@@ -173,8 +175,8 @@ std::string missing_cost_text(const Tables& tables, const PolicyPair& pair) {
   if (!place) return "";
   const SiteContent& site = tables.site(place->first)->fields;
   return "the " + std::ranges::find(site.endpoints, place->second, &SiteEndpoint::address)->interface_type +
-         " line of site \"" + site.name + "\" (" + place->second +
-         ") has no cost, so it counts as the most expensive";
+         " uplink of site \"" + site.name + "\" (" + place->second +
+         ") has no cost configured, so it is treated as the most expensive";
 }
 
 PairReasons::PairReasons(const Tables& tables, const PolicyPair& pair, int64_t now_lease_ms)
@@ -191,27 +193,28 @@ PairReasons::PairReasons(const Tables& tables, const PolicyPair& pair, int64_t n
 
 PathUse PairReasons::use_of(const PathVerdict* path) const {
   if (!policy_.enabled) return {"disabled", "the policy is disabled"};
-  if (path == nullptr) return {"unmeasured", "it has no result yet"};
+  if (path == nullptr) return {"unmeasured", "not measured yet"};
   if (path->status == PathStatus::kDown) return {"unusable", down_reason(tables_, path->key)};
   if (obstacle_of(policy_, *path)) {
     const bool is_used = second_choice_ == path_number(path->key);
-    return {"unusable", limits_reason(policy_, *path, false) +
-                            (is_used ? "; it is the second choice, as the best path that works" : "")};
+    return {"unusable",
+            limits_reason(policy_, *path, false) +
+                (is_used ? "; used as the second choice because it is the best working path" : "")};
   }
   if (path != selected_) return {"standby", standby_reason(*path)};
   if (path != best_)
-    return {"selected", "it stays until another path has been clearly better for the hold time"};
+    return {"selected", "remains selected until another path has been clearly better for the hold time"};
   return {"selected", "no usable path has a better " +
                           std::string(kPreferenceNames.at(static_cast<size_t>(policy_.prefer))) +
                           (missing_cost_.empty() ? "" : ", but " + missing_cost_)};
 }
 
 std::string PairReasons::standby_reason(const PathVerdict& path) const {
-  if (selected_ == nullptr) return "it is usable";
+  if (selected_ == nullptr) return "available for failover";
   if (&path == best_ && is_clearly_better(tables_, policy_.prefer, path, *selected_)) {
-    return "it is clearly better, and takes over " +
+    return "it is clearly better and will take over " +
            (hold_left_ms_ > 0 ? "in about " + std::to_string((hold_left_ms_ + 999) / 1'000) + " s" : "soon") +
-           " if it stays so";
+           " if it remains better";
   }
   const auto [own, own_text] = preferred_figure(tables_, policy_.prefer, path);
   const auto [used, used_text] = preferred_figure(tables_, policy_.prefer, *selected_);
@@ -220,23 +223,24 @@ std::string PairReasons::standby_reason(const PathVerdict& path) const {
   if (own == used) return its + " is the same as the selected path's";
   if (own > used) return its + " is worse than the selected path's (" + used_text + ")";
   return its + " is better than the selected path's (" + used_text + "), but " +
-         (&path == best_ ? "not by the margin" : "not the best");
+         (&path == best_ ? "not by the required margin" : "another path ranks higher");
 }
 
 std::string routing_text(const EndRouting& routing, bool has_path, uint64_t second_choice) {
   using Verdict = EndRouting::Verdict;
   if (routing.verdict == Verdict::kNoAgent) return "the site has no agent";
-  if (routing.verdict == Verdict::kSilent) return "the agent is silent";
+  if (routing.verdict == Verdict::kSilent) return "the agent is offline";
   if (routing.record == nullptr) {
-    if (routing.agent->status.routing == RoutingMode::kOff) return "routing is off on the site's machine";
-    return has_path ? "the agent has not reported a route yet" : "there is no path to route over";
+    if (routing.agent->status.routing == RoutingMode::kOff)
+      return "routing is disabled on the site's machine";
+    return has_path ? "the agent has not reported a route yet" : "no path is available for routing";
   }
   const AppliedRoute& applied = routing.record->applied;
   if (second_choice != 0 && applied.state == RouteState::kApplied && applied.path == second_choice)
-    return "routes over the second choice, since no path keeps the limits";
+    return "routing over the second-choice path because no path meets the limits";
   if (!has_path && applied.state == RouteState::kApplied)
-    return applied.path == 0 ? "there is no path to route over"
-                             : "keeps its last route, since no path is selected";
+    return applied.path == 0 ? "no path is available for routing"
+                             : "keeping the last route because no path is selected";
   return record_text(applied, routing.verdict == Verdict::kApplied) +
          (applied.message.empty() ? "" : " (" + applied.message + ")");
 }

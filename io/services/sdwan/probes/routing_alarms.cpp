@@ -29,8 +29,8 @@ void merge_if_many(std::vector<Alarm>& alarms, const char* what, const char* rem
   const Alarm& first = *std::ranges::min_element(alarms, {}, &Alarm::since_wall_ms);
   Alarm merged{.code = first.code,
                .since_wall_ms = first.since_wall_ms,
-               .text = "the agents of " + std::to_string(alarms.size()) + " sites " + what +
-                       "; the first: " + first.text,
+               .text = "the agents at " + std::to_string(alarms.size()) + " sites " + what +
+                       "; earliest alarm: " + first.text,
                .remedy = remedy};
   alarms = {std::move(merged)};
 }
@@ -40,9 +40,10 @@ Alarm one_silent(const Site& site, const SiteAgent& agent) {
       .code = "agent_silent",
       .site = &site,
       .since_wall_ms = agent.heard_wall_ms,
-      .text =
-          "the agent of site \"" + site.fields.name + "\" is silent, so it doesn't follow the selected paths",
-      .remedy = "check its service on the site's machine, and that the machine reaches the cluster by HTTPS"};
+      .text = "the agent of site \"" + site.fields.name + "\" is offline, so it is not applying path changes",
+      .remedy =
+          "check the agent service on the site's machine, and make sure the machine can reach the cluster "
+          "over HTTPS"};
 }
 
 // Agents need a moment after each switch, so only a difference that has lasted counts.
@@ -67,14 +68,15 @@ std::optional<Alarm> differing_routes(const Tables& tables, const Site& site, co
       continue;
     if (alarm.pairs++ > 0) continue;
     alarm.since_wall_ms = since_ms;
-    alarm.text = "site \"" + site.fields.name + "\" doesn't follow policy \"" + pair.policy->fields.name +
-                 "\" towards \"" + peer.fields.name +
+    alarm.text = "site \"" + site.fields.name + "\" is not following policy \"" + pair.policy->fields.name +
+                 "\" for traffic to \"" + peer.fields.name +
                  "\": " + routing_text(routing, selected_path(tables, pair) != nullptr);
-    alarm.remedy = "the agent's log on the site's machine says more, and so does `patronusctl policy show " +
-                   pair.policy->id + " --site " + pair.source->id + "`";
+    alarm.remedy =
+        "for details, check the agent's log on the site's machine or run `patronusctl policy show " +
+        pair.policy->id + " --site " + pair.source->id + "`";
   }
   if (alarm.pairs == 0) return std::nullopt;
-  if (alarm.pairs > 1) alarm.text += "; " + std::to_string(alarm.pairs) + " of its pairs differ";
+  if (alarm.pairs > 1) alarm.text += "; " + std::to_string(alarm.pairs) + " of its pairs are affected";
   return alarm;
 }
 
@@ -91,7 +93,7 @@ void add_missing_costs(const Tables& tables, const Stamp& now, std::vector<Alarm
                      .site = site,
                      .text = "policy \"" + policy.fields.name + "\" prefers the lowest cost, but " +
                              missing_cost_text(tables, pair),
-                     .remedy = "give the line a cost; 0 stands for a flat rate"});
+                     .remedy = "set a cost for the uplink; use 0 for a flat rate"});
       if (++found == limits::kAlarmFindingsMax) return;
       break;
     }
@@ -114,10 +116,11 @@ std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now, std::s
       all.push_back(std::move(*alarm));
     }
   }
-  merge_if_many(all, "don't route over the selected paths",
-                "`patronusctl policy pairs --state differs` lists them");
-  merge_if_many(silent, "are silent",
-                "check that the sites reach the cluster by HTTPS; `patronusctl site agents` lists them");
+  merge_if_many(all, "are not routing over the selected paths",
+                "run `patronusctl policy pairs --state differs` to list them");
+  merge_if_many(
+      silent, "are offline",
+      "check that the sites can reach the cluster over HTTPS; run `patronusctl site agents` to list them");
   all.insert(all.end(), silent.begin(), silent.end());
   add_missing_costs(tables, now, all);
   for (const Overlap& overlap : overlaps) {
@@ -127,8 +130,8 @@ std::vector<Alarm> routing_alarms(const Tables& tables, const Stamp& now, std::s
                    .site = site,
                    .text = overlap.text,
                    .remedy = overlap.policy == overlap.other_policy
-                                 ? "give the two sites networks that don't overlap"
-                                 : "give the policies different priorities, or change the networks"});
+                                 ? "assign non-overlapping networks to the two sites"
+                                 : "assign different priorities to the policies, or change the networks"});
   }
   return all;
 }
