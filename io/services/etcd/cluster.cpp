@@ -80,7 +80,9 @@ api::Step alarm(api::View& node, api::Call& call, Now) {
       call, [](const Message& in) { return in.choice({1, "action"}, {"GET", "ACTIVATE", "DEACTIVATE"}); });
   if (const auto* error = std::get_if<Error>(&action)) return error_response(*error);
   if (std::get<size_t>(action) == kActivate)
-    return error_response(error(Code::kInvalidArgument, "only a full quota raises an alarm"));
+    return error_response(
+        error(Code::kInvalidArgument,
+              "alarms cannot be activated manually; they are raised only when the quota is exhausted"));
   std::vector<uint64_t> alarmed;
   if (std::get<size_t>(action) == kGet && node.state.rooms().ordinary < limits::kKiB)
     alarmed = {number_of(node.self)};
@@ -101,34 +103,34 @@ const api::Object kVersions{"", {{"etcdserver", api::kText}, {"etcdcluster", api
 const api::Operation kClusterOperations[] = {
     {.path = "/version",
      .id = "etcdVersion",
-     .summary = "The version of etcd whose API this is",
+     .summary = "Get the etcd version that this API implements",
      .ignores_query = true,
      .results = {{200, "The version.", {}, object(kVersions)}},
      .handler = version,
      .translate = translate_problem},
     {.route = method_at("/v3/auth/authenticate"),
      .id = "etcdAuthenticate",
-     .summary = "A token for the name and secret of a program's token, like etcd v3",
+     .summary = "Exchange an API token's name and secret for an auth token (etcd v3 API)",
      .freshness = api::Freshness::kCaughtUp,  // the token may be new
      .results = {{200, "An AuthenticateResponse."}},
      .errors = {400},
      .handler = authenticate},
     {.route = method_at("/v3/cluster/member/list"),
      .id = "etcdMembers",
-     .summary = "The nodes and their addresses, like etcd v3",
-     .description = "Clients ask for it before they authenticate.",
+     .summary = "List the nodes and their addresses (etcd v3 API)",
+     .description = "Clients call this before authenticating.",
      .results = {{200, "A MemberListResponse."}},
      .handler = list_members},
     {.route = method_at("/v3/maintenance/status"),
      .id = "etcdStatus",
-     .summary = "The status of this node, like etcd v3",
+     .summary = "Get this node's status (etcd v3 API)",
      .need = api::Need::kViewer,
      .programs = api::Programs::kAll,
      .results = {{200, "A StatusResponse."}},
      .handler = status},
     {.route = method_at("/v3/maintenance/alarm"),
      .id = "etcdAlarm",
-     .summary = "Whether the quota is full, like etcd v3",
+     .summary = "Check whether the quota is exhausted (etcd v3 API)",
      .need = api::Need::kViewer,
      .programs = api::Programs::kAll,
      .results = {{200, "An AlarmResponse."}},
@@ -136,7 +138,7 @@ const api::Operation kClusterOperations[] = {
      .handler = alarm},
     {.route = method_at("/v3/maintenance/defragment"),
      .id = "etcdDefragment",
-     .summary = "Has no effect: the nodes use free space again by themselves",
+     .summary = "Accepted but has no effect, because nodes reuse free space automatically",
      .need = api::Need::kViewer,
      .programs = api::Programs::kAll,
      .results = {{200, "A DefragmentResponse."}},

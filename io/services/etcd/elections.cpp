@@ -62,7 +62,9 @@ LeaseId read_lease(const Message& in, uint32_t number) {
   return LeaseId{static_cast<uint64_t>(in.integer({number, "lease"}))};
 }
 
-Error too_many_candidates() { return error(Code::kResourceExhausted, "too many keys begin with this name"); }
+Error too_many_candidates() {
+  return error(Code::kResourceExhausted, "too many keys have this name as a prefix");
+}
 
 // A client's request for a lock or for leadership, until it is answered.
 class Candidate : public std::enable_shared_from_this<Candidate> {
@@ -156,7 +158,8 @@ class Candidate : public std::enable_shared_from_this<Candidate> {
 
   // A client that is sent to another node keeps its place, if it can name it by its lease.
   api::Step resume(api::Pause::Reason reason, Now now) {
-    api::Problem busy = api::Problem::unavailable("busy", "this node drains, or too many clients wait");
+    api::Problem busy =
+        api::Problem::unavailable("busy", "this node is draining, or too many clients are waiting");
     if (reason == api::Pause::Reason::kClientLeft) return api::Reply{busy, withdrawal()};
     if (reason == api::Pause::Reason::kEnding) {
       if (client_.node->gateway.is_draining() && !owns_lease_) return busy;
@@ -362,7 +365,7 @@ api::Step leader(api::View& node, api::Call& call, Now) {
 const api::Operation kElectionOperations[] = {
     {.route = method_at("/v3/lock/lock"),
      .id = "etcdLock",
-     .summary = "Waits for a lock, like etcd v3",
+     .summary = "Acquire a lock, waiting if necessary (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -371,7 +374,7 @@ const api::Operation kElectionOperations[] = {
      .handler = compete<true>},
     {.route = method_at("/v3/lock/unlock"),
      .id = "etcdUnlock",
-     .summary = "Releases a lock, like etcd v3",
+     .summary = "Release a lock (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -380,7 +383,7 @@ const api::Operation kElectionOperations[] = {
      .handler = unlock},
     {.route = method_at("/v3/election/campaign"),
      .id = "etcdCampaign",
-     .summary = "Waits until the caller leads an election, like etcd v3",
+     .summary = "Campaign in an election and wait until elected (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -390,7 +393,7 @@ const api::Operation kElectionOperations[] = {
      .handler = compete<false>},
     {.route = method_at("/v3/election/proclaim"),
      .id = "etcdProclaim",
-     .summary = "Changes the value of an election's leader, like etcd v3",
+     .summary = "Update the election leader's value (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -400,7 +403,7 @@ const api::Operation kElectionOperations[] = {
      .handler = proclaim},
     {.route = method_at("/v3/election/resign"),
      .id = "etcdResign",
-     .summary = "Leaves an election, like etcd v3",
+     .summary = "Resign from an election (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -409,7 +412,7 @@ const api::Operation kElectionOperations[] = {
      .handler = resign},
     {.route = method_at("/v3/election/leader"),
      .id = "etcdLeader",
-     .summary = "The leader of an election, like etcd v3",
+     .summary = "Get the current leader of an election (etcd v3 API)",
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
      .results = {{200, "A LeaderResponse."}},
@@ -417,10 +420,10 @@ const api::Operation kElectionOperations[] = {
      .handler = leader<false>},
     {.route = method_at("/v3/election/observe", nullptr),
      .id = "etcdObserve",
-     .summary = "A stream of an election's leaders, like etcd v3",
+     .summary = "Stream the leader changes of an election (etcd v3 API)",
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
-     .results = {{200, "A line of JSON for each LeaderResponse."}},
+     .results = {{200, "One line of JSON per LeaderResponse."}},
      .errors = {400, 429},
      .handler = leader<true>},
 };

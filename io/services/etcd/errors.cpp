@@ -37,15 +37,16 @@ Error error_of_problem(const http::Response& response) {
       return error(Code::kUnauthenticated, "invalid auth token");
     case 403:
       if (problem == "like_a_web_page")
-        return error(Code::kPermissionDenied,
-                     "a web page could have sent this request, so it needs a token; without one, send "
-                     "Content-Type: application/json to localhost, and no Origin or Sec-Fetch header");
+        return error(
+            Code::kPermissionDenied,
+            "this request could have come from a web page, so it requires a token; to connect without one, "
+            "send it to localhost with Content-Type: application/json and no Origin or Sec-Fetch header");
       return permission_denied();
     case 413:
       return error(Code::kInvalidArgument, "request is too large");
     case 429:
       return error(Code::kUnavailable, problem == "too_many_connections"
-                                           ? "too many connections of this application"
+                                           ? "too many connections for this application"
                                            : "too many requests");
     case 503:
       return problem == "no_leader" ? no_leader()
@@ -54,7 +55,8 @@ Error error_of_problem(const http::Response& response) {
       return error(Code::kUnavailable, "request timed out");
     case 507:
       // Another leader may have room.
-      if (problem == "log_full") return error(Code::kUnavailable, "the log is full, since a disk is");
+      if (problem == "log_full")
+        return error(Code::kUnavailable, "the log is full because a disk is out of space");
       return error(Code::kResourceExhausted, "mvcc: database space exceeded");
     default:
       if (response.is_retryable || response.status >= 500)
@@ -71,8 +73,8 @@ Error compacted() { return error(Code::kOutOfRange, "mvcc: required revision has
 Error future_revision() { return error(Code::kOutOfRange, "mvcc: required revision is a future revision"); }
 Error keys_have_changed() {
   return error(Code::kUnavailable,
-               "the namespace's history no longer has the revision of this read; ask again, or give the "
-               "namespace a longer history");
+               "the revision being read is no longer in the namespace's history; retry, or increase the "
+               "namespace's history size");
 }
 Error no_key() { return error(Code::kInvalidArgument, "key is not provided"); }
 Error permission_denied() { return error(Code::kPermissionDenied, "permission denied"); }

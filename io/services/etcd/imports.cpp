@@ -49,14 +49,14 @@ Step respond_to_etcd_import(const StateView& store, const ImportEtcdOp& op, cons
   if (result.outcome == Outcome::kLimitReached) {
     return Problem::conflict(
         "too_many_imports",
-        "a namespace's revisions can be raised " + std::to_string(limits::kRevisionJumpsMax) +
-            " times, it can share " + std::to_string(limits::kRenamedLeasesMax) +
-            " lease ids with other namespaces, and " + std::to_string(limits::kEtcdNumberingsMax) +
-            " namespaces can be imported into");
+        "import limit reached: each namespace allows " + std::to_string(limits::kRevisionJumpsMax) +
+            " revision increases and " + std::to_string(limits::kRenamedLeasesMax) +
+            " lease IDs shared with other namespaces, and at most " +
+            std::to_string(limits::kEtcdNumberingsMax) + " namespaces can receive imports");
   }
   if (result.outcome == Outcome::kExists)
     return Problem::conflict("lease_exists",
-                             "the id of a lease is in use; try again when that lease has ended");
+                             "a lease ID is already in use; try again after that lease expires");
   if (result.outcome != Outcome::kOk) return write_problem(result);
   const EtcdNumbering& numbering = store.registry().etcd_numbering(op.ns);
   contract::EtcdState body{numbering.revision_of(result.revision)};
@@ -82,23 +82,23 @@ Step import_etcd_state(View& node, Call& call, Now) {
 const Operation kEtcdImportOperations[] = {
     {.route = contract::kGetEtcdState,
      .id = "etcdState",
-     .summary = "The revision and the leases of a namespace, as etcd's clients see them",
-     .description = "It lists the leases that have keys in the namespace, and those of tokens that name it.",
+     .summary = "Get a namespace's revision and leases as seen by etcd clients",
+     .description = "Lists the leases that have keys in the namespace or belong to tokens assigned to it.",
      .need = Need::kViewer,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page of the leases. It may be empty although it has a cursor."}},
+     .results = {{200, "A page of leases. A page can be empty and still have a cursor."}},
      .errors = {422},
      .handler = get_etcd_state},
     {.route = contract::kImportEtcdState,
      .id = "importEtcdState",
-     .summary = "Raises the revisions that etcd's clients see in a namespace, and imports leases",
-     .description = "A repeated request only renews the leases.",
+     .summary = "Raise the revisions that etcd clients see in a namespace, and import leases",
+     .description = "Repeating the request only renews the leases.",
      .need = Need::kOperator,
      .since = protocol::kEtcdImports,
      .writes = true,
      .body = {.schema = object<contract::EtcdImport>(), .is_large = true},
-     .results = {{200, "The revision, and the leases of the request."}},
+     .results = {{200, "The revision and the leases from the request."}},
      .errors = {409},
      .handler = import_etcd_state},
 };

@@ -27,7 +27,7 @@ std::string_view first_key(const BatchOp& batch) {
 api::Step respond_with_long_string(const Client& client, const RangeRequest& request, KeyView one) {
   if (string_size(one) > limits::kRedisValueBytesMax)
     return error_response(
-        error(Code::kResourceExhausted, "the key is a bitmap that is too large to be read whole"));
+        error(Code::kResourceExhausted, "the key holds a bitmap that is too large to read at once"));
   const std::optional<std::string> bytes = read_long_string(client.store().kv(), client.ns, one);
   if (!bytes) return error_response(compacted());
   one.value = *bytes;
@@ -162,7 +162,7 @@ api::Step compact(api::View& node, api::Call& call, Now) {
 const api::Operation kOperations[] = {
     {.route = method_at("/v3/kv/range"),
      .id = "etcdRange",
-     .summary = "Reads keys like etcd v3",
+     .summary = "Read a range of keys (etcd v3 API)",
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
      .results = {{200, "A RangeResponse."}},
@@ -170,7 +170,7 @@ const api::Operation kOperations[] = {
      .handler = range},
     {.route = method_at("/v3/kv/put"),
      .id = "etcdPut",
-     .summary = "Writes a key like etcd v3",
+     .summary = "Write a key (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -180,7 +180,7 @@ const api::Operation kOperations[] = {
      .handler = put},
     {.route = method_at("/v3/kv/deleterange"),
      .id = "etcdDeleteRange",
-     .summary = "Deletes keys like etcd v3",
+     .summary = "Delete a range of keys (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -189,8 +189,8 @@ const api::Operation kOperations[] = {
      .handler = delete_range},
     {.route = method_at("/v3/kv/txn"),
      .id = "etcdTxn",
-     .summary = "Compares keys, then does all operations or none, like etcd v3",
-     .description = "If any branch has a put or a deletion, it needs the right to write.",
+     .summary = "Compare keys, then apply operations atomically (etcd v3 API)",
+     .description = "Requires write permission if any branch contains a put or delete.",
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
      .writes = true,
@@ -200,7 +200,7 @@ const api::Operation kOperations[] = {
      .handler = txn},
     {.route = method_at("/v3/kv/compaction"),
      .id = "etcdCompact",
-     .summary = "Gives up the history before a revision, like etcd v3",
+     .summary = "Compact the history before a revision (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -209,11 +209,11 @@ const api::Operation kOperations[] = {
      .handler = compact},
     {.route = method_at("/v3/watch", nullptr),
      .id = "etcdWatch",
-     .summary = "A stream of changes like etcd v3",
+     .summary = "Watch for changes (etcd v3 API)",
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
      .freshness = api::Freshness::kCaughtUp,
-     .results = {{200, "A line of JSON for each WatchResponse."}},
+     .results = {{200, "One line of JSON per WatchResponse."}},
      .errors = {400},
      .handler = watch},
 };

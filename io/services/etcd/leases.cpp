@@ -141,20 +141,19 @@ api::Step list(api::View& node, api::Call& call, Now) {
           leases.push_back(lease_id(one.key).value_or(LeaseId{}));
           return true;
         });
-    if (!is_complete)
-      return error_response(error(Code::kResourceExhausted, "there are too many leases to list"));
+    if (!is_complete) return error_response(error(Code::kResourceExhausted, "too many leases to list"));
     return client.respond(
         [&](Out& out) { out.messages({2, "leases"}, leases, [&](LeaseId id) { put_id(out, id, 1); }); });
   });
 }
 
-constexpr std::string_view kSameAs = "The same as the path without /kv. Some clients use this one.";
+constexpr std::string_view kSameAs = "Alias of the same path without /kv, used by some clients.";
 
 // Leases can have keys in all namespaces. So only tokens for all of them may list the leases.
 const api::Operation kLeaseOperations[] = {
     {.route = method_at("/v3/lease/grant"),
      .id = "etcdGrantLease",
-     .summary = "Creates a lease like etcd v3",
+     .summary = "Grant a lease (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -163,16 +162,18 @@ const api::Operation kLeaseOperations[] = {
      .handler = grant},
     {.route = method_at("/v3/lease/keepalive"),
      .id = "etcdKeepLease",
-     .summary = "Renews a lease like etcd v3",
+     .summary = "Renew a lease (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
-     .results = {{200, "A LeaseKeepAliveResponse as `result`. Without a TTL, the lease has ended."}},
+     .results = {{200,
+                  "A LeaseKeepAliveResponse in `result`. A missing TTL means that the lease has expired or "
+                  "been revoked."}},
      .errors = {400},
      .handler = keep_alive},
     {.route = method_at("/v3/lease/revoke"),
      .id = "etcdEndLease",
-     .summary = "Ends a lease like etcd v3",
+     .summary = "Revoke a lease (etcd v3 API)",
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
      .writes = true,
@@ -181,7 +182,7 @@ const api::Operation kLeaseOperations[] = {
      .handler = revoke},
     {.route = method_at("/v3/kv/lease/revoke"),
      .id = "etcdEndLeaseOfKeys",
-     .summary = "Ends a lease like etcd v3",
+     .summary = "Revoke a lease (etcd v3 API)",
      .description = kSameAs,
      .need = api::Need::kOperator,
      .in_etcd_namespace = true,
@@ -191,7 +192,7 @@ const api::Operation kLeaseOperations[] = {
      .handler = revoke},
     {.route = method_at("/v3/lease/timetolive"),
      .id = "etcdLease",
-     .summary = "A lease, like etcd v3",
+     .summary = "Get a lease (etcd v3 API)",
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
      .results = {{200, "A LeaseTimeToLiveResponse."}},
@@ -199,7 +200,7 @@ const api::Operation kLeaseOperations[] = {
      .handler = time_to_live},
     {.route = method_at("/v3/kv/lease/timetolive"),
      .id = "etcdLeaseOfKeys",
-     .summary = "A lease, like etcd v3",
+     .summary = "Get a lease (etcd v3 API)",
      .description = kSameAs,
      .need = api::Need::kViewer,
      .in_etcd_namespace = true,
@@ -208,14 +209,14 @@ const api::Operation kLeaseOperations[] = {
      .handler = time_to_live},
     {.route = method_at("/v3/lease/leases"),
      .id = "etcdLeases",
-     .summary = "All leases, like etcd v3",
+     .summary = "List all leases (etcd v3 API)",
      .need = api::Need::kOperator,
      .results = {{200, "A LeaseLeasesResponse."}},
      .errors = {429},
      .handler = list},
     {.route = method_at("/v3/kv/lease/leases"),
      .id = "etcdLeasesOfKeys",
-     .summary = "All leases, like etcd v3",
+     .summary = "List all leases (etcd v3 API)",
      .description = kSameAs,
      .need = api::Need::kOperator,
      .results = {{200, "A LeaseLeasesResponse."}},

@@ -45,7 +45,7 @@ api::Step assemble(const std::shared_ptr<Assembly>& job) {
   // The write is done, so nothing may refuse its response or keep it waiting.
   return api::Pause{Instant{}, [job](api::Pause::Reason reason, Now) -> api::Step {
                       if (reason == api::Pause::Reason::kClientLeft)
-                        return api::Problem::unavailable("busy", "the client has left");
+                        return api::Problem::unavailable("busy", "the client has disconnected");
                       return assemble(job);
                     }};
 }

@@ -51,7 +51,7 @@ std::variant<std::vector<picojson::value>, Error> parse_messages(std::string_vie
   do {
     if (messages.size() == limits::kEtcdMessagesMax) {
       return Error{Code::kInvalidArgument,
-                   "a request has at most " + std::to_string(limits::kEtcdMessagesMax) + " messages"};
+                   "a request can contain at most " + std::to_string(limits::kEtcdMessagesMax) + " messages"};
     }
     const size_t begin = body.size() - std::min(rest.size(), body.size());
     std::variant<picojson::value, json::Error> parsed = json::take_value(rest);
@@ -67,7 +67,7 @@ Message::Message(const picojson::value& value, std::string& fault) : fault_(&fau
   if (value.is<picojson::object>()) {
     object_ = &value.get<picojson::object>();
   } else if (!value.is<picojson::null>() && fault.empty()) {
-    fault = "a message is a JSON object";
+    fault = "each message must be a JSON object";
   }
 }
 
@@ -75,8 +75,8 @@ Message::Message(std::string_view protobuf, std::string& fault) : fault_(&fault)
   if (std::optional<grpc::Fields> fields = grpc::Fields::parse(protobuf, limits::kEtcdFieldsMax)) {
     fields_ = std::move(*fields);
   } else if (fault.empty()) {
-    fault =
-        "a message is no protobuf, or has more than " + std::to_string(limits::kEtcdFieldsMax) + " fields";
+    fault = "the message is not valid protobuf, or has more than " + std::to_string(limits::kEtcdFieldsMax) +
+            " fields";
   }
 }
 
@@ -90,7 +90,7 @@ const picojson::value* Message::find(std::string_view name) const {
 const grpc::Fields::One* Message::find(Field field, grpc::Fields::Kind kind) const {
   const grpc::Fields::One* one = fields_.find(field.number);
   if (one == nullptr || one->kind == kind) return one;
-  wrong(field.name, "of its type");
+  wrong(field.name, "of the expected type");
   return nullptr;
 }
 
@@ -117,7 +117,7 @@ std::string Message::text(Field field) const {
   const picojson::value* value = find(field.name);
   if (value == nullptr) return {};
   if (value->is<std::string>()) return value->get<std::string>();
-  wrong(field.name, "a text");
+  wrong(field.name, "a string");
   return {};
 }
 
@@ -128,7 +128,7 @@ int64_t Message::integer(Field field) const {
   if (value->is<int64_t>()) return value->get<int64_t>();
   const std::optional<int64_t> number =
       value->is<std::string>() ? number_in_text(value->get<std::string>()) : std::nullopt;
-  if (!number) wrong(field.name, "a whole number of 64 bits");
+  if (!number) wrong(field.name, "a 64-bit integer");
   return number.value_or(0);
 }
 
@@ -137,7 +137,7 @@ bool Message::boolean(Field field) const {
   const picojson::value* value = find(field.name);
   if (value == nullptr) return false;
   if (value->is<bool>()) return value->get<bool>();
-  wrong(field.name, "true or false");
+  wrong(field.name, "a boolean");
   return false;
 }
 
@@ -149,7 +149,7 @@ size_t Message::enumerator(std::string_view name, const picojson::value& value, 
     const int64_t number = value.get<int64_t>();
     if (number >= 0 && number < static_cast<int64_t>(names.size())) return static_cast<size_t>(number);
   }
-  wrong(name, "a known choice");
+  wrong(name, "a valid enum value");
   return 0;
 }
 
@@ -168,7 +168,7 @@ std::vector<uint64_t> Message::numbers(Field field) const {
                           ? std::vector{one.integer}
                           : grpc::Fields::unpack(one.bytes, limits::kEtcdFieldsMax);
     if (!some || all.size() > limits::kEtcdFieldsMax) {
-      wrong(field.name, "a short list");
+      wrong(field.name, "a list within the length limit");
       break;
     }
     all.insert(all.end(), some->begin(), some->end());
@@ -208,7 +208,7 @@ std::vector<Message> Message::messages(Field field) const {
   std::vector<Message> found;
   for (const grpc::Fields::One& one : fields_.all()) {
     if (one.number != field.number) continue;
-    if (one.kind != grpc::Fields::Kind::kBytes) wrong(field.name, "of its type");
+    if (one.kind != grpc::Fields::Kind::kBytes) wrong(field.name, "of the expected type");
     found.emplace_back(one.bytes, *fault_);
   }
   if (const picojson::array* all = list(field.name)) {

@@ -41,7 +41,7 @@ api::Step Reading::take_turn(Then then, Now now) {
   if (is_first && (!progress.is_done || kept_bytes_ > limits::kEtcdResponseBytesMax)) view_->keep();
   if (progress.is_done) return then(*this);
   if (now.mono < deadline_) return run(Consistency::kStale, then);
-  return error_response(error(Code::kResourceExhausted, "the read takes too long; ask for fewer keys"));
+  return error_response(error(Code::kResourceExhausted, "the read is taking too long; request fewer keys"));
 }
 
 Progress Reading::advance() {
@@ -127,7 +127,8 @@ Progress Reading::list(size_t range) {
   }
   if (client_.encoding == Encoding::kProtobuf && bytes_ > INT32_MAX - limits::kEtcdResponseBytesMax)
     return {false,
-            error(Code::kResourceExhausted, "a response has less than 2 GiB; read the keys with a limit")};
+            error(Code::kResourceExhausted,
+                  "the response must be smaller than 2 GiB; set a limit to read fewer keys at a time")};
   if (!progress.is_done) return progress;
   listing.count = cursor_->count();
   listing.has_more = cursor_->has_more();

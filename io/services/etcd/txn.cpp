@@ -86,8 +86,8 @@ class TxnReader {
   void check_range(const std::string& key, const std::string& end) {
     check_key(key);
     if (key.size() > limits::kWideKeyBytesMax || end.size() > limits::kWideKeyBytesMax)
-      refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
-    if (const auto wrong = key_fault(key); end.empty() && wrong) refuse("there can't be this key: " + *wrong);
+      refuse("key exceeds the maximum length of " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
+    if (const auto wrong = key_fault(key); end.empty() && wrong) refuse("invalid key: " + *wrong);
   }
 
   void read_compare(const Message& in, std::vector<Compare>& all) {
@@ -104,7 +104,7 @@ class TxnReader {
     compare.end = in.bytes({64, "range_end"});
     check_key(compare.key);
     if (compare.key.size() > limits::kWideKeyBytesMax || compare.end.size() > limits::kWideKeyBytesMax)
-      refuse("a key has at most " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
+      refuse("key exceeds the maximum length of " + std::to_string(limits::kWideKeyBytesMax) + " bytes");
     compare.relation = kRelations[in.choice({1, "result"}, {"EQUAL", "GREATER", "LESS", "NOT_EQUAL"})];
     const auto& [target, operand] =
         kTargets[in.choice({2, "target"}, {"VERSION", "CREATE", "MOD", "VALUE", "LEASE"})];
@@ -332,11 +332,11 @@ std::optional<Error> put_fault(const BatchStep& step) {
 Error too_much() {
   const auto in_mib = [](size_t bytes) { return std::to_string(bytes / limits::kMiB) + " MiB"; };
   return error(Code::kInvalidArgument,
-               "the request concerns more keys or values than a write may: it compares and reads " +
-                   std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges, and returns " +
+               "the request involves too many keys or values: a write can compare and read at most " +
+                   std::to_string(limits::kDeletePrefixKeysMax) + " keys in ranges and return at most " +
                    in_mib(limits::kBatchResultBytesMax) +
-                   ". Unless an upgrade is unfinished, it may delete any number, and return " +
-                   in_mib(limits::kDeletedResultBytesMax) + " of those");
+                   ". Unless an upgrade is in progress, it can delete any number of keys and return up to " +
+                   in_mib(limits::kDeletedResultBytesMax) + " of deleted data");
 }
 
 std::optional<Error> error_of(const WriteResult& result) {

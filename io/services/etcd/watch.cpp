@@ -155,7 +155,7 @@ class WatchesOfClient final : public Stream {
   }
 
   Next take_leave(const Turn& turn, std::string& out) {
-    ending_ = Error{Code::kUnavailable, "this node drains; connect to another one"};
+    ending_ = Error{Code::kUnavailable, "this node is draining; connect to another node"};
     if (turns_.unfinished) return Next::kEnd;
     out = std::exchange(replies_, {});
     client_.store().meter().add(watches_.size() * limits::kRedisFindWork);
@@ -177,9 +177,9 @@ class WatchesOfClient final : public Stream {
     if (request.id != 0 && watches_.contains(request.id))
       return "mvcc: duplicate watch ID provided on the WatchStream";
     if (std::max(request.key.size(), request.end.size()) > limits::kWideKeyBytesMax + 1)
-      return "the key of the watch is longer than any key can be";
+      return "the watch key exceeds the maximum key length";
     if (!client_.node->gateway.watches().has_room(client_.caller.user, 1))
-      return "you have too many watches on this node; end some of them";
+      return "you have too many watches on this node; cancel some of them";
     return {};
   }
 
@@ -301,7 +301,7 @@ api::Step watch(api::View& node, api::Call& call, Now now) {
   for (WatchWish& wish : wishes) {
     if (std::holds_alternative<std::monostate>(wish))
       return error_response(
-          {Code::kInvalidArgument, "send a create_request, and close the connection to cancel the watch"});
+          {Code::kInvalidArgument, "expected a create_request; to cancel a watch, close the connection"});
     if (const auto* request = std::get_if<WatchRequest>(&wish);
         request != nullptr && has_empty_range(*request))
       return error_response({Code::kInvalidArgument, kEmptyRange});

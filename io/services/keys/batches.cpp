@@ -28,12 +28,12 @@ std::string read_key(json::Fields& in, StepKind kind) {
   const std::optional<std::string> coded =
       in.optional_string("key_base64", {.bytes_max = limits::kWideKeyBytesMax * 4 / 3 + 4});
   const std::string_view field = coded ? "key_base64" : "key";
-  if (coded && in.optional_value("key") != nullptr) in.error(field, "give key or key_base64, not both");
+  if (coded && in.optional_value("key") != nullptr) in.error(field, "cannot be combined with key");
   const std::optional<std::string> key =
       coded ? json::base64_decode(*coded)
             : in.required_string("key", {.bytes_max = limits::kWideKeyBytesMax});
   if (!key) {
-    in.error(field, "is not base64");
+    in.error(field, "is not valid base64");
     return {};
   }
   if (!in.has(field) || (kind == StepKind::kDeletePrefix && key->empty())) return *key;
@@ -48,9 +48,9 @@ Blob read_value(json::Fields& in, std::string& content_type) {
       in.optional_string("value", {.bytes_max = limits::kWideValueBytesMax});
   const std::optional<std::string> coded =
       in.optional_string("value_base64", {.bytes_max = limits::kWideValueBytesMax * 4 / 3 + 4});
-  if (text && coded) in.error("value_base64", "give value or value_base64, not both");
+  if (text && coded) in.error("value_base64", "cannot be combined with value");
   if (in.optional_value("value") == nullptr && in.optional_value("value_base64") == nullptr)
-    in.error("value", in.has("value") ? R"(is null; an empty value is "")" : "is missing",
+    in.error("value", in.has("value") ? R"(must not be null; use "" for an empty value)" : "is missing",
              json::FieldFault::kMissing);
   content_type = text ? "text/plain; charset=utf-8" : "application/octet-stream";
   if (const auto type =
@@ -62,11 +62,11 @@ Blob read_value(json::Fields& in, std::string& content_type) {
   if (!coded) return Blob();
   std::optional<std::string> bytes = json::base64_decode(*coded);
   if (!bytes) {
-    in.error("value_base64", "is not base64");
+    in.error("value_base64", "is not valid base64");
     return Blob();
   }
   if (bytes->size() > limits::kWideValueBytesMax) {
-    in.error("value_base64", "has more than " + std::to_string(limits::kWideValueBytesMax) + " bytes");
+    in.error("value_base64", "exceeds the limit of " + std::to_string(limits::kWideValueBytesMax) + " bytes");
   }
   return Blob(std::move(*bytes));
 }
@@ -80,7 +80,7 @@ BatchStep read_step(json::Fields& in) {
     step.ttl_ms = in.optional_int("ttl_seconds", 1, limits::kKeyTtlSecondsMax).value_or(0) * 1000;
     if (const auto lease = in.optional_string("lease", {.bytes_max = limits::kAccountIdBytesMax})) {
       step.lease = lease_id(*lease).value_or(LeaseId{});
-      if (!step.lease) in.error("lease", "is not a lease's id, which has 16 hexadecimal digits");
+      if (!step.lease) in.error("lease", "is not a valid lease ID: expected 16 hexadecimal digits");
       if (step.ttl_ms != 0) in.error("lease", "can't be combined with ttl_seconds");
     }
   } else if (op == "get") {
@@ -90,7 +90,7 @@ BatchStep read_step(json::Fields& in) {
   } else if (op == "delete_prefix") {
     step.kind = StepKind::kDeletePrefix;
   } else if (in.has("op")) {
-    in.error("op", "is put, get, delete or delete_prefix");
+    in.error("op", "must be put, get, delete or delete_prefix");
   }
   step.key = read_key(in, step.kind);
   return step;
@@ -115,7 +115,7 @@ void read_operand(json::Fields& in, Compare& compare, std::string& words) {
     case CompareTarget::kValue: {
       std::string ignored;
       compare.value = read_value(in, ignored);
-      words += "the value given";
+      words += "the given value";
       break;
     }
   }
@@ -127,7 +127,7 @@ Compare read_compare(json::Fields& in, std::string& words) {
   const std::string target = in.required_string("target", {.bytes_max = 32});
   const std::string op = in.required_string("op", {.bytes_max = 8});
   words =
-      target + " of " + (json::is_valid_utf8(compare.key) ? compare.key : "the key given") + " " + op + " ";
+      target + " of " + (json::is_valid_utf8(compare.key) ? compare.key : "the given key") + " " + op + " ";
   if (op == "=") {
     compare.relation = CompareRelation::kEqual;
   } else if (op == "!=") {
@@ -137,7 +137,7 @@ Compare read_compare(json::Fields& in, std::string& words) {
   } else if (op == ">") {
     compare.relation = CompareRelation::kGreater;
   } else if (in.has("op")) {
-    in.error("op", "is =, !=, < or >");
+    in.error("op", "must be =, !=, < or >");
   }
   if (target == "exists") {
     compare.target = CompareTarget::kExists;
@@ -149,9 +149,9 @@ Compare read_compare(json::Fields& in, std::string& words) {
     compare.target = CompareTarget::kValue;
   } else if (target == "lock") {
     compare.target = CompareTarget::kLock;
-    if (const auto fault = lock_fault(compare.key)) in.error("key", "is not a lock: " + *fault);
+    if (const auto fault = lock_fault(compare.key)) in.error("key", "is not a valid lock name: " + *fault);
   } else {
-    if (in.has("target")) in.error("target", "is exists, version, mod_revision, value or lock");
+    if (in.has("target")) in.error("target", "must be exists, version, mod_revision, value or lock");
     (void)in.optional_value("value");
     return compare;
   }
@@ -172,9 +172,9 @@ size_t bytes_of(const BatchOp& op) {
 }
 
 Problem batch_fault(const json::Fields& in) {
-  const std::string detail = "the batch has " + std::to_string(in.errors().size()) + " mistake" +
+  const std::string detail = "the batch has " + std::to_string(in.errors().size()) + " error" +
                              (in.errors().size() == 1 ? "" : "s") +
-                             "; the first: " + in.errors().front().field + " " + in.errors().front().reason;
+                             "; first error: " + in.errors().front().field + " " + in.errors().front().reason;
   Problem problem = in.only_invalid() ? Problem::invalid("invalid_batch", detail)
                                       : Problem::bad_request("malformed_batch", detail);
   return std::move(problem).with_errors(in.errors());
@@ -184,11 +184,11 @@ Problem batch_fault(const json::Fields& in) {
 
 std::optional<std::string> content_type_fault(std::string_view content_type) {
   if (content_type.size() > limits::kContentTypeBytesMax)
-    return "has more than " + std::to_string(limits::kContentTypeBytesMax) + " characters";
+    return "must not be longer than " + std::to_string(limits::kContentTypeBytesMax) + " characters";
   const bool is_printable =
       std::all_of(content_type.begin(), content_type.end(), [](char c) { return c >= 0x20 && c < 0x7f; });
-  if (!is_printable) return "has other characters than printable ASCII";
-  if (!http::parse_media_type(content_type)) return "is no media type such as text/plain";
+  if (!is_printable) return "must contain only printable ASCII characters";
+  if (!http::parse_media_type(content_type)) return "must be a valid media type such as text/plain";
   return std::nullopt;
 }
 
@@ -216,9 +216,9 @@ Checked<BatchOp> read_batch(const std::string& ns, std::string_view body,
   }
   if (!in.finish()) return batch_fault(in);
   if (bytes_of(op) > limits::kBatchBytesMax) {
-    return Problem::too_large("batch_too_large", "keys and values of a batch have at most " +
+    return Problem::too_large("batch_too_large", "the keys and values in a batch must not exceed " +
                                                      std::to_string(limits::kBatchBytesMax) +
-                                                     " bytes together");
+                                                     " bytes in total");
   }
   return op;
 }
@@ -230,13 +230,12 @@ Problem batch_problem(const std::vector<std::string>& compares, const WriteResul
     case Outcome::kCompareFailed: {
       const size_t which = result.failed_compare;
       const std::string words = which < compares.size() ? compares[which] : std::string("a comparison");
-      return Problem::conflict("compare_failed",
-                               "comparison " + std::to_string(which) + " does not hold: " + words)
-          .with_errors({{"compare[" + std::to_string(which) + "]", "does not hold: " + words}});
+      return Problem::conflict("compare_failed", "comparison " + std::to_string(which) + " failed: " + words)
+          .with_errors({{"compare[" + std::to_string(which) + "]", "failed: " + words}});
     }
     case Outcome::kTooLarge:
       return Problem::invalid("batch_result_too_large",
-                              "the batch touches or returns more than one batch may");
+                              "the batch exceeds the limit on the amount of data affected or returned");
     case Outcome::kNoSuchLease:
     case Outcome::kLockLost:
       return lease_problem(result);
@@ -291,14 +290,14 @@ const Operation kBatchOperations[] = {
     // Keys may be called "batch" too, so only a POST leads here.
     {.route = contract::kRunBatch,
      .id = "batch",
-     .summary = "Compares keys, then does all operations or none; up to 128",
+     .summary = "Compare keys, then apply up to 128 operations atomically",
      .need = Need::kOperator,
      .writes = true,
      .is_exact = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
      .body = {.schema = object<contract::Batch>(), .is_large = true},
-     .results = {{200, "What was done."}},
+     .results = {{200, "The results of the operations."}},
      .errors = {404, 409, 412},
      .handler = run_batch},
 };

@@ -126,7 +126,9 @@ Step collection_response(const StateView& store, std::string_view ns, const KeyV
     const Collection& all = store.kv().elements().of(CollectionHead::of(one.head).id);
     const Tree& rows = one.type == ValueType::kSortedSet ? all.by_score : all.rows;
     const std::optional<size_t> first = element_rank(rows, page.after);
-    if (!first) return Problem::bad_request("bad_parameter", "cursor is not one that a collection returned");
+    if (!first)
+      return Problem::bad_request(
+          "bad_parameter", "invalid cursor: use the value returned with the previous page of the collection");
     const size_t length = length_of(one.type, all);
     size_t next = std::min(*first, length);
     size_t bytes = 0;

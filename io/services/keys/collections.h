@@ -24,6 +24,7 @@ namespace patronus::api {
 [[nodiscard]] Step collection_response(const StateView& store, std::string_view ns, const KeyView& one,
                                        const PageWanted& page, int64_t lease_ms);
 
-inline constexpr Parameter kTypeHeader{"X-Patronus-Type", kText, "Only for a collection: its type."};
+inline constexpr Parameter kTypeHeader{"X-Patronus-Type", kText,
+                                       "The collection type. Present only for collections."};
 
 }  // namespace patronus::api

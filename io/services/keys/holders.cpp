@@ -66,7 +66,9 @@ Step list_system_keys(const StateView& store, const http::Request& request, std:
                       const NameOf& name_of, const Show& show) {
   const PageWanted page = TRY(page_wanted(request));
   const std::optional<std::string> after = json::base64url_decode(page.after);
-  if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
+  if (!after)
+    return Problem::bad_request("bad_parameter",
+                                "invalid cursor: use the value returned with the previous page");
   contract::Slice<decltype(show(""))> body;
   std::string last = *after;
   size_t count = 0;
@@ -106,19 +108,19 @@ Step list_all_leases(View& node, Call& call, Now now) {
 const Operation kHolderOperations[] = {
     {.route = contract::kListAllLocks,
      .id = "allLocks",
-     .summary = "The locks of all namespaces, with their holders and waiters",
+     .summary = "List the locks in all namespaces, with their holders and waiters",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page."}},
+     .results = {{200, "A page of locks."}},
      .handler = list_all_locks},
     {.route = contract::kListAllLeases,
      .id = "allLeases",
-     .summary = "All leases, with their creators, keys and locks",
+     .summary = "List all leases, with their creators, keys and locks",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page."}},
+     .results = {{200, "A page of leases."}},
      .handler = list_all_leases},
 };
 

@@ -32,7 +32,7 @@ std::optional<Problem> refuse_key(const http::Request& request) {
 }
 
 Problem key_not_found(const std::string& key) {
-  return Problem::not_found("key_not_found", "there is no key '" + key + "'");
+  return Problem::not_found("key_not_found", "key '" + key + "' not found");
 }
 
 Problem key_problem(const std::string& key, const WriteResult& result) {
@@ -48,7 +48,7 @@ Problem key_problem(const std::string& key, const WriteResult& result) {
           .with_etag(etag(result.record.mod_revision));
     case Outcome::kCompareFailed:
       // If-Match of a write that also names a lease or a lock.
-      return Problem::precondition_failed("precondition_failed", "the key has another mod_revision");
+      return Problem::precondition_failed("precondition_failed", "the key's mod_revision does not match");
     case Outcome::kNoSuchLease:
     case Outcome::kLockLost:
       return lease_problem(result);
@@ -74,26 +74,28 @@ http::Response key_response(const KeyView& one, bool with_meta, int64_t lease_ms
 }
 
 constexpr Parameter kRevision{
-    "revision", integer(1), "Reads the namespace as it was at this revision; 410 if its history is shorter."};
+    "revision", integer(1),
+    "Read the namespace as of this revision. Returns 410 if the revision is no longer in its history."};
 
 // 0 if the request wants the present.
 Checked<Index> revision_wanted(const http::Request& request) {
   const std::string* text = request.param(kRevision.name);
   if (text == nullptr) return Index{};
   const Index revision{http::parse_number(*text).value_or(0)};
-  if (!revision) return Problem::bad_request("bad_parameter", "revision is a whole number from 1");
+  if (!revision) return Problem::bad_request("bad_parameter", "revision must be a positive integer");
   return revision;
 }
 
 Checked<KeysAt> past_keys(const StateView& store, const std::string& ns, const KeyRange& range,
                           Index revision) {
   if (revision > store.applied()) {
-    return Problem::bad_request("future_revision", "the latest revision that this read can see is " +
+    return Problem::bad_request("future_revision", "the latest revision visible to this read is " +
                                                        std::to_string(store.applied().value));
   }
   if (std::optional<KeysAt> keys = store.keys_at(ns, range, revision)) return std::move(*keys);
-  return Problem::gone("compacted", "the history of the namespace doesn't reach back to revision " +
-                                        std::to_string(revision.value) + "; read the present again");
+  return Problem::gone("compacted", "the namespace's history no longer includes revision " +
+                                        std::to_string(revision.value) +
+                                        "; read the current revision instead");
 }
 
 struct KeyWanted {
@@ -113,11 +115,13 @@ Step show_long_string(const StateView& store, const KeyWanted& wanted, KeyView o
     return key_response(one, true, lease_ms);
   }
   if (!fits) {
-    return Problem::invalid("value_too_large", "the bitmap has " + std::to_string(string_size(one)) +
-                                                   " bytes; read ranges of it with Redis's GETRANGE");
+    return Problem::invalid("value_too_large",
+                            "the bitmap is too large to read at once (" + std::to_string(string_size(one)) +
+                                " bytes); read it in ranges with the Redis GETRANGE command");
   }
   if (!bytes)
-    return Problem::gone("compacted", "the earlier bytes of a long string aren't kept; read the present");
+    return Problem::gone(
+        "compacted", "earlier versions of long strings are not retained; read the current revision instead");
   one.content_type = content_type_of(ValueType::kBytes);
   http::Response response = key_response(one, false, lease_ms);
   response.body = std::move(*bytes);
@@ -176,7 +180,8 @@ Checked<Bonds> read_bonds(const Gateway& gateway, const http::Request& request, 
   if (lock == nullptr && token == nullptr) return bonds;
   bonds.token = token == nullptr ? 0 : http::parse_number(*token).value_or(0);
   if (lock == nullptr || bonds.token == 0)
-    return Problem::bad_request("bad_parameter", "give both lock=NAMESPACE/NAME and fencing_token=NUMBER");
+    return Problem::bad_request("bad_parameter",
+                                "lock=NAMESPACE/NAME and fencing_token=NUMBER must be specified together");
   bonds.lock = TRY(checked_lock(gateway, caller, Action::kRead, *lock));
   return bonds;
 }
@@ -232,13 +237,13 @@ Step put_key(View& node, Call& call, Now) {
   if (const auto fault = refuse_key(request)) return *fault;
   const std::optional<int64_t> ttl = ttl_ms(request);
   if (!ttl) {
-    return Problem::bad_request("bad_parameter", "ttl_seconds is a whole number from 1 to " +
+    return Problem::bad_request("bad_parameter", "ttl_seconds must be an integer from 1 to " +
                                                      std::to_string(limits::kKeyTtlSecondsMax));
   }
   const Bonds bonds = TRY(read_bonds(node.gateway, request, *call.caller));
   if (bonds.lease && *ttl != 0) {
     return Problem::bad_request("bad_parameter",
-                                "give ttl_seconds or lease, not both; a lease has its own time");
+                                "specify either ttl_seconds or lease, not both; a lease has its own TTL");
   }
   std::string_view content_type = "application/octet-stream";
   if (const std::string* type = request.header("content-type"); type != nullptr && !type->empty()) {
@@ -247,9 +252,9 @@ Step put_key(View& node, Call& call, Now) {
     content_type = *type;
   }
   if (request.body.size() > limits::kWideValueBytesMax) {
-    return Problem::too_large("value_too_large",
-                              "a value has at most " + std::to_string(limits::kWideValueBytesMax) +
-                                  " bytes, this one " + std::to_string(request.body.size()));
+    return Problem::too_large("value_too_large", "value too large: the limit is " +
+                                                     std::to_string(limits::kWideValueBytesMax) +
+                                                     " bytes, got " + std::to_string(request.body.size()));
   }
   const Expected expected = TRY(write_conditions(request));
   std::optional<IdempotencyKey> idempotency_key = TRY(idempotency(request, call.caller->user));
@@ -321,7 +326,8 @@ Step list_keys(View& node, Call& call, Now) {
   if (request.param("cursor") != nullptr) {
     const std::optional<std::string> key = json::base64url_decode(page.after);
     if (!key || key_fault(*key))
-      return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
+      return Problem::bad_request("bad_parameter",
+                                  "invalid cursor: use the value returned with the previous page");
     query.after_key = *key;
   }
   query.keys_only = TRY(flag(request, "keys_only"));
@@ -345,7 +351,7 @@ Step list_keys(View& node, Call& call, Now) {
 const Operation kKeyOperations[] = {
     {.route = contract::kGetKey,
      .id = "getKey",
-     .summary = "A value, or a page of a collection",
+     .summary = "Get a value, or a page of a collection",
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
@@ -353,25 +359,27 @@ const Operation kKeyOperations[] = {
                kRevision,
                kLimit,
                kCursor,
-               {"meta", kFlag, "1: JSON with the value and its revisions."}},
-     .headers = {{"If-None-Match", kText, "304 if the value still has this ETag."}},
+               {"meta", kFlag, "If 1, return the value and its revisions as JSON."}},
+     .headers = {{"If-None-Match", kText, "Return 304 if the value still has this ETag."}},
      .results = {{200, "The value with its content type.", {kEtag, kStaleness}, kAnything, "*/*"},
-                 {200, "With meta=1, or for a collection.", {kEtag, kStaleness, kTypeHeader}},
-                 {304, "The value still has the ETag in If-None-Match."}},
+                 {200,
+                  "The JSON form, returned with meta=1 or for a collection.",
+                  {kEtag, kStaleness, kTypeHeader}},
+                 {304, "The value's ETag still matches If-None-Match."}},
      .errors = {404, 410, 412, 422},
      .handler = get_key},
     {.route = contract::kPutKey,
      .id = "putKey",
-     .summary = "Writes a value",
+     .summary = "Write a value",
      .need = Need::kOperator,
      .writes = true,
-     .query =
-         {kRedirect,
-          {"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax),
-           "Deletes the key after this time, unless it is written again. Without it the key doesn't expire."},
-          {"lease", kText, "Deletes the key when this lease ends."},
-          kLockHeld,
-          kFencingToken},
+     .query = {kRedirect,
+               {"ttl_seconds", integer(1, limits::kKeyTtlSecondsMax),
+                "Delete the key after this many seconds unless it is written again. By default, keys do not "
+                "expire."},
+               {"lease", kText, "Delete the key when this lease expires or is revoked."},
+               kLockHeld,
+               kFencingToken},
      .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
      .body = {.schema = kAnything, .media_type = "*/*", .is_large = true},
      .results = {{200, "Replaced.", {kEtag}}, {201, "Created.", {kEtag}}},
@@ -379,7 +387,7 @@ const Operation kKeyOperations[] = {
      .handler = put_key},
     {.route = contract::kDeleteKey,
      .id = "deleteKey",
-     .summary = "Deletes a key",
+     .summary = "Delete a key",
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect, kLockHeld, kFencingToken},
@@ -389,25 +397,25 @@ const Operation kKeyOperations[] = {
      .handler = delete_key},
     {.route = contract::kCountKeys,
      .id = "listNamespaces",
-     .summary = "Namespaces that have keys, in order",
+     .summary = "List non-empty namespaces in sorted order",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results = {{200, "A page.", {kStaleness}}},
+     .results = {{200, "A page of namespaces.", {kStaleness}}},
      .handler = list_namespaces},
     {.route = contract::kListKeys,
      .id = "listKeys",
-     .summary = "Keys in order",
+     .summary = "List keys in sorted order",
      .need = Need::kViewer,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,
                kRevision,
-               {"prefix", kText, "Only keys that begin with this."},
+               {"prefix", kText, "Filter by key prefix."},
                kLimit,
                kCursor,
-               {"keys_only", kFlag, "1: without values."},
-               {"meta", kFlag, "1: with each key's time to live and lease."}},
-     .results = {{200, "A page.", {kStaleness}}},
+               {"keys_only", kFlag, "If 1, omit the values."},
+               {"meta", kFlag, "If 1, include each key's TTL and lease."}},
+     .results = {{200, "A page of keys.", {kStaleness}}},
      .errors = {410, 422},
      .handler = list_keys},
 };

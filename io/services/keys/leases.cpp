@@ -30,14 +30,14 @@ Checked<std::string> checked_lock(const Gateway& gateway, const Caller& caller, 
 
 Checked<LeaseId> read_lease(const std::string& text) {
   if (const std::optional<LeaseId> id = lease_id(text)) return *id;
-  return Problem::invalid("invalid_lease", "a lease's id has 16 hexadecimal digits");
+  return Problem::invalid("invalid_lease", "invalid lease ID: expected 16 hexadecimal digits");
 }
 
 Problem lease_problem(const WriteResult& result) {
   switch (result.outcome) {
     case Outcome::kNoSuchLease:
       return Problem::not_found("lease_not_found",
-                                "there is no such lease, or it has ended; create another one");
+                                "the lease does not exist or has expired; create a new one");
     case Outcome::kLockHeld:
       return Problem::conflict("lock_held", "another client holds the lock");
     case Outcome::kLockLost:
@@ -103,10 +103,10 @@ Step end_lease(View&, Call& call, Now) {
 const Operation kLeaseOperations[] = {
     {.route = contract::kGrantLease,
      .id = "grantLease",
-     .summary = "Creates a lease",
+     .summary = "Create a lease",
      .description =
-         "Keys that are written with the lease are deleted when it ends, and its locks are released. It "
-         "ends unless it is renewed in time. Time without a leader doesn't count.",
+         "A lease expires unless it is renewed in time. When it expires or is revoked, its keys are deleted "
+         "and its locks are released. Time without a leader does not count towards the TTL.",
      .need = Need::kOperator,
      .programs = Programs::kByAnyNamespace,
      .writes = true,
@@ -117,7 +117,7 @@ const Operation kLeaseOperations[] = {
      .handler = grant_lease},
     {.route = contract::kGetLease,
      .id = "getLease",
-     .summary = "A lease",
+     .summary = "Get a lease",
      .need = Need::kViewer,
      .programs = Programs::kByAnyNamespace,
      .freshness = Freshness::kCaughtUp,
@@ -126,7 +126,7 @@ const Operation kLeaseOperations[] = {
      .handler = get_lease},
     {.route = contract::kRenewLease,
      .id = "renewLease",
-     .summary = "Renews a lease: it then ends after ttl_seconds again",
+     .summary = "Renew a lease for another ttl_seconds",
      .need = Need::kOperator,
      .programs = Programs::kByAnyNamespace,
      .writes = true,
@@ -137,13 +137,13 @@ const Operation kLeaseOperations[] = {
      .handler = renew_lease},
     {.route = contract::kEndLease,
      .id = "endLease",
-     .summary = "Ends a lease, with its keys and locks",
+     .summary = "Revoke a lease, deleting its keys and releasing its locks",
      .need = Need::kOperator,
      .programs = Programs::kByAnyNamespace,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .results = {{204, "Ended."}},
+     .results = {{204, "Revoked."}},
      .errors = {404, 409},
      .handler = end_lease},
 };

@@ -14,9 +14,10 @@
 namespace patronus::api {
 
 inline constexpr Parameter kLockHeld{"lock", kText,
-                                     "NAMESPACE/NAME of a lock, with fencing_token: writes only while the "
-                                     "client holds the lock; 412 otherwise."};
-inline constexpr Parameter kFencingToken{"fencing_token", integer(1), "The number that came with the lock."};
+                                     "A lock, as NAMESPACE/NAME. Requires fencing_token. The write succeeds "
+                                     "only while the client holds the lock, and returns 412 otherwise."};
+inline constexpr Parameter kFencingToken{"fencing_token", integer(1),
+                                         "The fencing token returned when the lock was acquired."};
 
 // A random id.
 [[nodiscard]] LeaseId new_lease(auth::Crypto& crypto);

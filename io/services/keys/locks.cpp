@@ -109,10 +109,10 @@ class LockRequest : public std::enable_shared_from_this<LockRequest> {
   }
 
   Problem held() const {
-    const std::string place =
-        has_new_lease_
-            ? "; to keep your place in the queue, create a lease and ask with it"
-            : "; ask again within " + std::to_string(limits::kLockPlaceMs / 1000) + " s to keep your place";
+    const std::string place = has_new_lease_
+                                  ? "; to keep your place in the queue, create a lease and retry with it"
+                                  : "; retry within " + std::to_string(limits::kLockPlaceMs / 1000) +
+                                        " s to keep your place in the queue";
     return Problem::conflict("lock_held", "another client holds the lock" + place).with_retry();
   }
 
@@ -138,7 +138,7 @@ Step acquire_lock(View& node, Call& call, Now now) {
   contract::WantedLock wanted;
   const auto check = [](json::Fields& in) {
     if (in.has("lease") == in.has("ttl_seconds"))
-      in.error("lease", "give the id of a lease, or ttl_seconds for a new one");
+      in.error("lease", "or ttl_seconds (for a new lease) is required; specify exactly one");
   };
   if (auto wrong = read_into(wanted, call, check)) return *wrong;
   const LeaseId lease = wanted.lease ? TRY(read_lease(*wanted.lease)) : new_lease(node.crypto);
@@ -158,7 +158,8 @@ Step release_lock(View& node, Call& call, Now) {
     if (given && *given <= limits::kCounterMax) wanted.fencing_token = *given;
   }
   if (wanted.fencing_token == 0)
-    return Problem::bad_request("bad_parameter", "fencing_token is the number that came with the lock");
+    return Problem::bad_request("bad_parameter",
+                                "fencing_token must be the number returned when the lock was acquired");
   const LeaseId lease = wanted.lease ? TRY(read_lease(*wanted.lease)) : LeaseId{};
   const FencingToken token{wanted.fencing_token};
   return write_for(call, LeaseOp{ReleaseLockOp{std::move(lock), token, lease}},
@@ -176,7 +177,9 @@ Step list_locks(View& node, Call& call, Now) {
     return Problem::invalid("invalid_namespace", *fault);
   const PageWanted page = TRY(page_wanted(call.request));
   const std::optional<std::string> after = json::base64url_decode(page.after);
-  if (!after) return Problem::bad_request("bad_parameter", "cursor is not one that a list returned");
+  if (!after)
+    return Problem::bad_request("bad_parameter",
+                                "invalid cursor: use the value returned with the previous page");
   const std::vector<LockView> locks = node.state.leases().locks(ns, *after, page.limit + 1);
   contract::Slice<contract::ListedLock> body;
   for (size_t i = 0; i < std::min(page.limit, locks.size()); ++i)
@@ -188,30 +191,30 @@ Step list_locks(View& node, Call& call, Now) {
 const Operation kLockOperations[] = {
     {.route = contract::kListLocks,
      .id = "listLocks",
-     .summary = "Locks that are held or waited for",
+     .summary = "List locks that have a holder or waiters",
      .need = Need::kViewer,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page."}},
+     .results = {{200, "A page of locks."}},
      .errors = {422},
      .handler = list_locks},
     {.route = contract::kAcquireLock,
      .id = "acquireLock",
-     .summary = "Acquires a lock",
+     .summary = "Acquire a lock",
      .description =
-         "Clients get the lock in the order in which they asked. It is released when its lease ends. A "
-         "client that repeats the request with its lease within 5 seconds keeps its place in the queue.",
+         "The lock is granted in request order and released when its lease expires or is revoked. A client "
+         "keeps its place in the queue if it retries with the same lease within 5 seconds.",
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect},
-     .results = {{200, "The client holds the lock."}},
+     .results = {{200, "The lock was acquired."}},
      .errors = {404, 409},
      .handler = acquire_lock},
     {.route = contract::kReleaseLock,
      .id = "releaseLock",
-     .summary = "Releases a lock",
+     .summary = "Release a lock",
      .description =
-         "Instead of the parameter, the body may be the response to the request that acquired the lock.",
+         "Instead of passing the parameter, you can send the acquire response as the request body.",
      .need = Need::kOperator,
      .writes = true,
      .query = {kRedirect, kFencingToken},

@@ -157,7 +157,7 @@ std::set<std::string> overlapping_names(const StateView& store, const ApiToken& 
     if (dash == std::string_view::npos || dash == 0 || !of_redis.contains(name.substr(0, dash))) continue;
     const int64_t database = exact_number(name.substr(dash + 1)).value_or(0);
     if (database > 0 && database < limits::kRedisDatabases)
-      found.insert(std::string(name) + " is also the Redis database " + std::to_string(database) + " of " +
+      found.insert(std::string(name) + " is also Redis database " + std::to_string(database) + " of " +
                    std::string(name.substr(0, dash)));
   }
   return found;

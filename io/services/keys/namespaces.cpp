@@ -116,16 +116,18 @@ void add_grant(json::Fields& in, const std::string& place, contract::Grant& give
     ++named;
     grant = {kind, given.name_of(kind), given.access == "write" ? Action::kWrite : Action::kRead};
   }
-  if (named != 1) return in.error(place + ".group", "or user or token: a grant has exactly one of them");
+  if (named != 1)
+    return in.error(place + ".group", "or user or token is required; a grant must specify exactly one");
   const std::string kind(grantee_text(grant.kind));
   const std::string field = place + "." + kind;
   if (const auto fault = grant.kind == Grantee::kGroup ? group_name_fault(grant.name) : std::nullopt)
     return in.error(field, "is not valid: " + *fault);
-  if (has_grantee(wanted, grant)) return in.error(field, "names '" + grant.name + "' a second time");
+  if (has_grantee(wanted, grant))
+    return in.error(field, "is a duplicate of an earlier grant for '" + grant.name + "'");
   if (is_known_grantee(store, grant)) {
     wanted.grants.push_back(std::move(grant));
   } else if (!has_grantee(present, grant)) {
-    in.error(field, "is '" + grant.name + "', which is no " + kind + "'s id");
+    in.error(field, "is '" + grant.name + "', which is not a known " + kind + " ID");
   }
 }
 
@@ -133,8 +135,9 @@ void check_history_budget(json::Fields& in, const Registry& registry, uint64_t p
   const uint64_t others = history_budgets(registry) - present;
   if (wanted <= present || others + wanted <= registry.quota()) return;
   in.error("history_bytes",
-           "is too much: all namespaces together may have as much as the cluster's quota of " +
-               format_size(registry.quota()) + ", and the others have " + format_size(others));
+           "is too large: the total for all namespaces must not exceed the cluster quota of " +
+               format_size(registry.quota()) + ", and other namespaces already reserve " +
+               format_size(others));
 }
 
 // Completes the settings that a request wants in effect, and returns those to store. What equals the
@@ -179,9 +182,10 @@ Step set_namespace(View& node, Call& call, Now) {
   if (auto wrong = read_into(body, call, check, {limits::kHttpBodyBytesMax, 8 * limits::kGrantsMax}))
     return *wrong;
   if (!configured.contains(name) && configured.size() >= limits::kConfiguredNamespacesMax) {
-    return Problem::conflict("too_many_namespaces",
-                             std::to_string(limits::kConfiguredNamespacesMax) +
-                                 " namespaces have settings; remove those that nobody uses");
+    return Problem::conflict(
+        "too_many_namespaces",
+        std::to_string(limits::kConfiguredNamespacesMax) +
+            " namespaces already have settings, which is the limit; remove unused namespaces");
   }
   if (settings.eviction == Eviction::kOldest && store.version() < protocol::kEvictionByAge)
     return upgrade_pending();
@@ -201,7 +205,7 @@ Step delete_namespace(View&, Call& call, Now) {
     if (result.outcome == Outcome::kOk) return no_content();
     if (result.outcome == Outcome::kPreconditionFailed) return settings_changed(result.record.mod_revision);
     if (result.outcome != Outcome::kNotFound) return write_problem(result);
-    return Problem::not_found("not_found", "the namespace " + name + " has neither keys nor settings");
+    return Problem::not_found("not_found", "namespace " + name + " has neither keys nor settings");
   });
 }
 
@@ -218,15 +222,16 @@ Step clear_namespace(View&, Call& call, Now) {
 const Operation kNamespaceOperations[] = {
     {.route = contract::kListNamespaces,
      .id = "namespaces",
-     .summary = "The namespaces that have keys or settings and that the caller may read, in order",
+     .summary =
+         "List the namespaces that have keys or settings and are readable by the caller, in sorted order",
      .need = Need::kMember,
      .programs = Programs::kAll,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results = {{200, "A page.", {kStaleness}}},
+     .results = {{200, "A page of namespaces.", {kStaleness}}},
      .handler = list_namespace_objects},
     {.route = contract::kGetNamespace,
      .id = "namespace",
-     .summary = "The settings and usage of a namespace",
+     .summary = "Get a namespace's settings and usage",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The namespace.", {kEtag, kStaleness}}},
@@ -234,19 +239,19 @@ const Operation kNamespaceOperations[] = {
      .handler = get_namespace},
     {.route = contract::kPutNamespace,
      .id = "putNamespace",
-     .summary = "Replaces the settings of a namespace; a missing field gets its default",
+     .summary = "Replace a namespace's settings; omitted fields are reset to their defaults",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kNamespaces,
      .writes = true,
      .headers = {kIfMatch, kIfNoneMatch, kIdempotencyKey},
      .body = {.schema = object<contract::Replacement<contract::Namespace>>(), .is_large = true},
-     .results = {{200, "Replaced.", {kEtag}}, {201, "It had no settings.", {kEtag}}},
+     .results = {{200, "The settings were replaced.", {kEtag}}, {201, "The settings were created.", {kEtag}}},
      .errors = {409},
      .handler = set_namespace},
     {.route = contract::kDeleteNamespace,
      .id = "deleteNamespace",
-     .summary = "Deletes the keys and settings of a namespace",
+     .summary = "Delete a namespace's keys and settings",
      .need = Need::kAdmin,
      .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},
@@ -255,8 +260,8 @@ const Operation kNamespaceOperations[] = {
      .handler = delete_namespace},
     {.route = contract::kClearNamespace,
      .id = "clearNamespace",
-     .summary = "Deletes all keys of a namespace at once",
-     .description = "Its settings and locks stay. Its history ends, so watches get `compacted`.",
+     .summary = "Delete all keys in a namespace at once",
+     .description = "Settings and locks are kept. The history is discarded, so watches receive `compacted`.",
      .need = Need::kOperator,
      .writes = true,
      .headers = {kIdempotencyKey},

@@ -50,9 +50,9 @@ bool is_served_over_http(const redis::CommandInfo& command, bool writes) {
 
 Problem too_many_commands(bool has_long_writes) {
   return Problem::too_large("commands_too_large",
-                            "a request has at most " + std::to_string(limits::kRedisUnitsMax) +
-                                " commands, with " + std::to_string(limits::kRedisCommandBytesMax) +
-                                " bytes together; a single write may have " +
+                            "a request is limited to " + std::to_string(limits::kRedisUnitsMax) +
+                                " commands and " + std::to_string(limits::kRedisCommandBytesMax) +
+                                " bytes in total; the byte limit for a single write is " +
                                 std::to_string(limits::kRedisRequestBytesMax) +
                                 (has_long_writes ? "" : " once all nodes are upgraded"));
 }
@@ -73,15 +73,14 @@ Checked<std::vector<redis::Unit>> units_in(const Call& call, bool writes) {
     const std::string which = "command " + std::to_string(units.size() + 1);
     std::vector<std::string_view> words = take_resp_words(rest);
     if (words.empty())
-      return Problem::bad_request("malformed_commands",
-                                  which + " is no array of strings in the Redis protocol");
+      return Problem::bad_request("malformed_commands", which + " is not a RESP array of strings");
     const bool is_extension = writes ? is_setting_key_events(words) : is_extended_read(words);
     if (is_extension && writes) words = {"@events", words.back()};
     const redis::CommandInfo* command = redis::find_command(words);
     if (!is_extension && (command == nullptr || !is_served_over_http(*command, writes))) {
-      return Problem::invalid("invalid_command", which + " is none that only " +
-                                                     (writes ? "writes" : "reads") +
-                                                     " keys of this namespace without waiting");
+      return Problem::invalid("invalid_command",
+                              which + " is not allowed here: expected a non-blocking command that only " +
+                                  (writes ? "writes" : "reads") + " keys in this namespace");
     }
     // SCAN takes a place instead of a cursor (core/state/redis/scans.h).
     if (!is_extension && command->name == "scan" && words.size() > 1 && words[1] == "0") words[1] = ">";
@@ -146,7 +145,7 @@ std::string read_units(const StateView& store, const redis::Context& context,
     const redis::Ran ran = redis::run_unit(keys, context, unit);
     work += ran.work;
     if (ran.is_too_much || is_too_large_for_http(words, ran.result.reply)) {
-      redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; ask for less at once");
+      redis::ReplyWriter(replies, 2).error("TOOLARGE the reply is too large; request less data at a time");
     } else if (ran.scanned) {
       append_scan(replies, ran.result.reply, *ran.scanned);
     } else {
@@ -161,7 +160,7 @@ Step read_by_commands(View& node, Call& call, Now) {
   auto respond = [&gateway = node.gateway, ns = call.request.path_param("namespace"), caller = *call.caller,
                   units = std::move(units)](const ReadResult& read, Now now) -> Step {
     const std::optional<Principal> who = gateway.store().principal(caller.user, caller.is_program());
-    if (!who) return unauthorized("the session or token has ended");
+    if (!who) return unauthorized("the session or token has expired or been revoked");
     const Stamp stamp{read.lease_ms, gateway.cluster_stamp(now).wall_ms};
     redis::Context context{ns, who, 2, stamp, read.revision.value + static_cast<uint64_t>(stamp.wall_ms)};
     context.version = redis::version_of_reads(gateway.store().version());
@@ -171,7 +170,7 @@ Step read_by_commands(View& node, Call& call, Now) {
 }
 
 Problem not_staged() {
-  return Problem::unavailable("busy", "the command was not staged in time; nothing was done");
+  return Problem::unavailable("busy", "timed out staging the command; no changes were made");
 }
 
 // The response has at least one reply, so an entry whose allowance didn't suffice for that is sent again.
@@ -228,13 +227,14 @@ Step write_by_commands(View& node, Call& call, Now) {
 }
 
 constexpr std::string_view kRespDescription =
-    "The body has up to 1,024 commands in the Redis protocol, each an array of strings. They run in order, "
-    "each by itself. The response has the replies of the first ones, at least one; send the others again.";
+    "The body contains up to 1,024 commands in the Redis protocol, each an array of strings. They run in "
+    "order and independently of each other. The response may contain replies to only the first commands (at "
+    "least one); resend the rest.";
 
 const Operation kRedisCommandOperations[] = {
     {.route = contract::kReadByCommands,
      .id = "readByRedisCommands",
-     .summary = "Runs Redis commands that read keys",
+     .summary = "Run Redis commands that read keys",
      .description = kRespDescription,
      .need = Need::kViewer,
      .body = {.schema = kBytes, .media_type = kRespType, .is_large = true},
@@ -243,7 +243,7 @@ const Operation kRedisCommandOperations[] = {
      .handler = read_by_commands},
     {.route = contract::kWriteByCommands,
      .id = "writeByRedisCommands",
-     .summary = "Runs Redis commands that change keys",
+     .summary = "Run Redis commands that modify keys",
      .description = kRespDescription,
      .need = Need::kOperator,
      .writes = true,

@@ -46,7 +46,7 @@ uint64_t answer_changes(const StateView& store, const redis::Context& context, r
   if (!store.registry().permits(*context.who, Action::kRead, ns)) return refuse(redis::kNoRightToKey);
   const ChangeList changes = store.change_log().of(ns);
   Index reached = words.size() == 3 ? Index{static_cast<uint64_t>(given)} : store.applied();
-  constexpr std::string_view kCompacted = "COMPACTED the changes since this revision are no longer known";
+  constexpr std::string_view kCompacted = "COMPACTED the changes since this revision are no longer available";
   if (reached < changes.compacted() || reached > store.applied()) return refuse(kCompacted);
   std::vector<std::string_view> keys;
   size_t bytes = 0;

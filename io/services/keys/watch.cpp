@@ -48,15 +48,15 @@ std::string id_of(Index revision) { return "id: " + std::to_string(revision.valu
 // state that was lost since, and it may also have missed changes.
 std::optional<Problem> compacted_problem(const WatchList& watched, const ChangeLog& log, Index applied) {
   if (watched.seen > applied)
-    return Problem::gone("compacted",
-                         "the cluster is at revision " + std::to_string(applied.value) +
-                             ", since an older state was restored; list the namespace and watch from "
-                             "the revision of that list");
+    return Problem::gone("compacted", "the cluster is at revision " + std::to_string(applied.value) +
+                                          " because an older state was restored; list the namespace again "
+                                          "and watch from the returned revision");
   const std::optional<Index> compacted = compacted_for(watched, log);
   if (!compacted || MUTANT(kIgnoreCompaction)) return std::nullopt;
   return Problem::gone(
-      "compacted", "changes up to revision " + std::to_string(compacted->value) +
-                       " are no longer known; list the namespace and watch from the revision of that list");
+      "compacted",
+      "changes up to revision " + std::to_string(compacted->value) +
+          " are no longer available; list the namespace again and watch from the returned revision");
 }
 
 // The last id that the client has seen; nullopt if it doesn't resume.
@@ -64,7 +64,7 @@ Checked<std::optional<Index>> last_event_id(const http::Request& request) {
   const std::string* last = request.header("last-event-id");
   if (last == nullptr || last->empty()) return std::nullopt;
   const std::optional<Index> seen = revision_in(*last);
-  if (!seen) return bad_watch("Last-Event-ID is not the id of an event");
+  if (!seen) return bad_watch("Last-Event-ID is not a valid event ID");
   return seen;
 }
 
@@ -89,8 +89,7 @@ Checked<WatchList> understand_watch(const http::Request& request, const ChangeLo
     watched.seen = *seen;
   } else if (const std::string* from = request.param("from_revision")) {
     const std::optional<Index> first = revision_in(*from);
-    if (!first || !*first)
-      return bad_watch("from_revision is a revision, at least 1: the first that is sent");
+    if (!first || !*first) return bad_watch("from_revision must be a revision number of 1 or greater");
     watched.seen = first->prev();
   }
   if (const auto compacted = compacted_problem(watched, log, applied)) return *compacted;
@@ -107,7 +106,7 @@ Checked<WatchList> understand_watches(const Call& call, const NamespaceCheck& ch
       const std::string place = "watches[" + std::to_string(i) + "]";
       if (fault && !in.is_wrong(place)) in.error(place + ".namespace", *fault);
     }
-    if (in.has("watches") && wanted.watches.empty()) in.error("watches", "needs at least one watch");
+    if (in.has("watches") && wanted.watches.empty()) in.error("watches", "must contain at least one watch");
   };
   const BodyLimits most{limits::kWatchListBytesMax, 4 * limits::kWatchesPerStream + 1};
   if (auto wrong = read_into(wanted, call, check_names, most)) return *wrong;
@@ -154,7 +153,7 @@ std::string next_events(WatchList& watched, const ChangeLog& log, Index applied,
 
 Problem too_many_watches() {
   return Problem::too_many_requests("too_many_watches",
-                                    "you have too many watches through this node; end some of them", 1);
+                                    "you have too many watches on this node; close some of them", 1);
 }
 
 std::string progress_event(const WatchList& watched) {
@@ -204,24 +203,24 @@ Step watch_lists(View& node, Call& call, Now now) {
 
 constexpr Parameter kLastEventId{
     "Last-Event-ID", kInteger,
-    "The last revision that the client has seen. It counts instead of from_revision."};
+    "The last revision that the client has seen. Takes precedence over from_revision."};
 
 const Operation kWatchOperations[] = {
     // Keys may be called "watch" too, so only a GET leads here. To read that key, clients escape a letter:
     // /%77atch.
     {.route = contract::kWatchKeys,
      .id = "watchKeys",
-     .summary = "Changes of keys as Server-Sent Events",
+     .summary = "Watch key changes as Server-Sent Events",
      .description =
-         "A stream of events. `put` has the key as it is then, `delete` its name, and `progress` says that "
-         "everything up to its revision was sent. The id of an event is its revision: send it as "
-         "Last-Event-ID, to any node, to resume after it. Events of one revision belong together; only "
-         "the last has an id. A node that drains, or that can't check the session any more, ends the "
-         "stream. To read a key named watch, write /%77atch.",
+         "Returns an event stream. `put` carries the key as of that revision, `delete` carries the key's "
+         "name, and `progress` confirms that all changes up to its revision have been sent. An event's ID is "
+         "its revision: send it to any node as Last-Event-ID to resume after that event. Events of the same "
+         "revision form a group, and only the last one has an ID. The node closes the stream when it is "
+         "draining or can no longer verify the session. To read a key named watch, use /%77atch.",
      .need = Need::kViewer,
      .freshness = Freshness::kCaughtUp,
      .is_exact = true,
-     .query = {{"prefix", kText, "Only keys that begin with this."},
+     .query = {{"prefix", kText, "Filter by key prefix."},
                {"from_revision", integer(1), contract::kAboutFromRevision}},
      .headers = {kLastEventId},
      .results = {{200, "The stream.", {}, kText, "text/event-stream"}},
@@ -230,12 +229,12 @@ const Operation kWatchOperations[] = {
     // A namespace may be called "watch", so only a POST leads here.
     {.route = contract::kWatchLists,
      .id = "watchLists",
-     .summary = "Several watches over one connection",
+     .summary = "Open multiple watches over one connection",
      .description =
-         "A stream like that of one watch. The data of a `put` or `delete` also has `namespace` and "
-         "`watches`: the positions in the request's list, from 0, of the watches that the change belongs "
-         "to. To resume, send the same list with the last event's id as Last-Event-ID. `compacted` ends "
-         "the stream of a client that has read too slowly: it must list its keys again.",
+         "Returns the same stream as a single watch, but the data of `put` and `delete` events also includes "
+         "`namespace` and `watches`, the zero-based indexes of the matching watches in the request. To "
+         "resume, send the same list with the last event's ID as Last-Event-ID. If the client reads too "
+         "slowly, the stream ends with `compacted` and the client must list its keys again.",
      .need = Need::kMember,
      .programs = Programs::kAll,  // the handler checks the namespaces in the body
      .freshness = Freshness::kCaughtUp,

@@ -49,12 +49,13 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
   const size_t count_max =
       one.gets_messages() ? limits::kRedisSubscriptionsMax : limits::kRedisSentinelChannelsMax;
   if (one.subscriptions.size() + names.size() > count_max)
-    return "ERR a connection has at most " + std::to_string(count_max) + " subscriptions";
+    return "ERR a connection can have at most " + std::to_string(count_max) + " subscriptions";
   const size_t bytes_max =
       one.gets_messages() ? limits::kRedisChannelBytesMax : limits::kRedisSentinelChannelBytesMax;
   size_t more = 0;
   for (const std::string& name : names) {
-    if (name.size() > bytes_max) return "ERR a channel has at most " + std::to_string(bytes_max) + " bytes";
+    if (name.size() > bytes_max)
+      return "ERR channel names are limited to " + std::to_string(bytes_max) + " bytes";
     if (!channels_.contains({session.first_namespace, kind, name})) more += subscription_bytes(name);
   }
   if (!one.gets_messages()) return {};
@@ -62,9 +63,9 @@ std::string Server::subscription_obstacle(const Conn& one, ChannelKind kind,
   const auto found = listening_.find(session.first_namespace);
   const Listening all = found == listening_.end() ? Listening{} : found->second;
   if (all.bytes + more > limits::kRedisSubscriptionBytesMax)
-    return "ERR the application has too many different channels at this node";
+    return "ERR the application has too many distinct channels on this node";
   if (kind == ChannelKind::kPattern && all.pattern_bytes + more > limits::kRedisPatternBytesMax)
-    return "ERR the application has too many different patterns at this node";
+    return "ERR the application has too many distinct patterns on this node";
   return {};
 }
 

@@ -61,8 +61,9 @@ const activity::Gathered* ask_with_filter(const Asked& asked, activity::Topic to
   if (const auto* error = std::get_if<std::string>(&filter)) {
     asked.out.error(*error);
   } else if (words.size() > activity::Query::kArgumentsMax || std::ranges::any_of(words, is_long)) {
-    asked.out.error("ERR a filter has at most " + std::to_string(activity::Query::kArgumentsMax) +
-                    " words of " + std::to_string(activity::Query::kArgumentBytesMax) + " bytes");
+    asked.out.error("ERR a filter can have at most " + std::to_string(activity::Query::kArgumentsMax) +
+                    " arguments of up to " + std::to_string(activity::Query::kArgumentBytesMax) +
+                    " bytes each");
   } else {
     return asked.server.ask_nodes({.topic = topic,
                                    .arguments = {words.begin(), words.end()},

@@ -176,8 +176,9 @@ void Server::flush_one(ConnId conn, Now now) {
     return ended(conn);
   }
   if (one.is_overrun)
-    return table_.disconnect(one.place,
-                             "messages for subscribers are more than they read or the node can pass on");
+    return table_.disconnect(
+        one.place,
+        "Pub/Sub messages are arriving faster than subscribers can read them or the node can deliver them");
   if (tracker_.holds_back(one)) return touch(conn, one);
   work(conn, one, now);
   // What follows a long output joins it, so that it counts as unread. Only an unfinished reply must come

@@ -26,7 +26,9 @@ const activity::Gathered* Server::ask_nodes(Conn& one, activity::Query&& query, 
   };
   if (!activity_.gatherer().ask(std::move(query), done, now)) {
     one.gathering.reset();
-    one.out().error("TRYAGAIN too many commands of this application wait for other nodes; nothing was done");
+    one.out().error(
+        "TRYAGAIN too many of this application's commands are waiting for other nodes; the command was not "
+        "executed");
   }
   return nullptr;
 }

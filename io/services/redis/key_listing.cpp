@@ -34,8 +34,8 @@ bool KeyListing::step(const StateView& store, ReplyWriter out) {
   past ? past->scan(visit) : KeysAt(store.kv(), ns_, range).scan(visit);
   store.meter().add(work);
   if (names_.size() > limits::kRedisKeysBytesMax) {
-    out.error("ERR the names of these keys have more than " +
-              std::to_string(limits::kRedisKeysBytesMax / limits::kMiB) + " MiB together; use SCAN");
+    out.error("ERR the matching key names exceed " +
+              std::to_string(limits::kRedisKeysBytesMax / limits::kMiB) + " MiB in total; use SCAN");
     return true;
   }
   if (!is_done) return false;

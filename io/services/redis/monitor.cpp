@@ -85,8 +85,8 @@ void Server::begin_monitor(ConnId conn, Conn& one, const Task& task) {
   if (one.is_monitor) return;
   Monitors& monitors = monitors_[one.client.ledger()->name];
   if (monitors.all.size() == limits::kRedisMonitorsMax) {
-    one.out().error("ERR an application has at most " + std::to_string(limits::kRedisMonitorsMax) +
-                    " monitors at a node");
+    one.out().error("ERR an application can have at most " + std::to_string(limits::kRedisMonitorsMax) +
+                    " monitors per node");
     return count(one, task, reply_at);
   }
   one.is_monitor = true;

@@ -179,14 +179,15 @@ void get_settings(const Asked& asked) {
 void refuse_setting(const Asked& asked) {
   asked.out.error("ERR Unknown option or number of arguments for CONFIG SET - '" +
                   std::string(asked.words[2].substr(0, 128)) +
-                  "'; it sets only notify-keyspace-events. For memory and eviction, use patronusctl "
-                  "app set or namespace set");
+                  "'; only notify-keyspace-events can be set. For memory and eviction settings, use "
+                  "patronusctl app set or namespace set");
 }
 
 constexpr Subcommand kConfigCommands[] = {
-    {"get", -3, get_settings, "GET <pattern> [<pattern> ...]", "Return the settings whose names match."},
+    {"get", -3, get_settings, "GET <pattern> [<pattern> ...]",
+     "Return the settings that match the patterns."},
     {"set", -4, refuse_setting, "SET notify-keyspace-events <classes>",
-     "Turn keyspace notifications on or off. Use patronusctl for all other settings."},
+     "Enable or disable keyspace notifications. Use patronusctl for all other settings."},
 };
 
 // Each confirmed write is on the disks of at least so many other nodes.

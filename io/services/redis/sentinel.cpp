@@ -111,13 +111,13 @@ void tell_own_id(const Asked& asked) {
 constexpr Subcommand kSentinelSubcommands[] = {
     {"get-master-addr-by-name", 3, tell_master_address, "GET-MASTER-ADDR-BY-NAME <name>",
      "Return the host and port of the node that clients should use."},
-    {"master", 3, show_master, "MASTER <name>", "Describe that node."},
-    {"masters", 2, list_masters, "MASTERS", "Describe that node under the names mymaster and patronus."},
-    {"myid", 2, tell_own_id, "MYID", "Return the run id of this node."},
+    {"master", 3, show_master, "MASTER <name>", "Show the state of the node that clients should use."},
+    {"masters", 2, list_masters, "MASTERS", "List that node under the master names mymaster and patronus."},
+    {"myid", 2, tell_own_id, "MYID", "Return the run ID of this node."},
     {"replicas", 3, list_replicas, "REPLICAS <name>",
      "Return an empty list, since every node accepts writes."},
     {"sentinels", 3, list_sentinels, "SENTINELS <name>", "List the other nodes that act as Sentinels."},
-    {"slaves", 3, list_replicas, "SLAVES <name>", "The same as REPLICAS."},
+    {"slaves", 3, list_replicas, "SLAVES <name>", "Alias for REPLICAS."},
 };
 
 }  // namespace

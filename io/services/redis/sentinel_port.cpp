@@ -63,7 +63,7 @@ void answer_sentinel_client(const Asked& asked) {
   if (std::ranges::any_of(kOffered, [&](std::string_view name) { return is_word(asked.words[1], name); }))
     return answer_client(asked);
   asked.out.error(
-      "ERR unknown subcommand: the Sentinel port has only CLIENT GETNAME, ID, SETINFO and SETNAME");
+      "ERR unknown subcommand: the Sentinel port supports only CLIENT GETNAME, ID, SETINFO and SETNAME");
 }
 
 // These differ from the commands of the Redis port.

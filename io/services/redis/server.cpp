@@ -14,11 +14,13 @@
 namespace patronus::redis {
 namespace {
 
-constexpr std::string_view kBusy = "TRYAGAIN too many commands are under way; nothing was done";
+constexpr std::string_view kBusy = "TRYAGAIN too many commands are in progress; the command was not executed";
 constexpr std::string_view kUncertain =
     "UNCERTAIN the cluster did not confirm this write in time; it may or may not take effect";
-constexpr std::string_view kLogFull = "OOM the log is full, since a disk is; nothing was done";
-constexpr std::string_view kOutdated = "TRYAGAIN what the script reads has kept changing; nothing was done";
+constexpr std::string_view kLogFull =
+    "OOM the log is full because a disk is out of space; the command was not executed";
+constexpr std::string_view kOutdated =
+    "TRYAGAIN the data read by the script kept changing; no changes were made";
 
 // Why the core did nothing, or may have done nothing.
 std::string_view failure_of(const WriteResult& result) {
@@ -35,7 +37,7 @@ std::string_view failure_of(const WriteResult& result) {
     case Outcome::kFull:
       return kLogFull;
     case Outcome::kTooOld:
-      return "ERR not every node can store such a key or value yet; finish the upgrade of all nodes first";
+      return "ERR not every node supports this key or value yet; finish upgrading all nodes first";
     default:
       return kBusy;
   }

@@ -88,26 +88,26 @@ std::optional<std::string> read_hello_options(const std::vector<std::string>& wo
 }
 
 constexpr Subcommand kClientCommands[] = {
-    {"caching", 3, set_caching, "CACHING (YES|NO)", "Turn tracking on or off for the next command."},
+    {"caching", 3, set_caching, "CACHING (YES|NO)", "Enable or disable tracking for the next command."},
     {"getname", 2, tell_name, "GETNAME", "Return the name of this connection."},
     {"getredir", 2, tell_redirect, "GETREDIR",
-     "Return the id of the connection that gets the invalidations."},
+     "Return the ID of the connection that receives invalidation messages."},
     {"id", 2, [](const Asked& asked) { asked.out.number(static_cast<int64_t>(asked.session.id)); }, "ID",
-     "Return the id of this connection, which is unique in the cluster."},
-    {"info", 2, describe_own_connection, "INFO", "Describe this connection."},
+     "Return the ID of this connection, which is unique across the cluster."},
+    {"info", 2, describe_own_connection, "INFO", "Return information about this connection."},
     {"kill", -3, kill_clients, "KILL <ip:port> | <filter> <value> [<filter> <value> ...]",
-     "Close connections of the application. Filters: ID, ADDR, LADDR, TYPE, USER, MAXAGE, SKIPME."},
+     "Close the application's connections. Filters: ID, ADDR, LADDR, TYPE, USER, MAXAGE, SKIPME."},
     {"list", -2, list_clients, "LIST [TYPE <type> | ID <id> [<id> ...]]",
-     "Describe the connections of the application at all nodes."},
+     "List the application's connections on all nodes."},
     {"no-evict", 3, set_switch, "NO-EVICT (ON|OFF)", "Accepted, but has no effect."},
-    {"no-touch", 3, set_switch, "NO-TOUCH (ON|OFF)", "Set the flag T. Reads never affect eviction."},
-    {"reply", 3, set_replies, "REPLY (ON|OFF|SKIP)", "Choose whether this connection gets replies."},
+    {"no-touch", 3, set_switch, "NO-TOUCH (ON|OFF)", "Set the T flag. Reads never affect eviction."},
+    {"reply", 3, set_replies, "REPLY (ON|OFF|SKIP)", "Control whether replies are sent to this connection."},
     {"setinfo", 4, set_library, "SETINFO (LIB-NAME|LIB-VER) <value>",
      "Set the name or version of the client library."},
     {"setname", 3, set_name, "SETNAME <name>", "Set the name of this connection."},
     {"tracking", -3, set_tracking,
      "TRACKING (ON|OFF) [REDIRECT <id>] [BCAST] [PREFIX <prefix> ...] [OPTIN] [OPTOUT] [NOLOOP]",
-     "Get invalidations for the keys that this client caches."},
+     "Receive invalidation messages for the keys that this client caches."},
     {"trackinginfo", 2, describe_tracking, "TRACKINGINFO", "Return the tracking options of this connection."},
 };
 
@@ -124,7 +124,7 @@ std::optional<std::string> obstacle(const Gateway& gateway, const Session& sessi
                                     int64_t database, Now now) {
   if (!session.is_known()) return std::string(kNoAuthentication);
   if (info.has(kRunsScripts) && !gateway.runs_scripts())
-    return "ERR scripts are turned off by the cluster's setting redis_scripts";
+    return "ERR scripting is disabled by the cluster setting redis_scripts";
   if (!info.has(kReads) && !info.has(kWrites)) return std::nullopt;
   const Permission permission =
       gateway.authorize(session.caller, info.has(kWrites) ? Action::kWrite : Action::kRead,

@@ -48,12 +48,12 @@ struct Session {
 };
 
 inline constexpr std::string_view kNoLeader =
-    "CLUSTERDOWN the cluster has no leader now, so nothing was done; try again";
+    "CLUSTERDOWN the cluster has no leader, so the command was not executed; try again";
 
 // What a connection gets instead until the cluster has served it. Clients that connect again wait for a Redis
 // that says this.
 inline constexpr std::string_view kLoading =
-    "LOADING the cluster has no leader now, so nothing was done; try again";
+    "LOADING the cluster has no leader, so the command was not executed; try again";
 inline constexpr std::string_view kNoAuthentication = "NOAUTH Authentication required.";
 
 // The release of Redis whose commands a cluster of this version has. Clients choose their commands by it.

@@ -71,9 +71,9 @@ void reset_slow_entries(const Asked& asked) {
 
 constexpr Subcommand kSlowLogCommands[] = {
     {"get", -2, get_slow_entries, "GET [<count>]",
-     "Return the latest slow commands of the application at all nodes: 10 by default, and all with -1."},
+     "Return the application's most recent slow commands from all nodes (default: 10; -1 returns all)."},
     {"len", 2, count_slow_entries, "LEN", "Return the number of entries."},
-    {"reset", 2, reset_slow_entries, "RESET", "Delete the entries."},
+    {"reset", 2, reset_slow_entries, "RESET", "Clear the slow log."},
 };
 
 }  // namespace

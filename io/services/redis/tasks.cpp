@@ -23,14 +23,13 @@ bool is_for_sentinel(const Task& task, const Connection& one, Words words) {
 }
 
 std::string too_large() {
-  return "ERR a command has at most " + std::to_string(limits::kRedisRequestBytesMax) + " bytes and " +
-         std::to_string(limits::kRedisWordsMax) + " words; this one was ignored";
+  return "ERR a command is limited to " + std::to_string(limits::kRedisRequestBytesMax) + " bytes and " +
+         std::to_string(limits::kRedisWordsMax) + " arguments; the command was ignored";
 }
 
 std::string too_large_for_an_entry(const Task& task) {
-  return "ERR a command has at most " + std::to_string(limits::kRedisCommandBytesMax) + " bytes " +
-         (task.blocks() ? "if it blocks" : "until the upgrade of all nodes is finished") +
-         "; this one was ignored";
+  return "ERR a command is limited to " + std::to_string(limits::kRedisCommandBytesMax) + " bytes " +
+         (task.blocks() ? "if it blocks" : "until all nodes are upgraded") + "; the command was ignored";
 }
 
 }  // namespace
@@ -73,7 +72,7 @@ void Server::understand(const Request& request, Conn& one, Task& task, Now now) 
   if (!one.was_served && task.info->name == "ping" && one.subscriptions.empty() && !gateway_.vouches(now))
     return task.fail(kNoLeader);
   if (one.is_monitor && kind_of(task.info->flags) != TaskKind::kLocal && !task.is(Handling::kMonitor))
-    return task.fail("ERR a connection that monitors can't use keys or channels; send RESET first");
+    return task.fail("ERR keys and channels cannot be accessed in MONITOR mode; send RESET first");
   one.client.last_command = task.info->name;
   if (one.client.ledger()) observe(one, task, words, database, now);
   task.kind = task.is(Handling::kSubscribe) || task.is(Handling::kMonitor) ? TaskKind::kLocal

@@ -72,8 +72,8 @@ std::string check_prefixes(Words wanted, const Tracking& present, WorkMeter& met
   const size_t count = wanted.size() + present.prefixes.size();
   const auto is_long = [](std::string_view one) { return one.size() > limits::kTrackedPrefixBytesMax; };
   if (count > limits::kTrackedPrefixesMax || std::ranges::any_of(wanted, is_long)) {
-    return "ERR a connection tracks at most " + std::to_string(limits::kTrackedPrefixesMax) +
-           " prefixes of " + std::to_string(limits::kTrackedPrefixBytesMax) + " bytes";
+    return "ERR a connection can track at most " + std::to_string(limits::kTrackedPrefixesMax) +
+           " prefixes of up to " + std::to_string(limits::kTrackedPrefixBytesMax) + " bytes each";
   }
   for (size_t i = 0; i < wanted.size(); ++i) {
     const std::string_view prefix = wanted[i];
@@ -112,7 +112,7 @@ void turn_tracking_on(const Asked& asked, TrackingRequest&& wanted) {
   if (error.empty()) error = check_prefixes(wanted.prefixes, present, server.gateway.meter());
   if (wanted.mode.broadcasts && wanted.prefixes.empty()) wanted.prefixes.emplace_back();
   if (error.empty() && !tracker.has_space_for(server.own, wanted.prefixes))
-    error = "ERR the application tracks too many prefixes at this node";
+    error = "ERR the application is tracking too many prefixes on this node";
   if (!error.empty()) return asked.out.error(error);
   TrackingMode& mode = wanted.mode;
   mode.is_remote = mode.redirect != 0 && !tracker.has_target(server.own, mode.redirect, server.now);

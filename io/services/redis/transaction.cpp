@@ -51,7 +51,8 @@ void Transaction::queue(Task& task) {
     task.error = "ERR Command not allowed inside a transaction";
   if (task.error.empty() && !is_broken_) pack(commands_, task.read);
   if (commands_.size() > limits::kRedisRequestBytesMax)
-    task.error = "ERR a transaction has at most " + std::to_string(limits::kRedisRequestBytesMax) + " bytes";
+    task.error = "ERR transaction exceeds the maximum size of " +
+                 std::to_string(limits::kRedisRequestBytesMax) + " bytes";
   if (!task.error.empty()) {
     is_broken_ = true;
     commands_ = {};

@@ -17,7 +17,8 @@ void Server::watch(ConnId conn, Conn& one, const Task& task) {
   const StateView& store = gateway_.store();
   const std::string ns = one.session.ns();
   if (one.watched.size() + task.words.size() - 1 > limits::kRedisWatchedMax) {
-    one.out().error("ERR a connection watches at most " + std::to_string(limits::kRedisWatchedMax) + " keys");
+    one.out().error("ERR a connection can watch at most " + std::to_string(limits::kRedisWatchedMax) +
+                    " keys");
     return count(one, task, reply_at);
   }
   for (const std::string& key : std::span(task.words).subspan(1)) {

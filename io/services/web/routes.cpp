@@ -10,22 +10,23 @@ Step get_document(WebService& node, Call& call, Now) { return node.pages.documen
 
 Step get_asset(WebService& node, Call& call, Now) {
   if (std::optional<http::Response> asset = node.pages.asset(call.request)) return std::move(*asset);
-  return Problem::not_found("no_such_path", "the dashboard has no such file");
+  return Problem::not_found("no_such_path", "dashboard file not found");
 }
 
 const Operation kPageOperations[] = {
     {.path = "/",
      .id = "dashboard",
-     .summary = "The dashboard, for browsers",
+     .summary = "Open the dashboard in a browser",
      .ignores_query = true,
-     .results = {{200, "A page that loads the rest from this node.", {}, kText, "text/html"}},
+     .results =
+         {{200, "An HTML page that loads the dashboard's assets from this node.", {}, kText, "text/html"}},
      .handler = get_document},
     {.path = "/assets/{version}/{file}",
      .id = "dashboardFile",
-     .summary = "A script or style of the dashboard",
+     .summary = "Get a dashboard script or stylesheet",
      .ignores_query = true,
-     .results = {{200, "The file. It never changes under this path.", {}, kText, "text/javascript"},
-                 {307, "This node has another version of the file."}},
+     .results = {{200, "The file. The content at this path never changes.", {}, kText, "text/javascript"},
+                 {307, "This node has a different version of the file."}},
      .errors = {404},
      .handler = get_asset},
 };

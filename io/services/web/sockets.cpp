@@ -29,7 +29,7 @@ using Source = std::function<std::unique_ptr<MessageSource>(const Caller& caller
 Step begin_socket(WebService& node, const Caller& caller, http::Response&& response, const Source& source,
                   Now now) {
   if (!includes(caller.role, UserRole::kViewer))
-    return Problem::forbidden("forbidden", "this needs the role viewer; you have member");
+    return Problem::forbidden("forbidden", "this operation requires the viewer role; your role is member");
   return BeginStream{
       std::move(response),
       std::make_unique<SocketStream>(Permit(node.gateway, caller, caller.role), source(caller, now), now)};
@@ -46,8 +46,8 @@ std::optional<Caller> holder_of(const WebService& node, const auth::SocketTicket
 // Uses up the ticket, and then begins.
 Step use_ticket(WebService& node, const std::string& text, http::Response&& response, Source source,
                 Now now) {
-  const Problem useless =
-      Problem::unauthenticated("bad_ticket", "the ticket is wrong, was used, or is older than 30 seconds");
+  const Problem useless = Problem::unauthenticated(
+      "bad_ticket", "the ticket is invalid, has already been used, or is more than 30 seconds old");
   const std::optional<auth::SocketTicket> ticket = auth::read_socket_ticket(text, node.crypto);
   std::optional<Caller> caller = ticket ? holder_of(node, *ticket, now) : std::nullopt;
   if (!caller) return useless;
@@ -80,11 +80,11 @@ Step open_socket(WebService& node, const Call& call, Source source, Now now) {
   if (const std::string* ticket = request.param("ticket"))
     return use_ticket(node, *ticket, std::move(response), std::move(source), now);
   if (!call.caller)
-    return call.unknown.value_or(
-        unauthorized("this needs a token in Authorization, a session cookie, or a ticket"));
+    return call.unknown.value_or(unauthorized(
+        "authentication required: send a token in the Authorization header, a session cookie, or a ticket"));
   // Browsers add cookies to WebSockets of any page, and let that page read them.
   if (request.header("authorization") == nullptr && !auth::is_of_own_page(request))
-    return Problem::forbidden("cross_origin", "a page of another server needs a ticket: POST /ws/ticket");
+    return Problem::forbidden("cross_origin", "cross-origin connections require a ticket: POST /ws/ticket");
   return begin_socket(node, *call.caller, std::move(response), source, now);
 }
 
@@ -102,8 +102,7 @@ Step open_events(WebService& node, Call& call, Now now) {
   if (const std::string* from = call.request.param("from_revision")) {
     const std::optional<uint64_t> first = http::parse_number(*from);
     if (!first || *first == 0 || *first > limits::kCounterMax)
-      return Problem::bad_request("bad_parameter",
-                                  "from_revision is a revision, at least 1: the first that is sent");
+      return Problem::bad_request("bad_parameter", "from_revision must be a revision number of 1 or greater");
     seen = Index{*first}.prev();
   }
   return open_socket(
@@ -123,49 +122,49 @@ Step make_ticket(WebService& node, Call& call, Now now) {
       contract::SocketTicket{.ticket = ticket, .expires_in = in_ms(limits::kSocketTicketLife) / 1000});
 }
 
-const Parameter kTicketParameter{"ticket", kText,
-                                 "From POST /ws/ticket, instead of a token. It works once, at any node."};
+const Parameter kTicketParameter{
+    "ticket", kText,
+    "A ticket from POST /ws/ticket, used in place of a token. Valid for one use on any node."};
 
 const Operation kSocketOperations[] = {
     {.route = contract::kCreateSocketTicket,
      .id = "createSocketTicket",
-     .summary = "Creates a ticket with which a page can open a WebSocket once",
+     .summary = "Create a single-use ticket that lets a web page open a WebSocket",
      .need = Need::kViewer,
      .programs = Programs::kNone,
      .results = {{200, "The ticket."}},
      .handler = make_ticket},
     {.path = "/api/v1/ws/metrics",
      .id = "watchMetrics",
-     .summary = "A WebSocket with measurements of the cluster and of each path, every second",
+     .summary = "Stream cluster and path measurements over a WebSocket, once per second",
      .description =
          "Messages are `{type: cluster, timestamp, metrics}` and `{type: path, timestamp, path_id, "
          "metrics}`. "
-         "A client that reads slowly gets fewer of them. Close codes: 1008 the session has ended, 1011 no "
-         "ping "
-         "was answered, 1012 connect again.",
+         "Slow clients receive fewer messages. Close codes: 1008 session expired or revoked, 1011 ping "
+         "timeout, 1012 reconnect.",
      .need = Need::kAnybody,
      .freshness = Freshness::kCaughtUp,
      .writes = true,  // uses up the ticket
      .has_head = false,
      .query = {kTicketParameter},
-     .results = {{101, "The connection is a WebSocket."}},
+     .results = {{101, "The connection was upgraded to a WebSocket."}},
      .errors = {400, 401, 403, 426, 503},
      .handler = open_measurements},
     {.path = "/api/v1/ws/events",
      .id = "watchEvents",
-     .summary = "A WebSocket with events of sites, policies, paths, nodes and the leader",
+     .summary = "Stream site, policy, path, node and leader events over a WebSocket",
      .description =
-         "Messages are `{type, timestamp, data}`. Administrators also get audit records. If a message has a "
-         "`revision`, everything up to it was sent: to resume, at any node, connect with from_revision one "
-         "higher. `reset` says that events are missing. Close codes: 1008 the session has ended, 1011 no "
-         "ping "
-         "was answered, 1012 connect again, 1013 the client read too slowly.",
+         "Messages are `{type, timestamp, data}`. Administrators also receive audit records. If a message "
+         "has a `revision`, all events up to that revision have been sent; to resume, connect to any node "
+         "with from_revision set to the next revision. `reset` indicates that events were missed. Close "
+         "codes: 1008 session expired or revoked, 1011 ping timeout, 1012 reconnect, 1013 client too slow.",
      .need = Need::kAnybody,
      .freshness = Freshness::kCaughtUp,
      .writes = true,  // uses up the ticket
      .has_head = false,
-     .query = {{"from_revision", integer(1), "The first revision whose events are sent."}, kTicketParameter},
-     .results = {{101, "The connection is a WebSocket."}},
+     .query = {{"from_revision", integer(1), "The first revision for which to send events."},
+               kTicketParameter},
+     .results = {{101, "The connection was upgraded to a WebSocket."}},
      .errors = {400, 401, 403, 426, 503},
      .handler = open_events},
 };

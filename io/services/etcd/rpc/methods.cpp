@@ -39,15 +39,15 @@ constexpr Method kMethods[] = {
 // By the beginning of a method's name; the first that fits counts.
 constexpr std::pair<std::string_view, std::string_view> kInstead[] = {
     {"/etcdserverpb.Auth/",
-     "authentication is always on; use patronusctl token and patronusctl namespace grant"},
+     "authentication is always enabled; use patronusctl token and patronusctl namespace grant"},
     {"/etcdserverpb.Cluster/", "use patronusctl node to add and remove nodes"},
     {"/etcdserverpb.Maintenance/Snapshot", "use patronusctl snapshot"},
     {"/etcdserverpb.Maintenance/MoveLeader", "use patronusctl leader transfer"},
     {"/etcdserverpb.Maintenance/Hash",
-     "the nodes compare their states by themselves; patronusctl doctor shows a difference"},
+     "the nodes compare their states automatically; patronusctl doctor reports any divergence"},
     {"/etcdserverpb.Maintenance/Downgrade", "use patronusctl upgrade"},
-    {"/grpc.reflection.", "give the client etcd's rpc.proto"},
-    {"", "this port serves the API of etcd 3.5"},
+    {"/grpc.reflection.", "supply etcd's rpc.proto to the client"},
+    {"", "this port serves the etcd 3.5 API"},
 };
 
 }  // namespace
@@ -74,7 +74,8 @@ const api::Target& target_of(const Method& method) {
 grpc::Status unimplemented(std::string_view name) {
   const auto* instead =
       std::ranges::find_if(kInstead, [&](const auto& one) { return name.starts_with(one.first); });
-  return {grpc::Code::kUnimplemented, "Patronus doesn't have this method: " + std::string(instead->second)};
+  return {grpc::Code::kUnimplemented,
+          "Patronus does not implement this method: " + std::string(instead->second)};
 }
 
 }  // namespace patronus::etcd

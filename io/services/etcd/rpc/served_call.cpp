@@ -42,7 +42,7 @@ void ServedCall::advance(Now now, const TurnBudget& budget) {
   }
   if (!owner_.grpc().is_input_done(id_)) return;
   if (repeats && under_way_ == 0) end({});
-  if (!repeats && !has_asked_) end({Code::kInvalidArgument, "the call has no message"});
+  if (!repeats && !has_asked_) end({Code::kInvalidArgument, "missing request message"});
 }
 
 void ServedCall::ask(std::string&& message, Now now) {
@@ -54,7 +54,8 @@ void ServedCall::ask(std::string&& message, Now now) {
 
 void ServedCall::ask_for_health(std::string_view message, Now now) {
   const std::optional<grpc::Fields> request = grpc::Fields::parse(message, limits::kEtcdFieldsMax);
-  if (!request || !request->bytes(1).empty()) return end({Code::kNotFound, "unknown service; name none"});
+  if (!request || !request->bytes(1).empty())
+    return end({Code::kNotFound, "unknown service; leave the service name empty"});
   ask({}, now);
 }
 
@@ -96,7 +97,7 @@ void ServedCall::check(Now now, bool has_leader) {
   if (now.mono >= deadline_) return end({Code::kDeadlineExceeded, "context deadline exceeded"});
   const Duration age = now.mono - since_;
   if (!has_asked_ && method_.kind != Method::Kind::kRepeated) {
-    if (age > limits::kGrpcPatience) end({Code::kDeadlineExceeded, "the request has not arrived in time"});
+    if (age > limits::kGrpcPatience) end({Code::kDeadlineExceeded, "timed out waiting for the request"});
   } else if (method_.is_health_check()) {
     if (age < limits::kEtcdWaitCheck || under_way_ > 0 || unwritten() > 0) return;
     since_ = now.mono;
@@ -111,7 +112,7 @@ void ServedCall::send_away(Now now) {
   if (method_.kind == Method::Kind::kSingle) return;
   if (method_.is_health_check()) report_health(false);
   if (method_.kind == Method::Kind::kDialogue) dispatcher_.streams().drain(number_, now);
-  end({Code::kUnavailable, "this node drains; connect to another one"});
+  end({Code::kUnavailable, "this node is draining; connect to another node"});
 }
 
 std::optional<std::string> ServedCall::take_message() {

@@ -108,16 +108,15 @@ void Server::begin_call(Conn& one, grpc::CallId id, Now now) {
   if (method == nullptr) return one.connection.finish(id, unimplemented(head->method));
   // Probes of Kubernetes use no TLS.
   if (one.from.lacks_tls && !method->is_health_check()) {
-    return one.connection.finish(
-        id,
-        {grpc::Code::kFailedPrecondition,
-         "this port needs TLS; begin the address with https://, and give the client the cluster's ca.crt"});
+    return one.connection.finish(id, {grpc::Code::kFailedPrecondition,
+                                      "this port requires TLS; use an https:// address and configure the "
+                                      "client with the cluster's ca.crt"});
   }
   const auto watches_health = [](const auto& call) { return call.second.method().watches_health(); };
   if (method->watches_health() &&
       std::cmp_greater_equal(std::ranges::count_if(one.calls, watches_health), limits::kGrpcHealthWatchesMax))
     return one.connection.finish(
-        id, {grpc::Code::kResourceExhausted, "this connection watches the health already"});
+        id, {grpc::Code::kResourceExhausted, "this connection already has a health watch"});
   ServedCall& call =
       one.calls.try_emplace(id, dispatcher_, one, id, *method, std::move(*head), now.mono).first->second;
   if (one.farewell != Instant::never()) call.send_away(now);
