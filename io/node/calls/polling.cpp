@@ -23,8 +23,8 @@ void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AwaitNews&& step,
   if (draining_ || polls_.size() >= polls_max()) {
     if (!draining_) {
       table_.note({"all " + std::to_string(polls_max()) +
-                       " places for waiting agents of sites are in use, so the others learn of switches "
-                       "later (PATRONUS_HTTP_CONNECTIONS)",
+                       " long-poll slots for site agents are in use, so other agents learn of failovers with "
+                       "a delay (PATRONUS_HTTP_CONNECTIONS)",
                    ""});
     }
     api::Step end = step.then(draining_ ? Reason::kDraining : Reason::kNoPlace, now);

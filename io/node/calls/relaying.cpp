@@ -18,8 +18,7 @@ api::Problem unreachable(const std::string& detail) {
 
 void Dispatcher::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, Now now) {
   if (!gateway_.is_member(node))
-    return answer(waiting, api::Problem::not_found("unknown_node", "the cluster has no node '" + node + "'"),
-                  now);
+    return answer(waiting, api::Problem::not_found("unknown_node", "unknown node '" + node + "'"), now);
   const std::string client =
       call.caller ? call.caller->user : node_.client_of(call.request, call.remote).limit_key;
   // A new snapshot may have to wait for a checkpoint, and one that is restored is read first.
@@ -30,26 +29,25 @@ void Dispatcher::relay(Waiting&& waiting, api::Call&& call, const NodeId& node, 
   const std::string bytes = api::encode_relayed(api::RelayedRequest{
       call.id.value, waiting.request_id, std::move(call.request), std::move(call.caller)});
   if (bytes.size() > limits::kRelayedBytesMax) {
-    return answer(
-        waiting,
-        api::Problem::too_large("body_too_large", "a request for another node has at most " +
-                                                      std::to_string(limits::kRelayedBytesMax) +
-                                                      " bytes; send it to node " + node + " itself"),
-        now);
+    return answer(waiting,
+                  api::Problem::too_large("body_too_large",
+                                          "requests forwarded to another node are limited to " +
+                                              std::to_string(limits::kRelayedBytesMax) +
+                                              " bytes; send this request to node " + node + " directly"),
+                  now);
   }
   if (!relays_.begin(call.id.value, node, client, bytes.size(), now.mono, now.mono + patience)) {
     return answer(waiting,
                   api::Problem::too_many_requests("too_many_requests",
-                                                  "you wait for too many answers of other nodes", 1),
+                                                  "you have too many pending requests to other nodes", 1),
                   now);
   }
   if (!listener_.relay(node, bytes)) {
     (void)relays_.end(call.id.value, node);
-    return answer(
-        waiting,
-        unreachable("node " + node_.self + " has no link to node " + node +
-                    " that can take the request; the node may be down, cut off, or of an earlier version"),
-        now);
+    return answer(waiting,
+                  unreachable("node " + node_.self + " cannot forward the request to node " + node +
+                              ", which may be down, unreachable, or running an older version"),
+                  now);
   }
   waiting_.emplace(call.id.value, std::move(waiting));
 }
@@ -65,8 +63,8 @@ void Dispatcher::relayed(const NodeId& from, std::string_view bytes, Now now) {
   auto& asked = std::get<api::RelayedRequest>(*message);
   const std::optional<ConnId> conn = relays_.admit({from, asked.ticket, std::move(asked.caller)});
   if (conn) return begin(*conn, std::move(asked.request), now);
-  const api::Problem busy =
-      api::Problem::unavailable("busy", "node " + node_.self + " answers too many requests of other nodes");
+  const api::Problem busy = api::Problem::unavailable(
+      "busy", "node " + node_.self + " is handling too many requests from other nodes");
   (void)listener_.relay(from, api::encode_relayed(api::RelayedResponse{
                                   asked.ticket, api::problem_response(busy, {asked.request_id, {}})}));
 }
@@ -75,11 +73,12 @@ void Dispatcher::answer_relay(const Waiting& waiting, http::Response&& response)
   const Relays::Asker asker = relays_.take_asker(waiting.conn);
   const std::string bytes = api::encode_relayed(api::RelayedResponse{asker.ticket, std::move(response)});
   if (bytes.size() <= limits::kRelayedBytesMax && listener_.relay(asker.node, bytes)) return;
-  api::Problem large = api::Problem::unavailable("response_too_large",
-                                                 "node " + node_.self + " can't send its response of " +
-                                                     std::to_string(bytes.size()) + " bytes through node " +
-                                                     asker.node + " now; ask it directly")
-                           .with_maybe_applied(!api::is_read(waiting.method));
+  api::Problem large =
+      api::Problem::unavailable("response_too_large",
+                                "node " + node_.self + " cannot relay its response of " +
+                                    std::to_string(bytes.size()) + " bytes through node " + asker.node +
+                                    " right now; send the request to it directly")
+          .with_maybe_applied(!api::is_read(waiting.method));
   large.status = 502;
   (void)listener_.relay(asker.node,
                         api::encode_relayed(api::RelayedResponse{
@@ -101,8 +100,8 @@ void Dispatcher::end_relays(const std::vector<Relays::Ended>& ended, Now now) {
     if (MUTANT(kWaitForLostNodes)) continue;
     const Waiting waiting = std::move(waiting_.extract(ticket).mapped());
     answer(waiting,
-           unreachable("node " + node + " did not answer node " + node_.self +
-                       "; it may be down, cut off, or hang")
+           unreachable("node " + node + " did not respond to node " + node_.self +
+                       "; it may be down, unreachable, or hung")
                .with_maybe_applied(!api::is_read(waiting.method)),
            now);
   }

@@ -67,7 +67,7 @@ void Dispatcher::begin(ConnId conn, http::Request&& request, Now now) {
   if (call.remote.is_at_etcd_port && !grpc::is_http_path(waiting.target.path()))
     return answer(
         waiting,
-        api::Problem::not_found("no_such_path", "this port has only etcd's API; use the port for HTTPS"),
+        api::Problem::not_found("no_such_path", "this port serves only the etcd API; use the HTTPS port"),
         now);
   if (std::optional<http::Response> refusal =
           api::refuse(waiting.target, call.request, call.remote.lacks_tls, call.origin))
@@ -95,7 +95,8 @@ void Dispatcher::run(Waiting&& waiting, api::Call&& call, Now now) {
   if (call.body().size() > api::body_bytes_max(operation)) {
     const std::string most = std::to_string(api::body_bytes_max(operation));
     return answer(waiting,
-                  api::Problem::too_large("body_too_large", "this path takes at most " + most + " bytes"),
+                  api::Problem::too_large("body_too_large",
+                                          "the request body for this path is limited to " + most + " bytes"),
                   now);
   }
   if (operation.need != api::Need::kNobody && !admit(waiting, call, now)) return;
@@ -209,7 +210,8 @@ bool Dispatcher::admit(Waiting& waiting, api::Call& call, Now now) {
   if (waiting.counted.ledger) ++waiting.counted.ledger->refused;
   http::Response refusal = api::problem_response(
       api::Problem::too_many_requests(
-          "too_many_connections", "this node has no more connections for your application; close some", 1),
+          "too_many_connections",
+          "your application has reached its connection limit on this node; close some connections", 1),
       call.origin);
   refusal.close = true;
   answer(waiting, std::move(refusal), now);
@@ -222,8 +224,7 @@ void Dispatcher::wait_to_catch_up(Waiting&& waiting, api::Call&& call, ClientRea
                                   std::optional<Duration> patience) {
   if (replay_bytes_ + call.body().size() > limits::kHttpReplayBytesMax) {
     return answer(
-        waiting,
-        api::Problem::unavailable("busy", "too many requests wait for this node to know the latest state"),
+        waiting, api::Problem::unavailable("busy", "too many requests are waiting for this node to catch up"),
         now);
   }
   replay_bytes_ += call.body().size();
@@ -244,7 +245,7 @@ std::optional<api::Step> Dispatcher::redirect(const api::Operation& operation,
     return std::nullopt;
   const Status status = listener_.node_status();
   if (status.leader_address.empty())
-    return api::Problem::unavailable("no_leader", "no leader is known to redirect to");
+    return api::Problem::unavailable("no_leader", "cannot redirect because there is no known leader");
   http::Response response;
   response.status = 307;
   response.headers.push_back({"Location", node_.redirect_scheme + status.leader_address + request.target});
@@ -267,10 +268,10 @@ void Dispatcher::tell_failure(const Waiting& waiting, const http::Response& resp
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(now.mono - waiting.began);
   const NodeId leader = listener_.leader_id();
   ports_.log({response.status < 500 ? NoticeKind::kSlow : NoticeKind::kFailed,
-              std::string(method_label(waiting.method)) + " " + std::string(path) + " was answered " +
+              std::string(method_label(waiting.method)) + " " + std::string(path) + " returned " +
                   std::to_string(response.status) + (response.problem.empty() ? "" : " ") +
                   std::string(response.problem) + " after " + std::to_string(took.count()) + " ms; " +
-                  (leader.empty() ? std::string("no leader is known") : leader + " leads"),
+                  (leader.empty() ? std::string("no known leader") : leader + " is the leader"),
               waiting.request_id});
 }
 

@@ -18,14 +18,14 @@ api::Problem read_problem(ReadFailure failure) {
   switch (failure) {
     case ReadFailure::kNoLeader:
       return api::Problem::unavailable(
-          "no_leader", "no leader is known, so this node can't confirm that its data is current");
+          "no_leader", "there is no known leader, so this node cannot confirm that its data is current");
     case ReadFailure::kTimeout:
-      return api::Problem::unavailable("no_quorum", "the read was not confirmed by a quorum in time");
+      return api::Problem::unavailable("no_quorum", "timed out waiting for a quorum to confirm the read");
     case ReadFailure::kBusy:
-      return api::Problem::unavailable("busy", "too many reads are waiting");
+      return api::Problem::unavailable("busy", "too many pending reads");
     case ReadFailure::kRevisionNotReached:
       return api::Problem::unavailable("revision_not_reached",
-                                       "this node has not applied min_revision in time");
+                                       "timed out waiting for this node to apply min_revision");
     case ReadFailure::kTooStale:
       return api::Problem::unavailable(
           "too_stale", "this node's state may be older than max_staleness, and no leader has confirmed it");
@@ -76,8 +76,8 @@ bool Dispatcher::is_abandoned(RequestId request) const {
 void Dispatcher::turned_away(RequestId request, Now now) {
   const std::optional<Waiting> refused = take_waiting(request.value);
   answer(*refused,
-         api::Problem::too_many_requests("too_many_writes",
-                                         "you have too many writes under way; wait for some of them", 1),
+         api::Problem::too_many_requests(
+             "too_many_writes", "you have too many writes in progress; wait for some to complete", 1),
          now);
 }
 
@@ -113,17 +113,20 @@ void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskSnapshots&& st
   if (step.query ? listener_.query_snapshots(std::move(*step.query)) : listener_.make_snapshot(id.value))
     return;
   const std::optional<Waiting> refused = take_waiting(id.value);
-  answer(*refused, api::Problem::unavailable("busy", "a snapshot is being made, or too many are being read"),
-         now);
+  answer(
+      *refused,
+      api::Problem::unavailable("busy", "a snapshot is being created, or too many snapshots are being read"),
+      now);
 }
 
 void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskHistory&& step, Now now) {
   step.query.ticket = id.value;
   if (!ports_.query_history(std::move(step.query))) {
-    return answer(waiting,
-                  api::Problem::unavailable("no_history",
-                                            "this node keeps no history, or too many requests wait for it"),
-                  now);
+    return answer(
+        waiting,
+        api::Problem::unavailable(
+            "no_history", "this node does not store history, or too many history requests are pending"),
+        now);
   }
   waiting.then = std::move(step.then);
   waiting_.emplace(id.value, std::move(waiting));
@@ -134,7 +137,7 @@ void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskNodes&& step, 
     gathered_.emplace_back(id.value, all);
   };
   if (!activity_.gatherer().ask(std::move(step.query), done, now))
-    return answer(waiting, api::Problem::unavailable("busy", "too many requests wait for the other nodes"),
+    return answer(waiting, api::Problem::unavailable("busy", "too many requests are waiting for other nodes"),
                   now);
   waiting.then = std::move(step.then);
   await_core(id, std::move(waiting)).only_reads = true;
@@ -143,7 +146,7 @@ void Dispatcher::perform(RequestId id, Waiting&& waiting, api::AskNodes&& step, 
 void Dispatcher::perform(RequestId id, Waiting&& waiting, api::Fetch&& step, Now now) {
   step.request.ticket = id.value;
   if (!ports_.fetch(std::move(step.request))) {
-    api::Step refused = step.then({.ticket = id.value, .error = "too many requests wait for it"}, now);
+    api::Step refused = step.then({.ticket = id.value, .error = "too many pending outbound requests"}, now);
     return take_step(id, std::move(waiting), std::move(refused), now);
   }
   waiting.then = std::move(step.then);
@@ -200,19 +203,20 @@ void Dispatcher::perform(RequestId, Waiting&& waiting, api::Reply&& step, Now no
 
 void Dispatcher::perform(RequestId, Waiting&& waiting, api::BeginStream&& step, Now now) {
   if (draining_) {
-    return answer(waiting, api::Problem::unavailable("busy", "this node drains; connect to another one"),
-                  now);
+    return answer(waiting,
+                  api::Problem::unavailable("busy", "this node is draining; connect to another node"), now);
   }
   Shares& shares = waiting.is_rpc ? grpc_streams_ : http_streams_;
   std::string application(gateway_.application_of(waiting.user));
   if (!shares.has_room(waiting.user, 1)) {
-    table_.note({std::string("a client has its share of the streams (") +
+    table_.note({std::string("a client has reached its stream limit (") +
                      (waiting.is_rpc ? "PATRONUS_ETCD_STREAMS)" : "PATRONUS_HTTP_STREAMS)"),
                  application});
-    return answer(waiting,
-                  api::Problem::too_many_requests(
-                      "too_many_streams", "you have too many streams from this node; end some of them", 1),
-                  now);
+    return answer(
+        waiting,
+        api::Problem::too_many_requests("too_many_streams",
+                                        "you have too many open streams on this node; close some of them", 1),
+        now);
   }
   step.response.streams = true;
   answer(waiting, std::move(step.response), now);
@@ -303,7 +307,9 @@ void Dispatcher::finish(RequestId request, const Answer& core_answer, Now now) {
       // One entry may take the right and end the session, and then the client must log in again.
       const bool has_ended = !store.principal(caller.user, caller.is_program()) ||
                              (!caller.is_program() && !store.accounts().session_view(caller.session));
-      return answer(*waiting, has_ended ? api::unauthorized("the session or token has ended") : *lost, now);
+      return answer(*waiting,
+                    has_ended ? api::unauthorized("the session or token has expired or been revoked") : *lost,
+                    now);
     }
   }
   const std::string& ns = waiting->reader ? waiting->reader->second : waiting->written;

@@ -16,8 +16,8 @@ namespace {
 constexpr int kBusySkipped = 8;
 // This part of the memory is freed at once, since that looks at all connections.
 constexpr size_t kFreedShare = 8;
-constexpr std::string_view kUnfinished = " that have not arrived in full, or wait,";
-constexpr std::string_view kUnread = "responses that clients do not read";
+constexpr std::string_view kUnfinished = " that are incomplete or queued";
+constexpr std::string_view kUnread = "unread responses";
 
 bool has_no_room(size_t connections, size_t strangers, size_t limit) {
   return connections >= limit &&
@@ -34,11 +34,11 @@ ConnectionTable::ConnectionTable(const ClientLimits& limits, Ports& ports, Metri
     : limits_(limits),
       ports_(ports),
       metrics_(metrics),
-      pools_{{{limits.http, &metrics.http_connections, "clients", "requests", "PATRONUS_HTTP_CONNECTIONS"},
-              {limits.redis, &metrics.redis_connections, "Redis clients", "commands",
-               "PATRONUS_REDIS_CONNECTIONS"},
-              {limits.grpc, &metrics.etcd_connections, "etcd's clients", "calls",
-               "PATRONUS_ETCD_CONNECTIONS"}}} {}
+      pools_{
+          {{limits.http, &metrics.http_connections, "clients", "requests", "PATRONUS_HTTP_CONNECTIONS"},
+           {limits.redis, &metrics.redis_connections, "Redis clients", "commands",
+            "PATRONUS_REDIS_CONNECTIONS"},
+           {limits.grpc, &metrics.etcd_connections, "etcd clients", "calls", "PATRONUS_ETCD_CONNECTIONS"}}} {}
 
 ConnectionTable::Place& ConnectionTable::add(ConnId conn, Protocol protocol, ClientServer& server,
                                              const Remote& remote) {
@@ -105,7 +105,7 @@ bool ConnectionTable::is_at_own_limit(std::string_view application) {
                       pool_of(Protocol::kGrpc).applications.load_of(application);
   if (load / limits::kProxyWeight < *limit) return false;
   note({"all " + std::to_string(*limit) +
-            " connections that the application may have are in use (patronusctl app set --connections-max)",
+            " connections allowed for the application are in use (patronusctl app set --connections-max)",
         std::string(application)});
   return true;
 }
@@ -167,7 +167,7 @@ ConnectionTable::Place& ConnectionTable::first_to_go(ClientRoom& room) {
 std::string ConnectionTable::text_of_limit(const Pool* full) const {
   if (full == nullptr) {
     return "all " + std::to_string(limits_.connections) +
-           " connections for clients are in use (the limit of open files: ulimit -n, LimitNOFILE=)";
+           " client connections are in use (open file limit: ulimit -n, LimitNOFILE=)";
   }
   return "all " + std::to_string(full->limits.connections) + " connections for " +
          std::string(full->clients) + " are in use (" + std::string(full->setting) + ")";
@@ -219,7 +219,7 @@ void ConnectionTable::free_memory(const Pool* pool, size_t Place::* held, size_t
     Place& place = places_.at(connections.extract(connections.begin()).value().second);
     if (!connections.empty()) by_bytes.emplace(own_bytes - place.*held, name);
     freed += place.*held;
-    disconnect(place, what + " have filled the memory for them");
+    disconnect(place, what + " have reached their memory limit");
   }
 }
 

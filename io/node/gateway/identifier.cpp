@@ -85,7 +85,7 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
   const bool is_known = one.claims.iss == cluster.hex() ||
                         std::any_of(former.begin(), former.end(),
                                     [&](const ClusterId& lost) { return one.claims.iss == lost.hex(); });
-  if (!is_known) return unknown("the token is another cluster's; log in", now);
+  if (!is_known) return unknown("the token was issued by a different cluster; log in", now);
   const SigningKey* key = node_.store().accounts().key(one.kid);
   if (key == nullptr) {
     // The key may be new and not replicated to this node yet. The token's revision is not verified, so don't
@@ -93,14 +93,13 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
     if (Index{static_cast<uint64_t>(one.claims.rev)} > node_.store().applied()) return CannotVouch{};
     return unknown("the token is signed with a key that is not in use; log in again", now);
   }
-  if (!auth::verify_token(one, key->public_key, crypto_))
-    return WrongCredentials{"the token's signature is wrong"};
+  if (!auth::verify_token(one, key->public_key, crypto_)) return WrongCredentials{"invalid token signature"};
   // Nodes may have signed with the former key until they learned of the new one, but not longer: a stolen key
   // that was replaced must not create valid tokens.
   const int64_t last_exp_ms =
       key->retired_wall_ms + in_ms(limits::kAccessTokenLife) + in_ms(2 * node_.raft().contact_timeout());
   if (key->retired_wall_ms != 0 && one.claims.exp * 1000 > last_exp_ms)
-    return WrongCredentials{"the token is signed with a key that was replaced before; log in again"};
+    return WrongCredentials{"the token is signed with a key that has been rotated; log in again"};
   cache_.put(token, one.kid, one.claims);
   return cache_.find(token);
 }
@@ -108,7 +107,7 @@ std::variant<const auth::Claims*, Identification> Identifier::verified(std::stri
 Identification Identifier::identify(const shown::Token& token, Now now, bool stale_will_do) {
   if (auth::is_personal_token(token.text))
     return WrongCredentials{
-        "a personal token works only at web applications; use your login or an API token"};
+        "personal tokens are valid only for web applications; log in or use an API token"};
   // Keys and sessions are in the state, so no token can be checked if the state is too old.
   if (!stale_will_do && !node_.vouches(now)) return too_old(now);
   return auth::is_api_token(token.text)
@@ -134,7 +133,7 @@ Identification Identifier::identify_user(std::string_view token, Now now) {
   const User* user = session ? node_.store().accounts().user(session->user_id) : nullptr;
   const bool over = session && is_over(*session, time);
   if (user == nullptr || user->disabled || user->id != claims.sub || over)
-    return unknown("the session has ended; log in again", now);
+    return unknown("the session has expired or been revoked; log in again", now);
   return caller_of(*user, *session, time, node_.store().registry());
 }
 
@@ -144,17 +143,17 @@ Identification Identifier::identify_program(std::string id, Now now, bool stale_
     return Caller{std::move(id), "", known->role, known->is_limited()};
   // Another node may have created it a moment ago.
   if (known == nullptr && !stale_will_do) return NotYet{};
-  return unknown(known != nullptr ? "the token has expired; an administrator can create another"
+  return unknown(known != nullptr ? "the token has expired; ask an administrator to create a new one"
                                   : "the token is unknown or was revoked",
                  now);
 }
 
 Identification Identifier::identify(const shown::Password& password, Now now, bool stale_will_do) const {
-  if (!auth::is_api_token(password.secret)) return WrongCredentials{"the password is no program's token"};
+  if (!auth::is_api_token(password.secret)) return WrongCredentials{"the password is not a valid API token"};
   Identification who = identify_program(auth::api_token_id(password.secret, crypto_), now, stale_will_do);
   const auto* caller = std::get_if<Caller>(&who);
   if (caller != nullptr && password.name && *password.name != node_.store().api_token(caller->user)->name)
-    return WrongCredentials{"the token has another name"};
+    return WrongCredentials{"the user name does not match the token's name"};
   return who;
 }
 
@@ -165,7 +164,7 @@ Identification Identifier::identify(const shown::Certificate& certificate, Now n
   if (token != nullptr && std::ranges::find(token->keys, certificate.key) != token->keys.end())
     return identify_program(std::string(certificate.token), now, stale_will_do);
   if (!stale_will_do) return NotYet{};
-  return unknown("the certificate is no token's", now);
+  return unknown("the certificate is not associated with an API token", now);
 }
 
 Identification Identifier::identify(const shown::Sessions& sessions, Now now, bool stale_will_do) const {
@@ -192,7 +191,7 @@ Identification Identifier::identify(const shown::PersonalToken& personal, Now no
   if (user == nullptr && !stale_will_do) return NotYet{};
   if (user == nullptr || user->disabled) return unknown("the personal token is unknown or was revoked", now);
   if (user->personal_token(personal.id)->expires_wall_ms <= node_.cluster_stamp(now).wall_ms)
-    return unknown("the personal token has expired; create another at the dashboard", now);
+    return unknown("the personal token has expired; create a new one in the dashboard", now);
   return Caller{.user = user->id,
                 .session = std::string(personal.id),
                 .role = user->role,
@@ -203,7 +202,7 @@ Identification Identifier::identify(const shown::PersonalToken& personal, Now no
 
 Identification Identifier::identify(const shown::RefreshToken& refresh, Now now, bool) const {
   const std::optional<auth::RefreshToken> token = auth::read_refresh_token(refresh.text, crypto_);
-  if (!token) return WrongCredentials{"this is no refresh token of this cluster; log in"};
+  if (!token) return WrongCredentials{"the refresh token is not valid for this cluster; log in"};
   const Accounts& accounts = node_.store().accounts();
   const std::optional<SessionView> session = accounts.session_view(token->sid);
   const User* user = session ? accounts.user(session->user_id) : nullptr;
@@ -211,7 +210,7 @@ Identification Identifier::identify(const shown::RefreshToken& refresh, Now now,
   // The response to the last refresh may have been lost with the leader.
   if (user == nullptr || user->disabled || is_over(*session, time) ||
       token->generation + 1 < session->generation)
-    return unknown("the session has ended; log in again", now);
+    return unknown("the session has expired or been revoked; log in again", now);
   Caller caller = caller_of(*user, *session, time, node_.store().registry());
   if (includes(caller.role, UserRole::kViewer)) caller.role = UserRole::kViewer;
   return caller;
@@ -222,7 +221,7 @@ Identification Identifier::identify(const shown::RecoveryToken& recovery, Now, b
   if (!cluster) return CannotVouch{};
   if (!auth::is_authentic(recovery.text, crypto_,
                           [&](auth::Crypto& one) { return auth::recovery_token(cluster.hex(), one); }))
-    return WrongCredentials{"this was not made with the cluster's secret"};
+    return WrongCredentials{"the recovery token was not derived from this cluster's secret"};
   return Caller{"cluster-secret", "", UserRole::kViewer};
 }
 

@@ -54,17 +54,17 @@ ClientMetric histogram(const DurationHistogram& from) {
 
 // Dashboards and alerts depend on these names, so they must not change.
 void cluster_families(Families& all, const Status& status) {
-  gauge(all, "cluster_nodes_total", "Nodes in the cluster's configuration",
+  gauge(all, "cluster_nodes_total", "Number of nodes in the cluster configuration",
         static_cast<double>(status.nodes.size()));
-  gauge(all, "cluster_nodes_healthy", "Nodes heard of within the contact timeout",
+  gauge(all, "cluster_nodes_healthy", "Number of nodes heard from within the contact timeout",
         static_cast<double>(status.nodes_healthy));
-  gauge(all, "cluster_is_leader", "1 if this node leads", status.role == "leader" ? 1 : 0);
+  gauge(all, "cluster_is_leader", "1 if this node is the leader", status.role == "leader" ? 1 : 0);
   gauge(all, "cluster_current_term", "Raft term", static_cast<double>(status.term.value));
   gauge(all, "cluster_state_size_bytes", "Size of the replicated state",
         static_cast<double>(status.state_bytes));
-  gauge(all, "patronus_state_quota_bytes", "Size of the replicated state at which writes are refused",
+  gauge(all, "patronus_state_quota_bytes", "Size of the replicated state at which writes are rejected",
         static_cast<double>(status.state_quota_bytes));
-  counter(all, "cluster_elections_total", "Elections won since the cluster was founded",
+  counter(all, "cluster_elections_total", "Elections won since the cluster was created",
           static_cast<double>(status.elections_total));
   counter(all, "cluster_heartbeats_sent_total", "Heartbeats this node sent as leader",
           static_cast<double>(status.counters.heartbeats_sent));
@@ -73,7 +73,7 @@ void cluster_families(Families& all, const Status& status) {
   counter(all, "cluster_state_replications_total", "Batches of entries replicated to or by this node",
           static_cast<double>(status.counters.replications));
   counter(all, "cluster_failovers_total",
-          "Leader changes from one node to another since the cluster was founded",
+          "Leadership changes from one node to another since the cluster was created",
           static_cast<double>(status.failovers_total));
 }
 
@@ -81,28 +81,30 @@ void cluster_families(Families& all, const Status& status) {
 void service_families(Families& all, const Status& status) {
   gauge(all, "patronus_writes_served", "1 if the cluster accepts writes",
         status.writes == WriteService::kServed ? 1 : 0);
-  gauge(all, "patronus_failure_tolerance", "Voters that can still be lost before writes stop",
+  gauge(all, "patronus_failure_tolerance",
+        "Number of voter failures the cluster can tolerate while still accepting writes",
         static_cast<double>(status.failure_tolerance));
   if (status.zone_tolerance)
-    gauge(all, "patronus_zone_tolerance", "Zones that can still be lost before writes stop",
+    gauge(all, "patronus_zone_tolerance",
+          "Number of zone failures the cluster can tolerate while still accepting writes",
           static_cast<double>(*status.zone_tolerance));
-  gauge(all, "patronus_replicas", "Replicas that the cluster has admitted",
+  gauge(all, "patronus_replicas", "Number of read replicas admitted to the cluster",
         static_cast<double>(status.replicas.size()));
-  gauge(all, "patronus_is_replica", "1 if this node is a replica", status.role == "replica" ? 1 : 0);
+  gauge(all, "patronus_is_replica", "1 if this node is a read replica", status.role == "replica" ? 1 : 0);
   const auto own = std::ranges::find(status.nodes, status.id, &NodeView::id);
-  gauge(all, "patronus_node_weight", "This node's share of the clients, 0 to 100",
+  gauge(all, "patronus_node_weight", "This node's load balancing weight, from 0 to 100",
         own == status.nodes.end() ? kFullWeight : own->weight);
-  gauge(all, "patronus_settings_version", "Changes of the cluster's settings that this node has applied",
+  gauge(all, "patronus_settings_version", "Number of cluster settings changes applied by this node",
         static_cast<double>(status.settings_version));
 }
 
 // The first release had other names for these.
 void renamed_families(Families& all, const Status& status, const Metrics& metrics) {
-  gauge(all, "patronus_image_applied_index", "The same as patronus_checkpoint_applied_index",
+  gauge(all, "patronus_image_applied_index", "Alias of patronus_checkpoint_applied_index",
         static_cast<double>(status.checkpoint_applied.value));
-  counter(all, "patronus_image_damage_total", "The same as patronus_checkpoint_damage_total",
+  counter(all, "patronus_image_damage_total", "Alias of patronus_checkpoint_damage_total",
           static_cast<double>(metrics.checkpoint_damage));
-  counter(all, "patronus_artefact_sent_bytes_total", "The same as patronus_snapshot_sent_bytes_total",
+  counter(all, "patronus_artefact_sent_bytes_total", "Alias of patronus_snapshot_sent_bytes_total",
           static_cast<double>(metrics.snapshot_bytes_sent));
 }
 
@@ -113,26 +115,26 @@ void state_families(Families& all, const Status& status) {
   gauge(all, "patronus_state_diverged", "1 if this node's state differs from the majority's",
         is_amiss && !state->tolerated ? 1 : 0);
   gauge(all, "patronus_state_disputed",
-        "1 if this node's state differs from another's, and none has a majority",
+        "1 if this node's state differs from another node's and no state has a majority",
         is_amiss && state->tolerated ? 1 : 0);
   gauge(all, "patronus_state_compared_index",
         "Last index at which this node's state was compared with a majority's",
         static_cast<double>(status.compared.value));
-  gauge(all, "patronus_state_divergences", "Records of states that differed, within a year",
+  gauge(all, "patronus_state_divergences", "Number of state divergences recorded in the past year",
         static_cast<double>(status.divergences));
-  counter(all, "patronus_work_total", "Work that the node has counted, in steps of about 25 ns",
+  counter(all, "patronus_work_total", "Work performed by the node, in units of about 25 ns",
           static_cast<double>(status.work));
-  counter(all, "patronus_malformed_entries_total", "Entries of the log that every node ignores",
+  counter(all, "patronus_malformed_entries_total", "Malformed log entries, which all nodes ignore",
           static_cast<double>(status.malformed_entries));
-  gauge(all, "patronus_cluster_version", "Version by which the cluster works", status.cluster_version);
+  gauge(all, "patronus_cluster_version", "Version at which the cluster is operating", status.cluster_version);
 }
 
 void node_families(Families& all, const Status& status, const Metrics& metrics, const std::string& version) {
-  gauge(all, "patronus_has_leader", "1 if this node knows a leader", status.leader.empty() ? 0 : 1);
+  gauge(all, "patronus_has_leader", "1 if this node has a known leader", status.leader.empty() ? 0 : 1);
   gauge(all, "patronus_ready", "1 if this node is ready to serve", status.ready ? 1 : 0);
-  MetricFamily& components =
-      family(all, "patronus_component_ok",
-             "1 if this part of the node works; /health/ready?verbose has the reason", MetricType::Gauge);
+  MetricFamily& components = family(
+      all, "patronus_component_ok",
+      "1 if this component of the node is healthy; see /health/ready?verbose for details", MetricType::Gauge);
   for (const ComponentView& component : status.components) {
     ClientMetric metric;
     metric.label.push_back({"component", component.name});
@@ -143,36 +145,36 @@ void node_families(Families& all, const Status& status, const Metrics& metrics, 
         static_cast<double>(status.commit.value));
   gauge(all, "patronus_applied_index", "Highest index applied to the state",
         static_cast<double>(status.applied.value));
-  gauge(all, "patronus_log_bytes", "Size of the log that is kept", static_cast<double>(status.log_bytes));
-  gauge(all, "patronus_log_first_index", "First entry of the log that is kept",
+  gauge(all, "patronus_log_bytes", "Size of the retained log", static_cast<double>(status.log_bytes));
+  gauge(all, "patronus_log_first_index", "Index of the first retained log entry",
         static_cast<double>(status.log_first.value));
-  gauge(all, "patronus_checkpoint_applied_index", "Highest index whose state is in the checkpoint on disk",
+  gauge(all, "patronus_checkpoint_applied_index", "Highest index included in the on-disk checkpoint",
         static_cast<double>(status.checkpoint_applied.value));
-  gauge(all, "patronus_sessions_active", "Sessions that have not ended",
-        static_cast<double>(status.sessions));
+  gauge(all, "patronus_sessions_active", "Number of active sessions", static_cast<double>(status.sessions));
   gauge(all, "patronus_state_keys", "Keys in the replicated state", static_cast<double>(status.state_keys));
   gauge(all, "patronus_idempotency_responses", "Stored responses to writes with an Idempotency-Key",
         static_cast<double>(status.responses));
-  gauge(all, "patronus_idempotency_bytes", "Memory of stored responses, of 128 MiB",
+  gauge(all, "patronus_idempotency_bytes", "Memory used by stored responses, out of 128 MiB",
         static_cast<double>(status.responses_bytes));
   gauge(all, "patronus_http_connections", "Open HTTP connections",
         static_cast<double>(metrics.http_connections));
-  counter(all, "patronus_http_disconnected_total", "Connections that were closed to make room for others",
+  counter(all, "patronus_http_disconnected_total", "Connections closed to free resources for other clients",
           static_cast<double>(metrics.http_disconnected));
-  gauge(all, "patronus_protocol_version", "Version of the protocol that every member is known to speak",
+  gauge(all, "patronus_protocol_version", "Protocol version that all members are known to support",
         status.protocol);
-  gauge(all, "patronus_disk_full", "1 if there is no room for the log's next segment",
+  gauge(all, "patronus_disk_full", "1 if there is not enough disk space for the next log segment",
         status.room < LogSpace::kUnknown ? 1 : 0);
   counter(all, "patronus_elections_started_total", "Elections this node started",
           static_cast<double>(status.counters.elections_started));
   counter(all, "patronus_wal_written_bytes_total", "Bytes written to the log on disk",
           static_cast<double>(metrics.wal_bytes));
-  counter(all, "patronus_checkpoint_damage_total", "Times a copy of the checkpoint showed that it is damaged",
+  counter(all, "patronus_checkpoint_damage_total",
+          "Number of times corruption was detected while copying the checkpoint",
           static_cast<double>(metrics.checkpoint_damage));
-  counter(all, "patronus_snapshot_sent_bytes_total", "Bytes of the whole state sent to nodes that lack it",
+  counter(all, "patronus_snapshot_sent_bytes_total", "Snapshot bytes sent to other nodes",
           static_cast<double>(metrics.snapshot_bytes_sent));
-  MetricFamily& lag =
-      family(all, "patronus_peer_lag_entries", "Entries a peer is behind; NaN: not known", MetricType::Gauge);
+  MetricFamily& lag = family(all, "patronus_peer_lag_entries",
+                             "Replication lag of a peer, in log entries; NaN if unknown", MetricType::Gauge);
   for (const NodeView& node : status.nodes) {
     if (node.id == status.id) continue;
     ClientMetric metric;
@@ -183,17 +185,20 @@ void node_families(Families& all, const Status& status, const Metrics& metrics, 
   ClientMetric build;
   build.label = {{"version", version}, {"node", status.id}};
   build.gauge.value = 1;
-  family(all, "patronus_build_info", "What is running", MetricType::Gauge).metric.push_back(build);
+  family(all, "patronus_build_info", "Build information, with the version and node as labels",
+         MetricType::Gauge)
+      .metric.push_back(build);
 }
 
 void request_families(Families& all, const Metrics& metrics) {
-  family(all, "patronus_wal_fsync_duration_seconds", "Time of one write and fdatasync of the log",
+  family(all, "patronus_wal_fsync_duration_seconds", "Duration of a log write, including fdatasync",
          MetricType::Histogram)
       .metric.push_back(histogram(metrics.wal_fsync));
-  family(all, "patronus_checkpoint_duration_seconds", "Duration of one checkpoint", MetricType::Histogram)
+  family(all, "patronus_checkpoint_duration_seconds", "Duration of a checkpoint", MetricType::Histogram)
       .metric.push_back(histogram(metrics.checkpoints));
-  MetricFamily& requests = family(all, "patronus_http_request_duration_seconds",
-                                  "Time from a whole request to its response", MetricType::Histogram);
+  MetricFamily& requests =
+      family(all, "patronus_http_request_duration_seconds",
+             "Time from receiving a complete request to sending its response", MetricType::Histogram);
   for (const auto& [labels, durations] : metrics.requests) {
     ClientMetric metric = histogram(durations);
     metric.label = {{"route", std::string(std::get<0>(labels))},
@@ -204,11 +209,11 @@ void request_families(Families& all, const Metrics& metrics) {
 }
 
 void redis_families(Families& all, const Metrics& metrics) {
-  gauge(all, "patronus_redis_connections", "Open connections of Redis clients",
+  gauge(all, "patronus_redis_connections", "Open Redis client connections",
         static_cast<double>(metrics.redis_connections));
   if (metrics.redis_commands.empty()) return;
-  MetricFamily& commands = family(all, "patronus_redis_commands_total",
-                                  "Commands of Redis clients that were answered", MetricType::Counter);
+  MetricFamily& commands =
+      family(all, "patronus_redis_commands_total", "Redis commands processed", MetricType::Counter);
   for (const auto& [key, count] : metrics.redis_commands) {
     ClientMetric metric;
     metric.label = {{"command", std::string(key.first)}, {"result", key.second ? "error" : "ok"}};
@@ -230,39 +235,41 @@ void namespace_families(Families& all, const std::vector<NamespaceFigures>& name
     }
     if (!added.metric.empty()) all.push_back(std::move(added));
   };
-  add("patronus_namespace_keys", "Keys of a namespace", MetricType::Gauge, &NamespaceFigures::keys);
-  add("patronus_namespace_bytes", "What a namespace takes of its quota", MetricType::Gauge,
+  add("patronus_namespace_keys", "Number of keys in the namespace", MetricType::Gauge,
+      &NamespaceFigures::keys);
+  add("patronus_namespace_bytes", "Bytes counted against the namespace's quota", MetricType::Gauge,
       &NamespaceFigures::bytes);
-  add("patronus_namespace_quota_bytes", "Quota of a namespace that has one", MetricType::Gauge,
+  add("patronus_namespace_quota_bytes", "Quota of the namespace, if set", MetricType::Gauge,
       &NamespaceFigures::quota_bytes);
-  add("patronus_namespace_history_bytes", "Size of a namespace's history", MetricType::Gauge,
+  add("patronus_namespace_history_bytes", "Size of the namespace's history", MetricType::Gauge,
       &NamespaceFigures::history_bytes);
-  add("patronus_namespace_evicted_keys_total", "Keys evicted from a namespace that evicts",
+  add("patronus_namespace_evicted_keys_total", "Keys evicted from the namespace, if eviction is enabled",
       MetricType::Counter,
       [](const NamespaceFigures& one) { return one.evicts ? std::optional(one.evicted) : std::nullopt; });
 }
 
 void process_families(Families& all, const ProcessFigures& process) {
-  counter(all, "process_cpu_seconds_total", "CPU time of the process", process.cpu_seconds);
-  gauge(all, "process_resident_memory_bytes", "Resident memory", process.resident_bytes);
+  counter(all, "process_cpu_seconds_total", "Total CPU time used by the process", process.cpu_seconds);
+  gauge(all, "process_resident_memory_bytes", "Resident memory size", process.resident_bytes);
   gauge(all, "process_open_fds", "Open file descriptors", process.open_fds);
   gauge(all, "process_max_fds", "Maximum number of open file descriptors", process.max_fds);
-  gauge(all, "process_start_time_seconds", "Unix time of the process's start", process.start_time_seconds);
+  gauge(all, "process_start_time_seconds", "Start time of the process, in Unix time",
+        process.start_time_seconds);
   if (process.disk) {
-    gauge(all, "patronus_disk_free_bytes", "Free space on the disk of the data directory",
+    gauge(all, "patronus_disk_free_bytes", "Free space on the disk that holds the data directory",
           process.disk->free_bytes);
-    gauge(all, "patronus_disk_size_bytes", "Size of the disk of the data directory",
+    gauge(all, "patronus_disk_size_bytes", "Size of the disk that holds the data directory",
           process.disk->size_bytes);
   }
-  counter(all, "patronus_log_lines_dropped_total", "Log lines dropped because nobody read the log",
-          process.log_lines_dropped);
+  counter(all, "patronus_log_lines_dropped_total",
+          "Log lines dropped because the log output was not being read", process.log_lines_dropped);
 }
 
 void memory_families(Families& all, const MemoryBudget& memory) {
-  gauge(all, "patronus_memory_budget_bytes", "Memory that the node may use; NaN: it knows no limit",
+  gauge(all, "patronus_memory_budget_bytes", "Memory available to the node; NaN if there is no known limit",
         memory.limit() == MemoryBudget::kUnlimited ? kUnknown : static_cast<double>(memory.limit()));
-  MetricFamily& pools =
-      family(all, "patronus_memory_pool_bytes", "Memory that a part of the node uses", MetricType::Gauge);
+  MetricFamily& pools = family(all, "patronus_memory_pool_bytes",
+                               "Memory used by each of the node's memory pools", MetricType::Gauge);
   for (const MemoryPool pool : kAllMemoryPools) {
     ClientMetric& metric = pools.metric.emplace_back();
     metric.label = {{"pool", std::string(memory_pool_name(pool))}};
@@ -272,23 +279,23 @@ void memory_families(Families& all, const MemoryBudget& memory) {
 
 void backup_families(Families& all, const BackupFigures& backup) {
   gauge(all, "patronus_backup_last_success_timestamp_seconds",
-        "Unix time up to which every backup target has the changes; NaN: nothing is known to be there",
+        "Unix time through which all changes are on every backup target; NaN if no backup is known to exist",
         backup.covered_ms != 0 ? static_cast<double>(backup.covered_ms) / 1000 : kUnknown);
-  gauge(all, "patronus_backup_lag_seconds", "Time since then",
+  gauge(all, "patronus_backup_lag_seconds", "Time since all backup targets were last up to date",
         backup.lag_ms ? static_cast<double>(*backup.lag_ms) / 1000 : kUnknown);
-  gauge(all, "patronus_backup_keys_lag_seconds", "Age of the keys at the target that is furthest behind",
+  gauge(all, "patronus_backup_keys_lag_seconds", "Age of the keys on the backup target with the greatest lag",
         backup.keys_lag_ms ? static_cast<double>(*backup.keys_lag_ms) / 1000 : kUnknown);
   gauge(all, "patronus_backup_ok",
-        "1 if nothing is wrong with any archive or copy off site; NaN: there is no backup",
+        "1 if all archives and off-site backups are healthy; NaN if there are no backups",
         backup.ok ? static_cast<double>(*backup.ok) : kUnknown);
 }
 
 void tls_families(Families& all, const Metrics& metrics, const ProcessFigures& process) {
   if (!metrics.balancer_certificates.empty()) {
-    MetricFamily& balancers =
-        family(all, "patronus_balancer_cert_not_after_timestamp_seconds",
-               "Unix time at which the certificate of HAProxy ends, as it said with a client's last write",
-               MetricType::Gauge);
+    MetricFamily& balancers = family(
+        all, "patronus_balancer_cert_not_after_timestamp_seconds",
+        "Unix time at which HAProxy's certificate expires, as reported with the most recent client write",
+        MetricType::Gauge);
     for (const auto& [address, certificate] : metrics.balancer_certificates) {
       ClientMetric metric;
       metric.label.push_back({"balancer", address});
@@ -298,7 +305,7 @@ void tls_families(Families& all, const Metrics& metrics, const ProcessFigures& p
   }
   if (process.certificates_end.empty()) return;
   MetricFamily& ends = family(all, "patronus_cert_not_after_timestamp_seconds",
-                              "Unix time at which a certificate in use ends", MetricType::Gauge);
+                              "Unix time at which a certificate in use expires", MetricType::Gauge);
   for (const auto& [name, end] : process.certificates_end) {
     ClientMetric metric;
     metric.label = {{"cert", name}};
@@ -307,9 +314,9 @@ void tls_families(Families& all, const Metrics& metrics, const ProcessFigures& p
   }
   if (process.revocations_end) {
     gauge(all, "patronus_crl_next_update_timestamp_seconds",
-          "Unix time at which the list of revoked certificates in use runs out", *process.revocations_end);
+          "Unix time at which the current certificate revocation list expires", *process.revocations_end);
   }
-  counter(all, "patronus_tls_failures_total", "Connections that ended by a failure of TLS",
+  counter(all, "patronus_tls_failures_total", "Connections closed because of a TLS error",
           process.tls_failures);
 }
 
@@ -317,47 +324,50 @@ void probe_families(Families& all, const sdwan::Figures& probes) {
   const auto total = [&](const char* name, const char* help, uint64_t value) {
     counter(all, name, help, static_cast<double>(value));
   };
-  total("patronus_probes_sent_total", "Probes of endpoints and paths sent", probes.sent);
-  total("patronus_probe_answers_total", "Authentic responses that came in time", probes.answers);
-  total("patronus_probe_lost_total", "Probes without a response in time", probes.lost);
-  total("patronus_probe_late_total", "Authentic responses that came too late", probes.late);
+  total("patronus_probes_sent_total", "Uplink and path probes sent", probes.sent);
+  total("patronus_probe_answers_total", "Authentic probe responses received in time", probes.answers);
+  total("patronus_probe_lost_total", "Probes that timed out", probes.lost);
+  total("patronus_probe_late_total", "Authentic probe responses received after the timeout", probes.late);
   total("patronus_probe_forged_total",
-        "Datagrams that were not made with the site's key, or are not responses", probes.forged);
-  total("patronus_probe_replayed_total", "Authentic responses that had come before", probes.replayed);
-  total("patronus_probe_malformed_total", "Datagrams that are no probes", probes.malformed);
-  total("patronus_probe_unsent_total", "Probes that the system had no room for", probes.unsent);
-  total("patronus_verdicts_proposed_total", "Verdicts on endpoints and paths proposed as leader",
+        "Datagrams that failed authentication with the site's key or were not responses", probes.forged);
+  total("patronus_probe_replayed_total", "Authentic probe responses that had already been received",
+        probes.replayed);
+  total("patronus_probe_malformed_total", "Datagrams that were not valid probes", probes.malformed);
+  total("patronus_probe_unsent_total", "Probes not sent because of insufficient system buffer space",
+        probes.unsent);
+  total("patronus_verdicts_proposed_total", "Uplink and path status updates proposed by this node as leader",
         probes.verdicts);
-  gauge(all, "patronus_endpoints", "Endpoints that are probed", static_cast<double>(probes.endpoints));
-  gauge(all, "patronus_endpoints_reachable", "Endpoints that this node reaches",
+  gauge(all, "patronus_endpoints", "Number of uplinks being probed", static_cast<double>(probes.endpoints));
+  gauge(all, "patronus_endpoints_reachable", "Number of uplinks reachable from this node",
         static_cast<double>(probes.endpoints_reachable));
-  gauge(all, "patronus_paths", "Paths that are probed", static_cast<double>(probes.paths));
+  gauge(all, "patronus_paths", "Number of paths being probed", static_cast<double>(probes.paths));
   const auto seen = [&](const char* name, const char* help, size_t value) {
     gauge(all, name, help, probes.is_cut_off ? kUnknown : static_cast<double>(value));
   };
-  seen("patronus_paths_up", "Paths that are up, as this node sees it; NaN: it is cut off", probes.paths_up);
-  seen("patronus_paths_degraded", "Paths that are degraded, as this node sees it; NaN: it is cut off",
-       probes.paths_degraded);
-  seen("patronus_paths_down", "Paths that are down, as this node sees it; NaN: it is cut off",
+  seen("patronus_paths_up", "Paths that are up, as seen by this node; NaN if the node is isolated",
+       probes.paths_up);
+  seen("patronus_paths_degraded",
+       "Paths that are degraded, as seen by this node; NaN if the node is isolated", probes.paths_degraded);
+  seen("patronus_paths_down", "Paths that are down, as seen by this node; NaN if the node is isolated",
        probes.paths_down);
-  gauge(all, "patronus_probes_cut_off", "1 if no endpoint is heard at all, so that no verdicts are given",
+  gauge(all, "patronus_probes_cut_off", "1 if no uplink is responding, so status updates are suspended",
         probes.is_cut_off ? 1 : 0);
   gauge(all, "patronus_probe_interval_seconds",
-        "Time between two probes of the same endpoint or path; NaN: none is probed",
+        "Interval between probes of the same uplink or path; NaN if nothing is being probed",
         probes.interval_seconds > 0 ? probes.interval_seconds : kUnknown);
 }
 
 void database_families(Families& all, const Status& status, const ProcessFigures& process) {
   if (!process.database) return;
   gauge(all, "patronus_database_applied_index",
-        "Highest index whose state is in the dashboard's database; 0 while it is being filled",
+        "Highest index applied to the dashboard database; 0 while the database is being populated",
         static_cast<double>(status.database_applied.value_or(Index{}).value));
-  gauge(all, "patronus_database_bytes", "Size of the dashboard's database, without its WAL",
+  gauge(all, "patronus_database_bytes", "Size of the dashboard database, excluding its WAL",
         process.database->bytes);
-  counter(all, "patronus_database_transactions_total", "Transactions done in the dashboard's database",
+  counter(all, "patronus_database_transactions_total", "Transactions executed in the dashboard database",
           process.database->transactions);
   counter(all, "patronus_database_rebuilt_total",
-          "How often the dashboard's database was damaged, set aside, and made again from the state",
+          "Number of times the dashboard database was found corrupt, set aside and rebuilt from the state",
           process.database->rebuilt);
 }
 
@@ -395,7 +405,7 @@ std::string render_metrics(const Status& status, const Metrics& metrics, const P
   node_families(all, status, metrics, version);
   request_families(all, metrics);
   redis_families(all, metrics);
-  gauge(all, "patronus_etcd_connections", "Open connections of etcd's gRPC clients",
+  gauge(all, "patronus_etcd_connections", "Open etcd gRPC client connections",
         static_cast<double>(metrics.etcd_connections));
   namespace_families(all, namespaces);
   process_families(all, process);

@@ -31,7 +31,7 @@ Who identify_bearer(Gateway& gateway, const http::Request& request, Now now, boo
       std::count_if(request.headers.begin(), request.headers.end(), [](const http::Header& one) {
         return one.name == std::string_view("authorization");
       }) > 1;
-  if (twice) return Problem::bad_request("bad_header", "Authorization is given twice");
+  if (twice) return Problem::bad_request("bad_header", "Authorization is specified more than once");
   // Clients of etcd send the token alone.
   const Result<auth::BearerToken> bearer =
       auth::is_api_token(*header) ? auth::BearerToken{*header} : auth::read_bearer(*header);
@@ -40,8 +40,8 @@ Who identify_bearer(Gateway& gateway, const http::Request& request, Now now, boo
 }
 
 Problem lacks_role(UserRole needed, const Caller& caller) {
-  return Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(needed)) +
-                                             "; you have " + std::string(role_text(caller.role)));
+  return Problem::forbidden("forbidden", "this operation requires the " + std::string(role_text(needed)) +
+                                             " role; your role is " + std::string(role_text(caller.role)));
 }
 
 Problem only_for_its_namespaces(const Gateway& gateway, const Caller& caller) {
@@ -52,7 +52,8 @@ Problem only_for_its_namespaces(const Gateway& gateway, const Caller& caller) {
     if (!token->redis_namespace.empty()) add(token->redis_namespace + " and its Redis databases");
     if (!token->etcd_namespace.empty()) add(token->etcd_namespace);
   }
-  return Problem::forbidden("forbidden", "this token is only for keys and locks in the namespaces " + names);
+  return Problem::forbidden("forbidden",
+                            "this token is restricted to keys and locks in these namespaces: " + names);
 }
 
 std::string_view namespace_in_path(const Operation& operation, const http::Request& request) {
@@ -78,9 +79,10 @@ UserRole role_of(Need need) {
 }
 
 Problem cannot_vouch() {
-  return Problem::unavailable("cannot_vouch",
-                              "this node can't check the session: it has not heard from a majority of the "
-                              "nodes for too long, or its state differs from the majority's");
+  return Problem::unavailable(
+      "cannot_vouch",
+      "this node cannot verify the session: it has been out of contact with a majority of the nodes for too "
+      "long, or its state has diverged from the majority");
 }
 
 Problem unauthorized(std::string detail) {
@@ -92,7 +94,7 @@ Who without_factor(const Operation& operation, bool stale_will_do) {
   // The user may have added one at another node a moment ago.
   if (!stale_will_do) return NotYet{};
   return Problem::forbidden("second_factor_missing",
-                            "your role needs a second factor; log in at the dashboard and add one");
+                            "your role requires a second factor; log in to the dashboard and add one");
 }
 
 Who identify(Gateway& gateway, auth::Crypto& crypto, const http::Request& request, bool is_secure, Now now,
@@ -103,7 +105,7 @@ Who identify(Gateway& gateway, auth::Crypto& crypto, const http::Request& reques
   if (ids.empty()) return Nobody{};
   if (!is_read(request.method) && !auth::is_of_own_page(request)) {
     return Problem::forbidden("cross_origin",
-                              "a change needs an access token, or must come from a page of this server");
+                              "write requests require an access token or must come from the same origin");
   }
   return who_of(gateway.identify(shown::Sessions{ids}, now, stale_will_do));
 }
@@ -162,8 +164,7 @@ std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* call
     return std::nullopt;
   if (!includes(caller->role, role_of(operation.need))) return lacks_role(role_of(operation.need), *caller);
   if (operation.programs == Programs::kNone && caller->is_program()) {
-    return Problem::forbidden("forbidden",
-                              "a program's token has no password and no sessions; log in as a user");
+    return Problem::forbidden("forbidden", "API tokens have no password or sessions; log in as a user");
   }
   if (operation.programs == Programs::kByNamespace && caller->is_confined)
     return only_for_its_namespaces(gateway, *caller);
@@ -183,9 +184,9 @@ std::optional<Problem> namespace_problem(const Gateway& gateway, const Caller& c
       break;
   }
   return Problem::forbidden("forbidden",
-                            "the namespace " + std::string(ns) + " is private, and you have no grant to " +
+                            "namespace " + std::string(ns) + " is private, and you do not have " +
                                 (action == Action::kWrite ? "write" : "read") +
-                                " it; an administrator gives one with patronusctl namespace grant");
+                                " access; an administrator can grant it with patronusctl namespace grant");
 }
 
 bool is_application_host(const LiveSettings& settings, const Registry& registry, std::string_view host) {

@@ -40,7 +40,7 @@ std::optional<Problem> read_by_table(const Call& call, const Object& table, void
   const protocol::Version needed = contract::read_fields(in, table, body);
   if (check && in.is_object()) check(in);
   if (in.finish()) return needed > call.cluster_version ? std::optional(upgrade_pending()) : std::nullopt;
-  constexpr const char* kDetail = "the body has fields that won't do";
+  constexpr const char* kDetail = "the request body contains invalid fields";
   return (in.only_invalid() ? Problem::invalid("invalid_fields", kDetail)
                             : Problem::bad_request("bad_fields", kDetail))
       .with_errors(in.errors());

@@ -22,7 +22,7 @@ namespace patronus::api {
 
 [[nodiscard]] inline Problem not_json() {
   return Problem::unsupported_media_type("unsupported_media_type",
-                                         "the body must be sent as application/json, in UTF-8");
+                                         "the body must be sent as UTF-8 encoded application/json");
 }
 
 struct BodyLimits {

@@ -34,7 +34,8 @@ std::optional<Problem> fault_of_read(const http::Header& header) {
   const std::string_view name = header.name;
   const std::string& value = header.value;
   if ((name == "if-match" || name == "if-none-match") && !read_tags(value)) {
-    return bad_header(header.name + " is * or a list of entity tags such as \"17\", not '" + value + "'");
+    return bad_header(header.name + " must be * or a list of entity tags such as \"17\", not '" + value +
+                      "'");
   }
   return std::nullopt;
 }
@@ -47,7 +48,7 @@ bool has_field(const Schema& schema, std::string_view name) {
 std::optional<Problem> fault_of_write(const Operation& operation, std::string_view name) {
   if ((name == "if-match" || name == "if-none-match") && !takes_header(operation, "if-match")) {
     const bool compares = has_field(operation.body.schema, "compare");
-    const std::string instead = compares ? "; a batch has its conditions in \"compare\"" : "";
+    const std::string instead = compares ? "; specify a batch's conditions in \"compare\"" : "";
     return bad_header(std::string(name) + " is not supported here" + instead);
   }
   // A balancer repeats a write that has a key, so the key must count.
@@ -55,10 +56,11 @@ std::optional<Problem> fault_of_write(const Operation& operation, std::string_vi
     return bad_header("Idempotency-Key is not supported here; send the request without it");
   if (name == "if-unmodified-since") {
     return bad_header(
-        "If-Unmodified-Since can't be checked, since nothing here has a modification date; use "
-        "If-Match with the ETag");
+        "If-Unmodified-Since is not supported because resources have no modification date; use If-Match with "
+        "the ETag");
   }
-  if (name == "range") return bad_header("Range is not supported in a write; send the whole body without it");
+  if (name == "range")
+    return bad_header("Range is not supported for writes; omit it and send the whole body");
   return std::nullopt;
 }
 
@@ -68,8 +70,8 @@ std::optional<Problem> fault_of_any(const http::Header& header) {
   const std::string& value = header.value;
   if (name == "content-range") {
     return bad_header(
-        "Content-Range is not supported: a value is stored whole; send all of it without this "
-        "header");
+        "Content-Range is not supported because values are stored whole; omit this header and send the "
+        "entire value");
   }
   if (name == "content-encoding" && !is_identity(value)) {
     return Problem::unsupported_media_type(
@@ -88,7 +90,7 @@ std::optional<Problem> header_fault(const Operation& operation, const http::Requ
       return fault;
     for (size_t i = 0; i < kSingle.size(); ++i) {
       if (header.name == kSingle[i] && ++counts[i] > 1)
-        return bad_header(std::string(kSingle[i]) + " is given twice");
+        return bad_header(std::string(kSingle[i]) + " is specified more than once");
     }
   }
   return std::nullopt;
@@ -111,9 +113,9 @@ std::optional<http::Response> refuse_headers(const Operation& operation, const h
 Checked<Expected> write_conditions(const http::Request& request) {
   const std::optional<std::string> match = request.list("if-match");
   const std::optional<std::string> none = request.list("if-none-match");
-  if (match && none) return bad_header("If-Match and If-None-Match exclude each other");
+  if (match && none) return bad_header("If-Match and If-None-Match are mutually exclusive");
   if (none && *none != "*")
-    return bad_header("If-None-Match of a write takes * only: the key must not exist yet");
+    return bad_header("for writes, If-None-Match accepts only *, which requires that the key does not exist");
   if (!match) return none ? Expected(Index{0}) : Expected();
   std::optional<http::EntityTags> tags = read_tags(*match);
   if (tags && !tags->tags.empty()) {
@@ -129,7 +131,7 @@ Checked<Expected> write_conditions(const http::Request& request) {
     revision = http::parse_number(std::string_view(tag).substr(1, tag.size() - 2));
   }
   if (!revision || *revision == 0)
-    return bad_header("If-Match takes one mod_revision such as \"17\", not '" + *match + "'");
+    return bad_header("If-Match must be a single mod_revision such as \"17\", not '" + *match + "'");
   return Expected(Index{*revision});
 }
 
@@ -151,9 +153,9 @@ void apply_validators(const Validators& validators, const Origin& origin, http::
   const std::string current = etag == response.headers.end() ? std::string() : etag->value;
   if (validators.match && !validators.match->has_strong(current)) {
     response = problem_response(
-        Problem::precondition_failed("precondition_failed", current.empty()
-                                                                ? "this has no ETag that If-Match could name"
-                                                                : "the ETag is " + current + " by now"),
+        Problem::precondition_failed("precondition_failed",
+                                     current.empty() ? "this resource has no ETag to compare with If-Match"
+                                                     : "the ETag has changed to " + current),
         origin);
   } else if (validators.none_match && validators.none_match->has_weak(current)) {
     response.status = 304;

@@ -72,7 +72,7 @@ std::optional<Who> identify_without_password(Gateway& gateway, const http::Reque
   if (!needs_no_password(remote) || request.header("authorization") != nullptr) return std::nullopt;
   if (std::ranges::any_of(request.headers, is_of_browser) || !names_loopback(request.header("host")) ||
       !is_json(request.header("content-type"))) {
-    return Problem::forbidden("like_a_web_page", "a web page could have sent this request");
+    return Problem::forbidden("like_a_web_page", "this request could have come from a web page");
   }
   return identify_rpc(gateway, "", remote, now, stale_will_do);
 }

@@ -14,23 +14,23 @@
 namespace patronus::api {
 namespace {
 
-const Object kEtcdError{"EtcdError", {{"error", kText}, {"message", kText}, {"code", kInteger, "Of gRPC."}}};
+const Object kEtcdError{"EtcdError",
+                        {{"error", kText}, {"message", kText}, {"code", kInteger, "The gRPC status code."}}};
 
 constexpr std::string_view kIntroduction =
-    "Any node answers any request. HEAD returns the headers of GET. Every response has X-Patronus-Node, "
-    "X-Patronus-Leader (if one is known), X-Patronus-Revision and X-Request-Id. x-patronus-role is the "
-    "lowest role "
-    "that permits an operation: member, viewer, operator or admin. In a namespace, its settings and grants "
-    "count too.";
+    "Any node can serve any request. HEAD returns the same headers as GET. Every response includes "
+    "X-Patronus-Node, X-Patronus-Leader (if known), X-Patronus-Revision and X-Request-Id. x-patronus-role is "
+    "the minimum role required for an operation: member, viewer, operator or admin. Within a namespace, the "
+    "namespace's settings and grants also apply.";
 
 // What parameters in paths mean.
 constexpr std::pair<std::string_view, std::string_view> kPathParameters[] = {
-    {"namespace", "Names that begin with _ are reserved for the system."},
-    {"key", "One segment: slashes are escaped."},
-    {"id", "The object's id."},
-    {"name", "The lock's or group's name."},
+    {"namespace", "Names starting with _ are reserved for the system."},
+    {"key", "The key as a single path segment, with slashes escaped."},
+    {"id", "The object ID."},
+    {"name", "The name of the lock or group."},
     {"version", "The version of the dashboard's files."},
-    {"file", "The name of a file."}};
+    {"file", "The file name."}};
 
 // Writes the document. Named objects are described once, after everything that refers to them.
 class Document {
@@ -50,14 +50,14 @@ class Document {
     }
     out_.end().begin_object("components").begin_object("securitySchemes").begin_object("token");
     out_.field("type", "http").field("scheme", "bearer");
-    out_.field("description", "The access_token of POST /api/v1/auth/login, or a program's token.")
+    out_.field("description", "The access_token returned by POST /api/v1/auth/login, or an API token.")
         .end()
         .end();
     out_.begin_object("responses").begin_object("Problem");
-    out_.field("description", "What is wrong, and what would be accepted (RFC 9457).");
+    out_.field("description", "Problem details (RFC 9457) describing the error and the expected input.");
     write_content({"application/problem+json"}, {object<contract::Problem>()});
     out_.end().begin_object("EtcdError");
-    out_.field("description", "An error of etcd.");
+    out_.field("description", "An error in etcd's format.");
     write_content({"application/json"}, {object(kEtcdError)});
     out_.end().end().begin_object("schemas");
     // Objects may refer to others, which are then added.

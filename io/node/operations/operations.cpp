@@ -151,23 +151,23 @@ std::optional<http::Response> refuse(const Target& target, const http::Request& 
   // Probes of Kubernetes use plain HTTP unless they are told otherwise.
   if (lacks_tls && !target.path().starts_with("/health")) {
     http::Response response = problem_response(
-        Problem::bad_request("https_required", "this port speaks HTTPS; begin the address with https://"),
-        origin);
+        Problem::bad_request("https_required", "this port requires HTTPS; use an https:// address"), origin);
     response.close = true;
     return response;
   }
   if (target.endpoint == nullptr && request.ends_with_slash) {
     return problem_response(
         Problem::bad_request("bad_target",
-                             "the path ends with a slash; add the name that is missing, or remove it"),
+                             "the path ends with a slash; add the missing name or remove the slash"),
         origin);
   }
   if (target.endpoint == nullptr)
-    return problem_response(Problem::not_found("no_such_path", "there is nothing at this path"), origin);
+    return problem_response(Problem::not_found("no_such_path", "no resource exists at this path"), origin);
   if (target.operation != nullptr) return refuse_headers(*target.operation, request, origin);
   const std::string& methods = target.endpoint->allow;
   http::Response response = problem_response(
-      Problem::method_not_allowed("method_not_allowed", "this path takes " + methods), origin);
+      Problem::method_not_allowed("method_not_allowed", "method not allowed; this path supports " + methods),
+      origin);
   response.headers.push_back({"Allow", methods});
   return response;
 }
@@ -182,12 +182,14 @@ std::optional<Problem> parameter_fault(const Operation& operation, const http::R
     if (std::none_of(known.begin(), known.end(), is_called(at->name))) {
       std::string list;
       for (const Parameter& one : known) list += (list.empty() ? "" : ", ") + std::string(one.name);
-      return Problem::bad_request("unknown_parameter",
-                                  "unknown parameter '" + at->name + "'; " +
-                                      (list.empty() ? "there are none here" : "known here: " + list));
+      return Problem::bad_request(
+          "unknown_parameter",
+          "unknown parameter '" + at->name + "'; " +
+              (list.empty() ? "this operation accepts no parameters" : "valid parameters: " + list));
     }
     if (std::any_of(request.query.begin(), at, is_called(at->name)))
-      return Problem::bad_request("bad_parameter", "parameter '" + at->name + "' is given twice");
+      return Problem::bad_request("bad_parameter",
+                                  "parameter '" + at->name + "' is specified more than once");
   }
   return std::nullopt;
 }

@@ -20,20 +20,20 @@ Problem bad_parameter(std::string detail) { return Problem::bad_request("bad_par
 Checked<ClientRead> with_read_conditions(const http::Request& request, ClientRead read) {
   if (const std::string* text = request.param("consistency")) {
     if (*text != "linearizable" && *text != "stale")
-      return bad_parameter("consistency is linearizable or stale, not '" + *text + "'");
+      return bad_parameter("consistency must be linearizable or stale, not '" + *text + "'");
     read.consistency = *text == "stale" ? Consistency::kStale : Consistency::kLinearizable;
   }
   if (const std::string* text = request.param("min_revision")) {
     const std::optional<uint64_t> revision = http::parse_number(*text);
-    if (!revision) return bad_parameter("min_revision is a revision number, not '" + *text + "'");
+    if (!revision) return bad_parameter("min_revision must be a revision number, not '" + *text + "'");
     read.min_revision = Index{*revision};
   }
   if (const std::string* text = request.param("max_staleness")) {
     read.max_staleness = parse_duration(*text);
     if (!read.max_staleness)
-      return bad_parameter("max_staleness is a duration such as 2s or 500ms, not '" + *text + "'");
+      return bad_parameter("max_staleness must be a duration such as 2s or 500ms, not '" + *text + "'");
     if (request.param("consistency") != nullptr && read.consistency == Consistency::kLinearizable)
-      return bad_parameter("a linearizable read is never stale; leave out consistency or max_staleness");
+      return bad_parameter("a linearizable read is never stale; omit either consistency or max_staleness");
     read.consistency = Consistency::kStale;
   }
   return read;
@@ -46,7 +46,7 @@ Checked<bool> flag(const http::Request& request, std::string_view name) {
   if (text == nullptr) return false;
   if (text->empty()) return true;
   if (const std::optional<bool> is_on = parse_switch(*text)) return *is_on;
-  return bad_parameter(std::string(name) + " is 1 or 0, not '" + *text + "'");
+  return bad_parameter(std::string(name) + " must be 1 or 0, not '" + *text + "'");
 }
 
 Checked<PageWanted> page_wanted(const http::Request& request) {
@@ -56,7 +56,8 @@ Checked<PageWanted> page_wanted(const http::Request& request) {
   if (text == nullptr) return page;
   const std::optional<uint64_t> limit = http::parse_number(*text);
   if (!limit || *limit == 0 || *limit > limits::kListItemsMax)
-    return bad_parameter("limit is 1 to " + std::to_string(limits::kListItemsMax) + ", not '" + *text + "'");
+    return bad_parameter("limit must be between 1 and " + std::to_string(limits::kListItemsMax) + ", not '" +
+                         *text + "'");
   page.limit = static_cast<size_t>(*limit);
   return page;
 }
@@ -66,7 +67,7 @@ Checked<std::optional<IdempotencyKey>> idempotency(const http::Request& request,
   if (key == nullptr) return std::nullopt;
   const bool printable = std::all_of(key->begin(), key->end(), [](char c) { return c > 0x20 && c < 0x7f; });
   if (key->empty() || key->size() > limits::kIdempotencyKeyBytesMax || !printable) {
-    return Problem::bad_request("bad_header", "Idempotency-Key has 1 to " +
+    return Problem::bad_request("bad_header", "Idempotency-Key must consist of 1 to " +
                                                   std::to_string(limits::kIdempotencyKeyBytesMax) +
                                                   " visible ASCII characters");
   }
@@ -85,7 +86,7 @@ Checked<std::optional<IdempotencyKey>> idempotency(const http::Request& request,
 std::optional<Problem> no_body(const http::Request& request) {
   // Some libraries always send JSON, so accept an empty object.
   if (request.body.empty() || request.body == "{}") return std::nullopt;
-  return Problem::bad_request("unexpected_body", "this takes no body");
+  return Problem::bad_request("unexpected_body", "this operation does not accept a request body");
 }
 
 Step write_for(const Call& call, WriteOp&& op, std::function<Step(const WriteResult&, Now)>&& then) {

@@ -20,41 +20,41 @@ using contract::kRole;
 
 inline constexpr Parameter kConsistency{
     "consistency", one_of("linearizable stale"),
-    "linearizable: includes everything that was acknowledged before. stale: what this node has; "
-    "X-Patronus-Staleness-Ms says how old that may be."};
+    "linearizable: reflects all previously acknowledged writes. stale: reads this node's local state; "
+    "X-Patronus-Staleness-Ms reports its maximum age."};
 inline constexpr Parameter kMinRevision{
     "min_revision", integer(0),
-    "Waits until this node has applied this revision; 503 revision_not_reached if that takes too long."};
-inline constexpr Parameter kMaxStaleness{"max_staleness", kText,
-                                         "A duration such as 2s or 500ms. The read is stale, but includes "
-                                         "everything that was committed longer ago; "
-                                         "503 too_stale if this node can't know that."};
+    "Wait until this node has applied the given revision. Returns 503 revision_not_reached on timeout."};
+inline constexpr Parameter kMaxStaleness{
+    "max_staleness", kText,
+    "A duration such as 2s or 500ms. The read may be stale, but reflects all writes committed more than this "
+    "long ago. Returns 503 too_stale if this node cannot guarantee that."};
 inline constexpr Parameter kLimit{"limit", integer(1, limits::kListItemsMax, limits::kListItemsDefault),
-                                  "The maximum number of items."};
-inline constexpr Parameter kCursor{"cursor", kText, "From the previous page."};
-inline constexpr Parameter kRedirect{"redirect", one_of("1"),
-                                     "307 to the leader, instead of forwarding the request to it."};
+                                  "The maximum number of items to return."};
+inline constexpr Parameter kCursor{"cursor", kText, "The cursor returned with the previous page."};
+inline constexpr Parameter kRedirect{
+    "redirect", one_of("1"), "Respond with a 307 redirect to the leader instead of forwarding the request."};
 // See io/node/operations/relay.h.
-inline constexpr Parameter kAboutNode{"node", kText,
-                                      "The node that the request is about. The node that receives it passes "
-                                      "it on. Without it: the node that receives "
-                                      "the request."};
-inline constexpr Parameter kDryRun{"dry_run", kFlag, "1: only says what would happen, with the same errors."};
+inline constexpr Parameter kAboutNode{
+    "node", kText,
+    "The target node. The receiving node forwards the request to it. Defaults to the receiving node."};
+inline constexpr Parameter kDryRun{"dry_run", kFlag,
+                                   "If 1, only report what would happen, including any errors."};
 
-inline constexpr Parameter kIfMatch{"If-Match", kText, "Only if the mod_revision is still this one."};
-inline constexpr Parameter kIfNoneMatch{"If-None-Match", one_of("*"), "Only if it doesn't exist."};
+inline constexpr Parameter kIfMatch{"If-Match", kText, "Proceed only if the mod_revision still matches."};
+inline constexpr Parameter kIfNoneMatch{"If-None-Match", one_of("*"),
+                                        "Proceed only if the resource does not exist."};
 inline constexpr Parameter kIdempotencyKey{
     "Idempotency-Key", text(limits::kIdempotencyKeyBytesMax),
-    "A repeated write with the same key is done once and gets the same response: for at least ten minutes, "
-    "and "
-    "for up to a day while there is room (128 MiB for all users). 429 with Retry-After: the users write more "
-    "than that within ten minutes, and this user writes the most."};
+    "A write that is retried with the same key is applied only once and returns the same response. Keys are "
+    "retained for at least ten minutes, and for up to a day if space allows (128 MiB shared by all users). "
+    "If users exceed that space within ten minutes, the user who writes the most receives 429 with "
+    "Retry-After."};
 
 // Headers of responses.
-inline constexpr Parameter kStaleness{
-    "X-Patronus-Staleness-Ms", kInteger,
-    "Of a stale read: it includes everything that was committed longer ago. Missing while this node doesn't "
-    "know how far the cluster is."};
+inline constexpr Parameter kStaleness{"X-Patronus-Staleness-Ms", kInteger,
+                                      "For stale reads: the response reflects all writes committed more than "
+                                      "this long ago. Absent while this node cannot determine its lag."};
 inline constexpr Parameter kEtag{"ETag", kText, "The mod_revision in quotes."};
 
 // Reads a parameter that is 1 or 0; 0 if it is missing.

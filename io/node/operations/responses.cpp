@@ -17,9 +17,9 @@ Problem responses_exhausted(const WriteResult& result) {
   const int64_t seconds = std::max<int64_t>(static_cast<int64_t>((result.number + 999) / 1'000), 1);
   return Problem::too_many_requests(
       "idempotency_keys_exhausted",
-      "this user's writes with an Idempotency-Key are more than the cluster can remember for " +
+      "this user has sent more writes with an Idempotency-Key than the cluster can retain for " +
           std::to_string(limits::kResponseKeptMin / std::chrono::minutes(1)) +
-          " minutes; write more slowly, write without a key, or try again in " + std::to_string(seconds) +
+          " minutes; reduce the write rate, omit the header, or try again in " + std::to_string(seconds) +
           " s",
       seconds);
 }
@@ -50,43 +50,46 @@ std::string etag(Index revision) {
 
 Problem upgrade_pending() {
   return Problem::conflict("upgrade_pending",
-                           "not every node knows this yet; finish the upgrade of all nodes first");
+                           "not every node supports this feature yet; finish upgrading all nodes first");
 }
 
 Problem write_problem(const WriteResult& result) {
   const bool maybe = result.maybe_applied;
   switch (result.outcome) {
     case Outcome::kUnauthorized:
-      return Problem::unauthenticated("unauthorized", "the session has ended; log in again");
+      return Problem::unauthenticated("unauthorized",
+                                      "the session has expired or been revoked; log in again");
     case Outcome::kForbidden:
-      return Problem::forbidden("forbidden", "the caller's role or grants no longer allow this");
+      return Problem::forbidden("forbidden", "your role or grants no longer allow this operation");
     case Outcome::kOutOfScope:
       return Problem::forbidden(
-          "forbidden", "this lease belongs to a user or token with namespaces that you may not write");
+          "forbidden", "this lease belongs to a user or token with namespaces that you cannot write to");
     case Outcome::kQuotaExceeded:
       return Problem::insufficient_storage(
           "quota_exceeded",
-          result.id.empty() ? "the state would outgrow the cluster's quota; delete keys first, or raise it "
-                              "with patronusctl config set quota_bytes"
-                            : "the namespace " + result.id + " would outgrow its quota of " +
-                                  std::to_string(result.number) +
-                                  " bytes; delete keys first, or raise it with patronusctl namespace set, or "
-                                  "with patronusctl app set if it is its application's");
+          result.id.empty()
+              ? "the write would exceed the cluster quota; delete some keys, or raise the quota with "
+                "patronusctl config set quota_bytes"
+              : "namespace " + result.id + " would exceed its quota of " + std::to_string(result.number) +
+                    " bytes; delete some keys, or raise the quota with patronusctl namespace set (or with "
+                    "patronusctl app set for an application's quota)");
     case Outcome::kKeyReused:
-      return Problem::invalid("idempotency_key_reused", "this Idempotency-Key was used for another request");
+      return Problem::invalid("idempotency_key_reused",
+                              "this Idempotency-Key was already used for a different request");
     case Outcome::kKeyCapReached:
       return responses_exhausted(result);
     case Outcome::kWouldBreakQuorum:
       return Problem::conflict("would_break_quorum",
-                               "without this node, too few healthy voters with free disk space would remain "
-                               "for a majority; repair another node first")
+                               "without this node, there would be too few healthy voters with free disk "
+                               "space to form a quorum; repair another node first")
           .with_maybe_applied(maybe);
     case Outcome::kLeads:
       return Problem::conflict(
-                 "leads", "this node is the leader; move leadership first, with patronusctl leader transfer")
+                 "leads",
+                 "this node is the leader; transfer leadership first with patronusctl leader transfer")
           .with_maybe_applied(maybe);
     case Outcome::kNoLeader:
-      return Problem::unavailable("no_leader", "no leader is known; nothing was written");
+      return Problem::unavailable("no_leader", "there is no known leader; nothing was written");
     case Outcome::kTooOld:
       return upgrade_pending();
     case Outcome::kMaybeApplied:
@@ -94,12 +97,12 @@ Problem write_problem(const WriteResult& result) {
                               "the write was not confirmed in time; it may or may not take effect");
     case Outcome::kHeldBack:
     case Outcome::kBusy:
-      return Problem::unavailable("busy", "too many writes are waiting").with_maybe_applied(maybe);
+      return Problem::unavailable("busy", "too many pending writes").with_maybe_applied(maybe);
     case Outcome::kFull:
       return Problem::insufficient_storage(
                  "log_full",
-                 "there is no room for more writes: the disks of a majority are full, or checkpoints fail; "
-                 "patronusctl status says whose")
+                 "no space is left for writes: the disks on a majority of nodes are full, or checkpoints are "
+                 "failing; run patronusctl status to see the affected nodes")
           .with_retry()
           .with_maybe_applied(maybe);
     default:

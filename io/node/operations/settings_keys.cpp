@@ -22,7 +22,7 @@ Checked<Expected> settings_conditions(const http::Request& request) {
 
 Problem settings_changed(Index present) {
   return Problem::precondition_failed("precondition_failed",
-                                      "it was changed meanwhile, and its mod_revision is " +
+                                      "the resource was modified concurrently and its mod_revision is now " +
                                           std::to_string(present.value) + "; read it again")
       .with_etag(etag(present));
 }

@@ -17,37 +17,37 @@ PageWanted page_in(const http::Request& request) {
 }
 
 Problem no_such(std::string_view what) {
-  return Problem::not_found("not_found", "there is no such " + std::string(what));
+  return Problem::not_found("not_found", "no such " + std::string(what));
 }
 
 Problem limit_problem(TableLimit limit, const TableLimits& most) {
   const auto beyond = [](size_t present, size_t newest, const char* what) {
     return Problem::insufficient_storage(
         "limit_reached",
-        "a cluster has at most " + std::to_string(present) + " " + what +
+        "a cluster can have at most " + std::to_string(present) + " " + what +
             (present == newest ? ""
-                               : "; from cluster version " + std::to_string(protocol::kSiteRouting) +
-                                     " on it may have " + std::to_string(newest)));
+                               : "; cluster version " + std::to_string(protocol::kSiteRouting) +
+                                     " raises the limit to " + std::to_string(newest)));
   };
   constexpr TableLimits kNewest;
   switch (limit) {
     case TableLimit::kSites:
       return beyond(most.sites, kNewest.sites, "sites");
     case TableLimit::kEndpoints:
-      return beyond(most.endpoints, kNewest.endpoints, "endpoints, in all its sites together");
+      return beyond(most.endpoints, kNewest.endpoints, "uplinks across all sites");
     case TableLimit::kPolicies:
       return beyond(most.policies, kNewest.policies, "policies");
     case TableLimit::kPairs:
-      return beyond(most.pairs, kNewest.pairs, "pairs; each policy has one for each of its source sites");
+      return beyond(most.pairs, kNewest.pairs, "pairs (one per policy and source site)");
     case TableLimit::kPaths:
       return beyond(
           most.paths, kNewest.paths,
-          "paths; two sites with a policy have one from each endpoint of the first to each of the second");
+          "paths (one per combination of source and destination uplink for sites that share a policy)");
     case TableLimit::kUnnamed:
       break;
   }
   return Problem::insufficient_storage(
-      "limit_reached", "another write has filled the table meanwhile; try again to learn the limit");
+      "limit_reached", "a concurrent write filled the table; retry to see which limit was reached");
 }
 
 Problem table_problem(const std::string& what, const WriteResult& result) {
@@ -60,12 +60,13 @@ Problem table_problem(const std::string& what, const WriteResult& result) {
                  "the " + what + "'s mod_revision is " + std::to_string(result.record.mod_revision.value))
           .with_etag(etag(result.record.mod_revision));
     case Outcome::kNameTaken:
-      return Problem::conflict("name_taken", "another " + what + " has this name");
+      return Problem::conflict("name_taken", "another " + what + " already has this name");
     case Outcome::kInUse:
-      return Problem::conflict("site_in_use", "a policy names this site; delete or change that policy first");
+      return Problem::conflict("site_in_use",
+                               "this site is used by a policy; delete or change the policy first");
     case Outcome::kNoSuchSite:
       return Problem::invalid("no_such_site",
-                              "source_site and destination_site must be ids of sites that there are");
+                              "source_site and destination_site must be IDs of existing sites");
     case Outcome::kLimitReached:
       // Only clusters with the newest limits name one.
       return limit_problem(static_cast<TableLimit>(result.number), TableLimits{});

@@ -120,7 +120,7 @@ bool PeerLinks::rests(const Slot& slot, Instant now) const {
 
 // The address leads to a node that is already linked by another address.
 void PeerLinks::rest(Slot& slot, const NodeId& met, Instant now) {
-  const std::string complaint = "two addresses lead to node " + met;
+  const std::string complaint = "two addresses point to node " + met;
   if (slot.origin == Origin::kListed && slot.refused_it.admit(complaint, now))
     ports_.log({NoticeKind::kFaultyPeer, complaint});
   slot.seen = met;
@@ -220,7 +220,7 @@ void PeerLinks::refuse(ConnId conn, const Stream& stream, const std::string& fai
   const bool met_itself = stream.session.met_itself();
   if (stream.slot == kAccepted) {
     const std::string complaint =
-        "a node that dialled " + (stream.from.empty() ? "" : "from " + stream.from + " ") + failure;
+        "a connecting node " + (stream.from.empty() ? "" : "at " + stream.from + " ") + failure;
     const bool has_voters_id = stream.session.established() && stream.session.peer().is_replica &&
                                listener_.is_members_id(stream.session.peer().id);
     if (stream.session.met_namesake() || has_voters_id) note_namesake(nullptr, complaint, now);
@@ -253,14 +253,15 @@ std::string PeerLinks::failure_of(ConnId conn, Stream& stream) const {
   const PeerIdentity& said = stream.session.peer();
   if (!proves(conn, said)) {
     const NodeId proven = *ports_.proven_identity(conn);
-    return proven == kAnyReplica ? "shows a certificate for replicas and says it is the voter " + said.id
-                                 : "shows a certificate of node " + proven + " and says it is " + said.id;
+    return proven == kAnyReplica
+               ? "presented a read replica certificate but claims to be voter " + said.id
+               : "presented the certificate of node " + proven + " but claims to be " + said.id;
   }
   if (said.is_replica && listener_.is_members_id(said.id))
-    return "is a replica with the id of the voter " + said.id + "; give it a PATRONUS_NODE_ID of its own";
+    return "is a read replica with the same ID as voter " + said.id + "; give it a unique PATRONUS_NODE_ID";
   if (said.is_replica && !listener_.admits_any_node() && ports_.proven_identity(conn) == said.id)
-    return "is a replica with the certificate of a voter; with PATRONUS_AUTO_JOIN=off it needs one for "
-           "replicas";
+    return "is a read replica with a voter certificate; with PATRONUS_AUTO_JOIN=off, it needs a replica "
+           "certificate";
   stream.identified = true;
   return "";
 }

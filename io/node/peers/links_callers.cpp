@@ -108,15 +108,15 @@ void PeerLinks::refuse_duplicate(ConnId conn, const Slot& link, Instant now) {
   duplicates_[process_of(caller)] = process_of(linked);
   const bool is_copy = caller.incarnation == linked.incarnation;
   const std::string text =
-      "node " + caller.id + " runs twice, at " + linked.api_address + " and" +
+      "node " + caller.id + " is running twice, at " + linked.api_address + " and" +
       (is_copy ? ", from a copy of its data directory," : "") + " at " +
       place_of_caller(caller, stream.from) +
-      (is_copy ? "; stop the copy, or make it a cluster of its own with patronusctl node fork"
-               : "; give each node a PATRONUS_NODE_ID of its own");
+      (is_copy ? "; stop the copy, or turn it into a separate cluster with patronusctl node fork"
+               : "; give each node a unique PATRONUS_NODE_ID");
   note_namesake(nullptr, text, now);
   stream.session.refuse(is_copy ? peer::Refusal::kCopy : peer::Refusal::kSameId, text);
   write_out(conn, stream);
-  refuse(conn, stream, "is refused: " + text, now);
+  refuse(conn, stream, "was rejected: " + text, now);
 }
 
 // Returns true if the stream was closed.
@@ -125,13 +125,13 @@ bool PeerLinks::refuse_if_revoked(ConnId conn, Instant now) {
   const std::string key = ports_.proven_key(conn);
   if (key.empty() || !listener_.is_revoked(stream.session.peer().id, key)) return false;
   const std::string text = "the certificate of node " + stream.session.peer().id +
-                           " was revoked when the node was removed; to join again, its machine needs a "
-                           "certificate with a new key, and an empty data directory";
+                           " was revoked when the node was removed; to rejoin, its machine needs a "
+                           "certificate with a new key and an empty data directory";
   if (stream.slot == kAccepted) {
     stream.session.refuse(peer::Refusal::kRevoked, text);
     write_out(conn, stream);
   }
-  refuse(conn, stream, "is refused: " + text, now);
+  refuse(conn, stream, "was rejected: " + text, now);
   return true;
 }
 

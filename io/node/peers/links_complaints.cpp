@@ -15,9 +15,9 @@ const char* text_of(LinkEnd how) {
     case LinkEnd::kRefused:
       return "connection refused";
     case LinkEnd::kTimeout:
-      return "no answer";
+      return "no response";
     default:
-      return "the connection ended before a node answered";
+      return "connection closed before the node responded";
   }
 }
 
@@ -44,12 +44,13 @@ void PeerLinks::complain_unreached(Slot& slot, LinkEnd how, Instant now) {
     return;
   const std::string who = slot.peer.id.empty() ? "the node" : "node " + slot.peer.id;
   const std::string text = who + " at " + place_of(slot) +
-                           " is not reached: " + (slot.progress.empty() ? text_of(how) : slot.progress);
+                           " is unreachable: " + (slot.progress.empty() ? text_of(how) : slot.progress);
   if (slot.unreached.admit(text, now)) ports_.log({NoticeKind::kUnreached, text});
 }
 
 void PeerLinks::note_reached(Slot& slot) {
-  if (slot.unreached.was_told()) ports_.log({NoticeKind::kReached, "node " + slot.announced + " is reached"});
+  if (slot.unreached.was_told())
+    ports_.log({NoticeKind::kReached, "node " + slot.announced + " is now reachable"});
   slot.unreached.settle();
   slot.refused_it.settle();
   slot.namesakes = 0;
@@ -101,7 +102,7 @@ std::string PeerLinks::listed_twice() const {
       if (linked != slots_.end()) other = &linked->second.peer.address;
     }
     if (other != nullptr)
-      return "PATRONUS_PEERS lists " + who + " as " + *other + " and as " + slot.peer.address +
+      return "PATRONUS_PEERS lists " + who + " twice, as " + *other + " and as " + slot.peer.address +
              "; list each node once";
   }
   return "";

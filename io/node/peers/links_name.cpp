@@ -58,7 +58,7 @@ std::string PeerLinks::sought(Instant now) const {
   if (!name_->fault().empty()) return name_->fault();
   for (const auto& [index, slot] : slots_) {
     if (slot.origin == Origin::kNamed && !is_settled(slot, now))
-      return name_->name().host + " leads to " + slot.peer.address + ", where nobody has answered yet";
+      return name_->name().host + " resolves to " + slot.peer.address + ", which has not responded yet";
   }
   return "";
 }

@@ -68,7 +68,7 @@ void PeerLinks::flush(Instant now) {
     }
   }
   for (const ConnId conn : clogged) {
-    ports_.log({NoticeKind::kFaultyPeer, "a peer takes nothing in; its link is reset"});
+    ports_.log({NoticeKind::kFaultyPeer, "a peer has stopped reading; resetting its connection"});
     drop(conn, LinkEnd::kReset, now);
   }
 }

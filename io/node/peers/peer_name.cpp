@@ -8,7 +8,7 @@
 namespace patronus {
 
 PeerName::PeerName(Address name)
-    : name_(std::move(name)), interval_(limits::kNameInterval), fault_(name_.host + " is being looked up") {}
+    : name_(std::move(name)), interval_(limits::kNameInterval), fault_(name_.host + " is being resolved") {}
 
 bool PeerName::ask(Instant now) {
   if (under_way_ || now < deadline()) return false;
@@ -40,11 +40,11 @@ Instant PeerName::deadline() const {
 void PeerName::answered(NameAnswer&& answer, Instant now) {
   under_way_ = false;
   interval_ = std::min<Duration>(interval_ * 2, limits::kNameIntervalMax);
-  if (answer.failure.empty() && answer.addresses.empty()) answer.failure = "it has no address";
+  if (answer.failure.empty() && answer.addresses.empty()) answer.failure = "no addresses found";
   if (!answer.failure.empty()) {
     // Remembered from before a restart.
     if (addresses_.empty()) keep(std::move(answer.addresses), now);
-    complain(name_.host + " does not lead to any node: " + answer.failure, now);
+    complain(name_.host + " could not be resolved: " + answer.failure, now);
     return;
   }
   std::sort(answer.addresses.begin(), answer.addresses.end());
@@ -58,9 +58,9 @@ void PeerName::answered(NameAnswer&& answer, Instant now) {
   if (!same) interval_ = limits::kNameInterval;
   if (!same || (fault_was_told_ && count <= limits::kNameAddressesMax)) tell_addresses();
   if (count > limits::kNameAddressesMax) {
-    complain(name_.host + " has " + std::to_string(count) + " addresses, of which " +
+    complain(name_.host + " resolves to " + std::to_string(count) + " addresses, but only " +
                  std::to_string(limits::kNameAddressesMax) +
-                 " are dialled; give PATRONUS_PEERS a name of this cluster's nodes alone",
+                 " are used; set PATRONUS_PEERS to a name that resolves only to this cluster's nodes",
              now);
   } else {
     fault_.clear();
@@ -100,13 +100,13 @@ void PeerName::complain(std::string what, Instant now) {
 void PeerName::tell_addresses() {
   std::string all;
   for (const auto& [address, last] : addresses_) all += (all.empty() ? "" : ", ") + address;
-  notices_.push_back({NoticeKind::kName, name_.host + " leads to " + all});
+  notices_.push_back({NoticeKind::kName, name_.host + " resolves to " + all});
 }
 
 std::vector<Notice> PeerName::take_notices(Instant now) {
   if (under_way_ && !is_late_ && now - asked_ >= limits::kNamePatience) {
     is_late_ = true;
-    complain(name_.host + " is looked up, and no answer comes", now);
+    complain(name_.host + " is taking too long to resolve", now);
   }
   return std::exchange(notices_, {});
 }

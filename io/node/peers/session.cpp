@@ -86,14 +86,14 @@ size_t Session::read_frames(std::string_view input) {
     const uint32_t crc = head.u32();
     const size_t size_max = peer_ ? limits::kFrameBytesMax : kHelloBytesMax;
     if (size > size_max) {
-      fail("a frame of " + std::to_string(size) + " bytes; at most " + std::to_string(size_max) +
-           " are allowed here");
+      fail("sent a frame of " + std::to_string(size) + " bytes, exceeding the limit of " +
+           std::to_string(size_max) + " bytes");
       break;
     }
     if (input.size() - at < kFrameHeaderBytes + size) break;
     const std::string_view guarded = input.substr(at + 8, size + 1);
     if (crc32c(guarded) != crc) {
-      fail("a frame with a wrong checksum");
+      fail("sent a frame with an invalid checksum");
       break;
     }
     on_frame(static_cast<FrameType>(guarded[0]), guarded.substr(1));
@@ -104,7 +104,7 @@ size_t Session::read_frames(std::string_view input) {
 
 void Session::on_frame(FrameType type, std::string_view payload) {
   if (!peer_ && type != FrameType::kHello && type != FrameType::kRefusal) {
-    fail("something else than a hello came first");
+    fail("did not start with a hello message");
     return;
   }
   switch (type) {
@@ -120,7 +120,7 @@ void Session::on_frame(FrameType type, std::string_view payload) {
     case FrameType::kMessage:
     case FrameType::kRelay: {
       if (side_ == Side::kDialler) {
-        fail("a message against the direction of the connection");
+        fail("sent a message in the wrong direction on a one-way connection");
         return;
       }
       if (type == FrameType::kRelay) {
@@ -129,31 +129,31 @@ void Session::on_frame(FrameType type, std::string_view payload) {
       }
       std::optional<Message> message = decode_message(payload);
       if (!message) {
-        fail("a message that can't be read");
+        fail("sent a malformed message");
         return;
       }
       messages_.push_back(std::move(*message));
       return;
     }
   }
-  fail("a frame of an unknown type");
+  fail("sent a frame of unknown type");
 }
 
 void Session::on_hello(std::string_view payload) {
   if (peer_) {
-    fail("a second hello");
+    fail("sent a duplicate hello message");
     return;
   }
   Reader in(payload);
   if (in.u32() != kMagic) {
-    fail("not a node of this kind");
+    fail("is not a Patronus node");
     return;
   }
   PeerIdentity peer;
   peer.protocol = in.u16();
   if (peer.protocol < protocol::kOldest) {
-    fail("speaks protocol " + std::to_string(peer.protocol) + ", and this node needs " +
-         std::to_string(protocol::kOldest) + " or later: upgrade that node first");
+    fail("uses protocol version " + std::to_string(peer.protocol) + ", but this node requires " +
+         std::to_string(protocol::kOldest) + " or later; upgrade that node first");
     return;
   }
   peer.id = in.text(limits::kNodeIdBytesMax);
@@ -174,14 +174,14 @@ void Session::on_hello(std::string_view payload) {
   // Later versions may say more.
   const bool is_readable = peer.protocol > protocol::kNewest ? in.ok() : in.done();
   if (!is_readable || !is_node_id(peer.id) || !peer.incarnation) {
-    fail("a hello that can't be read");
+    fail("sent a malformed hello message");
   } else if (!wanted.empty() && wanted != self_.id) {
-    fail("looks for node " + wanted + ", this is " + self_.id);
+    fail("expected node " + wanted + ", but this is node " + self_.id);
   } else if (!expected_.empty() && peer.id != expected_) {
-    fail("is node " + peer.id + ", expected " + expected_);
+    fail("is node " + peer.id + ", not the expected node " + expected_);
   } else if (self_.is_replica && peer.protocol < protocol::kReplicas) {
     // It would take this node for an empty one, and make it a voter.
-    fail("knows no replicas; finish the upgrade of the voters first");
+    fail("does not support read replicas; finish upgrading the voters first");
   } else if (peer.id == self_.id) {
     meet_namesake(peer);
   } else if (peer.cluster_id && self_.cluster_id && peer.cluster_id != self_.cluster_id) {
@@ -196,9 +196,9 @@ void Session::on_refusal(std::string_view payload) {
   Reader in(payload);
   const auto why = static_cast<Refusal>(in.u8());
   const std::string text = in.text(kRefusalBytesMax);
-  if (!in.ok() || side_ == Side::kAcceptor) return fail("a refusal that can't be read");
+  if (!in.ok() || side_ == Side::kAcceptor) return fail("sent a malformed rejection message");
   refusal_ = why;
-  fail("refuses this node: " + text);
+  fail("rejected this node: " + text);
 }
 
 void Session::refuse(Refusal why, std::string_view text) {
@@ -221,10 +221,10 @@ void Session::meet_namesake(const PeerIdentity& peer) {
     fail("is this node itself");
   } else {
     met_namesake_ = true;
-    fail("has this node's own id " + self_.id +
+    fail("has this node's ID " + self_.id +
          (peer.incarnation == self_.incarnation ? " and a copy of its data directory" : "") +
-         ", and is reached at " + peer.peer_address + "; give each node a PATRONUS_NODE_ID" +
-         (peer.incarnation == self_.incarnation ? " and a data directory" : "") + " of its own");
+         ", and its address is " + peer.peer_address + "; give each node its own PATRONUS_NODE_ID" +
+         (peer.incarnation == self_.incarnation ? " and data directory" : ""));
   }
 }
 
@@ -237,13 +237,13 @@ void Session::refuse_cluster(PeerIdentity&& peer) {
   const std::string own = self_.cluster_id.hex();
   if (has(self_.former, peer.cluster_id)) {
     if (side_ == Side::kAcceptor) queue_hello();
-    fail("belongs to cluster " + theirs + ", which was abandoned and continues as " + own +
-         "; it may come back with an empty data directory");
+    fail("belongs to cluster " + theirs + ", which was abandoned and replaced by cluster " + own +
+         "; it can rejoin with an empty data directory");
   } else if (has(peer.former, self_.cluster_id)) {
-    fail("says that cluster " + own + " was abandoned and continues as " + theirs);
+    fail("reports that cluster " + own + " was abandoned and replaced by cluster " + theirs);
     successor_ = std::move(peer);
   } else {
-    fail("belongs to cluster " + theirs + ", this node to " + own);
+    fail("belongs to cluster " + theirs + ", but this node belongs to cluster " + own);
   }
 }
 

@@ -30,26 +30,26 @@ void SocketStream::check(Now now) {
   next_check_ = now.mono + limits::kSocketCheckInterval;
   switch (permit_.check(now)) {
     case Permit::State::kOver:
-      return close(CloseCode::kPolicy, "the session or token has ended", now);
+      return close(CloseCode::kPolicy, "the session or token has expired or been revoked", now);
     case Permit::State::kUnknown:
-      return close(CloseCode::kRestart, "this node is cut off; connect to another one", now);
+      return close(CloseCode::kRestart, "this node is isolated; connect to another node", now);
     case Permit::State::kValid:
       break;
   }
   if (now.mono - asked_at_ >= limits::kSocketSilenceMax)
-    return close(CloseCode::kNoAnswer, "no ping was answered for 20 seconds; connect again", now);
+    return close(CloseCode::kNoAnswer, "no response to pings for 20 seconds; reconnect", now);
   asked_at_ = std::min(asked_at_, now.mono);
   socket_.ping();
 }
 
 Stream::Next SocketStream::turn(const Turn& turn, std::string& out) {
   const Now now = turn.now;
-  if (turn.drains) close(CloseCode::kRestart, "this node stops; connect to another one", now);
+  if (turn.drains) close(CloseCode::kRestart, "this node is shutting down; connect to another node", now);
   if (!socket_.is_closing() && (now.mono >= next_check_ || permit_.is_over(now))) check(now);
   MessageSource::State state = MessageSource::State::kSentAll;
   if (!socket_.is_closing()) state = source_->send(socket_, turn.room);
   if (state == MessageSource::State::kTooSlow)
-    close(CloseCode::kTryLater, "too slow; connect again with from_revision", now);
+    close(CloseCode::kTryLater, "client too slow; reconnect with from_revision", now);
   socket_.take_output(out);
   if (socket_.is_closed() || now.mono >= closes_at_) return Next::kEnd;
   if (socket_.is_closing()) {

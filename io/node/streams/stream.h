@@ -40,7 +40,7 @@ class Stream {
   [[nodiscard]] virtual Instant deadline() const { return Instant::never(); }
   // What a gRPC client is told after Next::kEnd. If something is wrong, its next request finds out what.
   [[nodiscard]] virtual grpc::Status ending() const {
-    return {grpc::Code::kUnavailable, "this node has ended the stream; ask again"};
+    return {grpc::Code::kUnavailable, "this node closed the stream; try again"};
   }
 };
 

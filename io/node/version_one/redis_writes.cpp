@@ -166,9 +166,9 @@ Error read_look(const CommandInfo& info, size_t words, Edit& edit, ReplyShape& s
                                 : ReplyShape::kExists;
   const bool is_possible = shape != ReplyShape::kExists || (info.name == "exists" && words == 2);
   if (is_possible) return std::nullopt;
-  return "ERR a transaction that writes can read only with GET, TTL, PTTL and EXISTS of one key until all "
+  return "ERR a transaction that writes can read only with GET, TTL, PTTL or single-key EXISTS until all "
          "nodes are upgraded, not with '" +
-         std::string(info.name) + "'; nothing was done";
+         std::string(info.name) + "'; no changes were made";
 }
 
 // Reads a command with one key.
@@ -215,7 +215,7 @@ Error read_edit(const CommandInfo& info, std::vector<std::string>& words, int64_
 Error read_edits(std::vector<std::string>& words, bool with_values, std::vector<Edit>& edits) {
   const size_t step = with_values ? 2 : 1;
   if ((words.size() - 1) / step > limits::kEditsMax)
-    return "ERR a command has at most " + std::to_string(limits::kEditsMax) + " keys";
+    return "ERR a command accepts at most " + std::to_string(limits::kEditsMax) + " keys";
   for (size_t i = 1; i < words.size(); i += step) {
     Error error = key_error(words[i]);
     if (!error && with_values) error = value_error(words[i + 1]);
@@ -316,13 +316,12 @@ std::variant<std::vector<Write>, std::string> edits_of(const Unit& unit, int64_t
     returned += std::ranges::count_if(write.edits, &Edit::returns_old);
   }
   if (returned > 1) {
-    return "ERR a transaction that writes can return only one value until all nodes are upgraded, by GET, "
-           "GETDEL, "
-           "GETEX, GETSET or SET with GET; nothing was done";
+    return "ERR a transaction that writes can return only one value (from GET, GETDEL, GETEX, GETSET or SET "
+           "with GET) until all nodes are upgraded; no changes were made";
   }
   if (edits > limits::kEditsMax)
-    return "ERR a transaction changes at most " + std::to_string(limits::kEditsMax) +
-           " keys; nothing was done";
+    return "ERR a transaction can modify at most " + std::to_string(limits::kEditsMax) +
+           " keys; no changes were made";
   return writes;
 }
 

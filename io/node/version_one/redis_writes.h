@@ -33,7 +33,7 @@ struct Write {
 };
 
 inline constexpr std::string_view kNeedsUpgrade =
-    "ERR not every node knows this command yet; finish the upgrade of all nodes first";
+    "ERR not every node supports this command yet; finish upgrading all nodes first";
 
 // One for each command of the unit, whose numbers of words are right. Returns an error if the words have no
 // meaning, or if this version can't do it. `wall_ms` is the cluster's time.
