@@ -31,9 +31,9 @@ int64_t expires_wall_ms(const Session& session, const Stamp& now) {
 // The error if no thread could work on a password.
 std::optional<Problem> hashing_problem(const auth::PasswordDone& done) {
   if (done.outcome == auth::PasswordOutcome::kBusy)
-    return Problem::unavailable("busy", "too many passwords are being checked; try again");
+    return Problem::unavailable("busy", "too many password checks are in progress; try again");
   if (done.outcome == auth::PasswordOutcome::kFailed)
-    return Problem::unavailable("busy", "there was no memory to check a password");
+    return Problem::unavailable("busy", "not enough memory to verify the password");
   return std::nullopt;
 }
 
@@ -108,29 +108,32 @@ Step user_result(const AccountService& node, int status, const WriteResult& resu
   return user == nullptr ? no_content() : user_response(status, *user, node.state);
 }
 
-Problem no_such_user() { return Problem::not_found("not_found", "there is no such user"); }
+Problem no_such_user() { return Problem::not_found("not_found", "user not found"); }
 
 Problem account_problem(const WriteResult& result) {
   switch (result.outcome) {
     case Outcome::kEmailTaken:
-      return Problem::conflict("email_taken", "another user has this email address");
+      return Problem::conflict("email_taken", "this email address is already in use");
     case Outcome::kNameTaken:
-      return Problem::conflict("username_taken", "another user has or had this username; choose another");
+      return Problem::conflict("username_taken",
+                               "this username is taken or was used previously; choose another");
     case Outcome::kLastAdmin:
       return Problem::conflict("last_admin",
-                               "nobody would be left to administer; make another user admin first");
+                               "can't remove the last administrator; give another user the admin role first");
     case Outcome::kInitDone:
-      return Problem::conflict("already_initialised", "there is an administrator already; log in");
+      return Problem::conflict("already_initialised", "an administrator already exists; log in instead");
     case Outcome::kLimitReached:
-      return Problem::insufficient_storage("limit_reached", "there are as many of these as there may be");
+      return Problem::insufficient_storage("limit_reached", "the limit for this resource has been reached");
     case Outcome::kNotFound:
-      return Problem::not_found("not_found", "there is no such user or session");
+      return Problem::not_found("not_found", "user or session not found");
     case Outcome::kSuperseded:
-      return Problem::conflict("refresh_superseded",
-                               "another refresh of this session was faster; use the cookie it brought")
+      return Problem::conflict(
+                 "refresh_superseded",
+                 "a concurrent request already refreshed this session; use the cookie it returned")
           .with_retry();
     case Outcome::kPreconditionFailed:
-      return Problem::precondition_failed("precondition_failed", "it was changed meanwhile; read it again");
+      return Problem::precondition_failed("precondition_failed",
+                                          "the resource was modified concurrently; fetch it again");
     default:
       return write_problem(result);
   }
@@ -162,7 +165,7 @@ void take_email(json::Fields& in, const Accounts& accounts, std::string& email) 
       email.find('@', at + 1) != std::string::npos || !printable ||
       without_stray_spaces(email).find("\u00A0") != std::string::npos ||
       email.size() > limits::kEmailBytesMax) {
-    in.error("email", "is not an email address; use for example admin@example.org");
+    in.error("email", "must be a valid email address, such as admin@example.org");
   }
 }
 
@@ -181,7 +184,8 @@ void check_password(json::Fields& in, std::string_view field, const std::string&
 std::optional<Problem> refuse_provider_user(const User& user) {
   if (!user.login.provider) return std::nullopt;
   return Problem::conflict(
-      "provider_account", user.email + " logs in at the provider, which has the password and second factors");
+      "provider_account",
+      user.email + " uses single sign-on; the identity provider manages the password and second factors");
 }
 
 bool has_password(const User& user) { return !user.login.provider && !auth::invitation_end(user.password); }
@@ -193,14 +197,15 @@ std::optional<Problem> refuse_last_admin(const Accounts& accounts, const User& u
   if (!administers(&user) ||
       std::ranges::count_if(accounts.users_after("", accounts.user_count()), administers) > 1)
     return std::nullopt;
-  return Problem::conflict(
-      "last_admin", "nobody with a password would be left to administer; make another such user admin first");
+  return Problem::conflict("last_admin",
+                           "this is the last administrator with a password; give the admin role to another "
+                           "user with a password first");
 }
 
 std::optional<Problem> refuse_password(const std::string& password, const User& user) {
   const std::optional<std::string> fault = auth::password_fault(composed(password), {user.email, user.name});
   if (!fault) return std::nullopt;
-  return Problem::invalid("invalid_fields", "the body has fields that won't do")
+  return Problem::invalid("invalid_fields", "the request body contains invalid fields")
       .with_errors({{"password", *fault, json::FieldFault::kInvalid}});
 }
 

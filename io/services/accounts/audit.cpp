@@ -78,17 +78,17 @@ Step audit_response(AccountService& node, const http::Request& request, const Re
 const Operation kAuditOperations[] = {
     {.route = contract::kListAudit,
      .id = "audit",
-     .summary = "Who changed what, the latest first; the latest 20,000 records are kept, and 10,000 logins "
-                "to applications",
+     .summary = "List the audit log, newest first; the last 20,000 records and 10,000 application logins are "
+                "retained",
      .need = Need::kAdmin,
      .query = {kConsistency,
                kMinRevision,
                kMaxStaleness,
                kLimit,
                kCursor,
-               {"user", kText, "Only changes by this user, by id."},
-               {"action", kText, "Only this action, for example site.create."}},
-     .results = {{200, "A page.", {kStaleness}}},
+               {"user", kText, "Filter by user id."},
+               {"action", kText, "Filter by action, for example site.create."}},
+     .results = {{200, "A page of audit records.", {kStaleness}}},
      .handler = reading(Consistency::kStale, audit_response)},
 };
 

@@ -67,7 +67,7 @@ Step begin_device_login(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
   if (node.state.version() < protocol::kCompanyLogin) return upgrade_pending();
   if (node.state.kv().count(kDeviceCodes) >= limits::kDeviceCodesMax)
-    return Problem::unavailable("busy", "too many logins wait to be confirmed");
+    return Problem::unavailable("busy", "too many logins are awaiting confirmation");
   const std::string secret = auth::new_id(node.crypto);
   const std::string code = code_of_device(secret);
   const Visitor visitor = visitor_of(node, call);
@@ -95,8 +95,8 @@ Step begin_device_login(AccountService& node, Call& call, Now now) {
 }
 
 Problem no_such_device() {
-  return Problem::not_found("not_found",
-                            "no login waits with this code; it is mistyped, used, or has expired");
+  return Problem::not_found(
+      "not_found", "no pending login matches this code; it may be mistyped, already used or expired");
 }
 
 template <bool kConfirms>
@@ -132,7 +132,8 @@ Step finish_device_login(AccountService& node, Call& call, Now now) {
     return Problem::unauthenticated("login_failed", "the code has expired");
   if (login->session.empty()) return no_content();
   const Accounts& accounts = node.state.accounts();
-  const std::string refusal = "the code was used before, or the session that has confirmed it has ended";
+  const std::string refusal =
+      "the code has already been used, or the session that confirmed it is no longer active";
   const std::optional<Session> confirming = accounts.session(login->session);
   if (!confirming) return Problem::unauthenticated("login_failed", refusal);
   const Visitor visitor = visitor_of(node, call);
@@ -145,41 +146,41 @@ Step finish_device_login(AccountService& node, Call& call, Now now) {
 const Operation kDeviceOperations[] = {
     {.route = contract::kBeginDeviceLogin,
      .id = "beginDeviceLogin",
-     .summary = "Begins a login that a user confirms in a browser",
+     .summary = "Start a device login for a user to confirm in a browser",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{201, "Begun."}},
+     .results = {{201, "Started."}},
      .errors = {403, 409},
      .handler = begin_device_login},
     {.route = contract::kFindDevice,
      .id = "findDeviceLogin",
-     .summary = "Tells which program waits with this code",
+     .summary = "Look up a pending device login by its code",
      .description = kNeedsFreshLogin,
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The program."}},
+     .results = {{200, "The client requesting the login."}},
      .errors = {404, 409, 429},
      .handler = look_at_device<false>},
     {.route = contract::kConfirmDevice,
      .id = "confirmDeviceLogin",
-     .summary = "Lets the program with this code log in as the caller",
+     .summary = "Authorise the client with this code to log in as the caller",
      .description = kNeedsFreshLogin,
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "The program."}},
+     .results = {{200, "The client requesting the login."}},
      .errors = {404, 409},
      .handler = look_at_device<true>},
     {.route = contract::kLogInDevice,
      .id = "deviceLogin",
-     .summary = "Logs in, once, if the code was confirmed",
-     .description = "The session lasts no longer than the confirming one could.",
+     .summary = "Exchange a confirmed device code for a session (single use)",
+     .description = "The new session can't outlive the maximum lifetime of the confirming session.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "As at login.", {{"Set-Cookie"}}},
-                 {204, "Nobody has confirmed it yet; ask again in a second."}},
+     .results = {{200, "Same as the login response.", {{"Set-Cookie"}}},
+                 {204, "Not confirmed yet; poll again in one second."}},
      .errors = {401, 403},
      .handler = finish_device_login},
 };

@@ -15,10 +15,10 @@ namespace {
 // The leader creates the first signing key. If two leaders try, the state accepts only one key.
 void keep_signing_key(AccountService& node, DutyHost& host) {
   const bool opens = !node.logins.keys_are_locked() && !node.crypto.lacks_active();
-  host.report(ComponentReport{
-      "keys", opens,
-      opens ? ""
-            : "the cluster's signing key can't be opened; PATRONUS_CLUSTER_SECRET is not the cluster's"});
+  host.report(ComponentReport{"keys", opens,
+                              opens ? ""
+                                    : "can't decrypt the cluster's signing key; PATRONUS_CLUSTER_SECRET does "
+                                      "not match the cluster secret"});
   if (!host.node().raft().is_leader()) return;
   if (std::optional<AddSigningKeyOp> key = node.logins.missing_key())
     host.write_own(AccountOp{std::move(*key)});
@@ -33,7 +33,7 @@ bool tell_setup_token(AccountService& node) {
   const std::optional<std::string> token = node.logins.setup_token();
   if (token) {
     node.ports.log({NoticeKind::kSetupToken,
-                    "there is no user yet; make the first administrator with the setup token " + *token});
+                    "no users exist yet; create the first administrator with the setup token " + *token});
   }
   return token.has_value();
 }

@@ -54,14 +54,15 @@ std::string purpose_of(std::string_view kind, const Call& call) {
 }
 
 Problem attempt_is_over() {
-  return Problem::conflict("challenge_used", "this attempt was finished before, or has expired; begin again");
+  return Problem::conflict("challenge_used",
+                           "this attempt has expired or was already completed; start again");
 }
 
 Problem factor_problem(const WriteResult& result) {
   if (result.outcome == Outcome::kSuperseded) return attempt_is_over();
   if (result.outcome == Outcome::kExists)
-    return Problem::conflict("passkey_exists", "you have this passkey already");
-  if (result.outcome == Outcome::kNotFound) return Problem::not_found("not_found", "you have no such factor");
+    return Problem::conflict("passkey_exists", "this passkey is already registered");
+  if (result.outcome == Outcome::kNotFound) return Problem::not_found("not_found", "second factor not found");
   return account_problem(result);
 }
 
@@ -123,8 +124,8 @@ Step add_totp(AccountService& node, Call& call, Now now) {
   const std::optional<uint64_t> step = auth::totp_step(
       auth::totp_secret(call.caller->user, challenge->id, node.crypto), body.code, time.wall_ms);
   if (!step) {
-    return Problem::invalid("invalid_fields", "the body has fields that won't do")
-        .with_errors({{"code", "is wrong or has expired; the clock of the app's device must be right"}});
+    return Problem::invalid("invalid_fields", "the request body contains invalid fields")
+        .with_errors({{"code", "is incorrect or has expired; check the clock on your authenticator device"}});
   }
   ChangeFactorsOp op = change_by(call);
   op.totp = {challenge->id, *step};
@@ -146,7 +147,8 @@ Step make_passkey_options(AccountService& node, Call& call, Now now) {
   const auth::RelyingParty site = TRY(site_of_passkeys(node));
   const User& user = own_user(node, call);
   if (user.login.factors.passkeys.size() >= limits::kPasskeysMax)
-    return Problem::conflict("too_many_passkeys", "you have ten passkeys; remove one first");
+    return Problem::conflict("too_many_passkeys",
+                             "you have reached the limit of ten passkeys; remove one first");
   std::string body;
   json::Writer out(body);
   out.begin_object().field(
@@ -175,7 +177,7 @@ Step add_passkey(AccountService& node, Call& call, Now now) {
     const bool is_key =
         body.public_key.size() <= limits::kPasskeyBytesMax && auth::kind_of_key(body.public_key);
     if (in.errors().empty() && !is_key)
-      in.error("public_key", "is no key of P-256, Ed25519, or RSA with 2,048 to 4,096 bits");
+      in.error("public_key", "must be a P-256, Ed25519 or RSA (2,048 to 4,096 bits) key");
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   Result<auth::Ceremony> checked =
@@ -235,20 +237,20 @@ Operation own_change(Operation operation) noexcept {
 const Operation kOwnFactorChanges[] = {
     {.route = contract::kCreateTotpSecret,
      .id = "totpSecret",
-     .summary = "Creates a secret for an authenticator app, and stores nothing yet",
+     .summary = "Generate an authenticator app secret without storing it",
      .results = {{200, "The secret."}},
      .errors = {409},
      .handler = if_fresh<make_totp_secret>},
     {.route = contract::kAddTotp,
      .id = "addTotp",
-     .summary = "Adds the authenticator app that has this secret, instead of an earlier one",
+     .summary = "Register an authenticator app with this secret, replacing any existing app",
      .writes = true,
      .results = {{201, "Added."}},
      .errors = {409},
      .handler = if_fresh<add_totp>},
     {.route = contract::kRemoveTotp,
      .id = "removeTotp",
-     .summary = "Removes the caller's authenticator app",
+     .summary = "Remove the caller's authenticator app",
      .writes = true,
      .results = {{204, "Removed."}},
      .errors = {404, 409},
@@ -256,29 +258,30 @@ const Operation kOwnFactorChanges[] = {
     {.method = http::Method::kPost,
      .path = "/api/v1/auth/passkeys/options",
      .id = "passkeyOptions",
-     .summary = "Creates the options for a new passkey",
-     .results = {{200, "PublicKeyCredentialCreationOptionsJSON of WebAuthn.", {}, object(kPasskeyOptions)}},
+     .summary = "Generate passkey registration options",
+     .results =
+         {{200, "A WebAuthn PublicKeyCredentialCreationOptionsJSON object.", {}, object(kPasskeyOptions)}},
      .errors = {409},
      .handler = if_fresh<make_passkey_options>},
     {.route = contract::kAddPasskey,
      .id = "addPasskey",
-     .summary = "Adds the passkey that was created with these options",
+     .summary = "Register a passkey created with these options",
      .writes = true,
      .results = {{201, "Added."}},
      .errors = {409},
      .handler = if_fresh<add_passkey>},
     {.route = contract::kRemovePasskey,
      .id = "removePasskey",
-     .summary = "Removes a passkey of the caller",
+     .summary = "Remove one of the caller's passkeys",
      .writes = true,
      .results = {{204, "Removed."}},
      .errors = {404, 409},
      .handler = if_fresh<remove_passkey>},
     {.route = contract::kReplaceRecoveryCodes,
      .id = "replaceRecoveryCodes",
-     .summary = "Replaces the recovery codes of a caller who has a second factor",
+     .summary = "Regenerate the caller's recovery codes; requires a second factor",
      .writes = true,
-     .results = {{201, "The new ones."}},
+     .results = {{201, "The new recovery codes."}},
      .errors = {404, 409},
      .handler = if_fresh<replace_recovery_codes>},
 };
@@ -286,16 +289,16 @@ const Operation kOwnFactorChanges[] = {
 const Operation kOtherFactorOperations[] = {
     {.route = contract::kGetFactors,
      .id = "factors",
-     .summary = "The caller's second factors",
+     .summary = "List the caller's second factors",
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
      .precedes_factor = true,
-     .results = {{200, "The factors."}},
+     .results = {{200, "The second factors."}},
      .handler = get_factors},
     {.route = contract::kRemoveFactors,
      .id = "removeFactors",
-     .summary = "Removes all second factors of a user, and ends the user's sessions",
+     .summary = "Remove all of a user's second factors and revoke their sessions",
      .description = kNeedsFreshLogin,
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,

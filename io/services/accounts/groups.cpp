@@ -39,7 +39,7 @@ http::Response group_response(int status, const StateView& store, const std::str
 }
 
 Problem no_such_group(const std::string& name) {
-  return Problem::not_found("not_found", "there is no group '" + name + "'");
+  return Problem::not_found("not_found", "unknown group '" + name + "'");
 }
 
 Step respond_with_groups(AccountService& node, const http::Request& request, const ReadResult& read, Now) {
@@ -80,12 +80,12 @@ Group group_of(json::Fields& in, const StateView& store, const std::string& name
     const bool is_new = !registry.is_in_group(id, name);
     std::string fault;
     if (user == nullptr) {
-      if (is_new) fault = "has '" + id + "', which is no user's id";
+      if (is_new) fault = "contains '" + id + "', which is not a known user id";
     } else if (!users.insert(id).second) {
-      fault = "has '" + id + "' twice";
+      fault = "contains '" + id + "' twice";
     } else if (is_new && registry.groups_of(id).size() >= limits::kGroupsOfUserMax) {
-      fault = "has " + user->email + ", who is in " + std::to_string(limits::kGroupsOfUserMax) +
-              " other groups; a user can't be in more";
+      fault = "contains " + user->email + ", who has reached the limit of " +
+              std::to_string(limits::kGroupsOfUserMax) + " groups";
     }
     if (fault.empty()) continue;
     in.error("users", std::move(fault));
@@ -98,8 +98,8 @@ constexpr BodyLimits kGroupBody{limits::kHttpBodyBytesMax, limits::kUsersMax + 6
 
 std::optional<Problem> refuse_further_group(const Registry& registry, const std::string& name) {
   if (registry.group(name) != nullptr || registry.groups().size() < limits::kGroupsMax) return std::nullopt;
-  return Problem::conflict("too_many_groups", "there are " + std::to_string(limits::kGroupsMax) +
-                                                  " groups; delete those that nobody uses");
+  return Problem::conflict("too_many_groups", "the limit of " + std::to_string(limits::kGroupsMax) +
+                                                  " groups has been reached; delete unused groups");
 }
 
 Step create_group(AccountService& node, Call& call, Now) {
@@ -116,7 +116,7 @@ Step create_group(AccountService& node, Call& call, Now) {
   return write_for(call, settings_batch(kGroupNamespace, body.name, serialized(group), Index{0}),
                    [&store, name = body.name, group](const WriteResult& result, Now) -> Step {
                      if (result.outcome == Outcome::kCompareFailed)
-                       return Problem::conflict("group_exists", "there is a group '" + name + "' already");
+                       return Problem::conflict("group_exists", "group '" + name + "' already exists");
                      if (result.outcome != Outcome::kOk) return write_problem(result);
                      return group_response(201, store, name, group, result.revision);
                    });
@@ -158,14 +158,14 @@ Step delete_group(AccountService& node, Call& call, Now) {
 const Operation kGroupOperations[] = {
     {.route = contract::kListGroups,
      .id = "groups",
-     .summary = "All groups, in order",
+     .summary = "List groups in sorted order",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results = {{200, "A page.", {kStaleness}}},
+     .results = {{200, "A page of groups.", {kStaleness}}},
      .handler = reading(Consistency::kLinearizable, respond_with_groups)},
     {.route = contract::kCreateGroup,
      .id = "createGroup",
-     .summary = "Creates a group",
+     .summary = "Create a group",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kNamespaces,
@@ -177,7 +177,7 @@ const Operation kGroupOperations[] = {
      .handler = create_group},
     {.route = contract::kGetGroup,
      .id = "group",
-     .summary = "A group",
+     .summary = "Get a group",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The group.", {kEtag, kStaleness}}},
@@ -185,7 +185,7 @@ const Operation kGroupOperations[] = {
      .handler = reading(Consistency::kLinearizable, respond_with_group)},
     {.route = contract::kPutGroup,
      .id = "putGroup",
-     .summary = "Replaces the users of a group, and creates it if necessary",
+     .summary = "Replace a group's members, creating the group if necessary",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -196,7 +196,7 @@ const Operation kGroupOperations[] = {
      .handler = replace_group},
     {.route = contract::kDeleteGroup,
      .id = "deleteGroup",
-     .summary = "Deletes a group; grants that name it stay",
+     .summary = "Delete a group; grants that refer to it are kept",
      .need = Need::kAdmin,
      .writes = true,
      .headers = {kIfMatch, kIdempotencyKey},

@@ -67,7 +67,7 @@ Step invite_again(AccountService& node, Call& call, Now now) {
     return Problem::conflict("own_account", "this is your own account; change your password instead");
   if (std::optional<Problem> problem = refuse_provider_user(*user)) return std::move(*problem);
   if (user->disabled)
-    return Problem::conflict("user_disabled", "the user is disabled; enable the user first");
+    return Problem::conflict("user_disabled", "this user is disabled; enable the account first");
   if (std::optional<Problem> problem = refuse_last_admin(node.state.accounts(), *user))
     return std::move(*problem);
   return issue_invitation(node, call, id, body.ttl_seconds, now, [&](std::string&& stored) {
@@ -80,9 +80,8 @@ Step invite_again(AccountService& node, Call& call, Now now) {
 
 Problem invitation_is_void() {
   return unauthorized(
-      "this link is incomplete, was used, or was withdrawn; if you have no password, ask an administrator "
-      "for "
-      "a new link");
+      "this link is incomplete, already used or revoked; if you don't have a password, ask an administrator "
+      "for a new link");
 }
 
 // Wrong tokens aren't counted like wrong passwords: they cost one hash, and nobody can guess one.
@@ -110,7 +109,7 @@ Step accept_invitation(AccountService& node, Call& call, Now now) {
 const Operation kInvitationOperations[] = {
     {.route = contract::kInviteUser,
      .id = "inviteUser",
-     .summary = "Creates a user who chooses a password with a link",
+     .summary = "Invite a user, who sets a password through a link",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -119,7 +118,7 @@ const Operation kInvitationOperations[] = {
      .handler = invite_user},
     {.route = contract::kInviteAgain,
      .id = "inviteAgain",
-     .summary = "Replaces a user's password or link by a new link, and ends the user's sessions",
+     .summary = "Replace a user's password or invitation with a new link and revoke their sessions",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -129,11 +128,11 @@ const Operation kInvitationOperations[] = {
      .handler = invite_again},
     {.route = contract::kAcceptInvitation,
      .id = "acceptInvitation",
-     .summary = "Sets the password of an invited user, once",
-     .description = "Without a password, the request only returns the user.",
+     .summary = "Accept an invitation and set the password (single use)",
+     .description = "If the password is omitted, the request only returns the user.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "The user, who can log in with the password."}},
+     .results = {{200, "The user, who can now log in with the password."}},
      .errors = {401},
      .handler = accept_invitation},
 };

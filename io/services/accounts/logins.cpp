@@ -29,7 +29,7 @@ namespace {
 Problem too_many_failures(Duration wait, bool is_busy) {
   const auto seconds = std::chrono::ceil<std::chrono::seconds>(wait).count();
   const std::string why =
-      is_busy ? "too many passwords of this user are being checked at once" : "too many failed attempts";
+      is_busy ? "too many concurrent password checks for this user" : "too many failed attempts";
   return Problem::too_many_requests("too_many_failures",
                                     why + "; try again in " + std::to_string(seconds) + " s", seconds);
 }
@@ -96,11 +96,11 @@ Step password_checked(AccountService& node, const Login& login, bool matches, No
   const bool is_right = matches && user != nullptr && !user->disabled;
   if (auto refusal = node.logins.end_guess(node.control, login.guess, is_right, now))
     return std::move(*refusal);
-  const std::string wrong = "email address or password is wrong";
+  const std::string wrong = "incorrect email address or password";
   if (!is_right) {
-    const char* const why = user == nullptr        ? "no user has this email address"
-                            : user->login.provider ? "the user logs in at the provider"
-                            : !matches             ? "wrong password"
+    const char* const why = user == nullptr        ? "unknown email address"
+                            : user->login.provider ? "the account uses single sign-on"
+                            : !matches             ? "incorrect password"
                                                    : "the user is disabled";
     return login_failed(node, login.visitor, user, why, wrong);
   }
@@ -124,7 +124,7 @@ Step log_in(AccountService& node, Call& call, Now now) {
   const Accounts& accounts = node.state.accounts();
   if (accounts.user_count() == 0) {
     return Problem::unauthenticated(
-        "login_failed", "there is no user yet; make the first administrator with the setup token");
+        "login_failed", "no users exist yet; create the first administrator with the setup token");
   }
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
   const Visitor visitor = visitor_of(node, call);
@@ -213,7 +213,7 @@ Step refresh(AccountService& node, Call& call, Now now) {
   if (auto problem = refuse_login(node, call.request)) return std::move(*problem);
   Cookies cookies{refresh_tokens_of(call.request, call.remote.secure, node.state.accounts(), node.crypto),
                   call.origin, call.remote.secure};
-  if (cookies.tokens.empty()) return unauthorized("there is no valid refresh cookie; log in");
+  if (cookies.tokens.empty()) return unauthorized("missing or invalid refresh cookie; log in");
   return refresh_with(node, std::move(cookies), now);
 }
 
@@ -247,7 +247,7 @@ Step log_out(AccountService& node, Call& call, Now) {
     return end_session_with(std::move(first), std::move(cookies));
   }
   if (call.unknown) return *call.unknown;
-  return unauthorized("there is neither a token nor a refresh cookie");
+  return unauthorized("a token or refresh cookie is required");
 }
 
 const Object kKeySet{"", {{"keys", list_of(kAnything)}}};
@@ -268,15 +268,15 @@ Step get_jwks(AccountService& node, Call&, Now now) {
 const Operation kLoginOperations[] = {
     {.path = "/.well-known/jwks.json",
      .id = "jwks",
-     .summary = "The public keys of access tokens (RFC 7517)",
+     .summary = "Get the public keys for verifying access tokens (RFC 7517)",
      .results = {{200, "The keys.", {}, object(kKeySet), "application/jwk-set+json"}},
      .handler = get_jwks},
     {.route = contract::kLogIn,
      .id = "login",
-     .summary = "Logs in",
+     .summary = "Log in",
      .description =
-         "A user who has a second factor gets 401 second_factor_required for the right password alone. Its "
-         "errors name the fields that the user can add.",
+         "If the user has a second factor, a correct password alone returns 401 second_factor_required. The "
+         "errors in the response list the fields that can supply the factor.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .results = {{200, "Logged in. The refresh token is an HttpOnly cookie.", {{"Set-Cookie"}}}},
@@ -284,19 +284,19 @@ const Operation kLoginOperations[] = {
      .handler = log_in},
     {.route = contract::kRefresh,
      .id = "refresh",
-     .summary = "Returns a new access token for the refresh cookie",
+     .summary = "Exchange the refresh cookie for a new access token",
      .writes = true,
-     .results = {{200, "As at login.", {{"Set-Cookie"}}}},
+     .results = {{200, "Same as the login response.", {{"Set-Cookie"}}}},
      .errors = {401, 403, 409},
      .handler = refresh},
     {.route = contract::kLogOut,
      .id = "logout",
-     .summary = "Ends the session of the token or cookie",
+     .summary = "Log out of the session identified by the token or cookie",
      .need = Need::kAnybody,
      .programs = Programs::kNone,
      .writes = true,
      .precedes_factor = true,
-     .results = {{204, "Ended."}},
+     .results = {{204, "Logged out."}},
      .errors = {401, 403},
      .handler = log_out},
 };

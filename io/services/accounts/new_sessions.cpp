@@ -47,13 +47,13 @@ std::optional<Problem> refuse_other_pages(const http::Request& request) {
   const bool is_of_a_page =
       request.header("sec-fetch-site") != nullptr || request.header("origin") != nullptr;
   if (!is_of_a_page || auth::is_of_own_page(request)) return std::nullopt;
-  return Problem::forbidden("cross_origin", "a browser may send this only from a page of this server");
+  return Problem::forbidden("cross_origin", "cross-origin browser requests are not allowed");
 }
 
 std::optional<Problem> refuse_login(AccountService& node, const http::Request& request) {
   if (auto problem = refuse_other_pages(request)) return problem;
   if (node.logins.signer() != nullptr) return std::nullopt;
-  return Problem::unavailable("no_signing_key", "this node has no key to sign tokens with yet");
+  return Problem::unavailable("no_signing_key", "this node does not have a token signing key yet");
 }
 
 std::optional<Problem> refuse_old_login(const AccountService& node, const Caller& caller, Now now) {
@@ -64,15 +64,15 @@ std::optional<Problem> refuse_old_login(const AccountService& node, const Caller
       node.cluster_stamp(now).wall_ms - store.accounts().session_view(caller.session)->created_wall_ms;
   if (std::abs(age_ms) <= in_ms(limits::kFreshLogin)) return std::nullopt;
   return Problem::forbidden("fresh_login_required",
-                            "this needs a login of the last ten minutes; log in again");
+                            "this action requires a login within the last ten minutes; log in again");
 }
 
-Problem session_ended() { return unauthorized("the session has ended; log in again"); }
+Problem session_ended() { return unauthorized("the session is no longer valid; log in again"); }
 
 // Don't log an unknown address: people sometimes type a password into the wrong field.
 Problem login_failed(AccountService& node, const Visitor& visitor, const User* user, const std::string& why,
                      std::string detail) {
-  const std::string who = user == nullptr ? "login" : "login of " + user->email;
+  const std::string who = user == nullptr ? "login" : "login for " + user->email;
   node.ports.log({NoticeKind::kLoginFailed, who + " from " + visitor.client.address + " failed: " + why,
                   visitor.request_id});
   return Problem::unauthenticated("login_failed", std::move(detail));

@@ -35,7 +35,7 @@ struct Visitor {
 [[nodiscard]] std::optional<Problem> refuse_old_login(const AccountService& node, const Caller& caller,
                                                       Now now);
 inline constexpr std::string_view kNeedsFreshLogin =
-    "Gets 403 fresh_login_required unless the user has logged in within the last ten minutes.";
+    "Returns 403 fresh_login_required unless the user logged in within the last ten minutes.";
 
 [[nodiscard]] Problem session_ended();
 // A 401. `why` is for the node's log; `user` may be null.

@@ -34,7 +34,7 @@ Step refuse_token(AccountService& node, const Call& call, const std::string& ema
   const Guess guess{email, client.limit_key};
   if (auto problem = node.logins.begin_guess(guess, now)) return std::move(*problem);
   if (auto problem = node.logins.end_guess(node.control, guess, false, now)) return std::move(*problem);
-  node.ports.log({NoticeKind::kLoginFailed, "wrong " + std::string(what) + " from " + client.address,
+  node.ports.log({NoticeKind::kLoginFailed, "invalid " + std::string(what) + " from " + client.address,
                   call.origin.request_id});
   return unauthorized(std::move(detail));
 }
@@ -50,7 +50,7 @@ Step init_admin(AccountService& node, Call& call, Now now) {
   const std::optional<std::string> token = credentials(call.request, "setup");
   if (!token || !node.logins.is_setup_token(*token)) {
     return refuse_token(node, call, body.email, "setup token",
-                        "this needs the setup token that the nodes print while there is no user: "
+                        "a setup token is required (nodes print it until the first user is created): "
                         "Authorization: Setup <token>",
                         now);
   }
@@ -64,7 +64,7 @@ Step init_admin(AccountService& node, Call& call, Now now) {
 std::optional<Problem> refuse_recovered(const User& user, const contract::LostPassword& wanted) {
   if (auto problem = refuse_provider_user(user)) return problem;
   if (user.disabled)
-    return Problem::conflict("user_disabled", "the user is disabled; recover another administrator");
+    return Problem::conflict("user_disabled", "this user is disabled; recover a different administrator");
   // The log checks this again. Here it spares the work of hashing a password.
   if (wanted.mod_revision != user.mod_revision) return account_problem(refused(Outcome::kPreconditionFailed));
   return refuse_password(*wanted.password, user);
@@ -76,8 +76,8 @@ Step recover_user(AccountService& node, Call& call, Now now) {
   contract::LostPassword wanted;
   const auto check = [&](json::Fields& in) {
     if (in.errors().empty() && wanted.password.has_value() != (wanted.mod_revision != Index{}))
-      in.error(wanted.password ? "mod_revision" : "password", "is missing: both or none are given",
-               json::FieldFault::kMissing);
+      in.error(wanted.password ? "mod_revision" : "password",
+               "is required: specify both password and mod_revision, or neither", json::FieldFault::kMissing);
   };
   if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
   const std::optional<std::string> token = credentials(call.request, "recovery");
@@ -87,8 +87,8 @@ Step recover_user(AccountService& node, Call& call, Now now) {
                         });
   if (!is_right && !MUTANT(kRecoverWithoutSecret)) {
     return refuse_token(node, call, normal_email(wanted.email), "recovery token",
-                        "this needs a token for exactly this request, which patronusctl user recover derives "
-                        "from the cluster secret: Authorization: Recovery <token>",
+                        "a recovery token for this exact request is required (patronusctl user recover "
+                        "derives it from the cluster secret): Authorization: Recovery <token>",
                         now);
   }
   const User* user = user_with_email(node.state.accounts(), wanted.email);
@@ -102,7 +102,7 @@ Step recover_user(AccountService& node, Call& call, Now now) {
   const auth::Client client = node.client_of(call.request, call.remote);
   const Notice notice{
       NoticeKind::kOperator,
-      "the password of " + user->email + " was replaced with the cluster secret, from " + client.address,
+      "reset the password for " + user->email + " using the cluster secret, requested from " + client.address,
       call.origin.request_id};
   const auto changed = [&node, notice](const WriteResult& result, Now) {
     if (result.outcome == Outcome::kOk) node.ports.log(notice);
@@ -128,7 +128,7 @@ Step current_checked(AccountService& node, PasswordChange change, bool matches, 
     return std::move(*refusal);
   if (!matches) {
     node.ports.log(change.refusal);
-    return Problem::invalid("wrong_password", "the current password is wrong");
+    return Problem::invalid("wrong_password", "the current password is incorrect");
   }
   return write_password(change.writer, std::move(change.next), change.guess.client, std::move(change.op),
                         UserRole::kViewer, &ended_result);
@@ -150,14 +150,14 @@ Step change_password(AccountService& node, Call& call, Now now) {
       return ended_result(*kept, now);
   }
   const auth::Client client = node.client_of(call.request, call.remote);
-  PasswordChange change{
-      {normal_email(user->email), client.limit_key},
-      std::move(by),
-      {user->id, {}, user->password_version, call.caller->session},
-      std::move(body.new_password),
-      {NoticeKind::kLoginFailed,
-       "password change of " + user->email + " from " + client.address + " failed: wrong current password",
-       call.origin.request_id}};
+  PasswordChange change{{normal_email(user->email), client.limit_key},
+                        std::move(by),
+                        {user->id, {}, user->password_version, call.caller->session},
+                        std::move(body.new_password),
+                        {NoticeKind::kLoginFailed,
+                         "password change for " + user->email + " from " + client.address +
+                             " failed: incorrect current password",
+                         call.origin.request_id}};
   if (auto too_many = node.logins.begin_guess(change.guess, now)) return std::move(*too_many);
   const Guess guess = change.guess;
   return verify_password(node, std::move(body.current_password), user, guess, client,
@@ -169,8 +169,9 @@ Step change_password(AccountService& node, Call& call, Now now) {
 const Operation kPasswordOperations[] = {
     {.route = contract::kInitAdmin,
      .id = "initAdmin",
-     .summary = "Creates the first administrator; needs the setup token",
-     .description = "Needs Authorization: Setup TOKEN. Nodes print the token while there is no user.",
+     .summary = "Create the first administrator; requires the setup token",
+     .description =
+         "Requires Authorization: Setup TOKEN. Nodes print the token until the first user is created.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .results = {{201, "Created."}},
@@ -178,13 +179,11 @@ const Operation kPasswordOperations[] = {
      .handler = init_admin},
     {.route = contract::kRecoverUser,
      .id = "recoverUser",
-     .summary = "Sets a new password for a user; needs the cluster secret",
-     .description =
-         "Needs Authorization: Recovery TOKEN. `patronusctl user recover` derives the token from the "
-         "cluster secret and this body. Without a password, the request only returns the user. With "
-         "one, it also needs the user's current mod_revision, removes the user's second factors, and ends "
-         "all "
-         "sessions of the user.",
+     .summary = "Reset a user's password; requires the cluster secret",
+     .description = "Requires Authorization: Recovery TOKEN. `patronusctl user recover` derives the token "
+                    "from the cluster secret and the request body. If the password is omitted, the request "
+                    "only returns the user. Otherwise it also requires the user's current mod_revision, "
+                    "removes the user's second factors and revokes all of their sessions.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .results = {{200, "The user."}},
@@ -192,13 +191,13 @@ const Operation kPasswordOperations[] = {
      .handler = recover_user},
     {.route = contract::kChangePassword,
      .id = "changePassword",
-     .summary = "Changes the caller's password, and ends the caller's other sessions",
+     .summary = "Change the caller's password and revoke their other sessions",
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "How many sessions ended."}},
+     .results = {{200, "The number of sessions revoked."}},
      .errors = {409},
      .handler = change_password},
 };

@@ -40,10 +40,11 @@ Judged judge_passkey(AccountService& node, const User* user, const contract::Pas
     return key.id == use.id && auth::is_signed_by(key.public_key, ceremony.signed_bytes, use.signature);
   };
   if (user == nullptr || std::ranges::none_of(user->login.factors.passkeys, has_signed))
-    return Error::denied("this passkey was removed, or is that of another account");
+    return Error::denied("this passkey was removed or belongs to another account");
   if (is_alone && !ceremony.is_verified)
-    return Error::denied("without a PIN or fingerprint, this passkey works only together with the password");
-  if (user->disabled || !has_password(*user)) return Error::denied("this account is disabled, or was reset");
+    return Error::denied("without a PIN or fingerprint, this passkey also requires your password");
+  if (user->disabled || !has_password(*user))
+    return Error::denied("this account is disabled or has been reset");
   return LoginProof{LoginProof::Kind::kPasskey, use.id, ceremony.uses, std::move(*challenge)};
 }
 
@@ -53,14 +54,15 @@ Judged judge_code(AccountService& node, const User& user, const std::string& cod
     std::string hash = auth::recovery_code_hash(user.id, code);
     if (std::ranges::count(factors.recovery_codes, hash) > 0)
       return LoginProof{LoginProof::Kind::kRecoveryCode, std::move(hash)};
-    return Error::denied("this is neither the six digits of an app nor a recovery code that is still unused");
+    return Error::denied("expected a six-digit authenticator code or an unused recovery code");
   }
   if (!factors.totp)
     return Error::denied("this account has no authenticator app; use a passkey or a recovery code");
   const std::optional<uint64_t> step = auth::totp_step(
       auth::totp_secret(user.id, factors.totp->seed, node.crypto), code, node.cluster_stamp(now).wall_ms);
   if (!step)
-    return Error::denied("the code is wrong or has expired; the clock of the app's device must be right");
+    return Error::denied(
+        "the code is incorrect or has expired; check the clock on your authenticator device");
   return LoginProof{LoginProof::Kind::kTotp, factors.totp->seed, *step};
 }
 
@@ -80,7 +82,7 @@ Problem ask_for_factor(const Factors& factors) {
   if (!factors.passkeys.empty()) fields.push_back({"passkey", "is missing", json::FieldFault::kMissing});
   Problem problem =
       Problem::unauthenticated("second_factor_required",
-                               "the password is right, and this account also needs a code or a passkey")
+                               "the password is correct, but this account also requires a code or a passkey")
           .with_errors(std::move(fields));
   // A security key that stores nothing needs the id.
   for (const Passkey& key : factors.passkeys) problem.passkey_ids.push_back(json::base64url_encode(key.id));
@@ -122,23 +124,23 @@ Step log_in_by_passkey(AccountService& node, Call& call, Now now) {
 const Operation kProofOperations[] = {
     {.route = contract::kGetLoginMethods,
      .id = "loginMethods",
-     .summary = "How users can log in, besides with a password",
+     .summary = "List the available login methods other than passwords",
      .freshness = Freshness::kOwn,
-     .results = {{200, "The methods."}},
+     .results = {{200, "The login methods."}},
      .handler = get_login_methods},
     {.route = contract::kBeginPasskeyLogin,
      .id = "passkeyChallenge",
-     .summary = "Creates a challenge for one login with a passkey",
+     .summary = "Create a single-use challenge for a passkey login",
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "For navigator.credentials.get()."}},
+     .results = {{200, "The options for navigator.credentials.get()."}},
      .errors = {409},
      .handler = make_passkey_challenge},
     {.route = contract::kLogInByPasskey,
      .id = "passkeyLogin",
-     .summary = "Logs in with a passkey alone",
+     .summary = "Log in with a passkey, without a password",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "As at login.", {{"Set-Cookie"}}}},
+     .results = {{200, "Same as the login response.", {{"Set-Cookie"}}}},
      .errors = {401, 403},
      .handler = log_in_by_passkey},
 };
@@ -147,7 +149,7 @@ const Operation kProofOperations[] = {
 
 void decode_field(json::Fields& in, std::string_view name, std::string& text) {
   std::optional<std::string> bytes = json::base64url_decode(text);
-  if (!bytes) in.error(name, "is not base64url without padding");
+  if (!bytes) in.error(name, "must be unpadded base64url");
   text = std::move(bytes).value_or("");
 }
 
@@ -173,16 +175,16 @@ Checked<LoginProof> check_second_factor(AccountService& node, const Visitor& vis
 }
 
 std::string why_used(const LoginProof& proof) {
-  if (proof.kind == LoginProof::Kind::kTotp) return "this code was used before; wait for the next one";
-  if (proof.kind == LoginProof::Kind::kRecoveryCode) return "this recovery code was used before";
-  return "this answer of the passkey was used before, or the passkey has been copied";
+  if (proof.kind == LoginProof::Kind::kTotp) return "this code has already been used; wait for the next one";
+  if (proof.kind == LoginProof::Kind::kRecoveryCode) return "this recovery code has already been used";
+  return "this passkey response has already been used, or the passkey has been cloned";
 }
 
 Checked<auth::RelyingParty> site_of_passkeys(const AccountService& node) {
   if (std::optional<auth::RelyingParty> site = auth::relying_party(node.logins.settings().public_url))
     return std::move(*site);
   return Problem::conflict("no_public_url",
-                           "passkeys need the setting public_url, with a host name and not an IP address");
+                           "passkeys require public_url to be set to a host name, not an IP address");
 }
 
 Challenge next_challenge(AccountService& node, Now now) {

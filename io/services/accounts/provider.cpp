@@ -25,7 +25,7 @@ Step keys_read(AccountService& node, Discovery work, oidc::Provider provider, co
   if (answer.status != 200) return work.failed(provider.jwks_uri + " " + oidc::failure_of(answer));
   provider.keys = oidc::read_keys(answer.body);
   if (provider.keys.empty())
-    return work.failed(provider.jwks_uri + " has no key for ECDSA, Ed25519, or RSA with at least 2,048 bits");
+    return work.failed(provider.jwks_uri + " contains no ECDSA, Ed25519 or RSA (2,048 bits or more) key");
   node.provider = work.call.known = std::make_shared<const KnownProvider>(
       KnownProvider{work.call.setup.revision, now.mono, std::move(provider)});
   return work.then(work.call, now);
@@ -78,11 +78,13 @@ std::optional<std::string> client_secret(const ProviderSetup& setup, auth::Crypt
 
 Checked<ProviderCall> begin_provider_call(const AccountService& node, Now now) {
   std::optional<ProviderSetup> setup = provider_setup(node.state);
-  if (!setup) return Problem::conflict("no_provider", "no provider is set; see patronusctl sso set --help");
+  if (!setup)
+    return Problem::conflict("no_provider",
+                             "no identity provider is configured; see patronusctl sso set --help");
   const std::string& site = node.logins.settings().public_url;
   if (site.empty()) {
     return Problem::conflict("no_public_url",
-                             "the provider must know where to send users back; name the dashboard with "
+                             "the identity provider requires a redirect URL; set the dashboard URL with "
                              "patronusctl sso set --public-url https://HOST");
   }
   return ProviderCall{std::move(*setup), site + std::string(kCallbackPath),
@@ -111,7 +113,7 @@ Step know_provider(AccountService& node, ProviderCall call, bool must_read, Now 
 }
 
 Problem provider_failed(const std::string& reason) {
-  return Problem::conflict("provider_failed", "the provider can't be used: " + reason).with_retry();
+  return Problem::conflict("provider_failed", "identity provider error: " + reason).with_retry();
 }
 
 }  // namespace patronus::api

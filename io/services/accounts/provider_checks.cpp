@@ -28,47 +28,49 @@ http::Response checks_response(const AccountService& node, const ProviderChecks&
 ProviderCheck discovery_failed(const std::string& reason) {
   const auto says = [&](std::string_view words) { return reason.find(words) != std::string::npos; };
   const char* const remedy =
-      says("SSL certificate problem")     ? "; name its authority with sso set --provider-ca FILE"
-      : says("configuration answered")    ? "; the issuer is the address before /.well-known"
-      : says(" failed: ") && !says("SSL") ? "; if the nodes need a proxy, name it with sso set --proxy URL"
-                                          : "";
+      says("SSL certificate problem")  ? "; specify its CA with sso set --provider-ca FILE"
+      : says("configuration answered") ? "; the issuer is the part of the URL before /.well-known"
+      : says(" failed: ") && !says("SSL")
+          ? "; if the nodes need a proxy, configure it with sso set --proxy URL"
+          : "";
   return {"provider", "failed", reason + remedy};
 }
 
 ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provider& provider) {
   ProviderChecks checks{
-      {"provider", "ok", provider.issuer + " answers; usable keys: " + std::to_string(provider.keys.size())}};
+      {"provider", "ok",
+       provider.issuer + " is reachable; usable keys: " + std::to_string(provider.keys.size())}};
   // Entra has PKCE, but no list of its methods.
   const auto lacks = [&](const std::string& list, std::string_view value) {
     const oidc::Texts all = oidc::texts_in(oidc::claim(provider.metadata, list));
     return !all.empty() && !oidc::has_text(all, value);
   };
   if (lacks("response_types_supported", "code") || lacks("code_challenge_methods_supported", "S256"))
-    checks.push_back({"flow", "failed", "it doesn't offer the authorization code flow with PKCE by S256"});
+    checks.push_back(
+        {"flow", "failed", "the provider does not support the authorization code flow with PKCE (S256)"});
   const oidc::Texts algorithms =
       oidc::texts_in(oidc::claim(provider.metadata, "id_token_signing_alg_values_supported"));
   if (!algorithms.empty() &&
       std::ranges::none_of(algorithms, [](const auto& one) { return oidc::algorithm_named(one) != nullptr; }))
-    checks.push_back(
-        {"algorithm", "failed", "it signs with no algorithm that has a public key, such as RS256"});
+    checks.push_back({"algorithm", "failed",
+                      "the provider does not support a public-key signing algorithm such as RS256"});
   if (provider.issuer == oidc::kGoogle && settings.uses_groups())
     checks.push_back(
         {"groups", settings.domains.empty() && !settings.admit_all ? "failed" : "warning",
-         "Google names no groups; admit your domain with --domain, and give roles with user role"});
+         "Google does not report groups; allow your domain with --domain and assign roles with user role"});
   if (provider.issuer.starts_with(oidc::kEntra))
-    checks.push_back(
-        {"addresses", "warning",
-         "Entra verifies no address and no --domain, unless the ID token has the optional claims email "
-         "and xms_edov"});
+    checks.push_back({"addresses", "warning",
+                      "with Entra, email addresses and --domain can't be verified unless the ID token "
+                      "includes the optional claims email and xms_edov"});
   if (settings.admit_all)
-    checks.push_back({"admission", "warning", "everybody who has an account at this provider can log in"});
+    checks.push_back({"admission", "warning", "anyone with an account at this provider can log in"});
   const std::string age = spell_duration(std::chrono::seconds(settings.max_age_seconds));
   const bool tells = oidc::flag_claim(provider.metadata, "backchannel_logout_supported").value_or(false);
   checks.push_back(
       {"leavers", "ok",
-       "a session lasts at most " + age +
-           (tells ? "; a logout at the provider ends it earlier, if the logout URI is registered there"
-                  : "; this provider has no back-channel logout")});
+       "sessions last at most " + age +
+           (tells ? "; logging out at the provider revokes them sooner if the logout URI is registered there"
+                  : "; this provider does not support back-channel logout")});
   return checks;
 }
 
@@ -76,16 +78,16 @@ ProviderChecks check_metadata(const oidc::Settings& settings, const oidc::Provid
 ProviderCheck check_client(const ProviderCall& call, const WebAnswer& answer) {
   const std::string error = oidc::text_claim(oidc::object_in(answer.body), "error");
   if (oidc::refuses_code(answer))
-    return {"client", "ok", "the provider has no objection to the id and secret"};
+    return {"client", "ok", "the provider did not reject the client id or secret"};
   const std::string said = call.provider().token_endpoint + " " + oidc::failure_of(answer);
   if (error == "invalid_client" || error == "unauthorized_client" || answer.status == 401)
-    return {"client", "failed", said + "; check the client's id and secret, or try --secret-in-body"};
+    return {"client", "failed", said + "; check the client id and secret, or try --secret-in-body"};
   return {"client", answer.status == 0 ? "failed" : "warning", said};
 }
 
 // With prompt=none, a provider that accepts the request sends a browser without a login straight back.
 ProviderCheck check_redirect(const ProviderCall& call, const WebAnswer& answer) {
-  const std::string hint = "the client must have the redirect URI " + call.redirect_uri;
+  const std::string hint = "the client must be registered with the redirect URI " + call.redirect_uri;
   if (!answer.location.starts_with(call.redirect_uri + "?")) {
     return {"redirect", answer.status == 400 ? "failed" : "warning",
             "the login page " + oidc::failure_of(answer) + "; " + hint};
@@ -93,11 +95,12 @@ ProviderCheck check_redirect(const ProviderCall& call, const WebAnswer& answer) 
   const auto says = [&](std::string_view words) { return answer.location.find(words) != std::string::npos; };
   if (says("_required")) return {"redirect", "ok", "the provider accepts " + call.redirect_uri};
   const std::string scopes = oidc::scopes_for(call.setup.settings, call.provider());
-  return {"redirect", "failed",
-          says("error=invalid_scope")
-              ? "the provider refuses one of the scopes " + scopes + "; name others with --scopes"
-              : "the provider refuses the request: " +
-                    oidc::cited(answer.location.substr(call.redirect_uri.size() + 1))};
+  return {
+      "redirect", "failed",
+      says("error=invalid_scope")
+          ? "the provider rejected one of the scopes " + scopes + "; choose different scopes with --scopes"
+          : "the provider rejected the request: " +
+                oidc::cited(answer.location.substr(call.redirect_uri.size() + 1))};
 }
 
 Step try_client(AccountService& node, const ProviderCall& call, Now now) {
@@ -105,8 +108,8 @@ Step try_client(AccountService& node, const ProviderCall& call, Now now) {
   const auto checks = std::make_shared<ProviderChecks>(check_metadata(settings, call.provider()));
   const std::optional<std::string> secret = client_secret(call.setup, node.crypto);
   if (!secret) {
-    checks->push_back(
-        {"client", "failed", "its secret was encrypted with another cluster secret; set it again"});
+    checks->push_back({"client", "failed",
+                       "the client secret was encrypted with a different cluster secret; set it again"});
     return checks_response(node, *checks);
   }
   const oidc::Attempt attempt("test", auth::new_id(node.crypto), call.redirect_uri);
@@ -137,11 +140,11 @@ Step test_provider(AccountService& node, Call& request, Now now) {
 const Operation kProviderCheckOperations[] = {
     {.route = contract::kTestSso,
      .id = "testSso",
-     .summary = "Tries the provider from one node, as far as that is possible without a user",
+     .summary = "Test the identity provider from one node, as far as possible without a user login",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{200, "What works and what doesn't."}},
+     .results = {{200, "The result of each check."}},
      .handler = test_provider},
 };
 

@@ -100,11 +100,11 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
         oidc::flag_claim(call.provider().metadata, "authorization_response_iss_parameter_supported")
             .value_or(false);
     if (must_name && answer_.iss.empty())
-      return refuse("the answer lacks iss, which this provider always sends");
+      return refuse("the response is missing the iss parameter, which this provider always sends");
     if (!answer_.iss.empty() && answer_.iss != call.provider().issuer)
-      return refuse("the answer is of another issuer, " + oidc::cited(answer_.iss));
+      return refuse("the response came from a different issuer: " + oidc::cited(answer_.iss));
     const std::optional<std::string> secret = client_secret(call.setup, node_.crypto);
-    if (!secret) return provider_failed("the client's secret was encrypted with another cluster secret");
+    if (!secret) return provider_failed("the client secret was encrypted with a different cluster secret");
     // Anybody can begin a login and bring a made-up code, so refused ones count for the address.
     if (auto problem = node_.logins.begin_guess(guess(), now)) return std::move(*problem);
     return ask_provider(
@@ -125,7 +125,7 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     const bool is_wrong_guess = is_refused || (answer.status >= 400 && answer.status <= 500);
     if (auto problem = node_.logins.end_guess(node_.control, guess(), !is_wrong_guess, now))
       return std::move(*problem);
-    if (is_refused) return refuse("the provider's code was used before, or has expired; log in again");
+    if (is_refused) return refuse("the authorization code has expired or was already used; log in again");
     if (answer.status != 200)
       return provider_failed(call.provider().token_endpoint + " " + oidc::failure_of(answer));
     return check(call, true, now);
@@ -171,14 +171,14 @@ class Redemption : public std::enable_shared_from_this<Redemption> {
     if (const auto* fault = std::get_if<oidc::TokenFault>(&more))
       return refuse("the provider's userinfo " + fault->reason);
     if (!oidc::add_userinfo(claims_, std::get<oidc::Claims>(more)))
-      return refuse("the provider's userinfo is no JSON about this user");
+      return refuse("the provider's userinfo response is not valid JSON for this user");
     return enter(call);
   }
 
   Step enter(const ProviderCall& call) {
     const std::optional<ProviderSetup> setup = provider_setup(node_.state);
     if (!setup || setup->revision != call.setup.revision)
-      return refuse("the settings for the provider have just changed; log in again");
+      return refuse("the identity provider settings have just changed; log in again");
     return enter_by_provider(node_, visitor_, call, claims_, challenge_);
   }
 
@@ -200,11 +200,12 @@ Step finish_provider_login(AccountService& node, Call& request, Now now) {
   const std::optional<Challenge> challenge = auth::read_challenge(
       answer.state, purpose_of_state(call, cookie), node.cluster_stamp(now).lease_ms, node.crypto);
   if (!challenge)
-    return Problem::unauthenticated("login_failed", "this login has expired, or began in another browser");
+    return Problem::unauthenticated("login_failed",
+                                    "this login has expired or was started in another browser");
   if (answer.error_description) answer.error += ": " + *answer.error_description;
   if (!answer.error.empty() || answer.code.empty())
     return Problem::unauthenticated("login_failed",
-                                    "the provider has refused the login: " + oidc::cited(answer.error));
+                                    "the identity provider denied the login: " + oidc::cited(answer.error));
   const auto work = std::make_shared<Redemption>(node, visitor_of(node, request),
                                                  oidc::Attempt(answer.state, cookie, call.redirect_uri),
                                                  *challenge, answer);
@@ -216,26 +217,26 @@ Step finish_provider_login(AccountService& node, Call& request, Now now) {
 const Operation kProviderLoginOperations[] = {
     {.route = contract::kBeginSsoLogin,
      .id = "beginSsoLogin",
-     .summary = "Begins a login at the provider",
+     .summary = "Start a login with the identity provider",
      .freshness = Freshness::kCaughtUp,
      .query = {{"choose_account", kFlag,
-                "The provider asks who the user is, although somebody is logged in there."}},
-     .results = {{200, "Where the browser goes.", {{"Set-Cookie"}}}},
+                "Make the provider prompt for an account even if a user is already logged in there."}},
+     .results = {{200, "The URL to redirect the browser to.", {{"Set-Cookie"}}}},
      .errors = {403, 409},
      .handler = begin_provider_login},
     {.path = kCallbackPath,
      .id = "ssoCallback",
-     .summary = "Takes the provider's answer to the login page",
+     .summary = "Forward the provider's response to the login page",
      .freshness = Freshness::kOwn,
      .ignores_query = true,
-     .results = {{303, "To #/sso, with the answer.", {{"Location"}}}},
+     .results = {{303, "Redirects to #/sso with the response.", {{"Location"}}}},
      .handler = pass_answer_on},
     {.route = contract::kLogInBySso,
      .id = "ssoLogin",
-     .summary = "Logs in with the provider's answer, once, in the browser that began",
+     .summary = "Complete a login with the provider's response (single use, same browser only)",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "As at login.", {{"Set-Cookie"}}}},
+     .results = {{200, "Same as the login response.", {{"Set-Cookie"}}}},
      .errors = {401, 403, 404, 409},
      .handler = finish_provider_login},
 };

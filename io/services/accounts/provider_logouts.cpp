@@ -133,11 +133,11 @@ const Operation kProviderLogoutOperations[] = {
     {.method = http::Method::kPost,
      .path = kLogoutPath,
      .id = "ssoLogout",
-     .summary = "Ends the sessions that the provider's logout token names",
+     .summary = "Revoke the sessions identified by the provider's logout token",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .body = {object(kLogoutForm), "application/x-www-form-urlencoded"},
-     .results = {{200, "They have ended.", {}, object(kLoggedOut)}},
+     .results = {{200, "The sessions were revoked.", {}, object(kLoggedOut)}},
      .errors = {400, 409},
      .handler = log_out_by_provider},
 };

@@ -24,7 +24,9 @@ namespace {
 
 Step present_provider(const AccountService& node) {
   const std::optional<ProviderSetup> setup = provider_setup(node.state);
-  if (!setup) return Problem::not_found("no_provider", "no provider is set; see patronusctl sso set --help");
+  if (!setup)
+    return Problem::not_found("no_provider",
+                              "no identity provider is configured; see patronusctl sso set --help");
   const std::string& site = node.logins.settings().public_url;
   std::string body;
   json::Writer out(body);
@@ -42,7 +44,8 @@ void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup&
   oidc::read_settings(in, setup.settings);
   for (const std::string& one : setup.settings.copied_groups) {
     if (const auto fault = group_name_fault(oidc::copied_group(one).here))
-      in.error("copied_groups", "has '" + one + "', but " + *fault + "; write GROUP=NAME for another name");
+      in.error("copied_groups",
+               "contains '" + one + "', but " + *fault + "; use GROUP=NAME to map it to another name");
   }
   const Object& table = contract::table_of<contract::SsoChange>();
   for (const Object* fields : {table.base, &table}) {
@@ -54,7 +57,7 @@ void read_provider_change(AccountService& node, json::Fields& in, ProviderSetup&
   if (in.has("client_secret")) {
     setup.wrapped_secret = wrap_client_secret(trimmed(secret.value_or("")), node.crypto);
   } else if (issuer != setup.settings.issuer && !setup.wrapped_secret.empty()) {
-    in.error("client_secret", "is missing: the stored one is never sent to another issuer");
+    in.error("client_secret", "is required: the stored secret is never sent to a different issuer");
   }
 }
 
@@ -98,7 +101,7 @@ Step write_provider(AccountService& node, const Caller& caller, const oidc::Sett
   const std::set<std::string> groups = groups_given_up(node.state, wanted);
   const auto written = [&node, caller, groups, respond](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kCompareFailed)
-      return Problem::conflict("changed_meanwhile", "somebody else changed them at the same moment");
+      return Problem::conflict("changed_meanwhile", "the settings were modified concurrently");
     if (result.outcome != Outcome::kOk) return write_problem(result);
     return leave_groups(node, caller, groups, respond);
   };
@@ -108,7 +111,7 @@ Step write_provider(AccountService& node, const Caller& caller, const oidc::Sett
 
 Step change_provider(AccountService& node, Call& call, Now) {
   if (node.crypto.lacks_active())
-    return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
+    return Problem::unavailable("no_signing_key", "node " + node.self + " does not have the cluster secret");
   ProviderSetup setup = provider_setup(node.state).value_or(ProviderSetup{});
   std::string names;
   const auto read = [&](json::Fields& in) { read_provider_change(node, in, setup, names); };
@@ -118,7 +121,8 @@ Step change_provider(AccountService& node, Call& call, Now) {
     return upgrade_pending();
   const BatchOp op = provider_batch(setup, std::move(names));
   if (op.then.front().value.size() > limits::kProviderSettingsBytesMax)
-    return Problem::too_large("body_too_large", "the settings would be too large; name fewer groups");
+    return Problem::too_large("body_too_large",
+                              "the settings would exceed the size limit; specify fewer groups");
   return write_provider(node, *call.caller, setup.settings, op, [&node] { return present_provider(node); });
 }
 
@@ -131,7 +135,7 @@ Step remove_provider(AccountService& node, Call& call, Now) {
 const Operation kProviderSettingsOperations[] = {
     {.route = contract::kGetSso,
      .id = "ssoSettings",
-     .summary = "The settings for logins at an OpenID Connect provider",
+     .summary = "Get the OpenID Connect provider settings",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "The settings.", {kEtag}}},
@@ -139,7 +143,8 @@ const Operation kProviderSettingsOperations[] = {
      .handler = +[](AccountService& node, Call&, Now) { return present_provider(node); }},
     {.route = contract::kChangeSso,
      .id = "changeSsoSettings",
-     .summary = "Sets or changes them; missing fields stay as they are, and null gives the default",
+     .summary =
+         "Set or update the provider settings; omitted fields are unchanged, and null restores the default",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kCompanyLogin,
@@ -150,7 +155,7 @@ const Operation kProviderSettingsOperations[] = {
      .handler = change_provider},
     {.route = contract::kRemoveSso,
      .id = "removeSsoSettings",
-     .summary = "Removes them; the provider's users and their sessions stay",
+     .summary = "Remove the provider settings; the provider's users and their sessions are kept",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,

@@ -65,8 +65,9 @@ Step join_groups(AccountService& node, Arrival arrival) {
                    // Others log in at the same moment.
                    const bool is_conflict = result.outcome == Outcome::kCompareFailed;
                    if (is_conflict && ++arrival.conflicts == kGroupConflictsMax)
-                     return Problem::conflict("changed_meanwhile",
-                                              "too many users join a group at once; log in again");
+                     return Problem::conflict(
+                         "changed_meanwhile",
+                         "too many users are joining a group at the same time; log in again");
                    if (!is_conflict && result.outcome != Outcome::kOk) return write_problem(result);
                    return join_groups(node, std::move(arrival));
                  }};
@@ -76,7 +77,8 @@ Step join_groups(AccountService& node, Arrival arrival) {
   op.life_ms = std::min(op.life_ms, arrival.life_ms);
   op.has_provider_factor = arrival.has_factor;
   set_mark(op.id, arrival.mark);
-  return open_session(node, arrival.visitor, std::move(op), "this login was finished before, or has expired");
+  return open_session(node, arrival.visitor, std::move(op),
+                      "this login has expired or was already completed");
 }
 
 // A role that an administrator has given stays, unless a group gives one.
@@ -134,7 +136,7 @@ Step enter_by_provider(AccountService& node, const Visitor& visitor, const Provi
     if (result.outcome == Outcome::kEmailTaken)
       return turn_away(node, unchanged,
                        not_admitted(node, arrival.visitor, unchanged,
-                                    "another user has the address " + email +
+                                    "another user already has the email address " + email +
                                         "; an administrator can change or remove that user"));
     if (result.outcome == Outcome::kQuotaExceeded || result.outcome == Outcome::kLastAdmin)
       return turn_away(node, unchanged, account_problem(result));

@@ -23,7 +23,7 @@
 namespace patronus::api {
 namespace {
 
-Problem no_such_token() { return Problem::not_found("not_found", "there is no such token"); }
+Problem no_such_token() { return Problem::not_found("not_found", "token not found"); }
 
 // Writes one key if it exists, or if it doesn't, and then responds.
 Step write_token(const Caller& caller, const std::string& id, bool exists, BatchStep&& step,
@@ -47,25 +47,27 @@ Step list_tokens(AccountService& node, Call&, Now) {
 
 void check_own_namespace(json::Fields& in, std::string_view field, const std::string& name) {
   if (const auto fault = name.empty() ? std::nullopt : namespace_fault(name))
-    in.error(field, "is '" + name + "': " + *fault);
+    in.error(field, "has the invalid value '" + name + "': " + *fault);
 }
 
 void take_hosts(json::Fields& in, contract::NewToken& token) {
   if (!token.hosts) return;
   if (!token.namespaces.empty() || !token.redis_namespace.empty() || !token.etcd_namespace.empty())
-    in.error("hosts", "can't be combined with namespaces: such a token is only for their keys");
+    in.error("hosts", "can't be combined with namespaces: a namespace-scoped token can only access keys");
   for (std::string& host : *token.hosts) {
     const std::optional<std::string> usual = host_in_url(without_stray_spaces(host));
-    if (!usual) in.error("hosts", "has '" + host + "', which is no host such as wiki.example.org");
+    if (!usual)
+      in.error("hosts", "contains '" + host + "', which is not a valid host name such as wiki.example.org");
     host = usual.value_or("");
   }
 }
 
 void check_new_token(json::Fields& in, contract::NewToken& token, int64_t now_ms) {
   if (in.has("namespaces") && !in.is_wrong("namespaces") && token.namespaces.empty())
-    in.error("namespaces", "names at least one; leave it out for a token that permits all of them");
+    in.error("namespaces", "must not be empty; omit it to allow all namespaces");
   for (const std::string& ns : token.namespaces) {
-    if (const auto fault = namespace_fault(ns)) in.error("namespaces", "has '" + ns + "': " + *fault);
+    if (const auto fault = namespace_fault(ns))
+      in.error("namespaces", "contains the invalid name '" + ns + "': " + *fault);
   }
   check_own_namespace(in, "redis_namespace", token.redis_namespace);
   check_own_namespace(in, "etcd_namespace", token.etcd_namespace);
@@ -80,7 +82,7 @@ std::optional<Problem> check_foreign_namespaces(const Registry& registry, const 
     const std::string ns = redis_database(token.redis_namespace, number);
     const std::string owner(registry.owner_of(ns));
     if (!owner.empty() && owner != token.redis_namespace)
-      return Problem::conflict("name_overlaps", ns + " belongs to the application " + owner +
+      return Problem::conflict("name_overlaps", ns + " belongs to application " + owner +
                                                     ", so the two would share keys; choose another name");
   }
   return std::nullopt;
@@ -89,17 +91,16 @@ std::optional<Problem> check_foreign_namespaces(const Registry& registry, const 
 Step create_token(AccountService& node, Call& call, Now now) {
   if (call.request.header("idempotency-key") != nullptr) {
     return Problem::bad_request("bad_header",
-                                "Idempotency-Key is not supported here, since a secret is shown only once; "
-                                "if the answer was lost, list "
-                                "the tokens and revoke the new one");
+                                "Idempotency-Key is not supported here because the secret is shown only "
+                                "once; if the response was lost, list the tokens and revoke the new one");
   }
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   contract::NewToken wanted;
   const auto check = [&](json::Fields& in) { check_new_token(in, wanted, now_ms); };
   if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
   if (node.state.registry().tokens().size() >= limits::kApiTokensMax) {
-    return Problem::conflict("too_many_tokens", "there are " + std::to_string(limits::kApiTokensMax) +
-                                                    " tokens; revoke those that nobody uses");
+    return Problem::conflict("too_many_tokens", "the limit of " + std::to_string(limits::kApiTokensMax) +
+                                                    " API tokens has been reached; revoke unused tokens");
   }
   const UserRole role = *role_of(wanted.role);
   // A node of version 1 would store such a token, but could not decode it.
@@ -143,7 +144,7 @@ Step add_certificate(AccountService& node, Call& call, Now) {
   contract::TokenCertificate body;
   const auto check = [&](json::Fields& in) {
     if (body.key.find_first_not_of("0123456789abcdef") != std::string::npos)
-      in.error("key", "is not lower-case hexadecimal");
+      in.error("key", "must be lower-case hexadecimal");
   };
   if (auto problem = read_into(body, call, check)) return std::move(*problem);
   const StateView& store = node.state;
@@ -153,40 +154,42 @@ Step add_certificate(AccountService& node, Call& call, Now) {
   ApiToken token = *present;
   if (std::ranges::find(token.keys, body.key) != token.keys.end()) return no_content();
   if (token.keys.size() == limits::kApiTokenKeysMax) {
-    return Problem::conflict("too_many_certificates",
-                             "the token has " + std::to_string(limits::kApiTokenKeysMax) +
-                                 " certificates; add another token, and revoke this one once nobody uses it");
+    return Problem::conflict(
+        "too_many_certificates",
+        "the token already has the maximum of " + std::to_string(limits::kApiTokenKeysMax) +
+            " certificates; create another token, and revoke this one once it is no longer in use");
   }
   token.keys.push_back(body.key);
   BatchOp op =
       settings_batch(kApiTokenNamespace, id, encode(token), revision_of_key(store, kApiTokenNamespace, id));
-  return Write{write_by(*call.caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
-                 if (result.outcome == Outcome::kOk) return no_content();
-                 if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
-                 return Problem::conflict("conflict", "the token has just changed; try again").with_retry();
-               }};
+  return Write{
+      write_by(*call.caller, std::move(op)), [](const WriteResult& result, Now) -> Step {
+        if (result.outcome == Outcome::kOk) return no_content();
+        if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
+        return Problem::conflict("conflict", "the token was modified concurrently; try again").with_retry();
+      }};
 }
 
 const Operation kTokenOperations[] = {
     {.route = contract::kListTokens,
      .id = "tokens",
-     .summary = "All tokens of programs, without their secrets",
+     .summary = "List API tokens, without their secrets",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "The tokens."}},
      .handler = list_tokens},
     {.route = contract::kCreateToken,
      .id = "createToken",
-     .summary = "Creates a token for a program",
+     .summary = "Create an API token",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{201, "The token. Its secret is shown only now."}},
+     .results = {{201, "The token. Its secret is shown only once."}},
      .errors = {404, 409},
      .handler = create_token},
     {.route = contract::kRevokeToken,
      .id = "revokeToken",
-     .summary = "Revokes a token on every node",
+     .summary = "Revoke a token on all nodes",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -195,9 +198,9 @@ const Operation kTokenOperations[] = {
      .handler = revoke_token},
     {.route = contract::kAddTokenCertificate,
      .id = "addTokenCertificate",
-     .summary = "Lets a client certificate stand for a token, in etcd's gRPC API",
-     .description =
-         "Its common name must be the token's id. Anybody may have signed it. It ends with the token.",
+     .summary = "Bind a client certificate to a token for the etcd gRPC API",
+     .description = "The certificate's common name must be the token id. Any issuer is accepted. The "
+                    "certificate is accepted only while the token is valid.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
@@ -224,7 +227,7 @@ contract::Token token_body(const std::string& id, const ApiToken& token) {
 
 Step own_token(const AccountService& node, const Caller& caller) {
   const ApiToken* token = node.state.api_token(caller.user);
-  if (token == nullptr) return unauthorized("the token is unknown or was revoked");
+  if (token == nullptr) return unauthorized("the token is unknown or has been revoked");
   return respond_with(contract::Me{.token = token_body(caller.user, *token)});
 }
 

@@ -105,7 +105,7 @@ class AccessSurvey {
       const bool is_group = grant.kind == Grantee::kGroup;
       if (grant.access >= action &&
           (is_group ? registry_.is_in_group(who.id, grant.name) : grant.name == who.id))
-        reasons.push_back(is_group ? "grant to the group " + grant.name : "own grant");
+        reasons.push_back(is_group ? "grant to group " + grant.name : "direct grant");
     }
     item.resource_kind = "namespace";
     item.resources = {ns};
@@ -145,7 +145,7 @@ class AccessSurvey {
       if (registry_.is_in_group(who.id, group)) reasons.push_back("group " + group);
     }
     if (reasons.empty())
-      reasons.emplace_back(who.token != nullptr && who.token->hosts ? "its hosts" : "any account");
+      reasons.emplace_back(who.token != nullptr && who.token->hosts ? "token's host list" : "any account");
     add(path_item(model, host, rule, joined_reasons(reasons)));
   }
 
@@ -167,8 +167,7 @@ void add_role(AccessSurvey& survey, const AccessHolder& holder) {
   if (role == UserRole::kMember) return;
   AccessItem item = holder.model;
   item.resource_kind = "cluster";
-  item.resources = {role == UserRole::kAdmin ? "everything"
-                                             : "the dashboard, and all namespaces that aren't private"};
+  item.resources = {role == UserRole::kAdmin ? "everything" : "the dashboard and all non-private namespaces"};
   item.access = role == UserRole::kAdmin ? "administer" : role == UserRole::kOperator ? "write" : "read";
   item.through = role_words(role);
   survey.add(std::move(item));
@@ -231,7 +230,7 @@ void add_personal_tokens(AccessSurvey& survey, const StateView& store, const Use
                 .holder = token.name,
                 .application = name,
                 .resource_kind = "path",
-                .resources = {"the paths of its user"},
+                .resources = {"the same paths as its owner"},
                 .access = "open",
                 .through = "user " + user.email,
                 .last_used_at = {token.used_wall_ms}});
@@ -280,28 +279,28 @@ Step report_application_access(View& node, Call& call, Now now) {
 }
 
 constexpr std::string_view kAccessPages =
-    "A page keeps the items of one user or application together, so it can exceed the limit. It can also be "
-    "empty although it has a cursor.";
+    "Items for the same user or application are never split across pages, so a page may exceed the limit. A "
+    "page may also be empty and still have a cursor.";
 
 const Operation kAccessReportOperations[] = {
     {.route = contract::kGetUserAccess,
      .id = "userAccess",
-     .summary = "What a user can reach, and through which role, group or grant",
+     .summary = "List the resources a user can access, with the role, group or grant that allows it",
      .description = kAccessPages,
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page."}},
+     .results = {{200, "A page of access entries."}},
      .errors = {404},
      .handler = report_user_access},
     {.route = contract::kGetApplicationAccess,
      .id = "applicationAccess",
-     .summary = "The users and tokens that can reach an application's paths and namespaces",
+     .summary = "List the users and tokens that can access an application's paths and namespaces",
      .description = kAccessPages,
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kLimit, kCursor},
-     .results = {{200, "A page."}},
+     .results = {{200, "A page of access entries."}},
      .errors = {404},
      .handler = report_application_access},
 };

@@ -199,8 +199,8 @@ std::optional<Problem> check_details(const View& node, const Caller& caller, con
   const bool is_viewer = !caller.is_program() && includes(caller.role, UserRole::kViewer);
   if (!may_see_application(node.state, caller, name) || (!is_viewer && !may_read(node, caller, name))) {
     return Problem::forbidden("forbidden",
-                              "the clients and commands of an application are for users with the "
-                              "role viewer, and for those who may read its namespace");
+                              "viewing an application's clients and commands requires the viewer role or "
+                              "read access to its namespace");
   }
   return find_application(node.state, name) ? std::nullopt : std::optional(no_such_application(name));
 }
@@ -247,42 +247,42 @@ Step get_slow_commands(View& node, Call& call, Now) {
 const Operation kActivityOperations[] = {
     {.route = contract::kGetActivity,
      .id = "activity",
-     .summary = "What each application has done in the last minute, over all nodes",
-     .description = "A token that belongs to no application has a row with `token:` before its name. A token "
-                    "that is limited to namespaces sees only its application's row.",
+     .summary = "Get each application's activity in the last minute, across all nodes",
+     .description = "Tokens without an application are listed by name with the prefix `token:`. A "
+                    "namespace-scoped token sees only the row for its own application.",
      .need = Need::kViewer,
      .programs = Programs::kAll,
      .results = {{200, "The active applications."}},
      .handler = get_activity},
     {.route = contract::kGetApplicationActivity,
      .id = "applicationActivity",
-     .summary = "An application's requests over time, by command, and its busiest keys",
+     .summary = "Get an application's requests over time and by command, and its busiest keys",
      .need = Need::kViewer,
      .programs = Programs::kAll,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Its activity."}},
+     .results = {{200, "The application's activity."}},
      .errors = {404},
      .handler = get_application_activity},
     {.route = contract::kGetApplicationClients,
      .id = "applicationClients",
-     .summary = "The connections of an application to all nodes",
-     .description = "For users with the role viewer, and for whoever may read the application's namespace.",
+     .summary = "List an application's connections across all nodes",
+     .description = "Requires a user with the viewer role, or read access to the application's namespace.",
      .need = Need::kMember,
      .programs = Programs::kAll,
      .freshness = Freshness::kCaughtUp,
      .query = {{"limit", integer(1, limits::kShownClientsMax, limits::kShownClientsDefault),
                 "The maximum number of items."}},
-     .results = {{200, "Its clients."}},
+     .results = {{200, "The application's clients."}},
      .errors = {403, 404},
      .handler = get_application_clients},
     {.route = contract::kGetSlowCommands,
      .id = "slowCommands",
-     .summary = "An application's latest requests that took 10 ms of work or 256 KiB",
-     .description = "For users with the role viewer, and for whoever may read the application's namespace.",
+     .summary = "List an application's recent requests that reached 10 ms of CPU time or 256 KiB",
+     .description = "Requires a user with the viewer role, or read access to the application's namespace.",
      .need = Need::kMember,
      .programs = Programs::kAll,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Its slow requests."}},
+     .results = {{200, "The slow requests."}},
      .errors = {403, 404},
      .handler = get_slow_commands},
 };

@@ -30,7 +30,7 @@ class ApplicationFamilies {
   }
 
   void add_latencies(const std::string& application, const activity::Latencies& counts, uint64_t sum_ns) {
-    auto& histogram = add_series("request_duration_seconds", "Latency of requests that don't wait by design",
+    auto& histogram = add_series("request_duration_seconds", "Latency of non-blocking requests",
                                  MetricType::Histogram, application)
                           .histogram;
     histogram.sample_sum = static_cast<double>(sum_ns) / 1e9;
@@ -62,17 +62,19 @@ class ApplicationFamilies {
 void add_requests(ApplicationFamilies& out, const activity::Ledger& ledger) {
   const activity::Period all = ledger.since_start();
   const std::string& name = ledger.name;
-  out.add("requests_total", "Requests of an application that this node has answered", name, all.requests);
-  out.add("errors_total", "Those that were refused or have failed", name, all.errors);
-  out.add("slow_requests_total", "Those that took 10 ms of work or 256 KiB", name, all.slow);
-  out.add("work_seconds_total", "Their work, as an estimate of processor time", name,
+  out.add("requests_total", "Application requests handled by this node", name, all.requests);
+  out.add("errors_total", "Application requests that were rejected or failed", name, all.errors);
+  out.add("slow_requests_total", "Application requests that reached 10 ms of CPU time or 256 KiB", name,
+          all.slow);
+  out.add("work_seconds_total", "Estimated CPU time spent on application requests", name,
           static_cast<double>(all.work) / kWorkPerMicrosecond / 1e6);
-  out.add("hits_total", "Reads that found their key", name, all.hits);
-  out.add("misses_total", "Reads that didn't", name, all.misses);
-  out.add("evicted_keys_total", "Keys evicted from an application; every node counts the same ones", name,
-          all.evictions);
-  out.add("connections", "Open connections of an application", name, all.connections);
-  out.add("refused_connections_total", "Connections that were refused for a limit", name, ledger.refused);
+  out.add("hits_total", "Reads that found the key", name, all.hits);
+  out.add("misses_total", "Reads that did not find the key", name, all.misses);
+  out.add("evicted_keys_total", "Keys evicted from the application; every node counts the same evictions",
+          name, all.evictions);
+  out.add("connections", "Open connections per application", name, all.connections);
+  out.add("refused_connections_total", "Connections rejected because a limit was reached", name,
+          ledger.refused);
   out.add_latencies(name, all.latencies, ledger.latency_ns());
 }
 
@@ -101,10 +103,11 @@ void add_fullest(ApplicationFamilies& out, const StateView& store) {
   });
   sizes.resize(std::min(sizes.size(), limits::kMeasuredApplications));
   for (const ApplicationSize& one : sizes) {
-    out.add("bytes", "What an application takes of its quota", one.name, one.bytes);
+    out.add("bytes", "Bytes counted towards the application's quota", one.name, one.bytes);
     if (one.quota_bytes)
-      out.add("quota_bytes", "Quota of an application that has one", one.name, *one.quota_bytes);
-    out.add("evicts", "1 if it evicts keys to stay within its quota", one.name, one.evicts ? 1 : 0);
+      out.add("quota_bytes", "The application's quota, if set", one.name, *one.quota_bytes);
+    out.add("evicts", "1 if the application evicts keys to stay within its quota", one.name,
+            one.evicts ? 1 : 0);
   }
 }
 

@@ -99,28 +99,28 @@ Problem application_problem(const std::string& name, const WriteResult& result) 
       return settings_changed(result.record.mod_revision);
     case Outcome::kNameTaken:
       return Problem::conflict("name_overlaps",
-                               "another application has just taken one of its namespaces or hosts");
+                               "another application has just claimed one of these namespaces or hosts");
     case Outcome::kTooLarge:
-      return Problem::invalid("too_many_rules", "the hosts and rules of an application may take " +
+      return Problem::invalid("too_many_rules", "an application's hosts and rules are limited to " +
                                                     format_size(limits::kApplicationBytesMax) +
-                                                    "; remove some");
+                                                    "; remove some of them");
     case Outcome::kLimitReached:
       return Problem::conflict("limit_reached",
-                               "a cluster has at most " + std::to_string(limits::kApplicationsMax) +
+                               "a cluster is limited to " + std::to_string(limits::kApplicationsMax) +
                                    " applications and " + std::to_string(limits::kApiTokensMax) +
-                                   " tokens; remove those that nobody uses");
+                                   " tokens; remove any that are unused");
     default:
       return write_problem(result);
   }
 }
 
 Problem application_exists(const std::string& name, bool is_stored) {
-  return Problem::conflict("exists",
-                           is_stored ? "the application " + name +
-                                           " exists; patronusctl app set changes it, and "
-                                           "patronusctl app rotate makes a new token"
-                                     : "tokens already use the name " + name +
-                                           "; make them an application with patronusctl app adopt " + name);
+  return Problem::conflict(
+      "exists", is_stored ? "application " + name +
+                                " already exists; update it with patronusctl app set, or create a new token "
+                                "with patronusctl app rotate"
+                          : "existing tokens already use the name " + name +
+                                "; convert them to an application with patronusctl app adopt " + name);
 }
 
 // nullopt if it is stored.
@@ -133,10 +133,9 @@ std::optional<Problem> check_stored(const StateView& store, const std::string& n
 
 std::optional<Problem> refuse_idempotency_key(const http::Request& request) {
   if (request.header("idempotency-key") == nullptr) return std::nullopt;
-  return Problem::bad_request(
-      "bad_header",
-      "Idempotency-Key is not supported here, since a secret is shown only once; if the "
-      "response was lost, rotate the application's token");
+  return Problem::bad_request("bad_header",
+                              "Idempotency-Key is not supported here because the secret is shown only once; "
+                              "if the response was lost, rotate the application's token");
 }
 
 void check_history_budgets(json::Fields& in, const Registry& registry, const std::string& name,
@@ -152,21 +151,23 @@ void check_history_budgets(json::Fields& in, const Registry& registry, const std
   if (after <= before) return;
   const uint64_t others = history_budgets(registry) - before;
   if (others + after <= registry.quota()) return;
-  in.error("history_bytes", "is too much: its namespaces would have " + format_size(after) +
-                                " and the others have " + format_size(others) +
-                                ", but all together may have as much as the cluster's quota of " +
+  in.error("history_bytes", "is too large: this application's namespaces would reserve " +
+                                format_size(after) + " and other namespaces reserve " + format_size(others) +
+                                ", but the total must not exceed the cluster quota of " +
                                 format_size(registry.quota()));
 }
 
 // Changes `application`, which is new or the present one.
 void take_settings(json::Fields& in, const View& node, const std::string& name,
                    const contract::ApplicationSettings& given, Application& application) {
-  constexpr const char* kStays = "can't be turned off, since the keys would lose their application";
+  constexpr const char* kStays =
+      "can't be disabled because its keys would no longer belong to an application";
   if (application.has_redis && !given.redis) in.error("redis", kStays);
   if (!application.etcd_namespace.empty() && !given.etcd) in.error("etcd", kStays);
   if (given.redis && !application.has_redis && application.etcd_namespace == name)
     in.error("redis",
-             "can't be added, since database 0 would have its keys of etcd; add another application");
+             "can't be enabled because database 0 would contain the application's etcd keys; add a separate "
+             "application");
   application.has_redis = given.redis;
   if (given.etcd && application.etcd_namespace.empty())
     application.etcd_namespace = given.redis ? name + ".etcd" : name;
@@ -205,7 +206,7 @@ Step add_application(View& node, Call& call, Now now) {
                           .created_by = call.caller->user};
   const auto check = [&](json::Fields& in) {
     if (const auto error = in.is_wrong("name") ? std::nullopt : application_name_error(given.name))
-      in.error("name", "is '" + given.name + "', but " + *error);
+      in.error("name", "has the invalid value '" + given.name + "': " + *error);
     take_settings(in, node, given.name, given, application);
   };
   if (auto problem = read_into(given, call, check, kApplicationBody)) return *problem;
@@ -351,26 +352,26 @@ Step remove_application(View& node, Call& call, Now) {
 const Operation kApplicationObjectOperations[] = {
     {.route = contract::kListApplications,
      .id = "applications",
-     .summary = "The applications, in order; a token that is limited to namespaces sees only its own",
+     .summary = "List applications in sorted order; a namespace-scoped token sees only its own",
      .need = Need::kViewer,
      .programs = Programs::kAll,
      .query = {kConsistency, kMinRevision, kMaxStaleness, kLimit, kCursor},
-     .results = {{200, "A page.", {kStaleness}}},
+     .results = {{200, "A page of applications.", {kStaleness}}},
      .handler = list_applications},
     {.route = contract::kAddApplication,
      .id = "addApplication",
-     .summary = "Creates an application with its token",
+     .summary = "Create an application and its token",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kApplications,
      .writes = true,
      .body = {.schema = object<contract::NewApplication>(), .is_large = true},
-     .results = {{201, "Its token. The secret is shown only now."}},
+     .results = {{201, "The application's token. The secret is shown only once."}},
      .errors = {409},
      .handler = add_application},
     {.route = contract::kGetApplication,
      .id = "application",
-     .summary = "The settings and usage of an application",
+     .summary = "Get an application's settings and usage",
      .need = Need::kViewer,
      .programs = Programs::kAll,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
@@ -380,7 +381,7 @@ const Operation kApplicationObjectOperations[] = {
     {.route = contract::kPutApplication,
      .id = "putApplication",
      .summary =
-         "Replaces the settings of an application; a missing field gets its default, but redis and etcd stay",
+         "Replace an application's settings; omitted fields revert to their defaults, except redis and etcd",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kApplications,
@@ -392,9 +393,8 @@ const Operation kApplicationObjectOperations[] = {
      .handler = set_application},
     {.route = contract::kRemoveApplication,
      .id = "removeApplication",
-     .summary =
-         "Deletes an application with its tokens and login rules, and the keys, locks and settings of its "
-         "namespaces",
+     .summary = "Delete an application, its tokens and login rules, and the keys, locks and settings of its "
+                "namespaces",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kApplications,
@@ -405,28 +405,28 @@ const Operation kApplicationObjectOperations[] = {
      .handler = remove_application},
     {.route = contract::kRotateApplication,
      .id = "rotateApplication",
-     .summary = "Replaces an application's token",
-     .description = "That is the one with the application's name, or else its newest that may write, and "
-                    "those with the same name, role and namespaces. They stay valid during the overlap. "
-                    "Tokens of the application that have expired are deleted.",
+     .summary = "Rotate an application's token",
+     .description = "Replaces the token named after the application (or, failing that, its newest token with "
+                    "write access) and all tokens with the same name, role and namespaces. The old tokens "
+                    "remain valid during the overlap. The application's expired tokens are deleted.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kApplications,
      .writes = true,
      .body = {.schema = object<contract::Rotation>(), .is_optional = true},
-     .results = {{201, "The new token. Its secret is shown only now."}},
+     .results = {{201, "The new token. Its secret is shown only once."}},
      .errors = {404, 409},
      .handler = rotate_application},
     {.route = contract::kAdoptApplication,
      .id = "adoptApplication",
-     .summary = "Makes the tokens with this Redis name or etcd namespace an application",
+     .summary = "Convert the tokens with this Redis name or etcd namespace into an application",
      .description =
-         "Tokens, keys and the settings of namespaces stay. Namespaces without settings become private.",
+         "Tokens, keys and namespace settings are preserved. Namespaces without settings become private.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kApplications,
      .writes = true,
-     .results = {{200, "The application, also if it was adopted before.", {kEtag}}},
+     .results = {{200, "The application, even if it was already adopted.", {kEtag}}},
      .errors = {404, 409, 412, 422},
      .handler = adopt_application},
 };

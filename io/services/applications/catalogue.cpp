@@ -75,13 +75,12 @@ bool may_see_application(const StateView& store, const Caller& caller, std::stri
 }
 
 Problem no_such_application(const std::string& name) {
-  return Problem::not_found("not_found",
-                            "there is no application '" + name + "'; patronusctl app list shows them");
+  return Problem::not_found("not_found", "application '" + name + "' not found; see patronusctl app list");
 }
 
 std::optional<Problem> check_visible(const StateView& store, const Caller& caller, const std::string& name) {
   if (!may_see_application(store, caller, name))
-    return Problem::forbidden("forbidden", "this token may see only its own application");
+    return Problem::forbidden("forbidden", "this token can only view its own application");
   return find_application(store, name) ? std::nullopt : std::optional(no_such_application(name));
 }
 

@@ -87,11 +87,11 @@ std::string return_path(const http::Request& request) {
 // Load balancers pass a refusal on to the client. A person gets a page.
 Step refusal(const View& node, const http::Request& request, const Problem& problem) {
   if (!opens_page(request)) return problem;
-  const std::string title = problem.status == 403 ? "You may not open this page" : "Try again soon";
+  const std::string title = problem.status == 403 ? "Access denied" : "Try again shortly";
   const std::string& dashboard = node.settings.values().public_url;
-  std::string body = "<h1>" + title + "</h1><p>The reason: " + as_html(problem.detail) + ".</p>";
+  std::string body = "<h1>" + title + "</h1><p>Reason: " + as_html(problem.detail) + ".</p>";
   if (!dashboard.empty())
-    body += "<p>At the <a href=\"" + dashboard + "/\">dashboard</a> you can log in as another user.</p>";
+    body += "<p>You can log in as a different user on the <a href=\"" + dashboard + "/\">dashboard</a>.</p>";
   http::Response response = login_page(problem.status, title, body);
   response.problem = problem.code;
   return response;
@@ -144,12 +144,12 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
   // A browser would send the token again after its login, and go round in circles.
   if (host.empty() || !opens_page(request) || auth::personal_token_of(request)) {
     Problem problem = call.unknown.value_or(unauthorized(
-        "you are not logged in; open this address in a browser, or send a token in Authorization"));
+        "you are not logged in; open this URL in a browser, or send a token in the Authorization header"));
     const std::string* named = request.header("x-forwarded-host");
     if (host.empty() && named != nullptr)
-      problem.detail += "; for logins at '" + *named +
-                        "', run patronusctl app add NAME --host HOST, or add this host to the setting "
-                        "app_hosts (PATRONUS_APP_HOSTS)";
+      problem.detail += "; to enable login for '" + *named +
+                        "', run patronusctl app add NAME --host HOST, or add this host to the app_hosts "
+                        "setting (PATRONUS_APP_HOSTS)";
     http::Response response = problem_response(problem, call.origin);
     if (takes_personal_tokens(node, request, host)) {
       std::ranges::find(response.headers, "WWW-Authenticate", &http::Header::name)->value =
@@ -161,8 +161,8 @@ Step ask_to_log_in(const View& node, const Call& call, const std::string& host) 
   if (settings.public_url.empty()) {
     return refusal(node, request,
                    Problem::forbidden("no_public_url",
-                                      "the cluster doesn't know the address of its login page; an "
-                                      "administrator sets it with patronusctl config set public_url URL"));
+                                      "the login page URL is not configured; an administrator can set it "
+                                      "with patronusctl config set public_url URL"));
   }
   // Tabs share an attempt, so that each can finish.
   const std::string attempt = auth::attempt_of(request).value_or(auth::new_id(node.crypto));
@@ -248,7 +248,7 @@ std::optional<Problem> upstreams_problem(const View& node, const Call& call, con
   if (auto problem = refuse_untrusted_balancer(node, call)) return problem;
   // With a 503 HAProxy asks another node, which may know the application already.
   if (host == nullptr || host->upstreams.empty())
-    return Problem::unavailable("no_upstreams", "no application has servers for this host");
+    return Problem::unavailable("no_upstreams", "no application has upstream servers for this host");
   return std::nullopt;
 }
 
@@ -258,13 +258,13 @@ std::optional<Problem> request_problem(const View& node, const Call& call, const
   if (std::ranges::any_of(request.all("x-forwarded-uri"), is_ambiguous_path)) {
     return Problem::forbidden(
         "ambiguous_path",
-        "the path begins with '//', or has a segment that is '.' or '..', or that begins with ';'");
+        "the path starts with '//', or contains a segment that is '.' or '..' or starts with ';'");
   }
   if (const LoginHost* similar = host.empty() ? similar_host(node, request) : nullptr) {
-    return Problem::forbidden("ambiguous_host", "this application is at " + std::string(kHttpsScheme) +
-                                                    similar->host +
-                                                    "/, but the request names its host in another way, "
-                                                    "such as with another port");
+    return Problem::forbidden(
+        "ambiguous_host",
+        "this application is served at " + std::string(kHttpsScheme) + similar->host +
+            "/, but the request specifies the host differently, for example with a different port");
   }
   if (call.unknown && call.unknown->status != 401) return call.unknown;
   return std::nullopt;
@@ -276,7 +276,7 @@ Step check(View& node, Call& call, Now now) {
                     only_value(request, "x-forwarded-uri"), facts_of(request),
                     TRY(rule_of_balancer(request.param("role"), request.param("group")))};
   const auto forged = [] {
-    return Problem::forbidden("forbidden_header", "clients may not send Remote-* headers");
+    return Problem::forbidden("forbidden_header", "clients must not send Remote-* headers");
   };
   if (std::ranges::any_of(request.headers, pretends_identity)) return forged();
   const std::string host = application_host(node, request);
@@ -289,7 +289,8 @@ Step check(View& node, Call& call, Now now) {
   const Caller* caller = call.caller ? &*call.caller : nullptr;
   Decision decision = decide(node.state, visit, caller);
   if (caller != nullptr && !decision.obstacle && is_from_another_host(request, host))
-    decision.obstacle = Problem::forbidden("cross_origin", "pages of other hosts can't use this login");
+    decision.obstacle =
+        Problem::forbidden("cross_origin", "this login can't be used for cross-origin requests");
   if (!decision.is_public) {
     if (caller != nullptr ? has_outdated_cookie(node, request, host) : !decision.obstacle)
       return ask_to_log_in(node, call, host);
@@ -327,56 +328,56 @@ Step describe_host(View& node, Call& call, Now) {
               [=](const ReadResult&, Now) -> Step { return served(has_upstreams()); }};
 }
 
-const Object kServedHost{"", {{"served", kBoolean, "An application has this host, and upstreams for it."}}};
+const Object kServedHost{
+    "", {{"served", kBoolean, "Whether an application has this host and upstreams for it."}}};
 
 const Operation kCheckOperations[] = {
     {.path = "/api/v1/auth/check",
      .id = "check",
-     .summary = "Who the client of another application is, for the application's load balancer",
-     .description =
-         "Reads X-Forwarded-Host, X-Forwarded-Method and X-Forwarded-Uri, and the client's Cookie and "
-         "Authorization. The login rules of the application with this host apply, and those of the query "
-         "too.",
+     .summary = "Authenticate an application's client on behalf of its load balancer",
+     .description = "Reads X-Forwarded-Host, X-Forwarded-Method and X-Forwarded-Uri, and the client's Cookie "
+                    "and Authorization headers. Applies the login rules of the application with this host, "
+                    "as well as any rules in the query.",
      .need = Need::kApplication,
-     .query = {{"role", kRole, "The lowest role that may use this path of the application."},
-               {"group", kText, "Only users of this group may use it, whatever their role."},
+     .query = {{"role", kRole, "The minimum role required for this application path."},
+               {"group", kText, "Restrict the path to members of this group, regardless of role."},
                {"client", kText,
-                "The client's IP address, for rules with networks. x-real-ip: it is in that header, which "
-                "the load balancer has set."}},
+                "The client's IP address, for network rules. Use x-real-ip to read it from that header, as "
+                "set by the load balancer."}},
      .headers = {{"X-Patronus-Ask-Upstreams", kText,
-                  "Asks for X-Patronus-Upstreams. It counts only from a trusted proxy, in a request without "
-                  "X-Forwarded-For."}},
-     .results =
-         {{200,
-           "The load balancer replaces the client's headers of these names, and removes those that are "
-           "missing here.",
-           {{"Remote-User", kText,
-             "The id of the user, or of a program's token. Missing for a visitor of a public path."},
-            {"Remote-Username", kText, "Missing for a program's token."},
-            {"Remote-Email", kText, "Missing for a token."},
-            {"Remote-Role", kRole},
-            {"Remote-Name", kText, "In UTF-8, without escapes."},
-            {"Remote-Groups", kText, "The user's groups, separated by commas. Missing if there are none."},
-            {"Cookie", kText, "The cookies that the application may see."},
-            {"Authorization", kText, "The client's, unless it is a token of Patronus."},
-            {"X-Patronus-Pass", kText, "For POST /_patronus/recheck, and not for the application."},
-            {"X-Patronus-Upstreams", kText,
-             "The application's servers, separated by commas; only if asked for."}}},
-          {401,
-           "Nobody is logged in. If there is a Set-Cookie, the load balancer passes both headers on, as a "
-           "redirect or as they are.",
-           {{"Location", kText, "The login page."},
-            {"Set-Cookie", kText, "Begins a login; only for browsers that open a page."}},
-           kText,
-           "text/html"},
-          {403, "The reason, for a browser that opens a page.", {}, kText, "text/html"}},
+                  "Requests the X-Patronus-Upstreams header. Honoured only from a trusted proxy, in a "
+                  "request without X-Forwarded-For."}},
+     .results = {{200,
+                  "The load balancer overwrites the client's headers with these, and removes any of them "
+                  "that are absent from the response.",
+                  {{"Remote-User", kText,
+                    "The id of the user or API token. Omitted for anonymous visitors to a public path."},
+                   {"Remote-Username", kText, "Omitted for API tokens."},
+                   {"Remote-Email", kText, "Omitted for tokens."},
+                   {"Remote-Role", kRole},
+                   {"Remote-Name", kText, "Unescaped UTF-8."},
+                   {"Remote-Groups", kText, "The user's groups, comma-separated. Omitted if there are none."},
+                   {"Cookie", kText, "The cookies to forward to the application."},
+                   {"Authorization", kText, "The client's header, unless it contains a Patronus token."},
+                   {"X-Patronus-Pass", kText,
+                    "Used by POST /_patronus/recheck; not intended for the application."},
+                   {"X-Patronus-Upstreams", kText,
+                    "The application's servers, comma-separated; returned only on request."}}},
+                 {401,
+                  "The client is not logged in. If Set-Cookie is present, the load balancer forwards both "
+                  "headers, either as a redirect or unchanged.",
+                  {{"Location", kText, "The login page."},
+                   {"Set-Cookie", kText, "Starts a login; sent only for browser page loads."}},
+                  kText,
+                  "text/html"},
+                 {403, "A page showing the reason, for browser page loads.", {}, kText, "text/html"}},
      .errors = {401, 403, 503},
      .handler = check},
     {.path = "/_patronus/host",
      .id = "applicationHost",
-     .summary = "Whether the shipped HAProxy passes the requests for a host to an application",
+     .summary = "Check whether the bundled HAProxy routes a host to an application",
      .description = "Reads X-Forwarded-Host.",
-     .results = {{200, "The answer.", {}, object(kServedHost)}},
+     .results = {{200, "The result.", {}, object(kServedHost)}},
      .errors = {503},
      .handler = describe_host},
 };

@@ -29,11 +29,11 @@ std::string other_owner(const Registry& registry, const Registry::ByName<Applica
 // What uses the namespace; empty if nothing does.
 std::string use_of(const StateView& store, const std::string& name, const std::string& ns) {
   const Registry& registry = store.registry();
-  if (store.kv().count(ns) > 0) return "has keys";
-  if (registry.configured().contains(ns)) return "has settings";
+  if (store.kv().count(ns) > 0) return "already contains keys";
+  if (registry.configured().contains(ns)) return "already has settings";
   for (const auto& [id, token] : registry.tokens()) {
     if (token.names(ns) && registry.application_of(token) != name)
-      return "is named by the token " + token.name;
+      return "is referenced by token " + token.name;
   }
   return {};
 }
@@ -42,15 +42,15 @@ std::string use_of(const StateView& store, const std::string& name, const std::s
 
 std::optional<std::string> application_name_error(const std::string& name) {
   if (name.size() > kApplicationNameBytesMax)
-    return "a name has at most " + std::to_string(kApplicationNameBytesMax) + " characters";
+    return "names are limited to " + std::to_string(kApplicationNameBytesMax) + " characters";
   if (namespace_fault(name) || name.starts_with('.') || name.starts_with('-'))
-    return "a name is made of letters, digits, '-', '_' and '.', and begins with a letter or digit";
+    return "names may contain only letters, digits, '-', '_' and '.', and must start with a letter or digit";
   const ApiToken shared{.name = {},
                         .namespaces = {},
                         .created_by = {},
                         .redis_namespace = std::string(kSharedRedisName),
                         .etcd_namespace = std::string(kSharedEtcdNamespace)};
-  if (shared.names(name)) return "tokens without an application share the namespace of this name";
+  if (shared.names(name)) return "that namespace is shared by tokens without an application";
   return std::nullopt;
 }
 
@@ -62,17 +62,18 @@ std::optional<Problem> check_namespaces(const StateView& store, const std::strin
     if (registry.owner_of(ns) == name) continue;
     store.meter().add(2 * registry.tokens().size() * limits::kLookedKeyWork);
     if (const auto fault = namespace_fault(ns))
-      return Problem::invalid("bad_namespace", name + " would need the namespace " + ns + ", but " + *fault);
+      return Problem::invalid("bad_namespace", name + " would require namespace " + ns + ", but " + *fault);
     if (const std::string owner = other_owner(registry, of_tokens, name, ns); !owner.empty()) {
-      return Problem::conflict("name_overlaps", "the namespace " + ns + " belongs to the application " +
-                                                    owner + ", so the two would share keys");
+      return Problem::conflict("name_overlaps", "namespace " + ns + " belongs to application " + owner +
+                                                    ", so the two would share keys");
     }
     if (const std::string use = claim == Claim::kUnused ? use_of(store, name, ns) : ""; !use.empty()) {
       const bool is_new = registry.application(name) == nullptr;
       return Problem::conflict("namespace_in_use",
-                               "the namespace " + ns + " " + use + ", and would become this application's; " +
+                               "namespace " + ns + " " + use +
+                                   " and would be taken over by this application; " +
                                    (is_new ? "choose another name, or add --take-over (take_over)"
-                                           : "add another application instead"));
+                                           : "add a separate application instead"));
     }
   }
   return std::nullopt;

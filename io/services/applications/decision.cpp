@@ -30,12 +30,12 @@ Problem unmet_condition(RuleSpan rules, const RequestFacts& facts) {
     }
   }
   if (!methods.empty())
-    return Problem::forbidden("method_not_permitted", "this path permits only " + alternatives_text(methods));
-  return Problem::forbidden("network_not_permitted",
-                            facts.client
-                                ? "this path is not open to your IP address, " + facts.client->address_text()
-                                : "this path is open only to certain networks, and the load balancer "
-                                  "doesn't report your IP address");
+    return Problem::forbidden("method_not_permitted", "this path only allows " + alternatives_text(methods));
+  return Problem::forbidden(
+      "network_not_permitted",
+      facts.client ? "this path is not accessible from your IP address, " + facts.client->address_text()
+                   : "this path is restricted to certain networks, and the load balancer did not report your "
+                     "IP address");
 }
 
 const PersonalToken* personal_token_of(const StateView& store, const Caller& caller) {
@@ -45,26 +45,27 @@ const PersonalToken* personal_token_of(const StateView& store, const Caller& cal
 
 std::optional<Problem> lack_of_factor(const StateView& store, const Caller& caller) {
   const auto refusal = [](const std::string& advice) {
-    return Problem::forbidden("second_factor_required", "this needs a second factor; " + advice);
+    return Problem::forbidden("second_factor_required", "a second factor is required; " + advice);
   };
-  if (caller.is_program()) return refusal("an API token has none");
+  if (caller.is_program()) return refusal("API tokens do not have one");
   if (const PersonalToken* token = personal_token_of(store, caller)) {
     if (token->has_factor) return std::nullopt;
-    return refusal("log in with one, and create a new personal token");
+    return refusal("log in with one and create a new personal token");
   }
   const User& user = *store.accounts().user(caller.user);
   if (user.has_shown_factor(caller.session)) return std::nullopt;
-  return refusal(user.login.provider ? "your identity provider reported none for this login"
-                                     : "add a passkey or an authenticator app at the dashboard");
+  return refusal(user.login.provider ? "your identity provider did not report one for this login"
+                                     : "add a passkey or an authenticator app in the dashboard");
 }
 
 std::optional<Problem> rule_problem(const StateView& store, const LoginRule& rule, const Caller& caller) {
   if (!includes(caller.role, rule.role)) {
-    return Problem::forbidden("forbidden", "this needs the role " + std::string(role_text(rule.role)) +
-                                               "; you have " + std::string(role_text(caller.role)));
+    return Problem::forbidden("forbidden", "access requires the role " + std::string(role_text(rule.role)) +
+                                               "; your role is " + std::string(role_text(caller.role)));
   }
   if (!is_admitted(store, rule, caller.user, caller.role))
-    return Problem::forbidden("forbidden", "this is only for the group " + alternatives_text(rule.groups));
+    return Problem::forbidden("forbidden",
+                              "access is restricted to members of group " + alternatives_text(rule.groups));
   return rule.conditions.needs_factor ? lack_of_factor(store, caller) : std::nullopt;
 }
 
@@ -90,7 +91,7 @@ std::optional<Problem> host_problem(const StateView& store, const std::string& h
   const ApiToken* token = caller.is_program() ? store.api_token(caller.user) : nullptr;
   if (token == nullptr || !token->hosts || std::ranges::count(*token->hosts, host) > 0) return std::nullopt;
   return Problem::forbidden(
-      "forbidden", "this token doesn't name this application's host; see patronusctl token add --host");
+      "forbidden", "this token is not valid for this application's host; see patronusctl token add --host");
 }
 
 PathRules rules_of_visit(const StateView& store, const Visit& visit) {
@@ -126,9 +127,9 @@ Checked<std::optional<LoginRule>> rule_of_balancer(const std::string* role, cons
   const std::optional<UserRole> least = role == nullptr ? UserRole::kMember : role_of(*role);
   if (!least)
     return Problem::bad_request("bad_parameter",
-                                "role is member, viewer, operator or admin, not '" + *role + "'");
+                                "role must be member, viewer, operator or admin, not '" + *role + "'");
   if (const auto fault = group == nullptr ? std::nullopt : group_name_fault(*group))
-    return Problem::bad_request("bad_parameter", "group is '" + *group + "', but " + *fault);
+    return Problem::bad_request("bad_parameter", "invalid group '" + *group + "': " + *fault);
   std::optional<LoginRule> rule;
   if (role != nullptr || group != nullptr)
     rule = {"/", false, *least, group != nullptr ? std::vector{*group} : std::vector<std::string>{}};

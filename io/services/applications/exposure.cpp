@@ -31,8 +31,8 @@ std::vector<std::string> exposures_of(const StateView& store, const std::string&
   const auto& configured = store.registry().configured();
   for (const std::string& ns : application.namespaces(name)) {
     if (const auto own = configured.find(ns); own != configured.end() && !own->second.is_private) {
-      found.push_back(ns + " has settings of its own and is not private; patronusctl namespace set " + ns +
-                      " --private changes that");
+      found.push_back(ns + " has its own settings and is not private; run patronusctl namespace set " + ns +
+                      " --private to make it private");
     }
   }
   for (const LoginHost& host : application.hosts) {
@@ -42,7 +42,7 @@ std::vector<std::string> exposures_of(const StateView& store, const std::string&
           &host != &other && may_share_a_server(host, other) ? missing_rule(host, other) : nullptr;
       if (rule == nullptr) continue;
       found.push_back(other.host + " restricts " + rule->path + ", but " + host.host +
-                      " doesn't; if both lead to the same pages, give them the same rules");
+                      " does not; if both serve the same pages, give them the same rules");
       break;
     }
   }

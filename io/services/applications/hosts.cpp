@@ -24,7 +24,7 @@ constexpr auto kKnownMethods = std::to_array<std::string_view>(
 
 void refuse_item(json::Fields& in, std::string_view kind, const std::string& text,
                  const std::string& reason) {
-  in.error("hosts", "has the " + std::string(kind) + " '" + text + "', which " + reason);
+  in.error("hosts", "contains the " + std::string(kind) + " '" + text + "', which " + reason);
 }
 
 void add_if_missing(std::vector<std::string>& list, std::string item) {
@@ -37,7 +37,7 @@ LoginConditions checked_conditions(json::Fields& in, const contract::LoginRule& 
     std::string method = without_stray_spaces(typed);
     for (char& c : method) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
     if (std::ranges::count(kKnownMethods, method) == 0)
-      refuse_item(in, "method", typed, "is not a method of HTTP or WebDAV, such as GET or POST");
+      refuse_item(in, "method", typed, "is not an HTTP or WebDAV method such as GET or POST");
     add_if_missing(conditions.methods, std::move(method));
   }
   for (const std::string& typed : given.networks.value_or(std::vector<std::string>())) {
@@ -45,7 +45,7 @@ LoginConditions checked_conditions(json::Fields& in, const contract::LoginRule& 
     if (!network) {
       refuse_item(in, "network", typed, "is not an IP address or a network such as 10.0.0.0/8");
     } else if (*network != network->masked()) {
-      refuse_item(in, "network", typed, "has bits set beyond its length; write " + network->masked().text());
+      refuse_item(in, "network", typed, "has host bits set; use " + network->masked().text());
     } else if (std::ranges::count(conditions.networks, network->unmapped()) == 0) {
       conditions.networks.push_back(network->unmapped());
     }
@@ -83,11 +83,11 @@ std::vector<LoginRule> checked_rules(json::Fields& in, const std::vector<contrac
       refuse_item(in, "path", one.path, *fault);
     } else if (std::ranges::any_of(rules, is_twin)) {
       refuse_item(in, "path", rule.path,
-                  "has two rules with the same conditions; one rule can name several groups");
+                  "has two rules with the same conditions; a single rule can list several groups");
     } else if (rule.is_public && (rule.role != UserRole::kMember || !one.groups.empty())) {
-      refuse_item(in, "path", rule.path, "is public, and so can't need a role or a group");
+      refuse_item(in, "path", rule.path, "is public and therefore can't require a role or group");
     } else if (rule.is_public && rule.conditions.needs_factor) {
-      refuse_item(in, "path", rule.path, "is public, and so can't need a second factor");
+      refuse_item(in, "path", rule.path, "is public and therefore can't require a second factor");
     }
     for (const std::string& typed : one.groups) {
       std::string group = without_stray_spaces(typed);
@@ -114,7 +114,7 @@ std::vector<LoginRule> rules_of_host(json::Fields& in, const Application* presen
   }
   if (!given.rules.empty()) refuse_item(in, "host", given.host, "has both rules and rules_from");
   if (found != hosts.end()) return found->rules;
-  refuse_item(in, "rules_from", given.rules_from, "is not a present host of this application");
+  refuse_item(in, "rules_from", given.rules_from, "is not an existing host of this application");
   return {};
 }
 
@@ -125,16 +125,16 @@ std::optional<std::string> host_conflict(const View& node, const std::string& na
   // HAProxy doesn't ask the nodes about these, so the dashboard can always be reached there.
   if (!host.upstreams.empty() &&
       (host_name == "localhost" || host_name.find_first_not_of("0123456789._-") == std::string::npos))
-    return "can't have upstreams, since it leads to the dashboard; use a name such as wiki.localhost";
+    return "can't have upstreams because it is reserved for the dashboard; use a name such as wiki.localhost";
   if (registry.application_at(host.host) == name) return std::nullopt;
   if (host.host == dashboard_host(node.settings.values()))
-    return "is the dashboard's (public_url); an application needs a host of its own";
+    return "is used by the dashboard (public_url); an application needs its own host";
   // Some load balancers believe the port that a client names, which would let it choose the rules.
   const LoginHost* similar = host_named_in(node.state, host_name);
   const std::string owner(similar != nullptr ? registry.application_at(similar->host) : "");
   if (owner.empty() || owner == name) return std::nullopt;
-  return "belongs to the application " + owner +
-         (similar->host == host.host ? "" : ", with another port; each application needs a name of its own");
+  return "belongs to application " + owner +
+         (similar->host == host.host ? "" : " on a different port; each application needs its own host name");
 }
 
 }  // namespace
@@ -150,7 +150,7 @@ std::vector<LoginHost> check_hosts(json::Fields& in, const View& node, const std
       add_if_missing(host.upstreams, std::move(upstream));
     }
     std::optional<std::string> reason = normalize_host(host.host);
-    if (!reason && std::ranges::count(hosts, host.host, &LoginHost::host) > 0) reason = "is given twice";
+    if (!reason && std::ranges::count(hosts, host.host, &LoginHost::host) > 0) reason = "is listed twice";
     if (!reason) reason = host_conflict(node, name, host);
     if (reason) refuse_item(in, "host", host.host, *reason);
     hosts.push_back(std::move(host));

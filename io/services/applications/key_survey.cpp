@@ -106,9 +106,8 @@ Step survey_application(View& node, Call& call, Now) {
 const Operation kKeySurveyOperations[] = {
     {.route = contract::kSurveyApplication,
      .id = "applicationKeys",
-     .summary = "The 20 largest keys and the 20 longest queues of an application",
-     .description =
-         "It examines two million keys at most. Names are shown only to those who may read the keys.",
+     .summary = "List an application's 20 largest keys and 20 longest queues",
+     .description = "Scans at most two million keys. Key names are shown only to callers with read access.",
      .need = Need::kViewer,
      .programs = Programs::kAll,
      .query = {kConsistency, kMinRevision, kMaxStaleness},

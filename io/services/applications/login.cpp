@@ -28,10 +28,9 @@ bool is_printable_ascii(std::string_view text) {
 // For people, who see this if they use an old link or their browser refuses cookies. It doesn't redirect:
 // the browser could go round in circles.
 http::Response useless_code() {
-  http::Response response = login_page(
-      403, "Log in",
-      "<p>This login was used before, is too old, or began in another browser.</p><p><a href=\"/\">Log in "
-      "again</a></p>");
+  http::Response response = login_page(403, "Log in",
+                                       "<p>This login has expired, was already used or was started in "
+                                       "another browser.</p><p><a href=\"/\">Log in again</a></p>");
   response.problem = "useless_login_code";
   return response;
 }
@@ -52,11 +51,11 @@ Step make_code(View& node, Call& call, Now now) {
   contract::LoginReturn body;
   const auto check_body = [&](json::Fields& in) {
     if (in.has("challenge") && !auth::is_challenge(body.challenge))
-      in.error("challenge", "was not made by GET /auth/check");
+      in.error("challenge", "was not issued by GET /auth/check");
     if (in.has("url") && !is_applications(node, body.url))
       in.error("url",
-               "is not a page of an application, such as https://HOST/; see patronusctl app list and the "
-               "setting app_hosts");
+               "must be an application URL such as https://HOST/; see patronusctl app list and the app_hosts "
+               "setting");
   };
   if (auto problem = read_into(body, call, check_body)) return std::move(*problem);
   const auto& [challenge, url] = body;
@@ -147,27 +146,31 @@ Step exchange_code(View& node, Call& call, Now now) {
 const Operation kApplicationLoginOperations[] = {
     {.route = contract::kCreateLoginCode,
      .id = "createLoginCode",
-     .summary = "Creates the address that takes a user back to another application, logged in",
+     .summary = "Create a URL that logs the user in to an application and redirects back to it",
      .need = Need::kMember,
      .programs = Programs::kNone,
-     .results =
-         {{200,
-           "The address. It works once, within a minute, in the browser that began the login. Any other "
-           "browser uses it up."}},
+     .results = {{200,
+                  "The URL. It can be used once, within one minute, in the browser that started the login. "
+                  "Opening it in any other browser invalidates it."}},
      .handler = make_code},
     // Not HEAD, since this uses up a code.
     {.path = "/_patronus/login",
      .id = "applicationLogin",
-     .summary = "Exchanges a login code for the application's cookie, at the application's host",
+     .summary = "Exchange a login code for the application cookie, on the application's host",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .has_head = false,
-     .query = {{"code", kText, "From the address.", true}, {"to", kText, "The path to return to.", true}},
+     .query = {{"code", kText, "The login code from the URL.", true},
+               {"to", kText, "The path to return to.", true}},
      .results =
          {{302,
-           "Back to the page; logged in, unless another tab has replaced the attempt.",
+           "Redirects back to the page. The user is logged in unless another tab has superseded the attempt.",
            {{"Location"}, {"Set-Cookie"}}},
-          {403, "The code was used, is too old, or this browser began no login.", {}, kText, "text/html"}},
+          {403,
+           "The code has expired or was already used, or this browser did not start a login.",
+           {},
+           kText,
+           "text/html"}},
      .errors = {404, 409},
      .handler = exchange_code},
 };

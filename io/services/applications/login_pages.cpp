@@ -16,8 +16,8 @@ std::string application_host(const View& node, const http::Request& request) {
 
 Problem no_application() {
   return Problem::not_found("no_application",
-                            "this path is for load balancers of applications, which name the host in "
-                            "X-Forwarded-Host; see patronusctl app list and the setting app_hosts");
+                            "this path is for application load balancers, which send the host in "
+                            "X-Forwarded-Host; see patronusctl app list and the app_hosts setting");
 }
 
 std::string as_query_value(std::string_view text) { return percent_encoded(text, "/?=:,@"); }

@@ -68,15 +68,14 @@ Step end_application_sessions(std::vector<std::string> ids) {
                    const Problem problem = write_problem(result);
                    http::Response response =
                        with_logout_button(problem.status, "You may still be logged in",
-                                          "The reason: " + as_html(problem.detail) + ". Try again soon.");
+                                          "Reason: " + as_html(problem.detail) + ". Try again shortly.");
                    response.problem = problem.code;
                    return response;
                  }
                  if (!ids.empty()) return end_application_sessions(ids);
-                 return logged_out(
-                     "You are logged out",
-                     "Your session in this browser has ended: here, at the dashboard, and at all "
-                     "other applications that use this login.");
+                 return logged_out("You are logged out",
+                                   "This browser has been logged out of this application, the dashboard and "
+                                   "all other applications that use this login.");
                }};
 }
 
@@ -87,7 +86,7 @@ Step log_out_at_application(View& node, Call& call, Now) {
   if (!is_wanted_logout(request, host)) {
     http::Response response =
         with_logout_button(403, "Do you want to log out?",
-                           "Another page has sent you here, so your session has not been ended.");
+                           "You were sent here from another page, so you have not been logged out.");
     response.problem = "cross_origin";
     return response;
   }
@@ -95,18 +94,18 @@ Step log_out_at_application(View& node, Call& call, Now) {
   if (!ids.empty()) return end_application_sessions(std::move(ids));
   const std::string& dashboard = node.settings.values().public_url;
   return logged_out("You are not logged in here",
-                    "This browser has no login at this application. A session at the <a href=\"" + dashboard +
-                        "/\">dashboard</a>, if you have one, goes on.");
+                    "This browser is not logged in to this application. If you have a <a href=\"" +
+                        dashboard + "/\">dashboard</a> session, it is still active.");
 }
 
 const std::initializer_list<DeclaredResponse> kLogoutResults = {
-    {200, "The session has ended, or there was none.", {{"Set-Cookie"}}, kText, "text/html"},
-    {403, "Another site has caused the request. The page asks the user.", {}, kText, "text/html"}};
+    {200, "The session was revoked, or there was no session.", {{"Set-Cookie"}}, kText, "text/html"},
+    {403, "The request came from another site. The page asks the user to confirm.", {}, kText, "text/html"}};
 
 const Operation kApplicationLogoutOperations[] = {
     {.path = kApplicationLogoutPath,
      .id = "applicationLogoutLink",
-     .summary = "Ends the session of the application's cookie, at the application's host; for links",
+     .summary = "Log out of the application cookie's session, on the application's host (for links)",
      .writes = true,
      .ignores_query = true,
      .has_head = false,
@@ -117,7 +116,7 @@ const Operation kApplicationLogoutOperations[] = {
      .path = kApplicationLogoutPath,
      .id = "applicationLogout",
      .summary =
-         "Ends the session of the application's cookie, at the application's host; for forms and scripts",
+         "Log out of the application cookie's session, on the application's host (for forms and scripts)",
      .writes = true,
      .ignores_query = true,
      .results = kLogoutResults,

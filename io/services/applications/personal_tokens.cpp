@@ -60,14 +60,14 @@ std::vector<ChosenApplication> chosen_applications(json::Fields& in, const State
                                                    const Caller& caller,
                                                    const std::vector<std::string>& given) {
   std::vector<ChosenApplication> chosen;
-  if (given.empty() && !in.is_wrong("applications")) in.error("applications", "must name at least one");
+  if (given.empty() && !in.is_wrong("applications")) in.error("applications", "must not be empty");
   for (const std::string& typed : given) {
     std::string name = without_stray_spaces(typed);
     if (store.registry().application(name) == nullptr && !normalize_host(name))
       name = store.registry().application_at(name);
     const Application* application = store.registry().application(name);
     if (application == nullptr || !admits_anywhere(store, *application, caller)) {
-      in.error("applications", "has '" + typed + "', which is not a web application that you may open");
+      in.error("applications", "contains '" + typed + "', which is not a web application you have access to");
     } else if (std::ranges::count(chosen, name, &ChosenApplication::name) == 0) {
       chosen.push_back({name, application->created_wall_ms});
     }
@@ -85,7 +85,7 @@ Step create_personal_token(AccountService& node, Call& call, Now now) {
     token.applications = chosen_applications(in, store, caller, wanted.applications);
     // The cluster learns only at a login that the provider has taken a user's rights away.
     if (user.login.provider && wanted.ttl_seconds.value_or(0) > limits::kPersonalTokenSeconds)
-      in.error("ttl_seconds", "must be at most 30 days for a user of single sign-on");
+      in.error("ttl_seconds", "must be at most 30 days for single sign-on users");
   };
   if (auto problem = read_into(wanted, call, check)) return std::move(*problem);
   if (auto problem = refuse_old_login(node, caller, now)) return std::move(*problem);
@@ -102,9 +102,9 @@ Step create_personal_token(AccountService& node, Call& call, Now now) {
       AddPersonalTokenOp{caller.user, std::move(token)}, UserRole::kMember,
       [body](const WriteResult& result, Now) -> Step {
         if (result.outcome == Outcome::kLimitReached) {
-          return Problem::conflict("too_many_tokens", "you have " +
+          return Problem::conflict("too_many_tokens", "you have reached the limit of " +
                                                           std::to_string(limits::kPersonalTokensMax) +
-                                                          " personal tokens; revoke one that you don't use");
+                                                          " personal tokens; revoke one you no longer use");
         }
         return result.outcome == Outcome::kOk ? Step(respond_with(body, 201)) : account_problem(result);
       });
@@ -112,7 +112,7 @@ Step create_personal_token(AccountService& node, Call& call, Now now) {
 
 Step revoke_personal_token(AccountService& node, Call& call, Now) {
   if (const auto unexpected = no_body(call.request)) return *unexpected;
-  const auto no_token = [] { return Problem::not_found("not_found", "there is no such personal token"); };
+  const auto no_token = [] { return Problem::not_found("not_found", "personal token not found"); };
   const Caller& caller = *call.caller;
   const std::string& id = call.request.path_param("id");
   const User* owner = node.state.accounts().user_of_personal_token(id);
@@ -128,27 +128,27 @@ Step revoke_personal_token(AccountService& node, Call& call, Now) {
 const Operation kPersonalTokenOperations[] = {
     {.route = contract::kListPersonalTokens,
      .id = "personalTokens",
-     .summary = "The caller's personal tokens, without their secrets",
+     .summary = "List the caller's personal tokens, without their secrets",
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The oldest first."}},
+     .results = {{200, "The tokens, oldest first."}},
      .handler = list_personal_tokens},
     {.route = contract::kCreatePersonalToken,
      .id = "createPersonalToken",
-     .summary = "Creates a token that stands for the caller at some web applications",
+     .summary = "Create a personal token that authenticates as the caller to selected web applications",
      .description = kNeedsFreshLogin,
      .need = Need::kMember,
      .programs = Programs::kNone,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kPersonalTokens,
      .writes = true,
-     .results = {{201, "The token. Its secret is shown only now."}},
+     .results = {{201, "The token. Its secret is shown only once."}},
      .errors = {409},
      .handler = create_personal_token},
     {.route = contract::kRevokePersonalToken,
      .id = "revokePersonalToken",
-     .summary = "Revokes a personal token of the caller; an administrator may revoke anybody's",
+     .summary = "Revoke one of the caller's personal tokens; administrators can revoke any user's token",
      .need = Need::kMember,
      .freshness = Freshness::kCaughtUp,
      .writes = true,

@@ -32,7 +32,7 @@ struct Recheck {
   std::vector<uint64_t> refused = {};
 
   Object table() {
-    return {{"refused", refused, "The numbers of the lines, from 1, whose connections must end."}};
+    return {{"refused", refused, "The line numbers (starting at 1) of the connections that must be closed."}};
   }
 };
 
@@ -96,13 +96,14 @@ bool must_end(View& node, const OpenConnection& connection, Now now) {
 
 Step recheck(View& node, Call& call, Now now) {
   if (call.request.header("x-forwarded-for") != nullptr)
-    return Problem::forbidden("forbidden", "only a load balancer may ask this, on its own behalf");
+    return Problem::forbidden("forbidden",
+                              "only a load balancer can make this request, and only on its own behalf");
   if (auto problem = refuse_untrusted_balancer(node, call)) return *problem;
   if (!node.gateway.vouches(now)) return cannot_vouch();
   std::string_view lines = call.request.body;
   if (lines.size() > limits::kRecheckBytesMax) {
     return Problem::too_large(
-        "body_too_large", "this path takes at most " + std::to_string(limits::kRecheckBytesMax) + " bytes");
+        "body_too_large", "this path accepts at most " + std::to_string(limits::kRecheckBytesMax) + " bytes");
   }
   Recheck result;
   for (uint64_t number = 1; !lines.empty(); ++number) {
@@ -117,13 +118,12 @@ const Operation kRecheckOperations[] = {
     {.method = http::Method::kPost,
      .path = "/_patronus/recheck",
      .id = "recheck",
-     .summary = "Which open connections to applications have lost their right, for the shipped HAProxy",
-     .description =
-         "Only for a trusted proxy, in a request without X-Forwarded-For. Each line describes a connection "
-         "by "
-         "seven words: the check's X-Patronus-Pass, the host, the methods with commas between them, the "
-         "client's IP address, the role and the group of the check's query, and the path. A missing word is "
-         "-. The role is routed if the check has named the upstream. Malformed lines are ignored.",
+     .summary = "Find open application connections that are no longer authorised, for the bundled HAProxy",
+     .description = "Accepted only from a trusted proxy, in a request without X-Forwarded-For. Each line "
+                    "describes one connection in seven fields: the X-Patronus-Pass returned by the check, "
+                    "the host, the comma-separated methods, the client's IP address, the role and the group "
+                    "from the check's query, and the path. Use - for a missing field. The role is routed if "
+                    "the check returned the upstream. Malformed lines are ignored.",
      .freshness = Freshness::kCaughtUp,
      .body = {.schema = kText, .media_type = "text/plain", .is_large = true},
      .results = {{200, "All other connections may stay open.", {}, object<Recheck>()}},
@@ -144,8 +144,8 @@ std::optional<Problem> refuse_untrusted_balancer(const View& node, const Call& c
   if (peer && node.settings.values().trusted_proxies.contains(*peer)) return std::nullopt;
   return Problem::forbidden(
       "untrusted_balancer",
-      "the nodes tell an application's servers and connections only to load balancers that "
-      "they trust; an administrator adds this one's address to the setting trusted_proxies");
+      "application servers and connections are disclosed only to trusted load balancers; an administrator "
+      "can add this load balancer's address to the trusted_proxies setting");
 }
 
 std::span<const Operation> application_recheck_operations() { return kRecheckOperations; }
