@@ -15,7 +15,7 @@ Step await_result(BackupService& node, uint64_t ticket, Instant until, TakeResul
                  const archive::JobResult taken =
                      result != nullptr
                          ? *result
-                         : archive::JobResult{ticket, Error::temporary("it did not respond in time")};
+                         : archive::JobResult{ticket, Error::temporary("the request timed out")};
                  node.archiver.forget(ticket);
                  if (result == nullptr && reason != Pause::Reason::kProgress) return archive_busy();
                  return then(taken, later);
@@ -25,7 +25,7 @@ Step await_result(BackupService& node, uint64_t ticket, Instant until, TakeResul
 }  // namespace
 
 Problem archive_busy() {
-  return Problem::unavailable("archive_busy", "this node can't ask the archive at the moment; try again");
+  return Problem::unavailable("archive_busy", "this node can't query the archive right now; try again");
 }
 
 Step ask_target(BackupService& node, const StoredTarget& target, archive::Task&& task, Now now,

@@ -23,8 +23,9 @@ constexpr Duration kChangesByDefault = std::chrono::minutes(10);
 Checked<StoredTarget> target_named(const BackupService& node, const std::string& name) {
   if (const StoredTarget* found = node.archiver.find_target(name)) return *found;
   return Problem::not_found(
-      "no_archive", name.empty() ? "this node has no archive; set one with patronusctl backup set"
-                                 : "there is no target " + name + "; patronusctl backup status lists them");
+      "no_archive", name.empty()
+                        ? "this node has no archive; configure one with patronusctl backup set"
+                        : "unknown target " + name + "; run patronusctl backup status to list the targets");
 }
 
 std::string caller_name(const StateView& state, const std::string& id) {
@@ -41,13 +42,13 @@ Checked<archive::ChangeQuery> change_query(const BackupService& node, const http
     const std::optional<int64_t> time = parse_time(*text);
     if (!time)
       return Problem::bad_request(
-          "bad_time", std::string(name) + " is no time; use RFC 3339, such as 2026-03-01T12:00:00Z");
+          "bad_time", std::string(name) + " must be an RFC 3339 timestamp, such as 2026-03-01T12:00:00Z");
     if (name == "since") query.since_ms = *time;
     if (name == "until") query.until_ms = time;
   }
   if (const std::string* cursor = request.param("cursor")) {
     const int64_t after = exact_number(*cursor).value_or(0);
-    if (after <= 0) return Problem::bad_request("bad_cursor", "cursor must be that of the previous page");
+    if (after <= 0) return Problem::bad_request("bad_cursor", "cursor must come from the previous page");
     query.after = Index{static_cast<uint64_t>(after)};
     // The default would move on between two pages.
     if (request.param("since") == nullptr) query.since_ms = 0;
@@ -63,7 +64,7 @@ Step list_changes(BackupService& node, Call& call, Now now) {
   return ask_target(
       node, target, std::move(query), now, [&node](const archive::JobResult& result, Now) -> Step {
         if (const auto* failure = std::get_if<Error>(&result.value))
-          return Problem::conflict("archive_failed", "the archive can't be read: " + failure->message);
+          return Problem::conflict("archive_failed", "can't read the archive: " + failure->message);
         const auto& page = std::get<archive::ChangePage>(result.value);
         contract::Slice<contract::ArchivedChange> body{
             .cursor = page.cursor ? std::to_string(page.cursor.value) : ""};
@@ -124,7 +125,7 @@ std::optional<contract::ArchiveStatus> missing_from_archive(const BackupService&
 Step start_replay(BackupService& node, const WantedReplay& wanted, Now now) {
   if (replay_status(node).state == "running")
     return Problem::conflict("replay_under_way",
-                             "this node is replaying its archive already; wait until that ends");
+                             "this node is already replaying its archive; wait for the replay to finish");
   const std::optional<contract::ArchiveStatus> behind = missing_from_archive(node, wanted);
   if (behind && now.mono < wanted.until) {
     return Pause{now.mono + kAnswerPoll, [&node, wanted](Pause::Reason reason, Now later) -> Step {
@@ -134,9 +135,9 @@ Step start_replay(BackupService& node, const WantedReplay& wanted, Now now) {
   }
   if (behind && (wanted.point.at_ms || wanted.point.revision))
     return Problem::conflict("archive_behind", "the archive at " + behind->name +
-                                                   " reaches only to revision " +
+                                                   " only extends to revision " +
                                                    std::to_string(behind->revision.value) +
-                                                   "; patronusctl backup status says why");
+                                                   "; run patronusctl backup status for details");
   const std::optional<uint64_t> ticket = node.archiver.ask(wanted.target, archive::Replay{wanted.point});
   if (!ticket) return archive_busy();
   node.archiver.forget(std::exchange(node.replay_ticket, *ticket));
@@ -153,11 +154,11 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
   if (!body.at.empty() && body.at != "latest") {
     point.at_ms = parse_time(body.at);
     if (!point.at_ms)
-      return Problem::invalid("bad_time", "at is no time; use RFC 3339, such as 2026-03-01T12:00:00Z");
-    if (point.revision) return Problem::invalid("bad_time", "give either at or revision");
+      return Problem::invalid("bad_time", "at must be an RFC 3339 timestamp, such as 2026-03-01T12:00:00Z");
+    if (point.revision) return Problem::invalid("bad_time", "specify either at or revision, not both");
     if (*point.at_ms > node.cluster_stamp(now).wall_ms)
       return Problem::invalid("bad_time", rfc3339(*point.at_ms) +
-                                              " is in the future: the cluster's clock shows " +
+                                              " is in the future: the current cluster time is " +
                                               rfc3339(node.cluster_stamp(now).wall_ms));
   }
   StoredTarget target = TRY(target_named(node, body.target));
@@ -170,34 +171,33 @@ Step begin_replay(BackupService& node, Call& call, Now now) {
 const Operation kArchiveOperations[] = {
     {.route = contract::kListArchivedChanges,
      .id = "backupLog",
-     .summary = "The changes in the archive by time, caller and namespace, the oldest first",
-     .description = "A page may be empty although a cursor follows.",
+     .summary = "List archived changes by time, caller and namespace, oldest first",
+     .description = "A page may be empty and still have a cursor.",
      .need = Need::kAdmin,
-     .query = {{"since", kText, "A time in RFC 3339. Default: ten minutes ago."},
-               {"until", kText, "A time in RFC 3339. Default: the end of the archive."},
-               {"namespace", kText, "Only changes of this namespace."},
-               {"target", kText, "Its name. Default: the working one that reaches furthest back."},
+     .query = {{"since", kText, "An RFC 3339 timestamp. Default: ten minutes ago."},
+               {"until", kText, "An RFC 3339 timestamp. Default: the end of the archive."},
+               {"namespace", kText, "Filter by namespace."},
+               {"target", kText, "The target name. Default: the healthy target with the longest history."},
                kCursor},
-     .results = {{200, "A page."}},
+     .results = {{200, "A page of changes."}},
      .errors = {404, 409},
      .handler = list_changes},
     {.route = contract::kGetReplay,
      .id = "replayStatus",
-     .summary = "The progress or the result of this node's last replay",
+     .summary = "Get the progress or result of this node's last replay",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{200, "Its state."}},
+     .results = {{200, "The replay status."}},
      .handler = get_replay},
     {.route = contract::kBeginReplay,
      .id = "replay",
-     .summary =
-         "Replays the archive to a time or a revision, and keeps that state as a snapshot on this node",
+     .summary = "Replay the archive up to a time or revision and save the result as a snapshot on this node",
      .description =
-         "It changes nothing in the cluster. POST /api/v1/snapshots/restore restores the snapshot.",
+         "Does not modify the cluster. Use POST /api/v1/snapshots/restore to restore the snapshot.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{202, "It has begun; GET shows its progress."}},
+     .results = {{202, "The replay has started; use GET to follow its progress."}},
      .errors = {404, 409},
      .handler = begin_replay},
 };

@@ -69,22 +69,22 @@ std::string ArchiveUsage::cache_warning(const Registry& registry, Instant now) c
   }
   if (cached <= all / 2) return "";
   const auto largest = std::ranges::max_element(caches, {}, [](const auto& one) { return one.second; });
-  return "caches, above all " + largest->first + ", cause " + std::to_string(100 * cached / all) +
+  return "caches, mainly " + largest->first + ", account for " + std::to_string(100 * cached / all) +
          " % of the " + rounded_size(month_bytes) +
-         " that are uploaded in a month. Every write is archived, so shorten the retention, or move the "
-         "cache to a cluster without an archive";
+         " uploaded per month. Every write is archived, so shorten the retention or move the cache to a "
+         "cluster without an archive";
 }
 
 std::string versions_warning(const std::string& target) {
-  return "the bucket of " + target +
-         " has versioning or Object Lock, so deleted objects still take space; add a lifecycle rule that "
-         "expires noncurrent versions";
+  return "the bucket for " + target +
+         " has versioning or Object Lock enabled, so deleted objects still use space; add a lifecycle rule "
+         "that expires noncurrent versions";
 }
 
 std::string append_only_warning(const std::string& target, const std::string& refusal) {
-  return "the cluster may not delete at " + target +
-         ", so retention and merging are off; let the storage expire objects that are two days older than "
-         "the retention (" +
+  return "the cluster is not permitted to delete objects at " + target +
+         ", so retention and merging are disabled; configure the storage to expire objects two days after "
+         "the retention period (" +
          refusal + ")";
 }
 

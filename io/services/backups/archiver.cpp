@@ -148,7 +148,7 @@ void Archiver::take_result(archive::JobResult&& result, const ArchivedNode& node
 uint64_t Archiver::submit(const StoredTarget& target, uint32_t lane, archive::Task&& task) {
   const uint64_t ticket = next_ticket_++;
   if (keys_.empty() || !target.credentials) {
-    take({ticket, Error::denied("this node does not have the cluster secret that the state names")});
+    take({ticket, Error::denied("this node does not have the active cluster secret")});
   } else {
     view_.ports.run_archive_job(
         {ticket, lane, target.target, *target.credentials, cluster_, view_.self, keys_, std::move(task)});
@@ -162,7 +162,7 @@ void Archiver::log_problem(Destination& destination) {
   if (std::exchange(destination.has_problem, !problem.empty()) == !problem.empty()) return;
   view_.ports.log(
       {NoticeKind::kOperator,
-       problem.empty() ? "the archive at " + destination.stored.target.name + " works again" : problem});
+       problem.empty() ? "the archive at " + destination.stored.target.name + " has recovered" : problem});
 }
 
 void Archiver::follow_record(Destination& destination, const ArchivedNode& node) {

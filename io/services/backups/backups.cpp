@@ -42,14 +42,14 @@ int64_t keys_covered_ms(const backup::TargetReport& target, const Archives& arch
 // What is wrong with one target; empty if all is well.
 std::string problem_of(const backup::TargetReport& target, const backup::Report& report,
                        const Archives& archives, int64_t now_ms) {
-  if (target.covered_ms == 0) return "nothing has been copied to " + target.name + " yet";
+  if (target.covered_ms == 0) return "nothing has been backed up to " + target.name + " yet";
   const int64_t lag_ms = now_ms - target.covered_ms;
   if (lag_ms > in_ms(limits::kBackupLagMax))
-    return "the copy at " + target.name + " is " + std::to_string(lag_ms / 1000) + " s behind";
+    return "the backup at " + target.name + " lags by " + std::to_string(lag_ms / 1000) + " s";
   if (!target.state_fault.empty()) return target.name + ": " + target.state_fault;
   if (const int64_t keys_ms = keys_covered_ms(target, archives);
       keys_ms != 0 && now_ms - keys_ms > in_ms(limits::kBackupKeysAgeMax))
-    return "the keys at " + target.name + " are as of " + rfc3339(keys_ms);
+    return "keys have not been backed up to " + target.name + " since " + rfc3339(keys_ms);
   for (const backup::VerifyReport& verified : report.verified) {
     if (verified.target == target.name && !verified.ok)
       return "a test restore from " + target.name + " failed: " + verified.detail;
@@ -60,13 +60,13 @@ std::string problem_of(const backup::TargetReport& target, const backup::Report&
 // Why nothing is copied; empty if the process that copies works.
 std::string process_problem(const BackupView& view, int64_t now_ms) {
   if (!expects_copies(view, now_ms)) return "";
-  if (!view.report) return "nobody copies this node's data off site: run patronusctl backup set TARGET";
+  if (!view.report) return "this node has no off-site backup: run patronusctl backup set TARGET";
   const backup::Report& report = *view.report;
   if (!is_heard(view, now_ms))
-    return "patronusctl backup run, which copies this node's database, has not been heard since " +
+    return "patronusctl backup run, which backs up this node's database, has not reported since " +
            rfc3339(report.at_ms);
   if (!report.detail.empty()) return report.detail;
-  return report.runs ? "" : "Litestream does not run";
+  return report.runs ? "" : "Litestream is not running";
 }
 
 // What is wrong with the first target that has a problem.
@@ -127,8 +127,7 @@ void add_backups(contract::NodeReport& report, const BackupView& view, int64_t n
     first(report.archive_alarm, archive.alarm);
     if (const int64_t end_ms = archive.last_gap_before.unix_ms;
         end_ms != 0 && cluster_ms - end_ms < kGapShownMs)
-      first(report.archive_gap,
-            "the archive at " + archive.name + " has a gap that ends at " + rfc3339(end_ms));
+      first(report.archive_gap, "the archive at " + archive.name + " has a gap ending at " + rfc3339(end_ms));
   }
   report.has_backups = has_backups(view);
   // A cluster without off-site copies may want none.
@@ -252,17 +251,19 @@ Step verify_backup(BackupService& node, Call&, Now now) {
 const Operation kBackupOperations[] = {
     {.route = contract::kGetBackupStatus,
      .id = "backupStatus",
-     .summary = "The archives as this node sees them, and the off-site copies of its database",
-     .description = "`patronusctl backup run` beside this node reports the copies. Each node has its own.",
+     .summary = "Get the status of this node's archives and off-site database backups",
+     .description = "Backups are reported by the `patronusctl backup run` process alongside this node. Each "
+                    "node has its own backups.",
      .need = Need::kViewer,
      .is_diagnostic = true,
      .query = {kAboutNode},
-     .results = {{200, "Their state."}},
+     .results = {{200, "The backup status."}},
      .handler = get_backup_status},
     {.route = contract::kBackUpNow,
      .id = "backupNow",
-     .summary = "Copies everything that this node has written so far to all targets",
-     .description = "Done once `now.request` in the status is at least the number in the response.",
+     .summary = "Back up everything this node has written so far to all targets",
+     .description =
+         "The backup is complete once `now.request` in the status reaches the number in the response.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
@@ -270,11 +271,9 @@ const Operation kBackupOperations[] = {
      .handler = back_up_now},
     {.route = contract::kVerifyBackup,
      .id = "backupVerify",
-     .summary =
-         "Replays each archive, restores each copy of the database, and compares them with the node's data",
-     .description =
-         "Done once `verify.request` in the status is at least the number in the response. `verified` of "
-         "each archive and target has the result.",
+     .summary = "Replay each archive, restore each database backup and compare them with the node's data",
+     .description = "Verification is complete once `verify.request` in the status reaches the number in the "
+                    "response. The result is in the `verified` field of each archive and target.",
      .need = Need::kAdmin,
      .query = {kAboutNode},
      .results = {{202, "Requested."}},

@@ -70,7 +70,7 @@ Step record_kit_as(std::string_view key, BackupService& node, Call& call, Now no
   if (auto problem = read_into(body, call, nullptr, {8 * limits::kKiB})) return *problem;
   const KitRecord record{body.fingerprint, body.secrets, node.cluster_stamp(now).wall_ms, body.restore_ms};
   if (const std::string reason = why_outdated(record, node.archiver.kit_targets(), node); !reason.empty())
-    return Problem::conflict("kit_outdated", "this kit is outdated: " + reason);
+    return Problem::conflict("kit_outdated", "this recovery kit is outdated: " + reason);
   return write_settings_key(node.state, call, kArchiveNamespace, std::string(key), serialized(record),
                             [&node](const Record&) -> Step { return kit_response(node); });
 }
@@ -78,30 +78,30 @@ Step record_kit_as(std::string_view key, BackupService& node, Call& call, Now no
 const Operation kKitOperations[] = {
     {.route = contract::kGetKit,
      .id = "recoveryKit",
-     .summary = "Whether the recovery kit is up to date and tested, and what a new one needs",
+     .summary = "Check whether the recovery kit is current and tested, and get the inputs for a new kit",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Fingerprints, and no secrets."}},
+     .results = {{200, "Fingerprints only; no secrets are returned."}},
      .handler = +[](BackupService& node, Call&, Now) -> Step { return kit_response(node); }},
     {.route = contract::kRecordKit,
      .id = "recordRecoveryKit",
-     .summary = "Records that `patronusctl backup kit` has written a kit",
+     .summary = "Record that `patronusctl backup kit` has written a recovery kit",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "It is recorded."}},
+     .results = {{200, "Recorded."}},
      .errors = {409},
      .handler =
          +[](BackupService& node, Call& call, Now now) { return record_kit_as(kKitKey, node, call, now); }},
     {.route = contract::kRecordDrill,
      .id = "recordDrill",
-     .summary = "Records that `patronusctl backup drill` has restored the cluster from a kit",
+     .summary = "Record that `patronusctl backup drill` has restored the cluster from a recovery kit",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "It is recorded."}},
+     .results = {{200, "Recorded."}},
      .errors = {409},
      .handler =
          +[](BackupService& node, Call& call, Now now) { return record_kit_as(kDrillKey, node, call, now); }},
@@ -117,7 +117,7 @@ std::optional<KitRecord> kit_record(const StateView& state, std::string_view key
 std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets, const View& node) {
   if (targets.empty() || node.crypto.lacks_active()) return "";
   if (const std::string& active = node.crypto.record().active; std::ranges::count(kit.secrets, active) == 0)
-    return "it lacks the cluster secret " + active + ", which encrypts the archive";
+    return "it does not contain cluster secret " + active + ", which encrypts the archive";
   const std::string present = kit_fingerprint(targets, node);
   if (kit.fingerprint == present) return "";
   return kit.fingerprint.starts_with(present.substr(0, present.find('.')))

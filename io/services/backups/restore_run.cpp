@@ -26,35 +26,35 @@ bool is_for_now(Outcome outcome) {
 std::string reason_of(Outcome outcome) {
   switch (outcome) {
     case Outcome::kNoLeader:
-      return "no leader took the writes for too long";
+      return "timed out waiting for a leader to accept the writes";
     case Outcome::kMaybeApplied:
-      return "the writes were not confirmed for too long";
+      return "timed out waiting for the writes to be confirmed";
     case Outcome::kBusy:
-      return "the writes were refused for too long, for there were too many";
+      return "timed out because the cluster is too busy to accept the writes";
     case Outcome::kFull:
-      return "the log has no room: the disks of a majority are full, or checkpoints fail";
+      return "the log is out of space: a majority of nodes have full disks, or checkpoints are failing";
     case Outcome::kRestoreLeft:
-      return "what is left of a former restore was not dropped in time";
+      return "timed out waiting for a previous restore to be cleaned up";
     case Outcome::kOutOfOrder:
-      return "pieces got into the log out of their order for too long";
+      return "timed out because chunks kept reaching the log out of order";
     case Outcome::kRestoreUnderWay:
-      return "another restore is under way";
+      return "another restore is in progress";
     case Outcome::kRestoreOver:
-      return "it was given up, since the log heard nothing of it for too long";
+      return "the restore was aborted after being idle for too long";
     case Outcome::kNotFound:
-      return "another restore has taken its place";
+      return "the restore was superseded by another restore";
     case Outcome::kMismatch:
-      return "what was staged is not what the snapshot holds; nothing was replaced";
+      return "the staged data does not match the snapshot; nothing was replaced";
     case Outcome::kQuotaExceeded:
-      return "with the snapshot's keys the state would outgrow its quota; nothing was replaced";
+      return "the snapshot's keys would exceed the cluster quota; nothing was replaced";
     case Outcome::kExists:
-      return "the destination has become more open than the original; nothing was replaced";
+      return "the destination now allows broader access than the original; nothing was replaced";
     case Outcome::kUnauthorized:
-      return "the session of whoever asked for it has ended";
+      return "the requesting user's session is no longer valid";
     case Outcome::kForbidden:
-      return "whoever asked for it is an administrator no longer";
+      return "the requesting user is no longer an administrator";
     default:
-      return "the snapshot's keys can't be staged";
+      return "failed to stage the snapshot's keys";
   }
 }
 
@@ -192,11 +192,10 @@ void RestoreRun::give_up_if_stuck(Instant now) {
   const bool is_stuck = now - last_step_ >= limits::kRestorePatience && !window_.empty();
   if (!is_stuck) return;
   if (stage_ == Stage::kFinishing)
-    return fail(
-        Outcome::kMaybeApplied,
-        "it is not known whether the last entry got into the log; look at GET /api/v1/snapshots/restore",
-        now);
-  fail(Outcome::kMaybeApplied, "the cluster took no writes of it for too long", now);
+    return fail(Outcome::kMaybeApplied,
+                "the final entry may or may not have been committed; check GET /api/v1/snapshots/restore",
+                now);
+  fail(Outcome::kMaybeApplied, "timed out waiting for the cluster to accept the writes", now);
 }
 
 Instant RestoreRun::deadline() const {

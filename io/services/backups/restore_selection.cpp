@@ -30,31 +30,31 @@ uint64_t saved_keys(const SnapshotContent& content, const std::string& ns) {
 }
 
 Problem not_in_snapshot(const std::string& what) {
-  return Problem::invalid("not_in_snapshot",
-                          "the snapshot has no keys to restore for " + what +
-                              ", so nothing is changed; check the name, or delete its present keys with "
-                              "patronusctl namespace clear");
+  return Problem::invalid("not_in_snapshot", "the snapshot contains no keys to restore for " + what +
+                                                 ", so nothing was changed; check the name, or delete its "
+                                                 "current keys with patronusctl namespace clear");
 }
 
 }  // namespace
 
 Checked<RestoreSelection> selection_of(const contract::RestoreRequest& request, const StateView& store) {
   const auto invalid = [](std::string why) { return Problem::invalid("bad_selection", std::move(why)); };
-  if (request.namespaces && request.app) return invalid("name either namespaces or an app, not both");
+  if (request.namespaces && request.app) return invalid("specify either namespaces or app, not both");
   if (request.namespaces && request.namespaces->empty())
-    return invalid("namespaces is empty; leave it out to restore everything");
+    return invalid("namespaces must not be empty; omit it to restore everything");
   if (request.as && !request.app && (!request.namespaces || request.namespaces->size() != 1))
-    return invalid("another name (as) needs exactly one namespace, or an app");
+    return invalid("restoring under a different name (as) requires exactly one namespace or an app");
   RestoreSelection selection;
   if (request.app) selection.push_back({*request.app, copy_of(*request.app, request)});
   for (const std::string& ns : request.namespaces.value_or(std::vector<std::string>{}))
     selection.push_back({ns, request.as.value_or(ns)});
   if (auto fault = selection_fault(selection)) return invalid(std::move(*fault));
   if (selection.empty() || store.version() >= protocol::kPartialRestores) return selection;
-  return Problem::conflict("upgrade_pending",
-                           "a restore of some namespaces needs cluster version " +
-                               std::to_string(protocol::kPartialRestores) + ", and this cluster has " +
-                               std::to_string(store.version()) + "; finish the upgrade of all nodes first");
+  return Problem::conflict("upgrade_pending", "restoring individual namespaces requires cluster version " +
+                                                  std::to_string(protocol::kPartialRestores) +
+                                                  ", but this cluster is at version " +
+                                                  std::to_string(store.version()) +
+                                                  "; finish upgrading all nodes first");
 }
 
 Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
@@ -68,11 +68,11 @@ Checked<RestoreSelection> selection_in(const contract::RestoreRequest& request,
       selection.push_back({ns, to});
     } else if (saved_keys(content, ns) > 0) {
       return Problem::conflict("namespace_taken",
-                               "the namespace " + to + " belongs to the application " + std::string(owner) +
-                                   ", so nothing is changed; restore under another name (as)");
+                               "namespace " + to + " belongs to application " + std::string(owner) +
+                                   ", so nothing was changed; restore under a different name (as)");
     }
   }
-  if (selection.empty()) return not_in_snapshot("the application " + *request.app);
+  if (selection.empty()) return not_in_snapshot("application " + *request.app);
   if (auto fault = selection_fault(selection)) return Problem::invalid("bad_selection", std::move(*fault));
   return selection;
 }
@@ -81,22 +81,21 @@ std::optional<Problem> check_selection(const contract::RestoreRequest& request,
                                        const RestoreSelection& selection, const SnapshotContent& content,
                                        const StateView& store) {
   // Most databases of an application are empty.
-  if (request.app && content.keys == 0) return not_in_snapshot("the application " + *request.app);
+  if (request.app && content.keys == 0) return not_in_snapshot("application " + *request.app);
   size_t configured = store.registry().configured().size();
   for (const RestoredNamespace& one : selection) {
-    if (!request.app && saved_keys(content, one.from) == 0)
-      return not_in_snapshot("the namespace " + one.from);
+    if (!request.app && saved_keys(content, one.from) == 0) return not_in_snapshot("namespace " + one.from);
     if (const auto why = check_exposure(one, content.selected_settings, store.kv())) {
       return Problem::conflict("destination_more_open",
-                               "the copy would be more open than the original: " + *why +
-                                   "; choose a name that nobody uses, and give access afterwards");
+                               "the copy would allow broader access than the original: " + *why +
+                                   "; choose an unused name and grant access afterwards");
     }
     const bool gets_settings = restored_settings(one, content.selected_settings, store.kv()).has_value();
     if (gets_settings && ++configured > limits::kConfiguredNamespacesMax) {
-      return Problem::conflict("limit_reached", "at most " +
-                                                    std::to_string(limits::kConfiguredNamespacesMax) +
-                                                    " namespaces have settings, and " + one.to +
-                                                    " needs some; patronusctl namespace remove frees one");
+      return Problem::conflict("limit_reached",
+                               "at most " + std::to_string(limits::kConfiguredNamespacesMax) +
+                                   " namespaces can have settings, and " + one.to +
+                                   " would exceed that limit; free a slot with patronusctl namespace remove");
     }
   }
   return std::nullopt;

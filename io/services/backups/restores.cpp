@@ -68,7 +68,7 @@ void put_left_out(auto& body, const KeysLeftOut& left_out) {
 std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
   contract::RestoreRequest wish;
   if (auto wrong = read_into(wish, call, nullptr, {limits::kOperatorBodyBytesMax})) return wrong;
-  if (!is_snapshot_id(wish.id)) return Problem::invalid("bad_snapshot", "id is not the name of a snapshot");
+  if (!is_snapshot_id(wish.id)) return Problem::invalid("bad_snapshot", "id is not a valid snapshot name");
   if (auto wrong = obstacle(now)) return wrong;
   RestoreSelection selection = TRY(selection_of(wish, node_.store()));
   asked_ = Asked{call.id, call.origin, *call.caller, std::move(wish)};
@@ -87,8 +87,8 @@ std::optional<Problem> RestoreHandler::begin(const Call& call, Now now) {
 
 std::optional<Problem> RestoreHandler::obstacle(Now now) const {
   if (asked_) {
-    return Problem::conflict("restore_under_way", "this node already restores snapshot " + asked_->wish.id +
-                                                      " for user " + asked_->caller.user +
+    return Problem::conflict("restore_under_way", "this node is already restoring snapshot " +
+                                                      asked_->wish.id + " for user " + asked_->caller.user +
                                                       "; see GET /api/v1/snapshots/restore");
   }
   const Staging& staging = node_.store().staging();
@@ -96,7 +96,7 @@ std::optional<Problem> RestoreHandler::obstacle(Now now) const {
   if (!last || last->stage != RestoreStage::kStaging || staging.is_idle(node_.raft().lease_ms(now)))
     return std::nullopt;
   return Problem::conflict("restore_under_way",
-                           "another restore, of snapshot " + name_of(last->begun) + ", is under way since " +
+                           "a restore of snapshot " + name_of(last->begun) + " has been in progress since " +
                                rfc3339(last->began_wall_ms) +
                                (last->by.empty() ? "" : ", started by user " + last->by));
 }
@@ -136,10 +136,10 @@ bool RestoreHandler::snapshot_answered(SnapshotAnswer& answer, Now now) {
   }
   reading_begun_ = true;
   if (!answer.failure.empty() || !answer.damage.empty()) {
-    run_->source_failed(answer.failure.empty() ? "the snapshot is damaged: " + answer.damage : answer.failure,
+    run_->source_failed(answer.failure.empty() ? "the snapshot is corrupt: " + answer.damage : answer.failure,
                         now.mono);
   } else if (answer.found.empty()) {
-    run_->source_failed("the snapshot is gone from this node", now.mono);
+    run_->source_failed("the snapshot no longer exists on this node", now.mono);
   } else {
     run_->set_preparing(node_.store().is_restore_behind());
     run_->piece(Blob(std::move(answer.bytes)), answer.rows, answer.at_end, now.mono);
@@ -156,14 +156,14 @@ void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
   if (!looked.damage.empty()) {
     return answer(
         problem_response(Problem::invalid("damaged_snapshot",
-                                          "snapshot " + asked_->wish.id + " is not sound: " + looked.damage),
+                                          "snapshot " + asked_->wish.id + " is not valid: " + looked.damage),
                          origin));
   }
   if (looked.found.empty()) {
     return answer(problem_response(
         Problem::not_found("no_such_snapshot",
-                           "this node keeps no snapshot " + asked_->wish.id +
-                               "; GET /api/v1/snapshots lists what it keeps, and PUT brings one here"),
+                           "this node does not have snapshot " + asked_->wish.id +
+                               "; list its snapshots with GET /api/v1/snapshots, or upload one with PUT"),
         origin));
   }
   if (!looked.at_end || !looked.content) return;
@@ -188,10 +188,10 @@ void RestoreHandler::checked(const SnapshotAnswer& looked, Now now) {
 std::optional<Problem> RestoreHandler::misfit(const SnapshotContent& content) const {
   if (is_own(content.cluster) || asked_->wish.other_cluster)
     return check_selection(asked_->wish, target_.selection, content, node_.store());
-  return Problem::conflict("other_cluster", "the snapshot is of cluster " + content.cluster.hex() +
-                                                " and this is cluster " +
+  return Problem::conflict("other_cluster", "the snapshot is from cluster " + content.cluster.hex() +
+                                                ", but this is cluster " +
                                                 node_.raft().hard_state().cluster_id.hex() +
-                                                "; if that is meant, say \"other_cluster\": true");
+                                                "; if this is intended, set \"other_cluster\": true");
 }
 
 // Each node builds the snapshot's keys beside the present ones.
@@ -203,11 +203,10 @@ std::optional<Problem> RestoreHandler::lack_of_memory(const SnapshotContent& con
     if (!report.memory || needed <= report.memory->unclaimed_bytes) continue;
     return Problem::conflict(
         "not_enough_memory",
-        "this restore needs " + rounded_size(needed) + " of memory on each node, and node " + id + " has " +
-            rounded_size(report.memory->unclaimed_bytes) + " left of its limit of " +
+        "this restore requires " + rounded_size(needed) + " of memory on each node, but node " + id +
+            " has only " + rounded_size(report.memory->unclaimed_bytes) + " available out of " +
             rounded_size(report.memory_bytes) +
-            "; nothing was changed. Give the nodes more memory, or restore one application "
-            "at a time");
+            "; nothing was changed. Add memory to the nodes, or restore one application at a time");
   }
   return std::nullopt;
 }
@@ -262,9 +261,9 @@ void RestoreHandler::start(const SnapshotContent& content, Now now) {
   reading_begun_ = false;
   const std::string rest = is_whole ? ", " + std::to_string(content.sites) + " sites and " +
                                           std::to_string(content.policies) + " policies"
-                                    : " of " + selection_text(target_.selection);
-  notice_ = "restores snapshot " + asked_->wish.id + " into the cluster, " + std::to_string(content.keys) +
-            " keys" + rest + ", as user " + asked_->caller.user + " wishes";
+                                    : " from " + selection_text(target_.selection);
+  notice_ = "restoring snapshot " + asked_->wish.id + " into the cluster: " + std::to_string(content.keys) +
+            " keys" + rest + ", requested by user " + asked_->caller.user;
   told_ = Told{id, asked_->wish.id, asked_->caller.user, "", 0, content.rows, "", {}, content.left_out};
   if (!is_whole) told_->namespaces = replaced_namespaces(target_.selection, content, node_.store());
   if (content.left_out.all() > 0) *notice_ += "; " + content.left_out.text();
@@ -318,7 +317,7 @@ void RestoreHandler::tell(Now) {
   if (run_->failure()) told_->error = run_->failure()->reason;
   if (!run_->is_over()) return;
   // On success every node logs that itself, when it applies the last entry.
-  if (run_->failure()) notice_ = "snapshot " + told_->snapshot + " is not restored: " + told_->error;
+  if (run_->failure()) notice_ = "failed to restore snapshot " + told_->snapshot + ": " + told_->error;
   run_.reset();
   asked_.reset();
 }
@@ -352,7 +351,7 @@ http::Response RestoreHandler::show() const {
   } else if (of_log != nullptr) {
     status = {std::string(text_of(of_log->stage)), name_of(of_log->begun), of_log->by, false};
     if (of_log->stage == RestoreStage::kAbandoned)
-      status.error = "it was given up; the node that it was asked of says why";
+      status.error = "the restore was aborted; query the node that started it for the reason";
   }
   if (of_log == nullptr) return respond_with(status);
   status.rows_done = of_log->rows;
@@ -383,35 +382,33 @@ Step begin_restore(BackupService& node, Call& call, Now now) {
 const Operation kRestoreOperations[] = {
     {.route = contract::kGetRestore,
      .id = "restoreStatus",
-     .summary = "The current restore into the running cluster, or the last one",
-     .description = "Any node answers. The one that received the request knows most, such as why it failed.",
+     .summary = "Get the current or most recent restore into the running cluster",
+     .description = "Any node can respond. The node that received the restore request has the most detail, "
+                    "such as the cause of a failure.",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{200, "Its progress or result."}},
+     .results = {{200, "The progress or result of the restore."}},
      .handler = get_restore},
     {.route = contract::kBeginRestore,
      .id = "restore",
-     .summary = "Restores keys, sites and policies of the running cluster from a snapshot of this node",
+     .summary = "Restore the running cluster's keys, sites and policies from a snapshot on this node",
      .description =
-         "First the whole snapshot is read and checked. Then its keys, sites and policies are staged in the "
-         "log "
-         "without any effect, and one entry replaces the state by them: at once on every node, or not at "
-         "all. "
-         "What is equal keeps its revisions, the rest gets that entry's. Users, passwords, roles, signing "
-         "keys, "
-         "kept responses, members and the audit log stay as they are, and so do probe keys that were "
-         "replaced "
-         "since, and results of probes. All sessions end except the caller's, unless keep_sessions is given. "
-         "With namespaces or app, only the keys of those namespaces are replaced, and no session ends. "
-         "With dry_run the snapshot is only checked. A snapshot of another cluster needs other_cluster. 409: "
-         "another restore is in progress, the snapshot is another cluster's, a copy would be more open "
-         "than its original, or a node lacks the memory.",
+         "The entire snapshot is read and verified first. Its keys, sites and policies are then staged in "
+         "the log without taking effect, and a single entry replaces the state atomically on every node. "
+         "Unchanged items keep their revisions; all others get the revision of that entry. Users, passwords, "
+         "roles, signing keys, stored responses, members, the audit log, probe results and probe keys "
+         "replaced since the snapshot are not affected. All sessions except the caller's are revoked unless "
+         "keep_sessions is set. With namespaces or app, only the keys in those namespaces are replaced, and "
+         "no sessions are revoked. With dry_run, the snapshot is only verified. A snapshot from another "
+         "cluster requires other_cluster. Returns 409 if another restore is in progress, the snapshot is "
+         "from another cluster, a copy would allow broader access than its original, or a node has "
+         "insufficient memory.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
-     .results = {{200, "The snapshot is intact; this is what a restore would do (dry_run)."},
+     .results = {{200, "The snapshot is valid; the response describes what a restore would do (dry_run)."},
                  {202,
-                  "The snapshot is intact, and the restore has begun; GET shows its progress.",
+                  "The snapshot is valid and the restore has started; use GET to follow its progress.",
                   {},
                   object<contract::RestoreStatus>()}},
      .errors = {404, 409},

@@ -26,9 +26,9 @@ Checked<SnapshotQuery> part_query(const http::Request& request) {
   query.task = is_read(request.method) ? SnapshotTask::kPart : SnapshotTask::kKeep;
   query.id = request.path_param("id");
   if (!is_read(request.method)) {
-    if (!is_snapshot_id(query.id)) return Problem::invalid("bad_snapshot", "no snapshot has this name");
+    if (!is_snapshot_id(query.id)) return Problem::invalid("bad_snapshot", "invalid snapshot name");
     const std::string sizes =
-        "a part of a snapshot has 1 to " + std::to_string(limits::kSnapshotPartBytes) + " bytes";
+        "a snapshot part must contain 1 to " + std::to_string(limits::kSnapshotPartBytes) + " bytes";
     if (request.body.empty()) return Problem::invalid("empty_part", sizes);
     if (request.body.size() > limits::kSnapshotPartBytes) return Problem::too_large("body_too_large", sizes);
     query.bytes = request.body;
@@ -37,7 +37,7 @@ Checked<SnapshotQuery> part_query(const http::Request& request) {
   if (offset == nullptr) return query;
   const auto [end, error] = std::from_chars(offset->data(), offset->data() + offset->size(), query.offset);
   if (offset->empty() || error != std::errc() || end != offset->data() + offset->size())
-    return Problem::bad_request("bad_parameter", "offset is a number of bytes");
+    return Problem::bad_request("bad_parameter", "offset must be a number of bytes");
   return query;
 }
 
@@ -49,7 +49,8 @@ Step made_response(SnapshotAnswer&& answer) {
 Step part_response(SnapshotAnswer&& answer) {
   if (!answer.failure.empty()) return snapshot_failed(std::move(answer.failure));
   if (answer.found.empty())
-    return Problem::not_found("no_such_snapshot", "this node keeps no such snapshot, or none of that size");
+    return Problem::not_found("no_such_snapshot",
+                              "snapshot not found on this node, or the offset is out of range");
   http::Response response;
   response.headers.push_back({"Content-Type", "application/octet-stream"});
   response.headers.push_back({"X-Patronus-Snapshot-Bytes", std::to_string(answer.found.front().bytes)});
@@ -61,7 +62,7 @@ Step kept_response(SnapshotAnswer&& answer, const Origin& origin) {
   if (!answer.failure.empty()) return snapshot_failed(std::move(answer.failure));
   if (!answer.damage.empty()) {
     return Problem::invalid("damaged_snapshot",
-                            "the snapshot is not sound and was thrown away: " + answer.damage);
+                            "the snapshot is invalid and was discarded: " + answer.damage);
   }
   if (answer.at_end && !answer.found.empty() && !answer.is_out_of_step)
     return made_response(std::move(answer));
@@ -69,7 +70,7 @@ Step kept_response(SnapshotAnswer&& answer, const Origin& origin) {
   http::Response response;
   if (answer.is_out_of_step) {
     response =
-        problem_response(Problem::conflict("wrong_offset", "the part that comes next begins at " + wanted)
+        problem_response(Problem::conflict("wrong_offset", "the next part must start at offset " + wanted)
                              .with_retry()
                              .with_errors({{"offset", "must be " + wanted, json::FieldFault::kInvalid}}),
                          origin);
@@ -111,22 +112,21 @@ Step put_part(BackupService&, Call& call, Now) {
                       }};
 }
 
-constexpr Parameter kOffset{"offset", integer(0), "Where the part begins, in bytes."};
+constexpr Parameter kOffset{"offset", integer(0), "The byte offset of the part."};
 
 const Operation kSnapshotOperations[] = {
     {.route = contract::kListSnapshots,
      .id = "listSnapshots",
-     .summary = "The snapshots of this node, the latest first",
+     .summary = "List the snapshots on this node, newest first",
      .need = Need::kAdmin,
      .query = {kAboutNode},
-     .results = {{200, "The latest four."}},
+     .results = {{200, "The four most recent snapshots."}},
      .handler = list_snapshots},
     {.route = contract::kMakeSnapshot,
      .id = "makeSnapshot",
-     .summary = "Creates a snapshot of everything that is acknowledged, on this node",
-     .description =
-         "It is durable when the response arrives. The latest four are kept. The same state gives the "
-         "same snapshot on every node.",
+     .summary = "Create a snapshot of all acknowledged writes on this node",
+     .description = "The snapshot is durable by the time the response arrives. The four most recent "
+                    "snapshots are kept. The same state produces the same snapshot on every node.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .query = {kAboutNode},
@@ -134,34 +134,34 @@ const Operation kSnapshotOperations[] = {
      .handler = make_snapshot},
     {.route = contract::kReadSnapshot,
      .id = "readSnapshot",
-     .summary = "A part of a snapshot",
-     .description =
-         "At most 1 MiB from the offset. All parts together are the file that `patronusctl snapshot "
-         "restore` reads. It contains password hashes and encrypted keys, so keep it secret.",
+     .summary = "Download part of a snapshot",
+     .description = "Returns up to 1 MiB starting at the offset. Concatenated, the parts form the file that "
+                    "`patronusctl snapshot restore` reads. The file contains password hashes and encrypted "
+                    "keys, so keep it secret.",
      .need = Need::kAdmin,
      .query = {kOffset, kAboutNode},
      .results = {{200,
                   "The part.",
-                  {{"X-Patronus-Snapshot-Bytes", kInteger, "The size of the whole file."}},
+                  {{"X-Patronus-Snapshot-Bytes", kInteger, "The total file size."}},
                   kBytes,
                   "application/octet-stream"}},
      .errors = {404},
      .handler = get_part},
     {.route = contract::kUploadSnapshot,
      .id = "uploadSnapshot",
-     .summary = "Uploads a snapshot to this node, one part at a time",
+     .summary = "Upload a snapshot to this node, one part at a time",
      .description =
-         "Parts have 1 byte to 1 MiB and arrive in order. 409 names the offset of the next part, so that "
-         "an interrupted upload can continue. When the content matches the snapshot's name, the node "
-         "keeps it like its own (201). Content that doesn't match is deleted (422). One upload at a "
-         "time: others are refused (503) for a minute after its last part.",
+         "Parts must be between 1 byte and 1 MiB and sent in order. A 409 response reports the offset of the "
+         "next part, so an interrupted upload can resume. Once the content matches the snapshot name, the "
+         "node stores it like a local snapshot (201). Content that does not match is deleted (422). Only one "
+         "upload can run at a time: others are rejected (503) for one minute after its most recent part.",
      .need = Need::kAdmin,
      .query = {kOffset, kAboutNode},
      .body = {.schema = kBytes, .media_type = "application/octet-stream", .is_large = true},
-     .results = {{201, "Complete and intact."},
+     .results = {{201, "The upload is complete and verified."},
                  {202,
-                  "The part is kept.",
-                  {{"X-Patronus-Snapshot-Offset", kInteger, "Where the next part begins."}},
+                  "The part was stored.",
+                  {{"X-Patronus-Snapshot-Offset", kInteger, "The offset of the next part."}},
                   object<contract::NextPart>()}},
      .errors = {409, 422},
      .handler = put_part},

@@ -293,24 +293,25 @@ std::string TargetArchiver::problem() const {
   const std::string archive = "the archive at " + target_.name;
   const Duration lag_max = limits::kBackupLagMax + target_.sync_interval;
   if (!log_failure_.empty() && (!head_ || now_ - log_fails_since_ > limits::kArchiveFailureGrace))
-    return archive + " can't be reached: " + log_failure_;
+    return archive + " is unreachable: " + log_failure_;
   if (watch_.record().writer == ArchiveRecord::Writer::kResumed) return archive + " is being resumed";
   if (!watch_.may_write()) return "";  // the alarm says why
   if (is_unmounted() && cluster_time_.lease_ms - *watch_.record().since_ms > in_ms(pace_.list_delay_max))
     return archive + " is missing from " + target_.path +
-           ", so this node writes nothing there. Mount the share; if the archive was deleted, begin a new "
+           ", so this node is not writing to it. Mount the share; if the archive was deleted, start a new "
            "one with patronusctl backup resume";
   // A node that lags behind its cluster lags behind the archive too.
   if (ahead_since_ && now_ - std::max(*ahead_since_, stale_at_) > lag_max)
-    return archive + " has later entries than this node";
-  if (!base_failure_.empty() && uploads_) return archive + " has not taken a base: " + base_failure_;
+    return archive + " has newer entries than this node";
+  if (!base_failure_.empty() && uploads_)
+    return archive + " failed to store a base snapshot: " + base_failure_;
   if (!head_ && now_ - started_ > lag_max)
-    return archive + " has no base yet, so nothing can be restored from it";
+    return archive + " has no base snapshot yet, so nothing can be restored from it";
   if (lag_ms_ && *lag_ms_ > in_ms(lag_max))
-    return archive + " is " + std::to_string(*lag_ms_ / 1000) + " s behind";
-  if (verified_ && !verified_->ok) return "the verification of " + archive + " failed: " + verified_->detail;
+    return archive + " lags by " + std::to_string(*lag_ms_ / 1000) + " s";
+  if (verified_ && !verified_->ok) return "verification of " + archive + " failed: " + verified_->detail;
   if (!prune_failure_.empty() && uploads_)
-    return "old objects of " + archive + " can't be removed: " + prune_failure_;
+    return "can't remove old objects from " + archive + ": " + prune_failure_;
   return "";
 }
 
@@ -334,11 +335,11 @@ contract::ArchiveStatus TargetArchiver::status(const archive::KeyRing& keys) con
   if (!removal_refusal_.empty())
     status.warnings.push_back(append_only_warning(target_.name, removal_refusal_));
   if (!merge_failure_.empty())
-    status.warnings.push_back("small objects at " + target_.name + " can't be merged: " + merge_failure_);
+    status.warnings.push_back("can't merge small objects at " + target_.name + ": " + merge_failure_);
   if (record.shorter_ms != 0) {
     const int64_t left_ms = record.shortened_at_ms + in_ms(pace_.shortening_delay) - cluster_time_.lease_ms;
-    status.warnings.push_back("the shorter retention of " + target_.name +
-                              " deletes older backups at about " +
+    status.warnings.push_back("the reduced retention for " + target_.name +
+                              " will delete older backups at about " +
                               rfc3339_seconds((cluster_time_.wall_ms + left_ms) / 1000));
   }
   if (!head_ || bases_.empty() || is_unmounted()) return status;

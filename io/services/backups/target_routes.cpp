@@ -106,7 +106,7 @@ std::optional<Problem> take_test(const BackupService& node, TargetChange& change
   if (const auto* failure = std::get_if<Error>(&result.value)) {
     const std::string reason = "node " + node.self + " can't use " + target.url() + ": " + failure->message;
     if (!is_shortened || former->credentials != tested.credentials)
-      return Problem::invalid("target_failed", "nothing was changed, since " + reason);
+      return Problem::invalid("target_failed", "nothing was changed because " + reason);
     change.warnings.push_back(reason);
   } else if (const std::string& refusal = std::get<archive::Probed>(result.value).refusal; !refusal.empty()) {
     change.warnings.push_back(append_only_warning(target.name, refusal));
@@ -114,10 +114,9 @@ std::optional<Problem> take_test(const BackupService& node, TargetChange& change
   if (result.traffic.keeps_versions == true) change.warnings.push_back(versions_warning(target.name));
   if (is_shortened) {
     change.warnings.push_back(
-        "the retention of " + target.name + " is shortened from " + spell_duration(former->target.retention) +
-        " to " + spell_duration(target.retention) + ", so older backups are deleted " +
-        (change.prunes_now ? "now"
-                           : "in an hour. Until then, setting the longer retention again keeps them"));
+        "the retention for " + target.name + " was reduced from " + spell_duration(former->target.retention) +
+        " to " + spell_duration(target.retention) + ", so older backups will be deleted " +
+        (change.prunes_now ? "now" : "in one hour. To keep them, restore the longer retention before then"));
   }
   return std::nullopt;
 }
@@ -139,14 +138,16 @@ Checked<StoredTarget> read_target(const contract::WantedTarget& wanted, const Ta
   const bool needs_key = parsed->kind != backup::TargetKind::kAzure;
   if (wanted.secret.empty() ? !wanted.key.empty() : needs_key && wanted.key.empty())
     return Problem::invalid("bad_target",
-                            "the credentials for " + parsed->url() + " need both key and secret");
+                            "the credentials for " + parsed->url() + " must include both a key and a secret");
   const StoredTarget* former = change.former(*parsed);
   if (former != nullptr && !backup::parameter_in(wanted.url, "retention"))
     parsed->retention = former->target.retention;
   if (!wanted.keeps_credentials)
     return StoredTarget{std::move(*parsed), backup::Credentials{wanted.key, wanted.secret}};
   if (former == nullptr || !wanted.secret.empty())
-    return Problem::invalid("bad_target", "keeps_credentials needs a stored target, and no new credentials");
+    return Problem::invalid(
+        "bad_target",
+        "keeps_credentials requires an existing target and can't be combined with new credentials");
   return StoredTarget{std::move(*parsed), former->credentials};
 }
 
@@ -188,40 +189,41 @@ Step resume_archives(BackupService& node, Call& call, Now) {
 const Operation kTargetOperations[] = {
     {.route = contract::kGetBackupTargets,
      .id = "backupTargets",
-     .summary = "The targets that the cluster stores, without their credentials",
+     .summary = "List the cluster's backup targets, without their credentials",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "They."}},
+     .results = {{200, "The targets."}},
      .handler = get_targets},
     {.route = contract::kSetBackupTargets,
      .id = "setBackupTargets",
-     .summary = "Tests the targets, and makes them those to which all nodes archive",
-     .description = "They replace the stored ones. 422 target_failed: this node can't use one of them.",
+     .summary = "Test the targets and configure all nodes to archive to them",
+     .description =
+         "Replaces the stored targets. Returns 422 target_failed if this node can't use one of them.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBackupTargets,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "They are stored."}},
+     .results = {{200, "The targets were saved."}},
      .handler = set_targets},
     {.route = contract::kUnsetBackupTargets,
      .id = "unsetBackupTargets",
-     .summary = "Stops archiving to the stored targets; nothing is deleted there",
+     .summary = "Stop archiving to the stored targets; existing backups are not deleted",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBackupTargets,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "No target is stored."}},
+     .results = {{200, "No targets are configured."}},
      .handler = unset_targets},
     {.route = contract::kResumeBackup,
      .id = "resumeBackup",
-     .summary = "Accepts the archives as they are, ends their alarms, and continues them",
-     .description = "This cluster then takes over an archive to which a copy of it has written.",
+     .summary = "Accept the archives in their current state, clear their alarms and resume archiving",
+     .description = "This cluster takes over any archive that a clone of the cluster has written to.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{204, "The nodes continue within seconds."}},
+     .results = {{204, "The nodes resume archiving within seconds."}},
      .handler = resume_archives},
 };
 

@@ -29,7 +29,7 @@ constexpr auth::PasswordCost kKitCost{.memory_kib = 64 * 1024, .passes = 3, .lan
 Result<archive::Key> key_of_passphrase(const std::string& passphrase, std::string_view salt) {
   std::optional<std::string> tag = auth::password_tag(composed(trimmed(passphrase)), salt, kKitCost, 32);
   auth::release_password_memory();
-  if (!tag) return Error::failed("needs 64 MiB of memory for its passphrase");
+  if (!tag) return Error::failed("requires 64 MiB of memory to process the passphrase");
   return archive::Key{kKitPlace, std::move(*tag)};
 }
 
@@ -67,7 +67,7 @@ std::string Kit::file(std::string_view name) const {
 Result<std::string> kit_text(const Kit& kit, const std::string& passphrase) {
   std::string content = serialized(kit);
   if (kit.secrets.empty() || content.size() > kKitBytesMax / 2 || !deserialized<Kit>(content))
-    return Error::invalid("would have no secret, or be too large");
+    return Error::invalid("would contain no secret or exceed the size limit");
   const std::string salt = auth::OpensslCrypto(kit.secrets.back()).random(kKitSaltBytes);
   if (!passphrase.empty())
     content = archive::seal(TRY(key_of_passphrase(passphrase, salt)), kKitPlace, content);
@@ -89,22 +89,22 @@ Result<Kit> parse_kit(std::string_view text, const std::function<std::string()>&
   const std::string plain = plain_text(text);
   const size_t begin = plain.find(kKitBegin);
   if (begin == std::string::npos)
-    return Error::invalid("is not a recovery kit: it has no line " + std::string(kKitBegin));
+    return Error::invalid("is not a recovery kit: missing the line " + std::string(kKitBegin));
   const size_t end = plain.find(kKitEnd, begin + kKitBegin.size());
   if (end == std::string::npos)
-    return Error::corrupt("is incomplete: it has no line " + std::string(kKitEnd));
+    return Error::corrupt("is incomplete: missing the line " + std::string(kKitEnd));
   if (plain.find(kKitBegin, end) != std::string::npos)
-    return Error::invalid("has several recovery kits; keep only the latest one in it");
+    return Error::invalid("contains multiple recovery kits; keep only the latest");
   std::string encoded = plain.substr(begin + kKitBegin.size(), end - begin - kKitBegin.size());
   // Mail programs quote with '>', and editors indent with no-break spaces.
   std::erase_if(encoded, [](char c) { return c <= ' ' || c > '~' || c == '>'; });
   const std::string block = json::base64_decode(encoded).value_or("");
-  const Error damaged = Error::corrupt("is damaged: some of its characters are missing or changed");
+  const Error damaged = Error::corrupt("is corrupt: some characters are missing or altered");
   if (block.size() <= 4 || Reader(std::string_view(block).substr(block.size() - 4)).u32() !=
                                crc32c(std::string_view(block).substr(0, block.size() - 4)))
     return damaged;
   Reader in(block);
-  if (in.u8() != kKitFormat) return Error::unsupported("was written by a later version of patronusctl");
+  if (in.u8() != kKitFormat) return Error::unsupported("was written by a newer version of patronusctl");
   const bool is_encrypted = in.boolean();
   const std::string_view salt = in.raw(kKitSaltBytes);
   const std::string_view stored = in.bytes(kKitBytesMax);
@@ -113,7 +113,7 @@ Result<Kit> parse_kit(std::string_view text, const std::function<std::string()>&
   if (is_encrypted) {
     const archive::Key key = TRY(key_of_passphrase(passphrase(), salt));
     if (!archive::unseal({key}, kKitPlace, stored, content).ok())
-      return Error::denied("has another passphrase");
+      return Error::denied("was encrypted with a different passphrase");
   }
   std::optional<Kit> kit = deserialized<Kit>(content);
   const auto is_invalid = [](const std::string& secret) {

@@ -37,14 +37,13 @@ Result<> read_ancestors(backup::Objects& objects, const archive::KeyRing& keys, 
 Error ambiguous(const std::string& reason, const std::vector<Generation>& all) {
   std::string names;
   for (const Generation& one : all) names += (names.empty() ? "" : "; ") + one.text();
-  return Error::invalid(reason + ", so choose one with --cluster ID: " + names);
+  return Error::invalid(reason + "; select a cluster with --cluster ID: " + names);
 }
 
 }  // namespace
 
 std::string Generation::text() const {
-  return id.hex() + ", from " + rfc3339_seconds(from_ms / 1000) + " until " +
-         rfc3339_seconds(until_ms / 1000);
+  return id.hex() + ", from " + rfc3339_seconds(from_ms / 1000) + " to " + rfc3339_seconds(until_ms / 1000);
 }
 
 Result<std::optional<Generation>> generation_at(backup::Objects& objects, const ClusterId& cluster) {
@@ -80,7 +79,7 @@ Result<std::vector<Generation>> generations_from(backup::Objects& objects, const
 }
 
 Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& all, ClusterId origin) {
-  if (all.empty()) return Error::not_found("no cluster has an archive there");
+  if (all.empty()) return Error::not_found("no cluster archive found at the target");
   const bool must_have_all = !origin;
   const auto first = std::ranges::find_if(all, &Generation::is_readable);
   if (!origin && first != all.end()) origin = first->id;
@@ -89,22 +88,23 @@ Result<std::vector<Generation>> line_of_descent(const std::vector<Generation>& a
   for (const Generation& one : all) {
     const auto is_ancestor = [&](const ClusterId& id) { return std::ranges::count(one.ancestors, id) > 0; };
     if (one.id != origin && std::ranges::none_of(known, is_ancestor)) {
-      if (must_have_all && one.is_readable) return ambiguous("several clusters have an archive there", all);
+      if (must_have_all && one.is_readable)
+        return ambiguous("the target contains archives from multiple clusters", all);
       continue;
     }
     if (!line.empty() && !is_ancestor(line.back().id))
-      return ambiguous("one cluster was restored more than once", all);
+      return ambiguous("the same cluster was restored more than once", all);
     if (!line.empty() && line.back().until_ms > one.from_ms + kLineageSlackMs)
-      return ambiguous("a cluster went on running after it was restored", all);
+      return ambiguous("a cluster kept running after it was restored", all);
     line.push_back(one);
     known.push_back(one.id);
   }
   if (line.empty())
-    return ambiguous("neither the cluster " + origin.hex() + " nor a descendant has a readable archive there",
-                     all);
+    return ambiguous("no readable archive found for cluster " + origin.hex() + " or its descendants", all);
   for (const Generation& one : all) {
     if (!one.is_readable && one.from_ms + kLineageSlackMs > line.back().until_ms)
-      return ambiguous("the later cluster " + one.id.hex() + " has another secret, and may continue this one",
+      return ambiguous("the newer cluster " + one.id.hex() +
+                           " uses a different secret and may be a successor of this cluster",
                        all);
   }
   return line;

@@ -35,13 +35,13 @@ std::vector<std::string> revoke_all(AccessRows& rows, const Store& state, auth::
     personal_tokens += std::exchange(user.access.tokens, {}).size();
     rows.put_row(row_key(RowKind::kUser, user.id), serialized(user));
   }
-  add_count(lines, personal_tokens, "personal tokens; their users create new ones");
+  add_count(lines, personal_tokens, "personal tokens; users must create new ones");
   add_count(lines, state.registry().tokens().size(),
             "API tokens; issue new ones with token add and app rotate");
-  add_count(lines, invitations, "invitations of users, machines and sites");
+  add_count(lines, invitations, "user, machine and site invitations");
   add_count(lines, api::stored_balancers(state).size(), "load balancers; set them up again");
   add_count(lines, state.tables().sites().size(),
-            "sites, with their agents and probe keys; invite them again");
+            "sites, including their agents and probe keys; invite them again");
   for (const SystemData& data : kSystemData) {
     if (data.holds == SystemData::Holds::kCredentials) rows.erase_keys(data.name);
   }
@@ -60,10 +60,10 @@ std::vector<std::string> left_to_review(const Store& state, auth::Crypto& crypto
   for (const User* user : state.accounts().users_after("", SIZE_MAX)) {
     if (user->role == UserRole::kAdmin && !user->disabled)
       lines.push_back("administrator " + user->email +
-                      ": check the account, and replace its password and second factors");
+                      ": review the account and replace its password and second factors");
   }
   for (const api::StoredTarget& one : api::stored_targets(state, crypto))
-    lines.push_back("backup target " + one.target.url() + ": check it, and replace its keys with backup set");
+    lines.push_back("backup target " + one.target.url() + ": review it and replace its keys with backup set");
   for (const notify::Target& one : notify::targets_in(state))
     lines.push_back("notification target " + one.name + " at " + one.host +
                     ": replace its password, token or URL");
@@ -74,10 +74,10 @@ std::vector<std::string> left_to_review(const Store& state, auth::Crypto& crypto
   if (const api::FrontCertificate shared = api::front_certificate(state);
       !shared.chain.empty() || shared.acme)
     lines.emplace_back(
-        "the load balancers' public certificate: have its issuer revoke it, run balancer certificate unset, "
-        "and set a new one");
+        "the load balancers' public certificate: ask the issuer to revoke it, run balancer certificate "
+        "unset, and install a new certificate");
   if (const std::string provider = api::acme_dns_provider(state); !provider.empty())
-    lines.push_back("DNS provider " + provider + ": replace the credentials that ACME uses");
+    lines.push_back("DNS provider " + provider + ": replace the credentials used for ACME");
   return lines;
 }
 

@@ -74,7 +74,7 @@ class Revoker {
       if (ends_sooner) token.expires_wall_ms = later->expires_wall_ms;
       if (!keep_common(token.keys, later->keys) && !ends_sooner) continue;
       rows_.put_key(kApiTokenNamespace, id, encode(token));
-      lines.push_back("API token " + token.name + ", or a certificate of it, was replaced");
+      lines.push_back("API token " + token.name + " or one of its certificates was replaced");
     }
   }
 
@@ -99,7 +99,7 @@ class Revoker {
         rows_.put_key(kJoinNamespace, one.key, one.value);
         const std::string_view node = one.key.substr(prefix.size(), one.key.find('/') - prefix.size());
         if (prefix == api::kRevokedNodeKeyPrefix)
-          lines.push_back("a certificate of node " + std::string(node) + " was revoked");
+          lines.push_back("a certificate for node " + std::string(node) + " was revoked");
         return true;
       });
     }
@@ -117,7 +117,7 @@ class Revoker {
       const Site* later = later_.tables().site(id);
       if (has_other_agent(id) && agents.active(id) != nullptr) {
         rows_.erase_row(row_key(RowKind::kSiteAgent, id));
-        lines.push_back("the agent of site " + site.fields.name + " was revoked or replaced");
+        lines.push_back("the agent for site " + site.fields.name + " was revoked or replaced");
       }
       if (later != nullptr && later->fields.key_generation == site.fields.key_generation) continue;
       site.fields.key_generation =
@@ -125,15 +125,15 @@ class Revoker {
                            : static_cast<uint32_t>(kUnusedGenerationsFrom +
                                                    hash64(crypto_.random(8)) % kUnusedGenerations);
       rows_.put_row(row_key(RowKind::kSite, id), serialized(site));
-      lines.push_back("the probe key of site " + site.fields.name +
-                      (later != nullptr ? " was replaced" : " ended when the site was deleted"));
+      lines.push_back("the probe key for site " + site.fields.name +
+                      (later != nullptr ? " was replaced" : " was revoked when the site was deleted"));
     }
     for (const auto& [id, invitation] : agents.invitations.rows()) {
       if (later_agents.invitations.contains(id) && std::ranges::none_of(invitation.sites, has_other_agent))
         continue;
       rows_.erase_row(row_key(RowKind::kSiteInvitation, id));
       if (invitation.expires_wall_ms > later_.base().stamp.wall_ms)
-        lines.push_back("site invitation " + id + " was used or withdrawn");
+        lines.push_back("site invitation " + id + " was used or revoked");
     }
   }
 
@@ -172,7 +172,7 @@ class Revoker {
       lines.push_back("the role of " + who + " was lowered to " + std::string(role_text(later.role)));
     }
     if (keep_common(user.access.tokens, later.access.tokens, &PersonalToken::id))
-      lines.push_back("a personal token of " + who + " was revoked");
+      lines.push_back("a personal token for " + who + " was revoked");
     Factors& factors = user.login.factors;
     const Factors& later_factors = later.login.factors;
     const bool has_lost_totp =
@@ -182,13 +182,13 @@ class Revoker {
     if (has_lost_totp) factors.totp.reset();
     (void)keep_common(factors.recovery_codes, later_factors.recovery_codes);
     if (is_trusted_) factors = later_factors;
-    if (has_lost_factor) lines.push_back("a second factor of " + who + " was removed");
+    if (has_lost_factor) lines.push_back("a second factor for " + who + " was removed");
     const bool has_new_password = later.password != user.password;
     if (!has_new_password && (is_trusted_ || !has_lost_factor || user.login.provider)) return user;
     user.password = is_trusted_ ? later.password : no_password(user, crypto_);
     ++user.password_version;
-    lines.push_back("the password of " + who +
-                    (is_trusted_ ? " was changed" : " may be the intruder's, so the user has none"));
+    lines.push_back("the password for " + who +
+                    (is_trusted_ ? " was changed" : " may have been set by the intruder and was cleared"));
     return user;
   }
 

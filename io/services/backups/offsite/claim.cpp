@@ -49,8 +49,7 @@ Result<std::optional<Claim>> read_claim(Objects& objects, const ClusterId& lost,
     if (!in.finish()) cluster.reset();
   }
   if (!cluster)
-    return Error::corrupt(lost.hex() + "/" + name +
-                          " at the target is damaged; remove it to restore once more");
+    return Error::corrupt(lost.hex() + "/" + name + " at the target is corrupt; remove it to restore again");
   claim.cluster = *cluster;
   return std::optional(claim);
 }

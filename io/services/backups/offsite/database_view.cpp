@@ -51,7 +51,7 @@ Result<DatabaseView> DatabaseView::open(const std::string& path, bool is_scratch
 }
 
 Error DatabaseView::fault(std::string_view what) const {
-  const std::string why = database_ == nullptr ? "no memory" : sqlite3_errmsg(database_.get());
+  const std::string why = database_ == nullptr ? "out of memory" : sqlite3_errmsg(database_.get());
   return Error::failed("can't " + std::string(what) + " the database " + path_ + ": " + why);
 }
 
@@ -84,7 +84,7 @@ Result<DatabaseMeta> DatabaseView::meta() {
   const auto lease = number_of<int64_t>(values, "applied_lease_ms");
   const auto wall = number_of<int64_t>(values, "applied_wall_ms");
   if (!cluster || !is_node_id(values["node_id"]) || !applied || !term || !lease || !wall)
-    return Error::failed("the database " + path_ + " does not say of which cluster and entry it is");
+    return Error::failed("the database " + path_ + " does not record its cluster and log entry");
   return DatabaseMeta{*cluster, values["node_id"], Index{*applied}, Term{*term}, Stamp{*lease, *wall}};
 }
 
@@ -103,7 +103,7 @@ Result<std::map<std::string, uint64_t>> DatabaseView::counts() {
   std::map<std::string, uint64_t> counted;
   for (const std::string& table : tables) {
     if (table.find('"') != std::string::npos)
-      return Error::failed("the database " + path_ + " has a table of an odd name");
+      return Error::failed("the database " + path_ + " contains a table with an unexpected name");
     Statement prepared = TRY(prepare("SELECT count(*) FROM \"" + table + "\""));
     sqlite3_stmt* statement = prepared.get();
     if (sqlite3_step(statement) != SQLITE_ROW) return fault("read");
@@ -118,7 +118,7 @@ Result<> DatabaseView::check_integrity() {
   if (sqlite3_step(statement) != SQLITE_ROW) return fault("check");
   const std::string_view said = text_of(statement, 0);
   if (said == "ok") return {};
-  return Error::corrupt("the database " + path_ + " is damaged: " + std::string(said.substr(0, 300)));
+  return Error::corrupt("the database " + path_ + " is corrupt: " + std::string(said.substr(0, 300)));
 }
 
 Result<> DatabaseView::state_rows(const VisitRow& visit) {

@@ -104,9 +104,9 @@ Result<std::optional<PeerIdentity>> meet(const Connection& connection, const Mem
     if (!session.failure().empty()) return Error::denied(session.failure());
     if (session.established()) return session.peer();
     std::optional<std::string> bytes = is_sent ? connection.receive(until) : "";
-    if (!bytes) return Error::temporary("does not answer");
+    if (!bytes) return Error::temporary("is not responding");
     if (bytes->empty() && has_answered)
-      return Error::failed("closes the connection before it says who it is");
+      return Error::failed("closed the connection before identifying itself");
     if (bytes->empty()) return std::nullopt;
     has_answered = true;
     if (secure) {
@@ -138,7 +138,7 @@ FoundMembers find_members(const MemberSearch& search) {
   for (const std::string& text : search.addresses) {
     const std::optional<Address> address = parse_address(text);
     if (!address) {
-      all.doubt = "'" + text + "' is no address of a node";
+      all.doubt = "'" + text + "' is not a valid node address";
       continue;
     }
     addrinfo hints{};
@@ -148,7 +148,7 @@ FoundMembers find_members(const MemberSearch& search) {
         ::getaddrinfo(address->host.c_str(), std::to_string(address->port).c_str(), &hints, &found);
     if (error == EAI_NONAME || error == EAI_NODATA) continue;
     if (error != 0) {
-      all.doubt = "the node at " + text + " can't be looked up (" + ::gai_strerror(error) + ")";
+      all.doubt = "can't resolve node address " + text + " (" + ::gai_strerror(error) + ")";
       continue;
     }
     const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> places(found, &::freeaddrinfo);

@@ -98,15 +98,15 @@ bool is_damage(const Target& target, const Ended& done) {
 
 Result<> check_litestream(const std::string& program, const std::function<void()>& meanwhile) {
   const std::string remedy =
-      "; install Litestream " + std::string(kLitestreamVersion) + " or name it by --litestream";
+      "; install Litestream " + std::string(kLitestreamVersion) + " or specify its path with --litestream";
   Result<Ended> ended = run_child({program, "version"}, kVersionPatience, meanwhile);
   if (!ended.ok()) return ended.error().suffixed(remedy);
   const auto& done = *ended;
-  if (done.code != 0) return Error::failed(program + " can't be run" + remedy);
+  if (done.code != 0) return Error::failed(program + " failed to run" + remedy);
   const std::string_view series = series_of(done.output);
   if (series.empty() || series == series_of(kLitestreamVersion)) return {};
-  return Error::unsupported(program + " is version " + last_words(done.output) +
-                            ", which can't be used here" + remedy);
+  return Error::unsupported(program + " is version " + last_words(done.output) + ", which is not supported" +
+                            remedy);
 }
 
 std::string generation_of(const std::string& database) {
@@ -174,7 +174,7 @@ std::variant<std::string, RestoreFault> restore(const Shipped& what, const Ask& 
   if (!ended.ok()) return RestoreFault{ended.message()};
   const auto& done = *ended;
   if (done.code != 0)
-    return RestoreFault{"Litestream can't restore it: " + last_words(done.output),
+    return RestoreFault{"Litestream restore failed: " + last_words(done.output),
                         is_damage(what.target, done)};
   return ::access(copy.c_str(), F_OK) == 0 ? copy : "";
 }
@@ -225,7 +225,8 @@ Result<std::vector<Generation>> list_generations(const Shipped& what) {
                                    limits::kBackupRestorePatience, what.meanwhile));
   // It leaves out a generation that it can't read, and goes on. An older one must not take its place.
   if (done.code != 0 || done.output.find("level=ERROR") != std::string::npos)
-    return Error::failed(what.target.url() + ": Litestream can't list it: " + last_words(done.output));
+    return Error::failed(what.target.url() +
+                         ": Litestream failed to list the backups: " + last_words(done.output));
   return parse_generations(done.output);
 }
 

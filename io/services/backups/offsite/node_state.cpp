@@ -40,8 +40,9 @@ Result<NodeState> try_to_write(const std::string& data_directory, const ClusterI
   Result<> done =
       read_in_pieces(file, limits::kMiB, [&](std::string_view piece) { return check.feed(piece); });
   if (done.ok()) done = check.finish();
-  if (done.ok() && !is_of_cluster(check.base(), cluster)) done = Error::invalid("it is of another cluster");
-  if (!done.ok()) return Error::corrupt(file + " is no sound snapshot: " + done.message());
+  if (done.ok() && !is_of_cluster(check.base(), cluster))
+    done = Error::invalid("it belongs to a different cluster");
+  if (!done.ok()) return Error::corrupt(file + " is not a valid snapshot: " + done.message());
   return NodeState{check.base().index, check.base().stamp.wall_ms, check.keys(), snapshot_id(written)};
 }
 
@@ -51,8 +52,9 @@ Result<std::optional<NodeState>> last_checkpoint(const std::string& data_directo
                                                  Index from) {
   if (::access(checkpoint_path(data_directory).c_str(), F_OK) != 0) {
     if (data_in(data_directory).empty())
-      return Error::not_found(data_directory +
-                              " has no node's data; PATRONUS_DATA_DIR must be that of the node");
+      return Error::not_found(
+          data_directory +
+          " contains no node data; PATRONUS_DATA_DIR must point to the node's data directory");
     return std::nullopt;
   }
   const auto deadline = std::chrono::steady_clock::now() + limits::kBackupCheckpointPatience;
@@ -63,7 +65,7 @@ Result<std::optional<NodeState>> last_checkpoint(const std::string& data_directo
     if (!from) return std::nullopt;
     if (std::chrono::steady_clock::now() >= deadline)
       return Error::temporary(
-          "the node has written no checkpoint of its state since; its disk is full or slow");
+          "timed out waiting for the node to write a checkpoint; its disk is full or slow");
     std::this_thread::sleep_for(kCheckpointPoll);
   }
 }

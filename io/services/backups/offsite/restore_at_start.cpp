@@ -45,23 +45,24 @@ Result<> restore_at_start(const Config& config, const std::function<void(const s
   const bool was_interrupted = has_restore_note(config.data_dir);
   if (was_interrupted && (!config.restore || config.restore->node != config.node_id))
     return Error::failed("a restore into " + config.data_dir +
-                         " was interrupted; repeat it, or delete what is in the directory to begin empty");
+                         " was interrupted; run it again, or clear the directory to start with no data");
   if (!config.restore) return {};
   const RestoreSetting& wanted = *config.restore;
   const Source source = TRY(parse_source(wanted.from).prefixed("PATRONUS_RESTORE_FROM: "));
   if (!source.cluster)
     return Error::failed("PATRONUS_RESTORE_FROM='" + wanted.from +
-                         "' names no cluster; use <target>/<cluster id>, and list the target "
-                         "to see which there are");
+                         "' does not specify a cluster; use <target>/<cluster id>, and list the target to "
+                         "see the available clusters");
   if (const std::string found = data_in(config.data_dir); !found.empty() && !was_interrupted) {
-    say("PATRONUS_RESTORE does nothing: " + config.data_dir + " is not empty (" + found + ")");
+    say("ignoring PATRONUS_RESTORE: " + config.data_dir + " is not empty (" + found + ")");
     return {};
   }
   if (wanted.node != config.node_id) {
-    say("node " + wanted.node + " restores what PATRONUS_RESTORE says; this one begins empty and joins it");
+    say("node " + wanted.node +
+        " performs the restore set in PATRONUS_RESTORE; this node will start empty and join it");
     return {};
   }
-  say("restores " + wanted.from + " as of " + wanted.at + " into " + config.data_dir);
+  say("restoring " + wanted.from + " as of " + wanted.at + " into " + config.data_dir);
   std::string secrets;
   for (const std::string& secret : config.cluster_secrets) secrets += format_cluster_secret(secret) + "\n";
   ::setenv(kRestoreSecretsVariable, secrets.c_str(), 1);

@@ -37,11 +37,11 @@ class Restoring {
     for (const NodeId& node : nodes_) {
       const Result<> done = look_at(node);
       if (!done.ok() && is_unread_) return unread("node " + node, done.message());
-      if (!done.ok()) wanted_.say(node + " is passed over: " + done.message());
+      if (!done.ok()) wanted_.say("skipped node " + node + ": " + done.message());
     }
     if (!best_)
-      return Error::failed("nothing of cluster " + cluster_.hex() + " can be restored from " + target_.url() +
-                           (wanted_.at_ms ? " as of " + rfc3339(*wanted_.at_ms) : ""));
+      return Error::failed("no backup of cluster " + cluster_.hex() + " can be restored from " +
+                           target_.url() + (wanted_.at_ms ? " as of " + rfc3339(*wanted_.at_ms) : ""));
     return found();
   }
 
@@ -52,18 +52,19 @@ class Restoring {
       cluster_ = *wanted_.source.cluster;
       return {};
     }
-    if (!objects_) return Error::failed(target_.url() + " can't be listed; say which cluster: --cluster ID");
+    if (!objects_)
+      return Error::failed(target_.url() + " can't be listed; specify the cluster with --cluster ID");
     Listing listed = TRY(objects_->list(""));
     std::vector<std::string> there;
     for (const std::string& folder : listed.folders) {
       if (parse_cluster_id(folder)) there.push_back(folder);
     }
-    if (there.empty()) return Error::failed("no cluster has a backup at " + target_.url());
+    if (there.empty()) return Error::failed("no cluster backups found at " + target_.url());
     if (there.size() > 1) {
       std::string names;
       for (const std::string& one : there) names += (names.empty() ? "" : ", ") + one;
-      return Error::failed("several clusters have backups at " + target_.url() +
-                           "; say which: --cluster ID, of " + names);
+      return Error::failed("multiple clusters have backups at " + target_.url() +
+                           "; select one with --cluster ID: " + names);
     }
     cluster_ = *parse_cluster_id(there.front());
     return {};
@@ -74,7 +75,7 @@ class Restoring {
     if (!nodes_.empty()) return {};
     if (!objects_)
       return Error::failed(target_.url() +
-                           " can't be listed; name the nodes whose backups are there: --node ID");
+                           " can't be listed; specify the nodes that have backups there with --node ID");
     Listing listed = TRY(objects_->list(cluster_.hex()));
     for (const std::string& folder : listed.folders) {
       if (is_node_id(folder)) nodes_.push_back(folder);
@@ -85,8 +86,8 @@ class Restoring {
   }
 
   static Error unread(const std::string& what, const std::string& fault) {
-    return Error::failed("the copy of " + what + " can't be read, and may be the latest: " + fault +
-                         "; to use the other copies, run patronusctl backup restore");
+    return Error::failed("the backup of " + what + " can't be read and may be the most recent: " + fault +
+                         "; to use the other backups, run patronusctl backup restore");
   }
 
   // Restores the node's database, and keeps it if its index is the highest so far. Returns why the node's
@@ -105,14 +106,15 @@ class Restoring {
     }
     if (copy.path.empty() && !copy.damaged.empty()) return Error::corrupt(copy.damaged.front());
     if (copy.path.empty())
-      return Error::not_found(wanted_.at_ms ? "it has no backup from so early" : "it has no backup");
+      return Error::not_found(wanted_.at_ms ? "no backup found at or before that time" : "no backup found");
     for (const std::vector<std::string>* lines : {&copy.unread, &copy.damaged}) {
       for (const std::string& line : *lines)
-        wanted_.say("a part of the copy of " + node + " is passed over: " + line);
+        wanted_.say("skipped part of the backup of " + node + ": " + line);
     }
     const DatabaseMeta& found = copy.meta;
-    if (found.cluster != cluster_) return Error::failed("its database is of cluster " + found.cluster.hex());
-    wanted_.say(node + " has entry " + std::to_string(found.applied.value) + ", of " +
+    if (found.cluster != cluster_)
+      return Error::failed("its database belongs to cluster " + found.cluster.hex());
+    wanted_.say(node + " is backed up to entry " + std::to_string(found.applied.value) + ", written at " +
                 rfc3339(found.stamp.wall_ms));
     if (best_ && best_->meta.applied >= found.applied) return {};
     const std::string kept = wanted_.scratch + "/best.db";
@@ -165,21 +167,21 @@ class Restoring {
       Result<> done = get_state(*objects_, one, to_file);
       if (!done.ok()) {
         const bool is_damage = done.is(ErrorKind::kCorrupt);
-        if (!is_damage && wanted_.needs_all) return unread("the state " + one.name, done.message());
+        if (!is_damage && wanted_.needs_all) return unread("state " + one.name, done.message());
         if (!is_damage) last_fault = done;
       } else {
         Result<SnapshotSummary> checked = check_snapshot(to_file);
         if (!checked.ok()) {
           done = checked.error();
         } else if (checked->cluster != cluster_) {
-          done = Error::invalid("it is of another cluster");
+          done = Error::invalid("it belongs to a different cluster");
         } else {
           return FetchedState{one.index, keys_ms_of(one, checked->wall_ms)};
         }
       }
-      wanted_.say("the copy of the state " + one.name + " is passed over: " + done.message());
+      wanted_.say("skipped state backup " + one.name + ": " + done.message());
     }
-    TRY(last_fault.prefixed("no copy of the state can be fetched: "));
+    TRY(last_fault.prefixed("can't fetch any state backup: "));
     return std::optional<FetchedState>();
   }
 
@@ -193,7 +195,7 @@ class Restoring {
     const std::string state_file = wanted_.scratch + "/state.snapshot";
     const std::optional<FetchedState> state = TRY(fetch_state(state_file));
     if (state) options.file = state_file;
-    if (!state) wanted_.say("there is no copy of the state, so all keys of namespaces are lost");
+    if (!state) wanted_.say("no state backup was found, so the keys in all namespaces are lost");
     // A snapshot also contains everything that the database has, so a newer one is used alone.
     const SnapshotSummary summary =
         TRY(state && state->index > best_->meta.applied
@@ -226,11 +228,10 @@ class Restoring {
 
 std::optional<std::string> old_keys_warning(int64_t keys_ms, int64_t rest_ms) {
   if (rest_ms - keys_ms <= in_ms(limits::kRestoredKeysLagMax)) return std::nullopt;
-  return "OLD KEYS: the keys of namespaces are " +
-         spell_duration(std::chrono::seconds((rest_ms - keys_ms) / 1'000)) +
-         " older than users and sites: they are as of " + rfc3339(keys_ms) +
-         ", and later changes to keys are lost. Before you start the node, look for a newer copy at another "
-         "target, or for a snapshot file";
+  return "OLD KEYS: namespace keys are " + spell_duration(std::chrono::seconds((rest_ms - keys_ms) / 1'000)) +
+         " older than users and sites: they date from " + rfc3339(keys_ms) +
+         ", and later changes to keys are lost. Before starting the node, check for a newer backup at "
+         "another target or for a snapshot file";
 }
 
 Result<RestoredLost> restore_lost(const RestoreLost& wanted) { return Restoring(wanted).run(); }

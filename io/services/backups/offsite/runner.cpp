@@ -147,7 +147,7 @@ void Runner::look_at_database() {
   struct stat about{};
   if (::stat(options_.database.c_str(), &about) != 0) {
     file_.reset();
-    fault_ = "waits for the node to make " + options_.database;
+    fault_ = "waiting for the node to create " + options_.database;
     return;
   }
   file_ = FileId{about.st_dev, about.st_ino};
@@ -159,7 +159,7 @@ void Runner::look_at_database() {
   Result<DatabaseMeta> read = opened->meta();
   if (!read.ok()) {
     // A node writes the table `meta` only once it belongs to a cluster.
-    fault_ = cluster_ ? read.message() : "waits until the node belongs to a cluster";
+    fault_ = cluster_ ? read.message() : "waiting for the node to join a cluster";
     return;
   }
   const auto& meta = *read;
@@ -185,7 +185,7 @@ void Runner::keep_litestream() {
       restart_delay_ms_ =
           std::clamp<int64_t>(2 * restart_delay_ms_, 1'000, in_ms(limits::kBackupRestartDelayMax));
       start_at_ms_ = now_ms_ + restart_delay_ms_;
-      litestream_fault_ = "Litestream ended with code " + std::to_string(*code);
+      litestream_fault_ = "Litestream exited with code " + std::to_string(*code);
       litestream_.reset();
     } else if (now_ms_ - started_ms_ > in_ms(5s)) {
       litestream_fault_.clear();
@@ -251,7 +251,7 @@ void Runner::limit_backlog() {
   litestream_->end(kStuckPatience);
   litestream_.reset();
   drop_backlog(options_.database);
-  litestream_fault_ = "a target was away for so long that the whole database is copied again, to save space";
+  litestream_fault_ = "a target was unreachable for too long; copying the whole database again to save space";
   start_at_ms_ = now_ms_ + in_ms(limits::kBackupRestartDelayMax);
 }
 
@@ -271,7 +271,7 @@ void Runner::replace_stuck_litestream() {
   // A stuck Litestream doesn't react to SIGTERM either, so don't wait long.
   litestream_->end(kStuckPatience);
   litestream_.reset();
-  litestream_fault_ = "a target has taken nothing for a while; Litestream was restarted";
+  litestream_fault_ = "uploads to a target have stalled; restarted Litestream";
   start_at_ms_ = now_ms_;
 }
 
@@ -312,14 +312,14 @@ void Runner::pursue_urgent() {
     for (const Target& target : options_.targets) {
       if (!takes_objects(target.kind))
         fault = target.name +
-                " has the database, but the keys of namespaces can't be copied there without "
+                " has the database, but namespace keys can't be backed up there without "
                 "PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY";
     }
     end_urgent(std::move(fault));
   } else if (now_ms_ - urgent_->read_ms > in_ms(limits::kBackupNowPatience)) {
     end_urgent(!urgent_->written_ms ? "the node has not written its latest entries to its database"
-               : !has_database      ? "not every target has what was written to the database"
-                                    : "not every target has a copy of the state");
+               : !has_database      ? "not all targets have received the latest database writes"
+                                    : "not all targets have a state backup");
   }
 }
 
@@ -380,11 +380,10 @@ void Runner::keep_states() {
 void Runner::take_states(const std::string& output) {
   std::vector<StatePut> puts = decode_puts(json_line(output)).value_or(std::vector<StatePut>());
   if (puts.empty()) {
-    const std::string reason =
-        output.empty() ? "its process was killed or has crashed" : output.substr(0, 300);
+    const std::string reason = output.empty() ? "the process crashed or was killed" : output.substr(0, 300);
     for (const Target& target : options_.targets) {
       if (takes_objects(target.kind))
-        puts.push_back({target.name, 0, "the state could not be read: " + reason, ""});
+        puts.push_back({target.name, 0, "failed to read the state: " + reason, ""});
     }
   }
   schedule_.ended(now_ms_, take_puts(puts, report_.targets));
@@ -420,7 +419,7 @@ void Runner::take_verified(const std::string& output) {
       VerifyReport failed;
       failed.target = target.name;
       failed.at_ms = now_ms_;
-      failed.detail = "it could not be verified: " + output.substr(0, 300);
+      failed.detail = "verification did not complete: " + output.substr(0, 300);
       verified->push_back(std::move(failed));
     }
   }

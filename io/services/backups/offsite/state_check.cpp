@@ -31,7 +31,7 @@ Result<> StateCheck::finish() const {
   TRY(decoder_.finish());
   // The first release hashed its state in another way, so only the file's checksums protect its rows.
   if (is_of_first_release_) return {};
-  if (!loader_) return Error::corrupt("it has no rows");
+  if (!loader_) return Error::corrupt("the snapshot contains no rows");
   TRY(rows_);
   return loader_->check(decoder_.end()->state_hash);
 }

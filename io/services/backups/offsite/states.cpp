@@ -88,11 +88,11 @@ Result<> read_parts(Objects& objects, const std::string& name, const TakePiece& 
   const std::string text = TRY(objects.read(name, kRecordBytesMax)).value_or("");
   size_t parts = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), parts).ec != std::errc())
-    return Error::corrupt("the number of its parts is missing");
+    return Error::corrupt("the part count is missing");
   for (size_t number = 0; number < parts; ++number) {
     const std::string wanted = part_name(without_suffix(name), number);
     const std::optional<std::string> part = TRY(objects.read(wanted, limits::kBackupStatePartBytes));
-    if (!part) return Error::corrupt("its part " + wanted + " is missing");
+    if (!part) return Error::corrupt("part " + wanted + " is missing");
     TRY(take(*part));
   }
   return {};

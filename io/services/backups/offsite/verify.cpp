@@ -90,10 +90,10 @@ class LiveCounts {
 std::optional<std::string> difference(const Counts& live, const Counts& copy) {
   for (const auto& [table, rows] : live) {
     const auto at = copy.find(table);
-    if (at == copy.end()) return "the copy has no table " + table;
+    if (at == copy.end()) return "the backup is missing table " + table;
     if (at->second != rows)
-      return "table " + table + " has " + std::to_string(rows) + " rows, and " + std::to_string(at->second) +
-             " in the copy";
+      return "table " + table + " has " + std::to_string(rows) + " rows, but " + std::to_string(at->second) +
+             " in the backup";
   }
   return std::nullopt;
 }
@@ -119,13 +119,13 @@ VerifyReport verify_database(const Verify& what, const Target& target, LiveCount
     const BestCopy copy = restore_best(shipped, {std::nullopt, generation_of(what.database)});
     if (!copy.unread.empty() || !copy.damaged.empty() || copy.path.empty()) {
       report.detail = !copy.unread.empty()    ? copy.unread.front()
-                      : !copy.damaged.empty() ? "the copy is damaged: " + copy.damaged.front()
-                                              : "there is no copy at " + target.url();
+                      : !copy.damaged.empty() ? "the backup is corrupt: " + copy.damaged.front()
+                                              : "no backup found at " + target.url();
       break;
     }
     const Result<Look> read = look_at(copy.path, true);
     if (!read.ok()) {
-      report.detail = "the copy is damaged: " + read.message();
+      report.detail = "the backup is corrupt: " + read.message();
       break;
     }
     const auto& found = *read;
@@ -133,8 +133,8 @@ VerifyReport verify_database(const Verify& what, const Target& target, LiveCount
     report.rows = sum_of(found.counts);
     live.note_now();
     if (found.meta.cluster != live.meta()->cluster || found.meta.applied > live.meta()->applied) {
-      report.detail = "the copy is not of this database: it holds entry " + std::to_string(report.revision) +
-                      " of cluster " + found.meta.cluster.hex();
+      report.detail = "the backup does not match this database: it contains entry " +
+                      std::to_string(report.revision) + " of cluster " + found.meta.cluster.hex();
       break;
     }
     const Counts* then = live.at(found.meta.applied);
@@ -142,10 +142,9 @@ VerifyReport verify_database(const Verify& what, const Target& target, LiveCount
       // No row counts were recorded at the copy's index. Try again.
       const int64_t behind_ms = begun_ms - found.meta.stamp.wall_ms;
       report.ok = behind_ms <= in_ms(limits::kBackupLagMax);
-      report.detail =
-          "the copy is sound, as of entry " + std::to_string(report.revision) +
-          (report.ok ? "; its row counts were not compared, since the database moved on too fast"
-                     : ", but ends " + std::to_string(behind_ms / 1000) + " s before the database");
+      report.detail = "the backup is valid as of entry " + std::to_string(report.revision) +
+                      (report.ok ? "; row counts were not compared because the database changed too quickly"
+                                 : ", but is " + std::to_string(behind_ms / 1000) + " s behind the database");
       if (!report.ok) std::this_thread::sleep_for(std::chrono::seconds(1));  // it may be on its way
       continue;
     }
@@ -153,7 +152,7 @@ VerifyReport verify_database(const Verify& what, const Target& target, LiveCount
     report.ok = !differs;
     report.detail = differs
                         ? *differs
-                        : std::to_string(found.counts.size()) + " tables have the same row counts at entry " +
+                        : std::to_string(found.counts.size()) + " tables have matching row counts at entry " +
                               std::to_string(report.revision);
     break;
   }
@@ -168,7 +167,7 @@ VerifyReport verify(const Verify& what, const Target& target) {
   if (live.meta()) {
     const KeysReport keys = verify_keys(what, *live.meta(), open_state_target(target, live.meta()->cluster));
     // What is wrong comes first, since a long detail is cut.
-    report.detail = report.ok && !keys.ok ? keys.detail + "; the database: " + report.detail
+    report.detail = report.ok && !keys.ok ? keys.detail + "; database: " + report.detail
                                           : report.detail + "; " + keys.detail;
     report.ok = report.ok && keys.ok;
   }

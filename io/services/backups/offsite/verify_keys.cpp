@@ -22,9 +22,10 @@ Result<> fetch_and_check(const Verify& what, Objects& objects, const StateObject
   const Result<> read = read_state(objects, state, what.scratch + "/state.snapshot",
                                    [&](std::string_view piece) { return check.feed(piece); });
   const bool is_content = read.is(ErrorKind::kCorrupt) || read.is(ErrorKind::kUnsupported);
-  TRY(read.prefixed(is_content ? "is damaged: " : "can't be read: "));
-  TRY(check.finish().prefixed("is damaged: "));
-  if (check.base().configuration->cluster_id != cluster) return Error::failed("is of another cluster");
+  TRY(read.prefixed(is_content ? "is corrupt: " : "can't be read: "));
+  TRY(check.finish().prefixed("is corrupt: "));
+  if (check.base().configuration->cluster_id != cluster)
+    return Error::failed("belongs to a different cluster");
   return {};
 }
 
@@ -33,29 +34,28 @@ KeysReport verify_copy(const Verify& what, const DatabaseMeta& database, const N
                        Objects& objects) {
   const LatestState latest = read_latest(objects, database.cluster, database.node);
   const Result<std::vector<StateObject>> listed = list_states(objects, database.cluster, database.node);
-  if (!listed.ok()) return {false, "the copies of the keys can't be listed: " + listed.message()};
+  if (!listed.ok()) return {false, "can't list the key backups: " + listed.message()};
   const auto& states = *listed;
   if (states.empty())
-    return {false,
-            "there is no copy of the keys, so a restore would lose them all; run patronusctl backup now"};
+    return {false, "the keys have no backup, so a restore would lose them all; run patronusctl backup now"};
   StateCheck check;
   if (const auto failed = fetch_and_check(what, objects, states.front(), database.cluster, check).failure())
-    return {false, "the copy of the keys " + states.front().name + " " + failed->message};
+    return {false, "key backup " + states.front().name + " " + failed->message};
   const int64_t copied_ms = check.base().stamp.wall_ms;
-  const std::string copy = "the copy of the keys is of revision " + std::to_string(check.base().index.value) +
-                           " and " + span_text(wall_now_ms() - copied_ms) + " old";
+  const std::string copy = "the key backup is at revision " + std::to_string(check.base().index.value) +
+                           " and is " + span_text(wall_now_ms() - copied_ms) + " old";
   const int64_t keys_ms = std::max(copied_ms, latest.keys == check.keys() ? latest.keys_ms : 0);
   const int64_t behind_ms = node.wall_ms - keys_ms;
   if (behind_ms <= in_ms(what.state_interval + limits::kBackupKeysLagMax)) {
     const bool was_confirmed = keys_ms - copied_ms >= in_ms(what.state_interval);
-    return {true,
-            copy + (was_confirmed ? ", and they were unchanged " + span_text(wall_now_ms() - keys_ms) + " ago"
-                                  : "")};
+    return {true, copy + (was_confirmed ? "; the keys were still unchanged " +
+                                              span_text(wall_now_ms() - keys_ms) + " ago"
+                                        : "")};
   }
   if (keys_of_checkpoint(what.data_directory) == check.keys())
-    return {true, copy + ", and they are unchanged"};
-  return {false, copy + ": a restore would lose the changes of " + span_text(behind_ms) +
-                     "; patronusctl backup status shows whether copies fail"};
+    return {true, copy + "; the keys have not changed since"};
+  return {false, copy + ": a restore would lose " + span_text(behind_ms) +
+                     " of changes; run patronusctl backup status to check for failed backups"};
 }
 
 }  // namespace
@@ -63,8 +63,8 @@ KeysReport verify_copy(const Verify& what, const DatabaseMeta& database, const N
 KeysReport verify_keys(const Verify& what, const DatabaseMeta& database, const StateTarget& target) {
   if (!target.objects)
     return {true,
-            "the keys of namespaces were not checked: without PATRONUS_GCS_ACCESS_KEY_ID and "
-            "PATRONUS_GCS_SECRET_ACCESS_KEY, backup run copies none to Google Cloud"};
+            "namespace keys were not checked: backup run does not copy them to Google Cloud without "
+            "PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY"};
   const Result<std::optional<NodeState>> found = last_checkpoint(what.data_directory, database.cluster);
   const auto* checkpoint = found.if_ok();
   // Without the data directory, the database tells how far the node is.
@@ -74,8 +74,8 @@ KeysReport verify_keys(const Verify& what, const DatabaseMeta& database, const S
   const Index archived =
       await_archive(target, node.index, std::chrono::steady_clock::now() + what.archive_patience);
   if (archived && archived >= node.index)
-    return {true, "the keys are in the archive, up to revision " + std::to_string(archived.value) +
-                      "; the nodes verify the archive themselves"};
+    return {true, "the keys are archived up to revision " + std::to_string(archived.value) +
+                      "; the archive is verified by the nodes"};
   return verify_copy(what, database, node, *target.objects);
 }
 
