@@ -88,18 +88,18 @@ contract::AccessPoint access_point(const ClusterService& node, const ClientPort&
     if (one.healthy && point.url.empty()) point.url = point.nodes.back();
   }
   for (const NodeId& id : missing_listeners(node, port)) {
-    point.advice += (point.advice.empty() ? "" : " ") + ("Node " + id) + " doesn't listen on port " +
+    point.advice += (point.advice.empty() ? "" : " ") + ("Node " + id) + " is not listening on port " +
                     std::to_string(port.wanted_port) +
-                    ": its own settings turn that off, or its log says why.";
+                    ": either its local settings disable the listener, or its log shows the cause.";
   }
   if (point.url.empty()) {
     const bool is_redis = port.name == "redis";
     const bool has_agents = !stored_balancers(node.state).empty();
     const std::string how =
         "Run patronusctl config set " + port.name + "_listener on" +
-        (is_redis && !has_agents ? ", and then patronusctl balancer renew on the load balancer" : "") +
-        ". With Compose, add -f " + port.name + ".yml instead; in Kubernetes, the value " + port.name +
-        ".enabled or components/" + port.name + "; with make run, " + (is_redis ? "REDIS=1." : "ETCD=1.");
+        (is_redis && !has_agents ? ", then run patronusctl balancer renew on the load balancer" : "") +
+        ". With Compose, add -f " + port.name + ".yml instead; in Kubernetes, use the value " + port.name +
+        ".enabled or components/" + port.name + "; with make run, add " + (is_redis ? "REDIS=1." : "ETCD=1.");
     return {.how_to_turn_on = point.advice.empty() ? how : point.advice};
   }
   point.on = true;
@@ -109,8 +109,8 @@ contract::AccessPoint access_point(const ClusterService& node, const ClientPort&
     point.endpoints = {balancer};
   } else if (port.name == "redis" && point.nodes.size() > 1 && point.advice.empty()) {
     point.advice =
-        std::string("This address leads to one node, and fails with it. ") +
-        (port.wanted_port == 0 ? "Name" : "Run patronusctl balancer renew on the load balancer, or name") +
+        std::string("This address points to a single node and is unavailable if that node fails. ") +
+        (port.wanted_port == 0 ? "Set" : "Run patronusctl balancer renew on the load balancer, or set") +
         " the load balancer's address with patronusctl config set redis_url URL.";
   }
   point.tls = point.url.starts_with("rediss:") || point.url.starts_with("https:");
@@ -148,7 +148,7 @@ std::string address_for_balancer(const StateView& state, const ClientPort& port,
 const Operation kAccessPointOperations[] = {
     {.route = contract::kGetAccessPoints,
      .id = "accessPoints",
-     .summary = "Whether the ports for Redis and etcd clients are on, and where applications reach them",
+     .summary = "Get the status and addresses of the Redis and etcd client ports",
      .need = Need::kViewer,
      .programs = Programs::kAll,
      .freshness = Freshness::kCaughtUp,

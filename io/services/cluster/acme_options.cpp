@@ -69,9 +69,9 @@ void check_dns_options(json::Fields& in, contract::AcmeWanted& wanted) {
   if (wanted.dns_provider) wanted.dns_provider = ascii_lower(without_stray_spaces(*wanted.dns_provider));
   const std::string provider = wanted.dns_provider.value_or("");
   if (!is_alphanumeric(provider, "-") || provider.starts_with('-'))
-    in.error("dns_provider", "is not the code of a DNS provider, such as route53; see lego dnshelp");
+    in.error("dns_provider", "must be a DNS provider code such as route53; see lego dnshelp");
   if (provider == "exec" || provider == "manual")
-    in.error("dns_provider", "can't be exec or manual; use httpreq to call a service of your own");
+    in.error("dns_provider", "can't be exec or manual; use httpreq to call your own service");
   if (provider.empty() && (!wanted.dns_settings.empty() || !wanted.dns_resolvers.empty()))
     in.error("dns_provider", "is required with dns_settings and dns_resolvers");
   if (!std::ranges::all_of(wanted.dns_settings, is_dns_setting))
@@ -93,9 +93,10 @@ void check_binding(json::Fields& in, contract::AcmeWanted& wanted) {
   while (key.ends_with('=')) key.pop_back();
   std::ranges::replace(key, '+', '-');
   std::ranges::replace(key, '/', '_');
-  if (!json::base64url_decode(key)) in.error("eab_key", "is not a valid key in base64url");
+  if (!json::base64url_decode(key)) in.error("eab_key", "is not a valid base64url-encoded key");
   if (wanted.eab_kid.empty() != key.empty())
-    in.error(key.empty() ? "eab_key" : "eab_kid", "is required: a binding has both a key id and a key");
+    in.error(key.empty() ? "eab_key" : "eab_kid",
+             "is required: external account binding needs both a key id and a key");
 }
 
 }  // namespace
@@ -114,7 +115,8 @@ Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
   const std::optional<AcmeSecrets> known = secrets_of(before, crypto);
   if (!known) {
     return Problem::unavailable(
-        "key_locked", "this node can't decrypt the ACME settings; its cluster secret is not the cluster's");
+        "key_locked",
+        "this node can't decrypt the ACME settings; its secret does not match the cluster secret");
   }
   StoredAcmeOptions options = before;
   AcmeSecrets secrets = *known;
@@ -130,7 +132,8 @@ Checked<std::optional<std::string>> changed_acme_options(const StateView& state,
   if (options == before && secrets == *known) return std::optional<std::string>();
   const std::string plain = serialized(secrets);
   if (plain.size() > limits::kAcmeSecretsBytesMax)
-    return Problem::invalid("invalid_fields", "dns_settings and eab_key together must be shorter than 4 KiB");
+    return Problem::invalid("invalid_fields",
+                            "the combined size of dns_settings and eab_key must be less than 4 KiB");
   options.wrapped_secrets = crypto.wrap(plain, kAcmeSecretsPlace);
   return std::optional(serialized(options));
 }

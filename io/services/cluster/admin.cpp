@@ -22,34 +22,35 @@ Problem transfer_problem(const std::string& target, TransferFailure failure) {
   const std::string node = "node " + target;
   switch (failure) {
     case TransferFailure::kUnknownNode:
-      return Problem::not_found("unknown_node", "the cluster has no " + node);
+      return Problem::not_found("unknown_node", "unknown " + node);
     case TransferFailure::kLeadsAlready:
-      return Problem::conflict("leads_already", node + " leads already");
+      return Problem::conflict("leads_already", node + " is already the leader");
     case TransferFailure::kNotVoter:
       return Problem::conflict("not_a_voter",
-                               node + " is not, or not for much longer, a voter; see its standing");
+                               node + " is not a voter, or is about to lose its vote; check its standing");
     case TransferFailure::kUnhealthy:
       return Problem::conflict("node_unhealthy",
-                               "the leader has not heard of " + node + " for the contact timeout");
+                               "the leader has not heard from " + node + " within the contact timeout");
     case TransferFailure::kLagging:
-      return Problem::conflict("node_lagging", node + " lacks more than " +
+      return Problem::conflict("node_lagging", node + " lags by more than " +
                                                    std::to_string(limits::kTransferLagEntriesMax) +
                                                    " entries or " + format_size(limits::kLagBytesMax) +
                                                    "; wait until it has caught up");
     case TransferFailure::kDraining:
-      return Problem::conflict("node_draining", node + " drains; POST /api/v1/admin/undrain there first");
+      return Problem::conflict("node_draining",
+                               node + " is draining; send POST /api/v1/admin/undrain to that node first");
     case TransferFailure::kNobody:
       return Problem::conflict("no_successor", "no other voter is healthy, caught up and not draining");
     case TransferFailure::kNoLeader:
-      return Problem::unavailable("no_leader", "nobody leads, so there is no leadership to hand over");
+      return Problem::unavailable("no_leader", "can't transfer leadership because there is no leader");
     case TransferFailure::kBusy:
-      return Problem::unavailable("busy", "too many requests for another leader are waiting");
+      return Problem::unavailable("busy", "too many leadership transfers are pending");
     case TransferFailure::kTimeout:
     case TransferFailure::kNotYet:
       break;
   }
   return Problem::unavailable("not_taken_over",
-                              "no other node was seen to take over in time; see /api/v1/cluster/status")
+                              "timed out waiting for another node to take over; see /api/v1/cluster/status")
       .with_maybe_applied(true);
 }
 
@@ -59,7 +60,7 @@ Step force_election(ClusterService&, Call& call, Now) {
   if (!call.request.body.empty()) {
     contract::NextLeader body;
     const auto check = [&](json::Fields& in) {
-      if (body.target && !is_node_id(*body.target)) in.error("target", "is not a node's id");
+      if (body.target && !is_node_id(*body.target)) in.error("target", "is not a valid node id");
     };
     if (auto problem = read_into(body, call, check, {limits::kOperatorBodyBytesMax})) return *problem;
     transfer.target = body.target.value_or("");
@@ -77,8 +78,7 @@ Step force_election(ClusterService&, Call& call, Now) {
 Step set_draining(ClusterService& node, const Call& call, bool on) {
   if (!node.control.drain_for_operator(on, "user " + call.caller->user)) {
     return Problem::conflict(
-        "stopping",
-        "this node is about to end, because it was told to stop or is taken out; it drains until then");
+        "stopping", "this node is shutting down or being removed, and will keep draining until it exits");
   }
   // Draining is not stored, so it ends with a restart.
   return respond_with(
@@ -94,10 +94,9 @@ Step drain(ClusterService& node, Call& call, Now) {
     return other.id != status.id && other.voter && other.healthy && !other.draining;
   });
   if (others_serve || force || status.draining) return set_draining(node, call, true);
-  Problem refusal = Problem::conflict(
-      "last_node",
-      "no other node would take new clients: the others drain or are not heard; undrain or start one of them "
-      "first, or use ?force=1");
+  Problem refusal = Problem::conflict("last_node",
+                                      "no other node can accept new clients: all others are draining or "
+                                      "unreachable; undrain or start one of them first, or use ?force=1");
   // A leader that has only just been elected hasn't heard the others yet (seeds 41010 and 23729).
   refusal.retryable = std::any_of(status.nodes.begin(), status.nodes.end(), [](const NodeView& other) {
     return other.voter && !other.last_contact_ms;
@@ -120,14 +119,15 @@ std::optional<Problem> refuse_beginning(const Call& call, const RecoveryInfo& re
   contract::RecoveryStart wanted;
   if (auto problem = read_into(wanted, call, nullptr, {limits::kOperatorBodyBytesMax})) return problem;
   if (!remains.is_lost) {
-    return Problem::conflict("not_lost", "a leader was heard " + std::to_string(in_ms(remains.silence)) +
+    return Problem::conflict("not_lost", "a leader was last seen " + std::to_string(in_ms(remains.silence)) +
                                              " ms ago, or this node has not waited long enough for one");
   }
   if (!remains.is_settled)
-    return Problem::conflict("not_settled", "not all that this node has is on its disk yet").with_retry();
+    return Problem::conflict("not_settled", "this node has not yet flushed all its data to disk")
+        .with_retry();
   const bool same = wanted.cluster_id == remains.cluster_id.hex() && wanted.last_term == remains.last_term &&
                     wanted.last_index == remains.last_index;
-  if (!same) return Problem::conflict("log_changed", "this node holds something else by now; look again");
+  if (!same) return Problem::conflict("log_changed", "this node's log has changed; check its state again");
   return std::nullopt;
 }
 
@@ -137,7 +137,7 @@ std::optional<Problem> refuse_recovery(const Call& call, const NodeId& self, con
                                        auth::Crypto& crypto) {
   if (!remains.cluster_id)
     return Problem::conflict("no_cluster",
-                             "this node belongs to no cluster, so there is nothing to go on from");
+                             "this node does not belong to a cluster, so there is nothing to recover");
   const std::string cluster = remains.cluster_id.hex();
   const bool reads = is_read(call.request.method);
   const auto token = [&](auth::Crypto& one) {
@@ -148,8 +148,8 @@ std::optional<Problem> refuse_recovery(const Call& call, const NodeId& self, con
   if (!shows(call.request, crypto, token)) {
     return Problem::unauthenticated(
         "unauthorized",
-        "this needs the token that patronusctl node recover makes of the cluster secret, for just what this "
-        "node holds now: Authorization: Recovery <token>");
+        "a recovery token for this node's current state is required (patronusctl node recover derives it "
+        "from the cluster secret): Authorization: Recovery <token>");
   }
   return reads ? std::nullopt : refuse_beginning(call, remains);
 }
@@ -175,49 +175,50 @@ Step recover(ClusterService& node, Call& call, Now) {
 const Operation kAdminOperations[] = {
     {.route = contract::kForceElection,
      .id = "forceElection",
-     .summary = "Transfers leadership to the target, or to the most suitable node",
-     .description = "No acknowledged write is lost; writes wait for the next leader. 409 says why the target "
-                    "can't take over.",
+     .summary = "Transfer leadership to the target, or to the most suitable node",
+     .description = "No acknowledged writes are lost; new writes wait for the next leader. A 409 response "
+                    "explains why the target can't take over.",
      .need = Need::kOperator,
      .query = {kRedirect},
      .body = {.schema = object<contract::NextLeader>(), .is_optional = true},
-     .results = {{200, "Another node leads, and this node has applied its first entry."}},
+     .results = {{200,
+                  "Leadership was transferred, and this node has applied the new leader's first entry."}},
      .errors = {404, 409},
      .handler = force_election},
     {.route = contract::kDrainNode,
      .id = "drain",
-     .summary = "Takes the node that receives the request out of service",
-     .description = "409 if no other node would take new clients.",
+     .summary = "Drain the node that receives the request",
+     .description = "Returns 409 if no other node can accept new clients.",
      .need = Need::kOperator,
-     .query = {{"force", kFlag, "1: even if no other node would take new clients."}, kAboutNode},
-     .results =
-         {{200,
-           "It reports 404 to health checks, transfers leadership, and still serves its clients, until "
-           "undrain or a restart."}},
+     .query = {{"force", kFlag, "Set to 1 to drain even if no other node can accept new clients."},
+               kAboutNode},
+     .results = {{200,
+                  "The node returns 404 to health checks, transfers leadership and keeps serving existing "
+                  "clients until it is undrained or restarted."}},
      .errors = {409},
      .handler = drain},
     {.route = contract::kUndrainNode,
      .id = "undrain",
-     .summary = "Ends the drain of the node that receives the request",
+     .summary = "Undrain the node that receives the request",
      .need = Need::kOperator,
      .query = {kAboutNode},
-     .results = {{200, "Ended."}},
+     .results = {{200, "The node is no longer draining."}},
      .errors = {409},
      .handler = undrain},
     {.route = contract::kGetRemains,
      .id = "recoveryInfo",
-     .summary = "What this node has of a cluster whose majority may be lost",
-     .description = "Needs Authorization: Recovery TOKEN, which `patronusctl node recover` derives from the "
-                    "cluster secret: without a majority no user can be authenticated.",
-     .results = {{200, "What it has."}},
+     .summary = "Get this node's recovery information for a cluster that may have lost quorum",
+     .description = "Requires Authorization: Recovery TOKEN, which `patronusctl node recover` derives from "
+                    "the cluster secret, because users can't be authenticated without a quorum.",
+     .results = {{200, "The recovery information."}},
      .errors = {401, 409},
      .handler = recover},
     {.route = contract::kForceNewCluster,
      .id = "forceNewCluster",
-     .summary = "Continues with this node alone, as a new cluster",
+     .summary = "Force a new single-node cluster from this node",
      .description =
-         "All other nodes are abandoned. Needs a token like the GET request. 409 if a leader was heard "
-         "recently, or if the node no longer has what the body says.",
+         "All other nodes are abandoned. Requires a recovery token, as for the GET request. Returns 409 if a "
+         "leader was seen recently, or if the node's data no longer matches the request body.",
      .results = {{202, "The node restarts as the new cluster."}},
      .errors = {401, 409},
      .handler = recover},

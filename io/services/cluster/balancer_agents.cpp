@@ -27,13 +27,13 @@ namespace {
 
 Problem agent_needs_https() {
   return Problem::forbidden("https_required",
-                            "load balancers use HTTPS alone; use this node's HTTPS address");
+                            "load balancers must connect over HTTPS; use this node's HTTPS address");
 }
 
 Problem balancer_removed() {
   return Problem::unauthenticated("balancer_removed",
-                                  "this load balancer was removed or replaced; it needs a new key, and "
-                                  "patronusctl balancer setup");
+                                  "this load balancer was removed or replaced; it must be set up again, "
+                                  "using a new key, by running patronusctl balancer setup");
 }
 
 // The first one is the certificate's subject.
@@ -96,11 +96,10 @@ std::optional<Problem> refuse_balancer_name(const ClusterService& node, const Ch
   if (view == known.items.end() || view->state == contract::BalancerState::kDown) return std::nullopt;
   const Duration noticed =
       view->state == contract::BalancerState::kUp ? limits::kBalancerSilence : limits::kBalancerGrace;
-  return Problem::conflict("balancer_is_up", "the cluster has a load balancer " + wanted.name + " at " +
-                                                 present.address +
-                                                 ", which may be up; choose another name, or run patronusctl "
-                                                 "balancer remove " +
-                                                 wanted.name)
+  return Problem::conflict("balancer_is_up",
+                           "load balancer " + wanted.name + " already exists at " + present.address +
+                               " and may be up; choose another name, or run patronusctl balancer remove " +
+                               wanted.name)
       .with_retry_after(in_ms(noticed) / 1000 + 1);
 }
 
@@ -127,7 +126,7 @@ std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
   }
   if (staying >= limits::kBalancersMax) {
     return Problem::conflict("too_many_balancers",
-                             "the cluster has " + std::to_string(staying) +
+                             "the cluster already has " + std::to_string(staying) +
                                  " load balancers; remove one with patronusctl balancer "
                                  "remove");
   }
@@ -148,12 +147,13 @@ std::optional<Problem> adopt_front_settings(const ClusterService& node, const Ch
       FrontSettings{"", {}, wanted.virtual_address}.virtual_ip() != settings.virtual_ip()) {
     const std::string present = settings.virtual_address.empty() ? "not set" : settings.virtual_address;
     return Problem::conflict("other_virtual_address",
-                             "the cluster's virtual address is " + present +
-                                 "; leave it out here, or change it with patronusctl balancer set");
+                             "the cluster's virtual IP address is " + present +
+                                 "; omit it here, or change it with patronusctl balancer set");
   }
   if (wanted.address == settings.virtual_ip()) {
     return Problem::conflict(
-        "address_in_use", wanted.address + " can't be both this machine's address and the virtual address");
+        "address_in_use",
+        wanted.address + " can't be both this machine's address and the virtual IP address");
   }
   return check_front_settings(node, settings);
 }
@@ -207,14 +207,14 @@ Step enrol_balancer(ClusterService& node, Call& call, Now now) {
   if (!enrolment.invitation && !proves_cluster_secret(node, call.request)) {
     const std::string* header = call.request.header("authorization");
     if (header == nullptr || !auth::credentials_of(*header, "renewal")) return invalid_join_token();
-    return Problem::unauthenticated("invalid_renewal", "this was not made with the cluster's secret");
+    return Problem::unauthenticated("invalid_renewal", "the renewal token does not match the cluster secret");
   }
   contract::BalancerEnrolment& wanted = enrolment.wanted;
   const auto check = [&](json::Fields& in) {
     if (!in.is_wrong("name") && (!is_node_id(wanted.name) || wanted.name == "." || wanted.name == ".."))
-      in.error("name", "is not a load balancer's name, such as front-1");
+      in.error("name", "must be a valid load balancer name, such as front-1");
     if (!wanted.node.empty() && !is_node_id(wanted.node))
-      in.error("node", "is not a node's id, such as node-4");
+      in.error("node", "must be a valid node id, such as node-4");
     check_front_field(in, "address", wanted.address, normalize_machine_address);
     check_front_field(in, "host", wanted.host, normalize_front_host);
     check_front_field(in, "virtual_address", wanted.virtual_address, normalize_virtual_address);
@@ -264,7 +264,7 @@ Step renew_agent_certificate(ClusterService& node, Call& call, Now now) {
   const StoredBalancer& stored = agent.stored;
   if (!node.joins.issuer || node.joins.issuer->key_name(wanted.certificate_request) != stored.key_name) {
     return Problem::invalid("invalid_certificate_request",
-                            "certificate_request is not signed with the key of the enrolment");
+                            "certificate_request is not signed with the enrolled key");
   }
   contract::BalancerConfiguration configuration = configuration_for(node, stored, now);
   const auto made = TRY(sign_for_machine(
@@ -277,29 +277,29 @@ Step renew_agent_certificate(ClusterService& node, Call& call, Now now) {
 const Operation kAgentOperations[] = {
     {.route = contract::kEnrolBalancer,
      .id = "enrolBalancer",
-     .summary = "Enrols a load balancer, and signs its certificate",
-     .description = "Over HTTPS only. With Authorization: Join SECRET, or on a node's machine Renewal TOKEN. "
-                    "The request "
-                    "may be repeated.",
+     .summary = "Enrol a load balancer and sign its certificate",
+     .description = "HTTPS only. Requires Authorization: Join SECRET, or Renewal TOKEN on a node's machine. "
+                    "The request is safe to retry.",
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBalancers,
      .writes = true,
-     .results = {{200, "Its certificate and its configuration."}},
+     .results = {{200, "The load balancer's certificate and configuration."}},
      .errors = {401, 403, 409},
      .handler = enrol_balancer},
     {.route = contract::kReportBalancer,
      .id = "reportBalancer",
-     .summary = "Takes the report of a load balancer's agent, also without a leader",
-     .description = "Over HTTPS only, with Authorization: Balancer CREDENTIAL, like all that follow.",
+     .summary = "Submit a load balancer agent's report; works without a leader",
+     .description =
+         "HTTPS only. Requires Authorization: Balancer CREDENTIAL, as do the other agent requests.",
      .freshness = Freshness::kOwn,
-     .results = {{200, "Its configuration, by this node's state."}},
+     .results = {{200, "The load balancer's configuration, from this node's local state."}},
      .errors = {401, 403},
      .handler = take_balancer_report},
     {.route = contract::kRenewBalancer,
      .id = "renewBalancerCertificate",
-     .summary = "Signs the next certificate of an enrolled load balancer",
+     .summary = "Renew an enrolled load balancer's certificate",
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Its certificate and its configuration."}},
+     .results = {{200, "The load balancer's certificate and configuration."}},
      .errors = {401, 403, 409},
      .handler = renew_agent_certificate},
 };
@@ -318,7 +318,7 @@ Checked<BalancerAgent> agent_of(const View& node, const Call& call) {
     if (is_revoked_balancer(node.state, hash)) return balancer_removed();
   }
   return Problem::unauthenticated("unknown_balancer",
-                                  "this node knows no load balancer with this credential");
+                                  "this node does not recognise the load balancer credential");
 }
 
 std::optional<Problem> check_still_enrolled(const View& node, const BalancerAgent& agent) {

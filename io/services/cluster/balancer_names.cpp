@@ -40,7 +40,7 @@ bool is_edge_of_network(const Network& address, int64_t prefix) {
 
 std::optional<std::string> normalize_front_host(std::string& host) {
   const Url url(ascii_lower(without_stray_spaces(host)));
-  if (url.scheme == "http") return "is for plain HTTP, but load balancers serve HTTPS";
+  if (url.scheme == "http") return "uses plain HTTP, but load balancers serve HTTPS";
   std::string text = url.scheme == "https" ? url.without_scheme() : url.text();
   if (text.ends_with('/')) text.pop_back();
   if (text.ends_with(":443") && !parse_ip(text)) text.resize(text.size() - 4);
@@ -50,22 +50,22 @@ std::optional<std::string> normalize_front_host(std::string& host) {
     return std::nullopt;
   }
   if (text.ends_with('.')) text.pop_back();
-  if (!is_ascii(text)) return "isn't ASCII; write it as browsers send it, with xn--";
+  if (!is_ascii(text)) return "contains non-ASCII characters; use the Punycode (xn--) form";
   if (text.find_first_of(":/") != std::string::npos)
-    return "has a port or a path; name only the host, and the whole URL with patronusctl config set "
+    return "includes a port or path; specify only the host, and set the full URL with patronusctl config set "
            "public_url";
   if (!is_front_host_name(text))
-    return "is neither a host name such as dashboard.example.org nor an IP address";
+    return "is not a valid host name (such as dashboard.example.org) or IP address";
   host = std::move(text);
   return std::nullopt;
 }
 
 std::optional<std::string> normalize_machine_address(std::string& address) {
   const std::optional<Network> ip = parse_ip(without_stray_spaces(address));
-  if (!ip) return "is no IP address such as 192.0.2.10";
+  if (!ip) return "must be a valid IP address, such as 192.0.2.10";
   const std::string text = ip->address_text();
   const bool is_multicast = ip->bytes[0] >= (ip->is_v6 ? 0xff : 224);
-  if (text == "0.0.0.0" || text == "::" || is_multicast) return "is not the address of one machine";
+  if (text == "0.0.0.0" || text == "::" || is_multicast) return "must be a unicast address";
   address = text;
   return std::nullopt;
 }
@@ -81,8 +81,9 @@ std::optional<std::string> normalize_virtual_address(std::string& address) {
     const int64_t bits = parsed.full_length();
     const int64_t prefix = exact_number(text.substr(slash + 1)).value_or(0);
     if (prefix < 1 || prefix > bits)
-      return "needs a prefix length from 1 to " + std::to_string(bits) + " after the slash";
-    if (is_edge_of_network(parsed, prefix)) return "is a whole network; name one unused address in it";
+      return "must have a prefix length from 1 to " + std::to_string(bits) + " after the slash";
+    if (is_edge_of_network(parsed, prefix))
+      return "refers to an entire network; specify a single unused address within it";
     ip += "/" + std::to_string(prefix);
   }
   address = std::move(ip);
@@ -101,8 +102,8 @@ void check_front_names(json::Fields& in, std::vector<std::string>& names) {
     const bool is_pattern = typed.starts_with("*.");
     std::string name = typed.substr(is_pattern ? 2 : 0);
     std::optional<std::string> why = normalize_front_host(name);
-    if (!why && is_pattern && parse_ip(name)) why = "is a pattern of addresses";
-    if (why) return in.error("names", "has '" + typed + "', which " + *why);
+    if (!why && is_pattern && parse_ip(name)) why = "combines a wildcard with an IP address";
+    if (why) return in.error("names", "contains '" + typed + "', which " + *why);
     if (is_pattern) name.insert(0, "*.");
     if (std::ranges::count(checked, name) == 0) checked.push_back(std::move(name));
   }

@@ -61,10 +61,9 @@ Step remove_balancer(ClusterService& node, Call& call, Now now) {
       return one.name == name && one.state == contract::BalancerState::kDown;
     };
     if (found == all.end() && std::ranges::none_of(known_balancers(node, at).items, is_silent_one)) {
-      return Problem::not_found(
-          "not_found",
-          "no load balancer of this name is enrolled; one that isn't can be removed after "
-          "its HAProxy has stopped");
+      return Problem::not_found("not_found",
+                                "no load balancer with this name is enrolled; an unenrolled load balancer "
+                                "can only be removed after its HAProxy has stopped");
     }
     if (found != all.end()) {
       change.erase(std::string(kBalancerPrefix) + name);
@@ -83,32 +82,32 @@ Step remove_balancer(ClusterService& node, Call& call, Now now) {
 const Operation kBalancerOperations[] = {
     {.route = contract::kListBalancers,
      .id = "balancers",
-     .summary = "The load balancers, their shared settings and their certificate",
-     .description = "With what the other nodes have heard. It also works without a leader.",
+     .summary = "List the load balancers with their shared settings and certificate",
+     .description = "Includes observations from the other nodes. Works without a leader.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "Those that are enrolled come first."}},
+     .results = {{200, "The load balancers, with enrolled ones listed first."}},
      .handler = list_balancers},
     {.route = contract::kChangeBalancerSettings,
      .id = "changeBalancerSettings",
-     .summary = "Sets the names and the virtual address that all load balancers share",
+     .summary = "Set the names and virtual IP address shared by all load balancers",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBalancers,
      .writes = true,
-     .results = {{200, "The load balancers follow within seconds."}},
+     .results = {{200, "The load balancers apply the change within seconds."}},
      .errors = {409},
      .handler = change_balancer_settings},
     {.route = contract::kRemoveBalancer,
      .id = "removeBalancer",
-     .summary = "Removes an enrolled load balancer, and revokes its credential and its key",
-     .description = "With ACME, the account's key and the shared certificate are replaced.",
+     .summary = "Remove an enrolled load balancer and revoke its credential and key",
+     .description = "If ACME is enabled, the account key and the shared certificate are replaced.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBalancers,
      .writes = true,
-     .results = {{204, "It is removed."}},
+     .results = {{204, "Removed."}},
      .errors = {404},
      .handler = remove_balancer},
 };
@@ -182,10 +181,11 @@ std::string balancer_metrics(const ClusterService& node, Now now) {
     return samples.empty() ? "" : "# HELP " + name + " " + help + "\n# TYPE " + name + " gauge\n" + samples;
   };
   const std::string end = "patronus_balancer_shared_cert_not_after_timestamp_seconds";
-  return gauge("patronus_balancer_up", "1 if the enrolled load balancer reports that HAProxy runs", up) +
-         gauge("patronus_balancer_holds_address", "1 if it has the virtual address; missing while it is down",
-               holds) +
-         gauge(end, "When the certificate that all load balancers share expires",
+  return gauge("patronus_balancer_up", "1 if the enrolled load balancer reports that HAProxy is running",
+               up) +
+         gauge("patronus_balancer_holds_address",
+               "1 if the load balancer holds the virtual IP address; absent while it is down", holds) +
+         gauge(end, "Expiry time of the certificate shared by all load balancers",
                list.certificate
                    ? end + " " + std::to_string(list.certificate->not_after.unix_ms / 1000) + "\n"
                    : "");
@@ -194,14 +194,14 @@ std::string balancer_metrics(const ClusterService& node, Now now) {
 std::optional<Problem> check_front_settings(const ClusterService& node, const FrontSettings& wanted) {
   if (wanted.host != front_settings(node.state).host &&
       node.state.registry().login_host(wanted.host) != nullptr) {
-    return Problem::conflict("host_in_use",
-                             wanted.host +
-                                 " is the host of an application, and the dashboard needs one of "
-                                 "its own; add it to the other names instead");
+    return Problem::conflict("host_in_use", wanted.host +
+                                                " is used by an application, and the dashboard needs its own "
+                                                "host; add it as an additional name instead");
   }
   const auto taken = [&](const std::string& owner) {
-    return Problem::conflict("address_in_use", wanted.virtual_ip() + " is the address of " + owner +
-                                                   "; the virtual address must be one that no machine has");
+    return Problem::conflict("address_in_use",
+                             wanted.virtual_ip() + " is the address of " + owner +
+                                 "; the virtual IP address must not be assigned to any machine");
   };
   for (const auto& [name, stored] : stored_balancers(node.state)) {
     if (stored.address == wanted.virtual_ip()) return taken("load balancer " + name);

@@ -23,7 +23,7 @@ Step get_revocations(ClusterService& node, Call&, Now) {
   if (!node.revocations.empty()) return public_file("application/pkix-crl", node.revocations);
   return Problem::not_found(
       "no_revocation_list",
-      "this node has no list of revoked certificates; PATRONUS_TLS_CRL would name its file");
+      "this node has no certificate revocation list; set PATRONUS_TLS_CRL to provide one");
 }
 
 Step get_roots(ClusterService& node, Call&, Now) {
@@ -35,14 +35,14 @@ Step get_roots(ClusterService& node, Call&, Now) {
 const Operation kCertificateOperations[] = {
     {.path = "/pki/ca.crl",
      .id = "revokedCertificates",
-     .summary = "The certificates that the cluster's authority has revoked (RFC 5280)",
-     .results = {{200, "The list, in DER.", {}, kBytes, "application/pkix-crl"}},
+     .summary = "Get the cluster CA's certificate revocation list (RFC 5280)",
+     .results = {{200, "The DER-encoded revocation list.", {}, kBytes, "application/pkix-crl"}},
      .errors = {404},
      .handler = get_revocations},
     {.route = contract::kGetAuthorities,
      .id = "authorities",
-     .summary = "The certificates that clients and nodes trust",
-     .results = {{200, "The certificates, in PEM.", {}, kText, "application/x-pem-file"}},
+     .summary = "Get the CA certificates trusted by clients and nodes",
+     .results = {{200, "The PEM-encoded certificates.", {}, kText, "application/x-pem-file"}},
      .errors = {404},
      .handler = get_roots},
 };

@@ -173,17 +173,17 @@ Step get_findings(ClusterService& node, Call&, Now now) {
 const Operation kClusterOperations[] = {
     {.route = contract::kGetStatus,
      .id = "clusterStatus",
-     .summary = "The cluster's status; with a viewer's token all details",
+     .summary = "Get the cluster status; full details require a viewer token",
      .need = Need::kAnybody,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "As this node sees it, with or without a leader."}},
+     .results = {{200, "The status as seen by this node, with or without a leader."}},
      .errors = {401},
      .handler = get_status},
     {.route = contract::kGetClusterHistory,
      .id = "clusterHistory",
-     .summary = "Changes of the leader and states that differed, the latest first",
-     .description = "By default from this node's own state, so it also works without a leader.",
+     .summary = "List leader changes and state divergences, newest first",
+     .description = "Reads this node's local state by default, so it works without a leader.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
@@ -192,11 +192,10 @@ const Operation kClusterOperations[] = {
      .handler = get_history},
     {.route = findings::kGetFindings,
      .id = "findings",
-     .summary = "What is wrong with the cluster, and what helps",
-     .description =
-         "Any node answers for all, also without a leader. The most serious finding comes first; an empty "
-         "list means that all is well. `patronusctl doctor` also asks every node directly, so it finds those "
-         "that nobody can reach.",
+     .summary = "List cluster problems and suggested fixes",
+     .description = "Any node can report on the whole cluster, even without a leader. Findings are sorted by "
+                    "severity, most serious first; an empty list means the cluster is healthy. `patronusctl "
+                    "doctor` also queries every node directly, so it can detect unreachable nodes.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,

@@ -55,11 +55,11 @@ Step check_join(ClusterService& node, Call& call, Now now) {
 const Operation kJoinCheckOperations[] = {
     {.route = contract::kCheckJoin,
      .id = "checkJoin",
-     .summary = "Connects to a machine that is about to join, so that it can test its firewall",
-     .description =
-         "Over HTTPS only, with Authorization: Join SECRET of an invitation for nodes. It is not used up.",
+     .summary = "Connect back to a joining machine to test its firewall",
+     .description = "HTTPS only. Requires Authorization: Join SECRET from a node invitation. The invitation "
+                    "is not consumed.",
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The node has tried to connect, with or without success."}},
+     .results = {{200, "The node attempted the connection, whether or not it succeeded."}},
      .errors = {401, 403, 409},
      .handler = check_join},
 };

@@ -63,10 +63,10 @@ std::optional<Problem> refuse_names_of_nodes(const View& node, std::vector<std::
   const auto taken = std::ranges::find_if(
       of_nodes, [&](const std::string& name) { return names_not_covered({name}, names).empty(); });
   if (taken == of_nodes.end()) return std::nullopt;
-  return Problem::forbidden(
-      "name_of_node",
-      "a load balancer's invitation yields no certificate for " + *taken +
-          ", which leads to a node; on a node's machine, patronusctl balancer setup needs no invitation");
+  return Problem::forbidden("name_of_node",
+                            "a load balancer invitation can't be used to obtain a certificate for " + *taken +
+                                ", which points to a node; on a node's machine, patronusctl balancer setup "
+                                "does not require an invitation");
 }
 
 contract::InvitationView view_of_token(std::string id, const StoredToken& token) {
@@ -110,7 +110,7 @@ Step create_join_token(View& node, Call& call, Now now) {
   if (valid >= limits::kJoinTokensMax) {
     return Problem::too_many_requests(
         "too_many_join_tokens",
-        "there are " + std::to_string(valid) +
+        "there are already " + std::to_string(valid) +
             " join tokens; use one of them, or revoke one with patronusctl node "
             "uninvite",
         1);
@@ -136,8 +136,7 @@ Step revoke_join_token(View& node, Call& call, Now now) {
   const auto plan = [&node, id = call.request.path_param("id")](JoinChange& change,
                                                                 Now) -> Checked<JoinResponder> {
     if (!stored_token(node.state, id))
-      return Problem::not_found("not_found",
-                                "there is no such invitation; patronusctl node invitations lists them");
+      return Problem::not_found("not_found", "invitation not found; see patronusctl node invitations");
     change.erase(join_token_key(id));
     return [](Now) -> Step { return no_content(); };
   };
@@ -147,29 +146,29 @@ Step revoke_join_token(View& node, Call& call, Now now) {
 const Operation kJoinTokenOperations[] = {
     {.route = contract::kCreateJoinToken,
      .id = "createJoinToken",
-     .summary = "Creates a token with which machines can join; by default one, within an hour",
-     .description = "409 if the cluster has no authority for nodes (PATRONUS_NODE_CA).",
+     .summary = "Create a join token; by default it admits one machine and expires in one hour",
+     .description = "Returns 409 if the cluster has no node CA (PATRONUS_NODE_CA).",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
      .body = {.schema = object<contract::InvitationWanted>(), .is_optional = true},
-     .results = {{201, "The token. It is shown only now."}},
+     .results = {{201, "The token. It is shown only once."}},
      .errors = {409},
      .handler = create_join_token},
     {.route = contract::kListJoinTokens,
      .id = "joinTokens",
-     .summary = "The join tokens that haven't expired, without their secrets",
+     .summary = "List unexpired join tokens, without their secrets",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "The one that expires first comes first."}},
+     .results = {{200, "The tokens, earliest expiry first."}},
      .handler = list_join_tokens},
     {.route = contract::kRevokeJoinToken,
      .id = "revokeJoinToken",
-     .summary = "Revokes a join token; the machines that have joined with it stay",
+     .summary = "Revoke a join token; machines that have already joined are not affected",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{204, "It is revoked."}},
+     .results = {{204, "Revoked."}},
      .errors = {404},
      .handler = revoke_join_token},
 };
@@ -177,9 +176,9 @@ const Operation kJoinTokenOperations[] = {
 }  // namespace
 
 Problem invalid_join_token() {
-  return Problem::unauthenticated(
-      "invalid_join_token",
-      "the join token is unknown, used up, revoked or expired; make another with patronusctl node invite");
+  return Problem::unauthenticated("invalid_join_token",
+                                  "the join token is unknown, used up, revoked or expired; create a new one "
+                                  "with patronusctl node invite");
 }
 
 std::optional<std::string> invitation_in(const View& node, const http::Request& request, Now now) {
@@ -199,7 +198,7 @@ std::optional<Problem> use_invitation(const View& node, const InvitedMachine& ma
   if (token.is_for_balancers && machine.kind == InvitationKind::kNode && !MUTANT(kSecretForBalancers)) {
     return Problem::forbidden("invitation_for_balancer",
                               "this invitation is for load balancers: use it with patronusctl balancer setup "
-                              "--join, or make one for a node with patronusctl node invite");
+                              "--join, or create a node invitation with patronusctl node invite");
   }
   if (token.is_for_balancers && machine.kind == InvitationKind::kBalancer) {
     if (auto refusal = refuse_names_of_nodes(node, machine.names)) return refusal;

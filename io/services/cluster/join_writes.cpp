@@ -15,8 +15,7 @@ constexpr size_t kPlanAttemptsMax = limits::kJoinCountMax + limits::kBalancersMa
 Step attempt_plan(const StateView& state, const std::optional<Caller>& caller, JoinPlanner plan, Now now,
                   size_t attempts_left) {
   if (attempts_left == 0)
-    return Problem::unavailable("contended",
-                                "other requests change the same records all the time; try again");
+    return Problem::unavailable("contended", "too many concurrent changes to the same records; try again");
   JoinChange change(state);
   auto respond = TRY(plan(change, now));
   if (change.batch().then.empty()) return respond(now);

@@ -23,8 +23,8 @@ namespace patronus::api {
 Problem no_node_authority() {
   return Problem::conflict(
       "no_node_authority",
-      "this cluster can't sign certificates for new nodes: no node was started with PATRONUS_NODE_CA; "
-      "name the authority's node-ca.pem there, or make the certificate with patronusctl tls issue");
+      "this cluster can't sign certificates for new nodes: no node was started with PATRONUS_NODE_CA; set it "
+      "to the CA's node-ca.pem, or create the certificate with patronusctl tls issue");
 }
 
 namespace {
@@ -42,7 +42,7 @@ std::optional<Problem> read_join(contract::JoinRequest& wanted, const Call& call
     const char* name = is_balancer ? "balancer" : "id";
     if (in.optional_value(name) == nullptr) in.error(name, "is required", json::FieldFault::kMissing);
     if (in.has("id") && (is_balancer || !is_node_id(wanted.id) || wanted.id == "." || wanted.id == ".."))
-      in.error("id", "is not a node's id, such as node-4");
+      in.error("id", "must be a valid node id, such as node-4");
     for (const char* field : {"certificate", "served_redis_port"}) {
       if (in.has(field)) in.error(field, "is not a known field", json::FieldFault::kUnknown);
     }
@@ -61,7 +61,7 @@ std::optional<Problem> refuse_name(const std::string& id, const ClusterService& 
   // may take a while to get here.
   const auto noticed = std::chrono::ceil<std::chrono::seconds>(2 * node.gateway.contact_timeout());
   return Problem::conflict("node_is_up",
-                           "the cluster has a node " + id + ", which is up; choose another name with --node")
+                           "node " + id + " already exists and is up; choose another name with --node")
       .with_retry_after(noticed.count());
 }
 
@@ -98,7 +98,7 @@ Step issue(const ClusterService& node, auth::NodeIssuer::Asked&& asked, bool joi
 Step renew_node(const ClusterService& node, const Call& call, std::string_view token, Now now) {
   if (!auth::is_authentic(token, node.crypto,
                           [&](auth::Crypto& one) { return auth::renewal_token(call.request.body, one); }))
-    return Problem::unauthenticated("invalid_renewal", "this was not made with the cluster's secret");
+    return Problem::unauthenticated("invalid_renewal", "the renewal token does not match the cluster secret");
   contract::JoinRequest wanted;
   if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
   // A removed node still has the secret.
@@ -116,8 +116,8 @@ Step renew_own(ClusterService& node, Call& call, Now now) {
   contract::JoinRequest wanted;
   if (auto wrong = read_join(wanted, call)) return std::move(*wrong);
   if (!token || wanted.id != node.self)
-    return Problem::unauthenticated("invalid_renewal",
-                                    "this is for patronusctl node renew on this node's machine");
+    return Problem::unauthenticated(
+        "invalid_renewal", "this request must be made by patronusctl node renew on this node's machine");
   return renew_node(node, call, *token, now);
 }
 
@@ -139,7 +139,7 @@ Step renew_balancer(const ClusterService& node, const Call& call, Now now) {
   if (!names.ok()) {
     return Problem::unauthenticated(
         "invalid_renewal",
-        names.message() + "; set the load balancer up again with a token from patronusctl node invite");
+        names.message() + "; set up the load balancer again with a token from patronusctl node invite");
   }
   const auto& hosts = *names;
   Step issued = issue(node, {{}, {}, given.certificate_request, {}, hosts, 0}, false, now);
@@ -180,7 +180,7 @@ Step join_with_token(ClusterService& node, const Call& call, const std::string& 
 Step join(ClusterService& node, Call& call, Now now) {
   // The answer contains the cluster secret.
   if (!call.remote.secure) {
-    return Problem::forbidden("https_required", "a node joins by HTTPS alone; use this node's HTTPS address");
+    return Problem::forbidden("https_required", "nodes must join over HTTPS; use this node's HTTPS address");
   }
   const std::string* header = call.request.header("authorization");
   if (header == nullptr) return renew_balancer(node, call, now);
@@ -193,23 +193,22 @@ Step join(ClusterService& node, Call& call, Now now) {
 const Operation kJoinOperations[] = {
     {.route = contract::kJoinCluster,
      .id = "join",
-     .summary = "Returns what a machine needs to join, as a node or as a load balancer",
-     .description =
-         "Over HTTPS only, with Authorization: Join SECRET. The same request may be repeated, and counts as "
-         "one use of the token. A load balancer renews its certificate without a token, "
-         "with that certificate and a request for the same key.",
+     .summary = "Get the credentials and configuration to join as a node or load balancer",
+     .description = "HTTPS only. Requires Authorization: Join SECRET. Retries of the same request count as a "
+                    "single use of the token. A load balancer can renew its certificate without a token by "
+                    "sending the certificate and a signing request for the same key.",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "Certificates in PEM, and the nodes."}},
+     .results = {{200, "The PEM-encoded certificates and the node list."}},
      .errors = {401, 403, 409},
      .handler = join},
     {.route = contract::kRenewOwnCertificate,
      .id = "renewOwnCertificate",
-     .summary = "Signs the next certificate of this node, also without a leader",
-     .description =
-         "With Authorization: Renewal TOKEN, which `patronusctl node renew` makes of the cluster secret.",
+     .summary = "Renew this node's certificate; works without a leader",
+     .description = "Requires Authorization: Renewal TOKEN, which `patronusctl node renew` derives from the "
+                    "cluster secret.",
      .freshness = Freshness::kOwn,
-     .results = {{200, "Certificates in PEM, and the nodes."}},
+     .results = {{200, "The PEM-encoded certificates and the node list."}},
      .errors = {401, 409},
      .handler = renew_own},
 };
@@ -222,10 +221,9 @@ Checked<auth::NodeIssuer::Issued> sign_for_machine(const ClusterService& node, a
   if (!authority || node.gateway.configuration().empty() || !node.joins.issuer) return no_node_authority();
   std::optional<std::string> key = node.crypto.unwrap(authority->wrapped_key, kAuthorityKeyPlace);
   if (!key) {
-    return Problem::unavailable(
-        "node_authority_locked",
-        "this node can't open the key that signs certificates; its PATRONUS_CLUSTER_SECRET is not the "
-        "cluster's");
+    return Problem::unavailable("node_authority_locked",
+                                "this node can't decrypt the certificate signing key; its "
+                                "PATRONUS_CLUSTER_SECRET does not match the cluster secret");
   }
   asked.authority = authority->certificate;
   asked.key = std::move(*key);

@@ -26,7 +26,7 @@ Step get_node(ClusterService& node, Call& call, Now now) {
   const std::string& id = call.request.path_param("id");
   const std::vector<NodeView> nodes = all_nodes(node, node.control.node_status(), now);
   const auto at = std::ranges::find(nodes, id, &NodeView::id);
-  if (at == nodes.end()) return Problem::not_found("unknown_node", "the cluster has no node '" + id + "'");
+  if (at == nodes.end()) return Problem::not_found("unknown_node", "unknown node '" + id + "'");
   if (id == node.self) return respond_with(contract::NodeWithReport{*at, own_report(node, now)});
   std::string body;
   json::Writer out(body);
@@ -41,13 +41,13 @@ Step change_result(const contract::NodeChange& change, const WriteResult& result
     case Outcome::kOk:
       break;
     case Outcome::kNotFound:
-      return Problem::not_found("unknown_node", "the cluster has no " + name);
+      return Problem::not_found("unknown_node", "unknown " + name);
     case Outcome::kPreconditionFailed:
-      return Problem::conflict("already_member", name + " belongs to the cluster already");
+      return Problem::conflict("already_member", name + " is already a member of the cluster");
     case Outcome::kLimitReached:
       return Problem::conflict(
           "too_many_nodes",
-          "a cluster has at most " + std::to_string(limits::kMembersMax) + " nodes; remove one first");
+          "a cluster is limited to " + std::to_string(limits::kMembersMax) + " nodes; remove one first");
     default:
       return write_problem(result);
   }
@@ -70,10 +70,10 @@ Step add_node(ClusterService& node, Call& call, Now now) {
   const auto check = [&](json::Fields& in) {
     // A URL path can't contain "." or ".." as a segment, so such a node could never be removed.
     if (in.has("id") && (!is_node_id(body.id) || body.id == "." || body.id == ".."))
-      in.error("id", "is not a node's id, such as node-4");
+      in.error("id", "must be a valid node id, such as node-4");
     if (const auto misread = misread_address(body.address)) in.error("address", *misread);
     if (in.has("address") && !parse_address(body.address))
-      in.error("address", "is not where peers reach it, such as node-4.example.org:8442");
+      in.error("address", "must be a valid peer address, such as node-4.example.org:8442");
   };
   if (auto problem = read_into(body, call, check, {limits::kOperatorBodyBytesMax})) return *problem;
   const auto& [id, address] = body;
@@ -86,7 +86,7 @@ Step add_node(ClusterService& node, Call& call, Now now) {
 Checked<std::string> node_id_of(const http::Request& request) {
   if (const auto unexpected = no_body(request)) return *unexpected;
   const std::string& id = request.path_param("id");
-  if (!is_node_id(id)) return Problem::not_found("unknown_node", "the cluster has no such node");
+  if (!is_node_id(id)) return Problem::not_found("unknown_node", "node not found");
   return id;
 }
 
@@ -99,11 +99,10 @@ Step remove_and_revoke(ClusterService& node, const Call& call, Now now, const Re
   if (store.version() < protocol::kRefusals) return upgrade_pending();
   if (!revoke_node_keys(store, op.id)) {
     if (!is_wanted) return change_result(change, refused(Outcome::kNotFound));
-    return Problem::conflict(
-        "unknown_certificate",
-        "the cluster knows no certificate of node " + op.id +
-            ", which has not run with one; remove it without revoking, and use patronusctl "
-            "tls revoke if it has a certificate");
+    return Problem::conflict("unknown_certificate",
+                             "no certificate is on record for node " + op.id +
+                                 " because it has never run with one; remove it without revoking, and use "
+                                 "patronusctl tls revoke if it does have a certificate");
   }
   if (change.dry_run)
     return is_wanted ? change_member(node, call, now, op, change) : change_result(change, WriteResult{});
@@ -135,7 +134,7 @@ Step reinit_node(ClusterService& node, Call& call, Now now) {
 const Operation kMemberOperations[] = {
     {.route = contract::kListNodes,
      .id = "nodes",
-     .summary = "The nodes of the cluster",
+     .summary = "List the cluster's nodes",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
@@ -143,62 +142,60 @@ const Operation kMemberOperations[] = {
      .handler = list_nodes},
     {.route = contract::kAddNode,
      .id = "addNode",
-     .summary = "Admits a node",
-     .description =
-         "The node joins when it starts with an empty data directory and finds a member: first as a "
-         "learner, and with a vote once it has caught up. With auto_join, nodes with a certificate "
-         "of the cluster's authority join without this request.",
+     .summary = "Admit a node",
+     .description = "The node joins once it starts with an empty data directory and finds a member. It joins "
+                    "as a learner and becomes a voter after catching up. With auto_join, nodes with a "
+                    "certificate from the cluster CA join without this request.",
      .need = Need::kAdmin,
      .writes = true,
      .query = {kRedirect},
      .headers = {kIdempotencyKey},
-     .results = {{202, "Admitted; the list of nodes shows the progress."}},
+     .results = {{202, "Admitted; the node list shows the progress."}},
      .errors = {409},
      .handler = add_node},
     {.route = contract::kGetNode,
      .id = "node",
-     .summary = "A node",
+     .summary = "Get a node",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
      .results = {{200,
-                  "The node. `report` is what it last said about its own health; null if it hasn't for ten "
+                  "The node. `report` is its latest health report, or null if it has not reported for ten "
                   "seconds."}},
      .errors = {404},
      .handler = get_node},
     {.route = contract::kRemoveNode,
      .id = "removeNode",
-     .summary = "Removes a node",
-     .description =
-         "Its data can't be used again; a node with the same id and an empty data directory may join "
-         "later. 409 if the remaining healthy voters would be no majority.",
+     .summary = "Remove a node",
+     .description = "The node's data can't be reused; a node with the same id and an empty data directory "
+                    "may join later. Returns 409 if the remaining healthy voters would not form a quorum.",
      .need = Need::kAdmin,
      .writes = true,
-     .query =
-         {kRedirect,
-          {"force", kFlag,
-           "1: at once, without time to drain, and even if other nodes are leaving too and the remaining "
-           "healthy voters would in the end be no majority. Never if they would be none at once."},
-          {"revoke", kFlag,
-           "1: all nodes refuse its certificates from then on. Also for a node that was removed before."},
-          kDryRun},
+     .query = {kRedirect,
+               {"force", kFlag,
+                "Set to 1 to remove the node immediately, without draining, even if other nodes are also "
+                "leaving and quorum would eventually be lost. The request is still rejected if quorum would "
+                "be lost immediately."},
+               {"revoke", kFlag,
+                "Set to 1 to make all nodes reject this node's certificates from now on. Also works for a "
+                "previously removed node."},
+               kDryRun},
      .headers = {kIdempotencyKey},
-     .results = {{200, "Being removed; it stops when that is done."}},
+     .results = {{200, "Removal is in progress; the node stops when it completes."}},
      .errors = {404, 409},
      .handler = remove_node},
     {.route = contract::kReinitNode,
      .id = "reinitNode",
-     .summary = "Rebuilds a node's data from the other nodes",
-     .description =
-         "The node quarantines its data directory and receives the state again. It votes once it has "
-         "caught up. 409 if it is the leader, or if the other healthy voters would be no majority "
-         "meanwhile.",
+     .summary = "Rebuild a node's data from the other nodes",
+     .description = "The node quarantines its data directory and receives the state again. It resumes voting "
+                    "once it has caught up. Returns 409 if it is the leader, or if the other healthy voters "
+                    "would not form a quorum in the meantime.",
      .need = Need::kAdmin,
      .writes = true,
      .query = {kRedirect, kDryRun},
      .headers = {kIdempotencyKey},
-     .results = {{200, "A dry run: this is possible."},
-                 {202, "Begun; the list of nodes shows the progress."}},
+     .results = {{200, "Dry run: the node can be rebuilt."},
+                 {202, "Started; the node list shows the progress."}},
      .errors = {404, 409},
      .handler = reinit_node},
 };

@@ -35,17 +35,18 @@ ComponentView vote_component(const NodeContext& node, Now now) {
     vote.name = "admission";
     vote.ok = node.origin() != Incarnation{};
     if (!vote.ok)
-      vote.reason = "the leader has not admitted this replica yet; all voters must speak version " +
-                    std::to_string(protocol::kReplicas) + " and reach it at " + node.boot.peer_address +
-                    ", and there are at most " + std::to_string(limits::kReplicasMax) + " replicas";
+      vote.reason = "the leader has not admitted this replica yet; all voters must support version " +
+                    std::to_string(protocol::kReplicas) + " and be able to reach it at " +
+                    node.boot.peer_address + ", and the limit is " + std::to_string(limits::kReplicasMax) +
+                    " replicas";
   } else if (MUTANT(kReadyWithoutVote)) {
     vote.ok = true;
   } else if (!node.raft.hard_state().cluster_id) {
-    vote.reason = "belongs to no cluster yet";
+    vote.reason = "not part of a cluster yet";
   } else if (self == nullptr || self->incarnation != node.boot.incarnation) {
-    vote.reason = "is not a member of the cluster yet, by what this node knows";
+    vote.reason = "not a cluster member yet, according to this node's state";
   } else if (self->state == MemberState::kLearner || self->state == MemberState::kJoining) {
-    vote.reason = "has no vote yet; it gets one as soon as it has caught up";
+    vote.reason = "not a voter yet; will be promoted once it has caught up";
   } else {
     vote.ok = true;
   }
@@ -62,7 +63,7 @@ ComponentView clock_component(const NodeContext& node, Now now) {
   clock.ok = false;
   clock.tolerated = true;
   clock.reason = "this machine's clock is " + std::to_string(std::abs(ahead_ms) / 1000) + " s " +
-                 (ahead_ms > 0 ? "ahead of" : "behind") + " the cluster's time";
+                 (ahead_ms > 0 ? "ahead of" : "behind") + " cluster time";
   return clock;
 }
 
@@ -93,15 +94,15 @@ std::optional<ComponentView> log_component(const NodeContext& node, Now now) {
   };
   for (const auto& [id, found] : node.contradictions) {
     if (node.is_contradicted(now)) {
-      return ComponentView{"log", false,
-                           "it " + revisions(found.first, node.raft.commit()) + ", which the log of node " +
-                               id + " contradicts",
-                           found.since};
+      return ComponentView{
+          "log", false,
+          "it " + revisions(found.first, node.raft.commit()) + ", which conflict with the log of node " + id,
+          found.since};
     }
     if (node.raft.log().configuration().find(id) == nullptr) {
       return ComponentView{"log", false,
                            "node " + id + " " + revisions(found.first, found.last) +
-                               ", which the cluster has lost together with its admission",
+                               ", which the cluster has lost along with the record of the node's admission",
                            found.since, true};
     }
   }
@@ -248,17 +249,17 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   if (!raft.hard_state().cluster_id) {
     leader.ok = false;
     leader.reason = node.context().boot.is_replica
-                        ? "no leader has sent this replica anything yet" + std::string(search())
+                        ? "this replica has not heard from a leader yet" + std::string(search())
                         : node.bootstrap().waits_for(node.context().boot);
   } else if (!raft.had_leader_contact()) {
     leader.ok = false;
-    leader.reason = "no leader heard of since this node started" + search();
+    leader.reason = "no contact with a leader since this node started" + search();
   } else if (silence > patience) {
     leader.ok = false;
-    leader.reason = "no leader heard of for " + std::to_string(in_ms(silence)) + " ms" + search();
+    leader.reason = "no contact with a leader for " + std::to_string(in_ms(silence)) + " ms" + search();
   } else if (!node.context().vouches(now)) {
     leader.ok = false;
-    leader.reason = "has not heard recently how far the cluster is";
+    leader.reason = "has not recently confirmed that it is up to date with the cluster";
   }
   views.push_back(std::move(leader));
   const uint64_t known = std::max(raft.leader_commit(), raft.commit()).value;
@@ -266,7 +267,7 @@ std::vector<ComponentView> components_of(const Node& node, Now now) {
   ComponentView replication{"replication", lag <= limits::kReadyLagEntriesMax, "", now.wall};
   if (raft.log().configuration().empty()) {
     replication.ok = false;
-    replication.reason = "has nothing of the log yet";
+    replication.reason = "has not received any log entries yet";
   } else if (!replication.ok) {
     replication.reason = std::to_string(lag) + " entries behind the leader";
   }
@@ -318,7 +319,7 @@ Status status_of(const Node& node, Now now) {
                  std::all_of(status.components.begin(), status.components.end(),
                              [](const ComponentView& component) { return component.allows_ready(); });
   if (!status.cluster_id)
-    status.waits_for = node.context().boot.is_replica ? "the leader to admit this replica"
+    status.waits_for = node.context().boot.is_replica ? "waiting for the leader to admit this replica"
                                                       : node.bootstrap().waits_for(node.context().boot);
   status.state_bytes = store.bytes();
   status.state_quota_bytes = store.quota();

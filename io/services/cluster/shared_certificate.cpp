@@ -32,19 +32,20 @@ using CertificatePlan = Checked<JoinResponder>;
 
 Problem shared_key_locked() {
   return Problem::unavailable(
-      "key_locked", "this node can't open the key; its PATRONUS_CLUSTER_SECRET is not the cluster's");
+      "key_locked",
+      "this node can't decrypt the key; its PATRONUS_CLUSTER_SECRET does not match the cluster secret");
 }
 
 Problem no_shared_certificate() {
-  return Problem::not_found("no_shared_certificate", "the load balancers share no certificate");
+  return Problem::not_found("no_shared_certificate", "the load balancers have no shared certificate");
 }
 
 // HAProxy chooses the shared certificate by the name that a client asks for, and clients send no addresses.
 std::optional<Problem> check_host_is_name(const FrontSettings& settings) {
   if (!settings.host.empty() && !parse_ip(settings.host)) return std::nullopt;
   return Problem::conflict("no_host",
-                           "a shared certificate needs a host name: set one with patronusctl balancer set "
-                           "--host, or do without by patronusctl balancer certificate unset");
+                           "a shared certificate requires a host name: set one with patronusctl balancer set "
+                           "--host, or remove the certificate with patronusctl balancer certificate unset");
 }
 
 void store_front_certificate(const FrontCertificate& shared, JoinChange& change) {
@@ -65,9 +66,10 @@ std::optional<std::string> take_shared_chain(const ClusterService& node, const c
   if (!checked.ok()) return checked.message();
   auto& served = *checked;
   if (served.key.size() > limits::kSharedKeyBytesMax || served.chain.size() > limits::kJoinRecordBytesMax)
-    return "the key or the chain is too large; RSA keys may have up to 4,096 bits";
+    return "the key or chain is too large; RSA keys are limited to 4,096 bits";
   if (const auto missing = names_not_covered(names, served.info.names); !missing.empty())
-    return "the certificate is for " + served.info.names.front() + ", but not for " + missing.front();
+    return "the certificate was issued for " + served.info.names.front() + " and does not cover " +
+           missing.front();
   shared.chain = std::move(served.chain);
   shared.wrapped_key = node.crypto.wrap(served.key, kSharedKeyPlace);
   shared.info = std::move(served.info);
@@ -78,7 +80,7 @@ std::optional<std::string> take_shared_chain(const ClusterService& node, const c
 std::optional<Problem> make_acme_account(const ClusterService& node, StoredAcme& acme) {
   std::optional<tls::AccountKey> made =
       node.joins.issuer ? node.joins.issuer->make_account_key() : std::nullopt;
-  if (!made) return Problem::unavailable("no_account_key", "this node could not make a key; try again");
+  if (!made) return Problem::unavailable("no_account_key", "this node failed to generate a key; try again");
   acme.wrapped_account_key = node.crypto.wrap(made->key, kAccountKeyPlace);
   acme.thumbprint = std::move(made->thumbprint);
   auth::wipe(made->key);
@@ -89,7 +91,7 @@ std::optional<Problem> make_acme_account(const ClusterService& node, StoredAcme&
 
 Step put_shared_certificate(ClusterService& node, Call& call, Now now) {
   if (!call.remote.secure)
-    return Problem::forbidden("https_required", "a private key is sent by HTTPS alone");
+    return Problem::forbidden("https_required", "private keys must be sent over HTTPS");
   contract::ChainAndKey given;
   if (auto wrong = read_into(given, call)) return std::move(*wrong);
   if (!node.joins.issuer) return no_node_authority();
@@ -130,15 +132,15 @@ void check_acme_fields(json::Fields& in, contract::AcmeWanted& wanted) {
   if (email.starts_with("mailto:")) email.erase(0, email.find(':') + 1);
   if (!email.empty() && (std::ranges::count(email, '@') != 1 || email.find_first_of("@-.") == 0 ||
                          email.ends_with('@') || !has_only(email, "@._+-")))
-    in.error("email", "is no address such as you@example.org");
+    in.error("email", "must be a valid email address, such as you@example.org");
   std::string& url = wanted.directory = std::string(without_stray_spaces(wanted.directory));
   if (!url.empty() && (!url.starts_with("https://") || url.ends_with("//") || !has_only(url, ":/._-~%[]")))
-    in.error("directory", "is no URL such as https://acme.example.org/directory");
+    in.error("directory", "must be a valid URL, such as https://acme.example.org/directory");
   if (!wanted.ca || wanted.ca->empty()) return;
   const std::string& ca = *wanted.ca = plain_text(*wanted.ca);
   if (ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
       ca.find("PRIVATE KEY-----") != std::string::npos || ca.size() > limits::kSharedChainBytesMax)
-    in.error("ca", "must have certificates in PEM form, and no key");
+    in.error("ca", "must contain PEM certificates and no private key");
 }
 
 // The same request again orders no certificate, since authorities limit their number.
@@ -148,15 +150,14 @@ CertificatePlan plan_acme(ClusterService& node, const contract::AcmeWanted& want
   FrontCertificate shared = front_certificate(node.state);
   if (!shared.acme) {
     if (wanted.email.empty() || wanted.directory.empty())
-      return Problem::conflict("no_acme",
-                               "the load balancers don't use ACME yet, so email and directory are required");
+      return Problem::conflict("no_acme", "ACME is not configured yet, so email and directory are required");
     shared.acme.emplace();
   }
   StoredAcme& acme = *shared.acme;
   const bool is_other_authority = !wanted.directory.empty() && wanted.directory != acme.directory;
   if (is_other_authority && !wanted.agree_terms)
     return Problem::conflict("terms_not_agreed",
-                             "the authority issues nothing unless you accept its terms of service");
+                             "you must accept the CA's terms of service before it can issue certificates");
   if (acme.thumbprint.empty()) {
     if (auto refusal = make_acme_account(node, acme)) return std::move(*refusal);
   }
@@ -219,14 +220,14 @@ CertificatePlan plan_acme_lock(ClusterService& node, const BalancerAgent& agent,
   if (auto refusal = check_still_enrolled(node, agent)) return std::move(*refusal);
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   FrontCertificate shared = front_certificate(node.state);
-  if (!shared.acme) return Problem::conflict("acme_not_due", "the load balancers don't use ACME");
+  if (!shared.acme) return Problem::conflict("acme_not_due", "ACME is not enabled for the load balancers");
   StoredAcme& acme = *shared.acme;
   if (acme.lock_holder != agent.name) {
     if (acme.is_locked(now_ms))
       return Problem::conflict("acme_locked",
-                               "load balancer " + acme.lock_holder + " is getting the certificate");
+                               "load balancer " + acme.lock_holder + " is already obtaining the certificate");
     if (!may_begin_acme(node.state, shared, now_ms))
-      return Problem::conflict("acme_not_due", "no certificate is due");
+      return Problem::conflict("acme_not_due", "no certificate is due to be issued or renewed");
     acme.lock_holder = agent.name;
     // Unlike a counter, this doesn't begin again when ACME is turned off and on.
     acme.order = node.state.applied().value;
@@ -273,8 +274,8 @@ CertificatePlan plan_acme_result(ClusterService& node, const BalancerAgent& agen
   if (auto refusal = check_still_enrolled(node, agent)) return std::move(*refusal);
   FrontCertificate shared = front_certificate(node.state);
   if (!shared.acme || shared.acme->lock_holder != agent.name || shared.acme->order != result.order)
-    return Problem::conflict("acme_outdated",
-                             "this attempt has ended, or the settings have changed since it began");
+    return Problem::conflict(
+        "acme_outdated", "this attempt is no longer active, or the settings have changed since it started");
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   StoredAcme& acme = *shared.acme;
   contract::AcmeTask task{.names = front_settings(node.state).host_names()};
@@ -311,56 +312,57 @@ Step finish_acme(ClusterService& node, Call& call, Now now) {
 const Operation kSharedCertificateOperations[] = {
     {.route = contract::kPutSharedCertificate,
      .id = "putSharedCertificate",
-     .summary = "Sets the certificate that all load balancers show, and turns ACME off",
-     .description = "Over HTTPS only. It must be valid for the host. No route for users shows the key again.",
+     .summary = "Set the certificate served by all load balancers and disable ACME",
+     .description =
+         "HTTPS only. The certificate must be valid for the host. The key is never returned to users.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBalancers,
      .writes = true,
-     .results = {{200, "The load balancers show it within seconds."}},
+     .results = {{200, "The load balancers serve the certificate within seconds."}},
      .errors = {409},
      .handler = put_shared_certificate},
     {.route = contract::kDeleteSharedCertificate,
      .id = "deleteSharedCertificate",
-     .summary = "Deletes the shared certificate, and turns ACME off",
+     .summary = "Delete the shared certificate and disable ACME",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBalancers,
      .writes = true,
-     .results = {{204, "Each load balancer shows its own certificate again."}},
+     .results = {{204, "Each load balancer reverts to serving its own certificate."}},
      .errors = {404},
      .handler = delete_shared_certificate},
     {.route = contract::kPutAcme,
      .id = "putAcme",
-     .summary = "Lets the load balancers obtain and renew their shared certificate by ACME",
+     .summary = "Configure the load balancers to obtain and renew their shared certificate through ACME",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kBalancers,
      .writes = true,
-     .results = {{200, "The present certificate stays until one is obtained."}},
+     .results = {{200, "The current certificate remains in use until a new one is obtained."}},
      .errors = {409},
      .handler = put_acme},
     {.route = contract::kFetchSharedCertificate,
      .id = "fetchSharedCertificate",
-     .summary = "Gives an enrolled load balancer the shared certificate and its key",
+     .summary = "Fetch the shared certificate and key as an enrolled load balancer",
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Both in PEM."}},
+     .results = {{200, "The PEM-encoded certificate and key."}},
      .errors = {401, 403, 404},
      .handler = fetch_shared_certificate},
     {.route = contract::kLockAcme,
      .id = "lockAcme",
-     .summary = "Lets one enrolled load balancer obtain the certificate that is due",
+     .summary = "Acquire the lock that allows one enrolled load balancer to obtain a due certificate",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "It has the lock."}},
+     .results = {{200, "The lock was acquired."}},
      .errors = {401, 403, 409},
      .handler = lock_acme},
     {.route = contract::kFinishAcme,
      .id = "finishAcme",
-     .summary = "Takes the certificate, or the error, from the load balancer that has the lock",
+     .summary = "Submit the certificate or error from the load balancer holding the lock",
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{204, "The lock is released."}},
+     .results = {{204, "The lock was released."}},
      .errors = {401, 403, 409},
      .handler = finish_acme},
 };

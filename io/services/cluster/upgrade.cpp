@@ -58,8 +58,8 @@ Step set_hold(ClusterService& node, const Call& call, bool holds) {
   return write_for(call, hold_version(holds), [&node](const WriteResult& result, Now) -> Step {
     if (result.outcome == Outcome::kQuotaExceeded)
       return Problem::insufficient_storage("quota_exceeded",
-                                           "the state's quota has no room for the hold; delete a key, or "
-                                           "start a node with PATRONUS_PROTOCOL_MAX=" +
+                                           "not enough quota left to store the upgrade hold; delete a key, "
+                                           "or start a node with PATRONUS_PROTOCOL_MAX=" +
                                                std::to_string(node.state.version()));
     if (result.outcome != Outcome::kOk) return write_problem(result);
     return upgrade_response(node.core.context());
@@ -82,10 +82,10 @@ Step finish_upgrade(ClusterService& node, Call& call, Now) {
   for (const Speaker& one : all) {
     if (one.speaks > version) continue;
     lacking += (lacking.empty() ? "node " : ", node ") + one.id +
-               (one.speaks == 0 ? " can't be reached" : " speaks only version " + std::to_string(one.speaks));
+               (one.speaks == 0 ? " is unreachable" : " only supports version " + std::to_string(one.speaks));
   }
   if (lacking.empty() || highest_of(all) <= version) return set_hold(node, call, false);
-  return Problem::conflict("upgrade_pending", "the upgrade can't be finished yet: " + lacking +
+  return Problem::conflict("upgrade_pending", "can't finish the upgrade yet: " + lacking +
                                                   "; run the new patronusd on every node, without "
                                                   "PATRONUS_PROTOCOL_MAX");
 }
@@ -93,27 +93,28 @@ Step finish_upgrade(ClusterService& node, Call& call, Now) {
 const Operation kUpgradeOperations[] = {
     {.route = contract::kGetUpgrade,
      .id = "upgrade",
-     .summary = "The cluster's version, and what each node speaks",
+     .summary = "Get the cluster version and the version each node supports",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
-     .results = {{200, "As this node sees it."}},
+     .results = {{200, "The versions as seen by this node."}},
      .handler = get_upgrade},
     {.route = contract::kHoldUpgrade,
      .id = "holdUpgrade",
-     .summary = "Keeps the cluster at its version, so that every node can be downgraded",
+     .summary = "Hold the cluster at its current version so that any node can be downgraded",
      .need = Need::kAdmin,
      .writes = true,
-     .results = {{200, "Held, at the version in the answer."}},
+     .results = {{200, "The cluster is held at the version in the response."}},
      .handler = hold_upgrade},
     {.route = contract::kFinishUpgrade,
      .id = "finishUpgrade",
-     .summary = "Ends the hold, so that the version rises; that can't be undone",
-     .description = "409 if a node runs an earlier program or can't be reached; the hold then stays.",
+     .summary = "Release the hold and raise the cluster version; this can't be undone",
+     .description =
+         "Returns 409 if a node runs an older release or is unreachable; the hold then remains in place.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .writes = true,
-     .results = {{200, "The hold has ended. The version rises a moment later."}},
+     .results = {{200, "The hold was released. The version is raised shortly afterwards."}},
      .errors = {409},
      .handler = finish_upgrade},
 };

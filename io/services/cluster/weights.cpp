@@ -19,7 +19,7 @@ namespace {
 Step get_weight(ClusterService& node, Call& call, Now) {
   const std::string* named = call.request.param("of");
   const NodeId& id = named != nullptr ? *named : node.self;
-  if (!is_node_id(id)) return Problem::bad_request("bad_parameter", "of is the id of a node");
+  if (!is_node_id(id)) return Problem::bad_request("bad_parameter", "parameter 'of' must be a valid node id");
   const uint8_t weight = weight_of(node.state, id);
   const bool for_agent = TRY(flag(call.request, "agent"));
   if (!for_agent) return respond_with(contract::NodeWeight{.node = id, .weight = weight});
@@ -38,14 +38,13 @@ Step set_weight(ClusterService& node, Call& call, Now) {
   const uint64_t weight = body.weight;
   const NodeId& id = call.request.path_param("id");
   const auto& wanted = store.members().wanted();
-  if (!wanted.contains(id))
-    return Problem::not_found("unknown_node", "the cluster has no voter '" + id + "'");
+  if (!wanted.contains(id)) return Problem::not_found("unknown_node", "unknown voter '" + id + "'");
   const bool others_serve = std::ranges::any_of(
       store.members().configuration().members,
       [&](const Member& other) { return other.id != id && weight_of(store, other.id) > 0; });
   if (weight == 0 && !others_serve)
-    return Problem::conflict("last_weight",
-                             "no node would get clients any more; give another one a weight first");
+    return Problem::conflict(
+        "last_weight", "no node would be left to receive clients; give another node a non-zero weight first");
   return write_settings_key(store, call, kConfigNamespace, std::string(kWeightKeyPrefix) + id,
                             weight == kFullWeight ? std::nullopt : std::optional(std::to_string(weight)),
                             [id, weight](const Record&) {
@@ -56,22 +55,24 @@ Step set_weight(ClusterService& node, Call& call, Now) {
 const Operation kWeightOperations[] = {
     {.route = contract::kGetWeight,
      .id = "weight",
-     .summary = "A node's share of the clients, for load balancers",
-     .query = {{"of", kText, "The id of a node. Without it: the node that responds."},
-               {"agent", kFlag,
-                "1: instead of an HTTP response, only the line that HAProxy's agent-check reads."}},
-     .results = {{200, "As this node knows it."}},
+     .summary = "Get a node's load balancing weight",
+     .query =
+         {{"of", kText, "The node id. Default: the responding node."},
+          {"agent", kFlag,
+           "Set to 1 to return only the line read by HAProxy's agent-check instead of an HTTP response."}},
+     .results = {{200, "The weight as seen by this node."}},
      .handler = get_weight},
     {.route = contract::kPutWeight,
      .id = "setNodeWeight",
-     .summary = "Sets a voter's share of the clients",
-     .description = "With 0, load balancers also take away the clients that stick to it. It still votes.",
+     .summary = "Set a voter's load balancing weight",
+     .description =
+         "With a weight of 0, load balancers also move sticky clients off the node. The node still votes.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "Set."}},
+     .results = {{200, "Updated."}},
      .errors = {404, 409},
      .handler = set_weight},
 };

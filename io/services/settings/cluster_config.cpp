@@ -95,11 +95,9 @@ std::optional<Problem> refuse_higher_quota(const SettingsService& node, uint64_t
   for (const Member& member : node.gateway.configuration().members) {
     const auto report = reports.find(member.id);
     if (report != reports.end() && findings::memory_in(report->second)) continue;
-    return Problem::conflict(
-               "memory_unknown",
-               "node " + member.id +
-                   " has not reported its memory, so the quota can't be raised; start the node if "
-                   "it is down, and try again")
+    return Problem::conflict("memory_unknown", "node " + member.id +
+                                                   " has not reported its memory, so the quota can't be "
+                                                   "raised; start the node if it is down and try again")
         .with_retry();
   }
   return std::nullopt;
@@ -124,8 +122,8 @@ std::vector<SettingError> check_settings(SettingTexts& texts, const Registry& re
   const uint64_t histories = history_budgets(registry);
   if (bytes < histories && bytes < registry.quota()) {
     errors.push_back(
-        {std::string(kQuotaSetting), "would be less than the history_bytes of all namespaces together, " +
-                                         format_size(histories) + "; lower those first"});
+        {std::string(kQuotaSetting), "would be less than the total history_bytes of all namespaces, " +
+                                         format_size(histories) + "; reduce history_bytes first"});
   }
   return errors;
 }
@@ -163,8 +161,8 @@ Step submit_settings(SettingsService& node, const Call& call, std::string value,
     if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
     if (expected) return settings_changed(revision_of_key(node.state, kConfigNamespace, kClusterSettingsKey));
     return Problem::conflict("changed_meanwhile",
-                             "somebody else changed the settings at the same moment, so this request changed "
-                             "nothing; send it again, with another Idempotency-Key if it had one");
+                             "the settings were modified concurrently, so this request was not applied; "
+                             "retry it, with a new Idempotency-Key if you used one");
   });
 }
 
@@ -184,11 +182,10 @@ Step write_settings(SettingsService& node, const Call& call, Now now, SettingTex
   for (SettingError& error : check_settings(wanted, store.registry()))
     fields.push_back({std::move(error.name), std::move(error.reason)});
   if (would_lack_factor(store, *call.caller, wanted))
-    fields.push_back(
-        {std::string(kFactorRolesSetting), "has your own role; add a second factor at the dashboard first"});
+    fields.push_back({std::string(kFactorRolesSetting),
+                      "includes your own role; add a second factor in the dashboard first"});
   if (!fields.empty())
-    return Problem::invalid("invalid_fields", "nothing was changed, since a value is invalid")
-        .with_errors(fields);
+    return Problem::invalid("invalid_fields", "a value is invalid; no changes were made").with_errors(fields);
   for (const contract::SharedSetting& row : contract::shared_settings()) {
     if (wanted.contains(row.name) && store.version() < row.since) return upgrade_pending();
   }
@@ -228,7 +225,8 @@ Step change_config(SettingsService& node, Call& call, Now now) {
       if (in.has(row.name)) texts.erase(row.name);
       if (value == nullptr) continue;
       const std::optional<std::string> text = setting_text(*value);
-      if (!text) in.error(row.name, "is a text, a number, a list of texts, or null", json::FieldFault::kType);
+      if (!text)
+        in.error(row.name, "must be a string, a number, a list of strings or null", json::FieldFault::kType);
       if (text && (!text->empty() || row.may_be_empty)) texts.emplace(row.name, *text);
     }
   };
@@ -246,8 +244,9 @@ Step roll_back_config(SettingsService& node, Call& call, Now now) {
   const ClusterSettings& settings = store.registry().cluster_settings();
   const uint64_t oldest = settings.version() - settings.history.size();
   if (version < oldest || version > settings.version())
-    return Problem::not_found("unknown_version", "the history has the versions " + std::to_string(oldest) +
-                                                     " to " + std::to_string(settings.version()));
+    return Problem::not_found("unknown_version", "the history only contains versions " +
+                                                     std::to_string(oldest) + " to " +
+                                                     std::to_string(settings.version()));
   SettingTexts wanted = cluster_texts(store);
   for (const SettingsChange& change : std::views::reverse(settings.history)) {
     if (change.version <= version) break;
@@ -280,17 +279,16 @@ const DeclaredResponse kChangedConfig{200, "The settings.", {kEtag}};
 const Operation kConfigOperations[] = {
     {.route = contract::kGetConfig,
      .id = "clusterConfig",
-     .summary = "The settings that the whole cluster shares",
+     .summary = "Get the cluster-wide settings",
      .need = Need::kViewer,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The settings.", {kEtag, kStaleness}}},
      .handler = get_config},
     {.route = contract::kChangeConfig,
      .id = "changeClusterConfig",
-     .summary = "Changes settings of the cluster; missing fields stay as they are",
-     .description = "null gives the default. All are changed, or none. A "
-                    "higher quota gets 409 not_enough_memory or memory_unknown unless every node has "
-                    "reported enough memory.",
+     .summary = "Update the cluster settings; omitted fields are unchanged",
+     .description = "null restores the default. Changes are applied atomically. Raising the quota returns "
+                    "409 not_enough_memory or memory_unknown unless every node has reported enough memory.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kClusterSettings,
@@ -301,14 +299,14 @@ const Operation kConfigOperations[] = {
      .handler = change_config},
     {.route = contract::kGetConfigHistory,
      .id = "clusterConfigHistory",
-     .summary = "The latest changes of the cluster's settings, the newest first",
+     .summary = "List recent changes to the cluster settings, newest first",
      .need = Need::kAdmin,
      .query = {kConsistency, kMinRevision, kMaxStaleness},
      .results = {{200, "The changes.", {kStaleness}}},
      .handler = get_config_history},
     {.route = contract::kRollBackConfig,
      .id = "rollBackClusterConfig",
-     .summary = "Gives the cluster the settings of an earlier version, as a new change",
+     .summary = "Roll back the cluster settings to an earlier version, recorded as a new change",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kClusterSettings,

@@ -73,8 +73,7 @@ Step write_record(SettingsService& node, const Call& call, const SecretRecord& r
       call, settings_batch(kConfigNamespace, std::string(kSecretKey), serialized(record), present),
       [&node](const WriteResult& result, Now now) -> Step {
         if (result.outcome == Outcome::kCompareFailed)
-          return Problem::conflict("changed_meanwhile",
-                                   "somebody else switched or retired a secret at the same moment");
+          return Problem::conflict("changed_meanwhile", "a concurrent request switched or retired a secret");
         if (result.outcome != Outcome::kOk) return write_problem(result);
         return secret_status(node, now);
       });
@@ -82,13 +81,13 @@ Step write_record(SettingsService& node, const Call& call, const SecretRecord& r
 
 std::optional<Problem> refuse_without_secret(SettingsService& node) {
   if (!node.crypto.lacks_active() && node.logins.signer() != nullptr) return std::nullopt;
-  return Problem::unavailable("no_signing_key", "node " + node.self + " doesn't have the cluster's secret");
+  return Problem::unavailable("no_signing_key", "node " + node.self + " does not have the cluster secret");
 }
 
 Problem lacks_secret(const NodeId& id, const std::string& fingerprint) {
   return Problem::conflict("secret_missing",
-                           "node " + id + " doesn't have the secret " + fingerprint +
-                               "; add it to the node's cluster-secret file, and reload the node")
+                           "node " + id + " does not have secret " + fingerprint +
+                               "; add it to the node's cluster-secret file and reload the node")
       .with_retry();
 }
 
@@ -97,9 +96,9 @@ std::optional<Problem> refuse_switch(SettingsService& node, const std::string& t
   if (!record.previous.empty())
     return Problem::conflict(
         "retire_first",
-        "the secret " + record.previous + " is still accepted; retire it with patronusctl secret retire");
+        "secret " + record.previous + " is still accepted; retire it with patronusctl secret retire");
   if (std::ranges::find(record.retired, to) != record.retired.end())
-    return Problem::conflict("secret_retired", "the secret " + to + " is retired; add a new one");
+    return Problem::conflict("secret_retired", "secret " + to + " has been retired; add a new one");
   for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
     if (!secrets)
       return Problem::conflict("secret_missing",
@@ -110,7 +109,7 @@ std::optional<Problem> refuse_switch(SettingsService& node, const std::string& t
   // This node is not in that list while it joins.
   if (std::ranges::find(node.crypto.fingerprints(), to) != node.crypto.fingerprints().end())
     return std::nullopt;
-  return Problem::unavailable("secret_missing", "node " + node.self + " doesn't have the secret " + to);
+  return Problem::unavailable("secret_missing", "node " + node.self + " does not have secret " + to);
 }
 
 Step switch_secret(SettingsService& node, Call& call, Now now) {
@@ -121,8 +120,9 @@ Step switch_secret(SettingsService& node, Call& call, Now now) {
   if (const auto refusal = refuse_switch(node, body.to, now)) return *refusal;
   const std::optional<SecretRecord> record = node.crypto.switched_to(body.to, probe_inputs_of(node.state));
   if (!record)
-    return Problem::conflict("too_many_old_keys",
-                             "the sites' probe keys are of too many earlier secrets; replace them first");
+    return Problem::conflict(
+        "too_many_old_keys",
+        "the sites' probe keys depend on too many previous secrets; replace the probe keys first");
   return write_record(node, call, *record);
 }
 
@@ -134,8 +134,8 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
   if (!auth::opens_signing_key(node.crypto.active(), store.accounts()) ||
       !rewrapped_secrets(store, node.crypto).empty())
     return Problem::conflict("still_in_use",
-                             "the leader has not encrypted the cluster's keys with the new secret "
-                             "yet; try again in a moment")
+                             "the leader has not yet re-encrypted the cluster's keys with the new secret; "
+                             "try again in a moment")
         .with_retry();
   // One that is down had it at the switch, and must not keep a leaked secret alive.
   for (const auto& [id, secrets] : secrets_of_nodes(node, now)) {
@@ -148,32 +148,32 @@ Step retire_secret(SettingsService& node, Call& call, Now now) {
 const Operation kSecretOperations[] = {
     {.route = contract::kGetSecrets,
      .id = "secretStatus",
-     .summary = "Which cluster secrets count, and which ones the nodes have",
+     .summary = "List the accepted cluster secrets and the secrets held by each node",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
-     .results = {{200, "Their fingerprints."}},
+     .results = {{200, "The secrets' fingerprints."}},
      .handler = +[](SettingsService& node, Call&, Now now) -> Step { return secret_status(node, now); }},
     {.route = contract::kSwitchSecret,
      .id = "switchSecret",
-     .summary = "Makes another cluster secret the active one; the previous one is still accepted",
+     .summary = "Activate a different cluster secret; the previous secret is still accepted",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "It is active."}},
+     .results = {{200, "The secret is now active."}},
      .errors = {409},
      .handler = switch_secret},
     {.route = contract::kRetireSecret,
      .id = "retireSecret",
-     .summary = "Stops accepting the previous cluster secret",
-     .description = "Sessions that were not refreshed since the switch can't be refreshed any more.",
+     .summary = "Retire the previous cluster secret",
+     .description = "Sessions that have not been refreshed since the switch can no longer be refreshed.",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kClusterSettings,
      .writes = true,
      .headers = {kIdempotencyKey},
-     .results = {{200, "Only the active one is accepted."}},
+     .results = {{200, "Only the active secret is now accepted."}},
      .errors = {409},
      .handler = retire_secret},
 };
