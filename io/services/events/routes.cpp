@@ -19,22 +19,22 @@ namespace {
 
 Problem no_such_event() {
   return Problem::not_found(
-      "unknown_event",
-      "there is no such event, or it is no longer kept; patronusctl event list shows the ids");
+      "unknown_event", "event not found or no longer retained; run patronusctl event list to see the ids");
 }
 
 Step events_response(View& node, const http::Request& request, const ReadResult& read, Now) {
   const std::string* state = request.param("state");
   if (state != nullptr && *state != "open" && *state != "ended")
-    return Problem::bad_request("bad_parameter", "state is open or ended");
+    return Problem::bad_request("bad_parameter", "state must be open or ended");
   const std::string* since = request.param("since");
   const std::optional<int64_t> since_ms = since == nullptr ? 0 : parse_time(*since);
-  if (!since_ms) return Problem::bad_request("bad_parameter", "since is a time such as 2026-03-01T12:00:00Z");
+  if (!since_ms)
+    return Problem::bad_request("bad_parameter", "since must be a timestamp such as 2026-03-01T12:00:00Z");
   const PageWanted wanted = page_in(request);
   uint64_t below = UINT64_MAX;
   const char* end = wanted.after.data() + wanted.after.size();
   if (!wanted.after.empty() && std::from_chars(wanted.after.data(), end, below).ptr != end)
-    return Problem::bad_request("bad_parameter", "cursor is that of the previous page");
+    return Problem::bad_request("bad_parameter", "cursor must come from the previous page");
   std::vector<events::StoredEvent> all =
       state != nullptr && *state == "open" ? events::open_events(node.state) : events::all_events(node.state);
   Pager<contract::ClusterEvent> page(wanted, read);
@@ -96,8 +96,8 @@ Step acknowledge_event(View& node, Call& call, Now now) {
 const Operation kEventOperations[] = {
     {.route = contract::kListEvents,
      .id = "clusterEvents",
-     .summary = "The history of findings and alarms, the latest first",
-     .description = "By default from this node's own state, so it also works without a leader.",
+     .summary = "List the history of findings and alarms, newest first",
+     .description = "Reads this node's local state by default, so it works without a leader.",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
@@ -106,15 +106,15 @@ const Operation kEventOperations[] = {
                kMaxStaleness,
                kLimit,
                kCursor,
-               {"state", one_of("open ended"), "Only such events."},
+               {"state", one_of("open ended"), "Filter by state."},
                {"since", kText,
                 "Only events that had not ended before this time, such as 2026-03-01T12:00:00Z."},
-               {"code", kText, "Only events with this code, for example silent."}},
-     .results = {{200, "A page.", {kStaleness}}},
+               {"code", kText, "Filter by event code, for example silent."}},
+     .results = {{200, "A page of events.", {kStaleness}}},
      .handler = reading(Consistency::kStale, events_response)},
     {.route = contract::kGetEvent,
      .id = "clusterEvent",
-     .summary = "An event",
+     .summary = "Get an event",
      .need = Need::kViewer,
      .freshness = Freshness::kOwn,
      .is_diagnostic = true,
@@ -124,8 +124,8 @@ const Operation kEventOperations[] = {
      .handler = reading(Consistency::kStale, one_event_response)},
     {.route = contract::kAcknowledgeEvent,
      .id = "acknowledgeEvent",
-     .summary = "Records that the caller has seen an event",
-     .description = "The first acknowledgement stays. It doesn't end the event.",
+     .summary = "Acknowledge an event",
+     .description = "Only the first acknowledgement is recorded. Acknowledging an event does not resolve it.",
      .need = Need::kOperator,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kEvents,

@@ -37,18 +37,17 @@ bool is_visible_ascii(std::string_view text) {
 TargetError normalize_target_url(TargetUrl& url) {
   url.scheme = ascii_lower(url.scheme);
   if (url.scheme != "http" && url.scheme != "https" && url.scheme != "smtp" && url.scheme != "smtps")
-    return "the URL must begin with https:// or http://, and for mail with smtp:// or smtps://";
+    return "the URL must start with https:// or http://, or with smtp:// or smtps:// for email";
   if (!is_visible_ascii(url.text()))
-    return "the URL has a blank, a control character or a character outside ASCII; write such characters as "
-           "%XX";
+    return "the URL contains a space, control character or non-ASCII character; encode these as %XX";
   url.rest = url.rest.substr(0, url.rest.find('#'));
   url.authority = ascii_lower(url.authority);
   const std::optional<Address> address = url.address(1);
   if (address && is_link_local_host(address->host))
-    return "the URL's host is a link-local or metadata address, to which nodes send nothing";
+    return "the URL's host is a link-local or metadata address, which is not allowed";
   if (!address || address->host.find('%') != std::string::npos ||
       (url.is_mail() && url.rest.find('@') != std::string::npos))
-    return "the URL has no valid host and port. In a password within it, write / ? # as %2F %3F %23";
+    return "invalid host or port in the URL. If it contains a password, encode / ? # as %2F %3F %23";
   url.host = address->host;
   return std::nullopt;
 }
@@ -74,9 +73,10 @@ TargetError complete_target_path(Kind kind, TargetUrl& url) {
   const size_t query = std::min(url.rest.find('?'), url.rest.size());
   std::string path = url.rest.substr(0, query);
   while (path.ends_with('/')) path.pop_back();
-  if (kind == Kind::kNtfy && path.empty()) return "the URL needs the topic, as in https://ntfy.sh/TOPIC";
+  if (kind == Kind::kNtfy && path.empty())
+    return "the URL must include the topic, as in https://ntfy.sh/TOPIC";
   if (kind == Kind::kMail && query != url.rest.size())
-    return "the URL of a mail server takes no parameters; give the addresses with --to and --from";
+    return "a mail server URL does not accept parameters; specify the addresses with --to and --from";
   if (kind == Kind::kAlertmanager)
     url.rest = path.append(path.ends_with(kAlerts) ? "" : kAlerts) + url.rest.substr(query);
   return std::nullopt;
@@ -89,34 +89,39 @@ TargetError take_target_login(const contract::WantedNotifyTarget& wanted, const 
   const auto user = percent_decoded(login.substr(0, colon));
   const auto password = percent_decoded(login.substr(std::min(colon + 1, login.size())));
   if (!user || !password)
-    return "the login in the URL has a % without two hexadecimal digits; write it as %25";
-  if (!login.empty() && !wanted.user.empty()) return "give the user either in the URL or with --user";
+    return "the credentials in the URL contain a % that is not followed by two hexadecimal digits; encode it "
+           "as %25";
+  if (!login.empty() && !wanted.user.empty())
+    return "specify the user either in the URL or with --user, not both";
   access.user = login.empty() ? std::string(trimmed(wanted.user)) : *user;
   access.password = *password;
   const bool lacks_password = !access.user.empty() && access.password.empty();
   (lacks_password ? access.password : access.token) =
       lacks_password ? wanted.secret : std::string(trimmed(wanted.secret));
   if (lacks_password && access.password.empty())
-    return "the user needs a password; give it with --secret-file";
-  if (access.user.empty() && !access.password.empty()) return "the login in the URL needs a user";
+    return "a password is required for this user; provide it with --secret-file";
+  if (access.user.empty() && !access.password.empty())
+    return "the credentials in the URL must include a user name";
   if (for_terminal(access.user + access.password) != access.user + access.password)
-    return "the user or the password has a control character";
+    return "the user name or password contains a control character";
   return std::nullopt;
 }
 
 TargetError check_target_secrets(Kind kind, const TargetUrl& url, const Access& access) {
   const bool is_bearer = kind != Kind::kWebhook && !access.token.empty();
-  if (is_bearer && !access.user.empty()) return "give the password either in the URL or with --secret-file";
-  if (is_bearer && kind == Kind::kMail) return "a password needs a user; give it with --user";
-  if (is_bearer && !is_visible_ascii(access.token)) return "a token must be one word of ASCII characters";
+  if (is_bearer && !access.user.empty())
+    return "specify the password either in the URL or with --secret-file, not both";
+  if (is_bearer && kind == Kind::kMail) return "a password requires a user name; specify it with --user";
+  if (is_bearer && !is_visible_ascii(access.token))
+    return "the token must contain only printable ASCII characters, without spaces";
   if (url.scheme == "http" && (is_bearer || !access.user.empty()) && !Address{url.host}.is_loopback())
-    return "a password or token would travel as plain text; use an https:// URL";
+    return "the password or token would be sent in plain text; use an https:// URL";
   if (kind == Kind::kWebhook && access.token.starts_with(kKeyPrefix) &&
       json::base64_decode(access.token.substr(kKeyPrefix.size())).value_or("").empty())
-    return "after whsec_, the secret must have a key in Base64";
+    return "the whsec_ prefix must be followed by a Base64-encoded key";
   // The rest of the limit is for a key that the node adds.
   if (serialized(access).size() + 64 > limits::kWrappedPlainBytesMax)
-    return "the URL and the login are too long";
+    return "the URL and credentials are too long";
   return std::nullopt;
 }
 
@@ -131,7 +136,8 @@ TargetError take_mail_address(std::string_view typed, std::string& address) {
                         is_alphanumeric(address.substr(0, at), ".!#$%&'*+/=?^_`{|}~-") &&
                         is_alphanumeric(address.substr(at + 1), ".-");
   if (is_valid) return std::nullopt;
-  return "'" + for_terminal(typed.substr(0, 80)) + "' is no mail address such as ops@example.org, in ASCII";
+  return "'" + for_terminal(typed.substr(0, 80)) +
+         "' is not a valid email address: expected an ASCII address such as ops@example.org";
 }
 
 TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewTarget& made) {
@@ -139,8 +145,8 @@ TargetError take_mail_addresses(const contract::WantedNotifyTarget& wanted, NewT
   if (target.kind != Kind::kMail)
     return wanted.to.empty() && wanted.from.empty()
                ? TargetError()
-               : "--to and --from are only for mail, with an smtp:// URL";
-  if (wanted.to.empty()) return "mail needs a recipient; give it with --to ADDRESS";
+               : "--to and --from apply only to email targets with an smtp:// URL";
+  if (wanted.to.empty()) return "email targets require a recipient; specify one with --to ADDRESS";
   for (const std::string& one : wanted.to) {
     if (TargetError error = take_mail_address(one, target.recipients.emplace_back())) return error;
   }
@@ -158,13 +164,14 @@ Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted) {
   if (target.name.empty() || !is_alphanumeric(target.name, ".-_") ||
       !is_alphanumeric(target.name.substr(0, 1), ""))
     return Error::invalid(
-        "a name begins with a letter or digit, and has only those, dots, hyphens and underscores");
+        "the name must start with a letter or digit and contain only letters, digits, dots, hyphens and "
+        "underscores");
   TargetUrl url(without_stray_spaces(wanted.url));
   if (TargetError error = normalize_target_url(url)) return Error::invalid(*error);
   target.kind = wanted.kind.empty() ? kind_shown_by(url) : kind_named(wanted.kind);
   if (url.is_mail() != (target.kind == Kind::kMail))
     return Error::invalid(
-        "the kind mail needs an smtp:// or smtps:// URL, and all other kinds need https:// or http://");
+        "mail targets require an smtp:// or smtps:// URL; all other kinds require https:// or http://");
   if (TargetError error = complete_target_path(target.kind, url)) return Error::invalid(*error);
   made.access.url = url.scheme + "://" + url.authority + url.rest;
   if (TargetError error = take_target_login(wanted, url, made.access)) return Error::invalid(*error);
@@ -173,7 +180,7 @@ Result<NewTarget> new_target(const contract::WantedNotifyTarget& wanted) {
   if (!wanted.authority.empty() &&
       (wanted.authority.find("-----BEGIN CERTIFICATE-----") == std::string::npos ||
        wanted.authority.find("PRIVATE KEY") != std::string::npos))
-    return Error::invalid("the authority must be certificates in PEM, without a private key");
+    return Error::invalid("the CA must consist of PEM certificates, without a private key");
   target.host = url.authority;
   target.authority = wanted.authority;
   return made;

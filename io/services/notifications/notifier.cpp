@@ -125,8 +125,9 @@ void Notifier::store_result(Channel& channel, const Stored<Progress>& progress, 
   writes_.push_back(
       Batch().unchanged(kProgressPrefix, name, progress.revision).put(kHealthPrefix, name, health).take());
   if (error == known.error) return;
-  node_.ports.log({NoticeKind::kOperator, "notifications to " + name +
-                                              (error.empty() ? " are delivered again" : " fail: " + error)});
+  node_.ports.log(
+      {NoticeKind::kOperator, "notifications to " + name +
+                                  (error.empty() ? " are being delivered again" : " are failing: " + error)});
 }
 
 void Notifier::refill_outbox(Channel& channel, const Stored<Progress>& progress, Now now) {

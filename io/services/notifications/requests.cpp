@@ -115,7 +115,7 @@ std::string teams_body(const Message& message) {
   out.end();
   if (!message.link().empty()) {
     out.begin_array("actions").begin_object().field("type", "Action.OpenUrl");
-    out.field("title", "Open the history").field("url", message.link());
+    out.field("title", "View history").field("url", message.link());
   }
   out.finish();
   return body;

@@ -37,13 +37,13 @@ std::optional<notify::Target> notify_target_named(const StateView& state, const 
 }
 
 Problem no_notify_target() {
-  return Problem::not_found("target_not_found",
-                            "there is no such target; patronusctl notify list shows them");
+  return Problem::not_found("target_not_found", "notification target not found; see patronusctl notify list");
 }
 
 Problem notify_write_problem(const WriteResult& result) {
   if (result.outcome != Outcome::kCompareFailed) return write_problem(result);
-  return Problem::conflict("targets_changed", "the targets were changed meanwhile; try again").with_retry();
+  return Problem::conflict("targets_changed", "the targets were modified concurrently; try again")
+      .with_retry();
 }
 
 contract::NotifyTarget notify_target_body(const StateView& state, const notify::Target& target,
@@ -91,12 +91,14 @@ Step add_notify_target(NotificationService& node, Call& call, Now now) {
   notify::Target& target = checked->target;
   notify::Access& access = checked->access;
   if (notify_target_named(node.state, target.name))
-    return Problem::conflict(
-        "target_exists", "there is a target " + target.name +
-                             " already; to replace it, first run patronusctl notify remove " + target.name);
+    return Problem::conflict("target_exists",
+                             "target " + target.name +
+                                 " already exists; to replace it, first run patronusctl notify remove " +
+                                 target.name);
   if (notify::targets_in(node.state).size() >= contract::kNotifyTargetsMax)
-    return Problem::conflict("too_many_targets", "there are " + std::to_string(contract::kNotifyTargetsMax) +
-                                                     " targets already; remove one first");
+    return Problem::conflict("too_many_targets", "the limit of " +
+                                                     std::to_string(contract::kNotifyTargetsMax) +
+                                                     " targets has been reached; remove one first");
   std::string new_key;
   if (target.kind == notify::Kind::kWebhook && access.token.empty())
     access.token = new_key =
@@ -158,17 +160,17 @@ Step test_notify_target(NotificationService& node, Call& call, Now now) {
   if (!target) return no_notify_target();
   if (target->cluster != notify::cluster_of(node.state))
     return Problem::conflict("needs_confirmation",
-                             "this cluster was restored or forked, and sends nothing to the targets of the "
-                             "original; patronusctl notify resume confirms them");
+                             "this cluster was restored or forked and does not notify the original cluster's "
+                             "targets; confirm them with patronusctl notify resume");
   Instant& test_end = *std::ranges::min_element(node.tests_end);
   if (now.mono < test_end)
-    return Problem::too_many_requests("tests_under_way", "other tests are under way; try again", 1);
+    return Problem::too_many_requests("tests_under_way", "other tests are in progress; try again", 1);
   const int64_t now_ms = node.cluster_stamp(now).wall_ms;
   const notify::Notification test{
       .alert = {target->cluster.substr(0, 8) + "-test-" + std::to_string(node.gateway.random_word()), "",
                 notify::kTestCode, "", false, now_ms},
-      .text = "this is a test of the target " + target->name + ", sent by node " + node.self +
-              ". Nothing is wrong"};
+      .text = "this is a test notification for target " + target->name + ", sent by node " + node.self +
+              ". No action is required"};
   std::optional<WebRequest> request = notify::request_for(
       *target, {{&test, 1}, target->cluster, node.settings.values().public_url, now_ms}, node.crypto);
   if (!request) return store_notify_test(node, *call.caller, *target, notify::kLockedTarget, now);
@@ -220,59 +222,59 @@ Step resume_notifications(NotificationService& node, Call& call, Now now) {
 const Operation kNotificationOperations[] = {
     {.route = contract::kGetNotifications,
      .id = "notifications",
-     .summary = "The targets of notifications, without their URLs and secrets",
+     .summary = "List notification targets, without their URLs and secrets",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .results = {{200, "The targets, and whether notifications are paused."}},
      .handler = get_notifications},
     {.route = contract::kAddNotifyTarget,
      .id = "addNotificationTarget",
-     .summary = "Adds a target, which gets the open events and all later ones",
+     .summary = "Add a target, which receives all open and future events",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kEvents,
      .writes = true,
-     .results = {{201, "It is stored. Only this response has the new key of a webhook."}},
+     .results = {{201, "Added. A newly generated webhook key is returned only in this response."}},
      .errors = {409},
      .handler = add_notify_target},
     {.route = contract::kRemoveNotifyTarget,
      .id = "removeNotificationTarget",
-     .summary = "Removes a target, and the notifications that wait for it",
+     .summary = "Remove a target and its pending notifications",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kEvents,
      .writes = true,
-     .results = {{204, "It is removed."}},
+     .results = {{204, "Removed."}},
      .errors = {404},
      .handler = remove_notify_target},
     {.route = contract::kTestNotifyTarget,
      .id = "testNotificationTarget",
-     .summary = "Sends a test to the target from this node, also during a pause",
+     .summary = "Send a test notification from this node, even while notifications are paused",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kEvents,
      .writes = true,
      .query = {kAboutNode},
-     .results = {{200, "Whether the target has taken it."}},
+     .results = {{200, "Whether the target accepted the notification."}},
      .errors = {404, 409, 429},
      .handler = test_notify_target},
     {.route = contract::kPauseNotifications,
      .id = "pauseNotifications",
-     .summary = "Pauses notifications for planned work; what is still wrong afterwards is sent then",
+     .summary = "Pause notifications for planned maintenance; unresolved problems are reported afterwards",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kEvents,
      .writes = true,
-     .results = {{200, "They are paused."}},
+     .results = {{200, "Notifications are paused."}},
      .handler = pause_notifications},
     {.route = contract::kResumeNotifications,
      .id = "resumeNotifications",
-     .summary = "Ends a pause, and confirms the targets of a restored or forked cluster",
+     .summary = "Resume notifications and confirm the targets of a restored or forked cluster",
      .need = Need::kAdmin,
      .freshness = Freshness::kCaughtUp,
      .since = protocol::kEvents,
      .writes = true,
-     .results = {{200, "Notifications are sent."}},
+     .results = {{200, "Notifications are active."}},
      .errors = {409},
      .handler = resume_notifications},
 };

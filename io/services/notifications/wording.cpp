@@ -34,7 +34,7 @@ std::string paragraph_of(const Notification& one) {
   const std::string headline = headline_of(one, kSentenceBytesMax);
   if (one.is_resolved()) return headline + "\nFrom " + began + " to " + rfc3339_seconds(one.ended_ms / 1000);
   return headline + "\nSince " + began +
-         (one.remedy.empty() ? "" : "\nWhat helps: " + one_line(one.remedy, kSentenceBytesMax));
+         (one.remedy.empty() ? "" : "\nSuggested action: " + one_line(one.remedy, kSentenceBytesMax));
 }
 
 // RFC 5322 section 3.3.
