@@ -31,15 +31,15 @@ export function explain(problem, wrote = false) {
     ? problem.errors
         .map(
           ({ field, reason }) =>
-            `${field.replace(/^\w+\[(\d+)\]\.(\w+)$/, (_, index, name) => `${name} of line ${Number(index) + 1}`)} ${reason}`,
+            `${field.replace(/^\w+\[(\d+)\]\.(\w+)$/, (_, index, name) => `${name} in row ${Number(index) + 1}`)} ${reason}`,
         )
         .join("; ")
     : problem.message.replace(/(?<=with )patronusctl(?= (?!tls))/, all => app.data.status?.value?.ctl_command ?? all);
   const text = `${what.charAt(0).toUpperCase()}${what.slice(1)}.`.replace(/\.\.$/, ".");
   if (!wrote || (problem.status < 500 && problem.status !== 0)) return text;
   return problem.maybe_applied
-    ? `${text} The change may have been made: check before you repeat it.`
-    : `${text} Nothing was changed.`;
+    ? `${text} The change may have been applied; check before retrying.`
+    : `${text} No changes were made.`;
 }
 
 export function random_id() {
@@ -48,7 +48,7 @@ export function random_id() {
 
 // What a balancer between them and the nodes answers. It doesn't know whether a node did something before it was lost.
 const unexplained = ({ status, statusText }, is_write) => ({
-  title: statusText || `the answer was ${status}`,
+  title: statusText || `the server returned HTTP ${status}`,
   maybe_applied: is_write && status >= 500,
 });
 
@@ -70,7 +70,7 @@ async function send(method, path, { body, headers = {}, anonymous = false, timeo
       signal: AbortSignal.timeout(timeout_ms),
     });
   } catch {
-    throw new Problem(0, { detail: "no node answered", maybe_applied: is_write });
+    throw new Problem(0, { detail: "no response from the cluster", maybe_applied: is_write });
   }
   const node = response.headers.get("X-Patronus-Node");
   // Answers of the balancer itself have no such header.
@@ -104,7 +104,7 @@ async function content_of(response, is_write) {
   try {
     return await response.json();
   } catch {
-    throw new Problem(0, { detail: "the answer broke off", maybe_applied: is_write });
+    throw new Problem(0, { detail: "the response was interrupted", maybe_applied: is_write });
   }
 }
 

@@ -69,16 +69,16 @@ export class Choice {
     const is_all = chosen > 0 && chosen === rows.length;
     const box = h("input", {
       type: "checkbox",
-      "aria-label": `Choose all ${rows.length.toLocaleString("en")} that match the filter`,
+      "aria-label": `Select all matching rows (${rows.length.toLocaleString("en")})`,
       onclick: () => this.#set(rows, !is_all),
       updated: (/** @type {HTMLInputElement} */ node) => Object.assign(node, { checked: is_all, indeterminate: chosen > 0 && !is_all }),
     });
-    return h("label", {}, box, h("span", { class: "hidden" }, "Choose"));
+    return h("label", {}, box, h("span", { class: "hidden" }, "Select"));
   }
 
   /** The table's first column. */
   column = {
-    name: "Choose",
+    name: "Select",
     class: "choose",
     value: () => "",
     head: () => this.#head(),
@@ -86,7 +86,7 @@ export class Choice {
       h("input", {
         type: "checkbox",
         checked: this.#ids.has(row.id),
-        "aria-label": `Choose ${row.name}`,
+        "aria-label": `Select ${row.name}`,
         onclick: (/** @type {MouseEvent} */ event) => this.#click(row, event),
         onkeydown: (/** @type {KeyboardEvent} */ event) => this.#press(row, event),
       }),

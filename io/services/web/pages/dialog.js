@@ -92,7 +92,7 @@ const effects = rows =>
   h(
     "table",
     {},
-    h("thead", {}, h("tr", {}, h("td", {}), h("th", {}, "now"), h("th", {}, "afterwards"))),
+    h("thead", {}, h("tr", {}, h("td", {}), h("th", {}, "Before"), h("th", {}, "After"))),
     h(
       "tbody",
       {},
@@ -131,7 +131,7 @@ export function dialog_view() {
               h(
                 "div",
                 { class: "stack", key: "command" },
-                h("p", { class: "soft small" }, "The same on the command line:"),
+                h("p", { class: "soft small" }, "Equivalent command:"),
                 command(dialog.command),
               ),
             dialog.confirm &&
@@ -153,7 +153,7 @@ export function dialog_view() {
               h(
                 "p",
                 { class: "soft", role: "status", key: "progress" },
-                `${dialog.progress ?? "Working…"} It continues if you close this.`,
+                `${dialog.progress ?? "Working…"} Closing this dialog won't cancel the operation.`,
               ),
           ],
       h(

@@ -27,7 +27,7 @@ export const invalid = (field, reason) => new Problem(422, { errors: [{ field, r
 
 // Nodes of release 20a673b report no version.
 const needs_version = (/** @type {number} */ version) =>
-  app.data.status?.value?.cluster_version >= version ? "" : `This needs cluster version ${version}: finish the upgrade of all nodes.`;
+  app.data.status?.value?.cluster_version >= version ? "" : `This feature requires cluster version ${version}. Finish upgrading all nodes.`;
 export const needs_version_2 = () => needs_version(2);
 export const needs_version_3 = () => needs_version(3);
 export const needs_version_4 = () => needs_version(4);
@@ -37,5 +37,5 @@ export function confirm_losses(losses) {
   const { dialog } = /** @type {any} */ (app);
   if (losses.length === 0 || dialog.confirmed === dialog.command) return;
   dialog.confirmed = dialog.command;
-  throw new Problem(409, { detail: `this will ${losses.join(", and ")}. Choose ${dialog.label} again to do it` });
+  throw new Problem(409, { detail: `this will ${losses.join(", and ")}. Click ${dialog.label} again to confirm` });
 }

@@ -49,7 +49,7 @@ export const setup_token_command = () =>
 
 export const where_to_run = () =>
   installed({
-    usual: "on a node's machine",
+    usual: "on one of the nodes",
     local: "in the source tree",
     compose: "in deploy/compose",
     kubernetes: "with kubectl",
@@ -77,12 +77,12 @@ export const login_help = () =>
   status()?.nodes &&
   installed({
     usual: [
-      h("p", { class: "soft" }, `Run the commands of these pages ${where_to_run()}. Log in there once:`),
+      h("p", { class: "soft" }, `Run the commands shown in this dashboard ${where_to_run()}. Log in first:`),
       command(
         session.user?.provider || session.user?.factors?.length
           ? "patronusctl login"
           : `patronusctl login --email ${quoted(session.user?.email ?? "EMAIL")}`,
       ),
     ],
-    dev: [h("p", { class: "soft" }, "On this machine, the commands of these pages need no login.")],
+    dev: [h("p", { class: "soft" }, "On this machine, you can run the commands shown in this dashboard without logging in.")],
   });

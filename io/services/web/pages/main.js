@@ -127,7 +127,7 @@ function notice_node() {
   const status = app.data.status?.value;
   const former = app.former && status?.nodes?.find(node => node.id === app.former);
   if (former?.healthy && !former.draining && app.former_was_down) {
-    notify("ok", `${app.former} is back.`, 8, "node");
+    notify("ok", `${app.former} is back online.`, 8, "node");
     app.former = null;
   } else if (former && !former.healthy) {
     app.former_was_down = true;
@@ -136,7 +136,7 @@ function notice_node() {
   if (app.node && may_read() && !is_member()) {
     Object.assign(app, { former: app.node, former_was_down: false });
     const [left, now] = [app.node, contact.node];
-    notify("warning", () => fate(left) && `${left} ${fate(left)}. ${now} answers. You are still logged in.`, 60, "node");
+    notify("warning", () => fate(left) && `${left} ${fate(left)}. Now connected to ${now}. You are still logged in.`, 60, "node");
   }
   app.node = contact.node;
 }
@@ -169,7 +169,7 @@ async function leave() {
     app.data = {};
     wake();
   } catch {
-    notify("critical", "You are still logged in: the cluster can't end the session now. Try again later.");
+    notify("critical", "Logout failed because the cluster is unavailable. You are still logged in; try again later.");
   }
   update();
 }
@@ -239,7 +239,7 @@ const notices = (found, age_ms) =>
         "div",
         { class: "note critical", key: "stale" },
         icon("critical"),
-        h("span", {}, `No node answers. What you see is ${duration(app.age_ms)} old.`),
+        h("span", {}, `The cluster is unreachable. Last updated ${duration(app.age_ms)} ago.`),
       ),
     !app.is_stale &&
       age_ms > 0 &&
@@ -247,7 +247,7 @@ const notices = (found, age_ms) =>
         "div",
         { class: "note warning", key: "old" },
         icon("warning"),
-        h("span", {}, `The nodes can't answer this now. What you see is ${duration(age_ms)} old.`),
+        h("span", {}, `This data can't be refreshed right now. Last updated ${duration(age_ms)} ago.`),
       ),
     !app.is_stale &&
       found.kind === "critical" &&
@@ -257,7 +257,7 @@ const notices = (found, age_ms) =>
         "div",
         { class: "note critical", key: "verdict" },
         icon("critical"),
-        h("span", {}, found.text, " ", h("a", { href: "#/overview" }, "What to do")),
+        h("span", {}, found.text, " ", h("a", { href: "#/overview" }, "View details")),
       ),
     app.notices.map(notice => {
       const text = typeof notice.text === "function" ? notice.text() : notice.text;
@@ -284,7 +284,7 @@ function content(page) {
       "div",
       { class: "note critical", key: "fault" },
       icon("critical"),
-      h("span", {}, `This page can't be shown: ${error.message}. The others work. Reload it after an upgrade of the nodes.`),
+      h("span", {}, `Failed to display this page: ${error.message}. Other pages are not affected. Reload if the nodes were upgraded.`),
     );
   }
 }
@@ -331,10 +331,10 @@ const shortcuts = () =>
       "span",
       { class: "facts" },
       [
-        ["/", "search"],
+        ["/", "Search"],
         ...PAGES.map(({ letter, name }) => [`g ${letter}`, name]),
-        ["?", "this list"],
-        ["Esc", "close"],
+        ["?", "Show keyboard shortcuts"],
+        ["Esc", "Close"],
       ].map(([pressed, what]) => [h("kbd", { key: pressed }, pressed), h("span", {}, what)]),
     ),
   });

@@ -21,7 +21,7 @@ const GROUPS = /** @type {[string, {letter: string, id: string, name: string, mo
     "Applications",
     [
       { letter: "i", id: "applications", name: "Applications" },
-      { letter: "k", id: "state", name: "State", module: "keys" },
+      { letter: "k", id: "state", name: "Keys", module: "keys" },
       { letter: "x", id: "locks", name: "Locks" },
     ],
   ],

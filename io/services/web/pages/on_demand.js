@@ -12,8 +12,8 @@ const RETRY_MS = 1000;
 const RELOAD_AFTER_MS = 3000; // since the document was loaded, so that reloads can't follow each other at once
 const IMPORTS = /\bfrom\s*"\.\/(\w+\.js)"/g;
 const TEXTS = {
-  unreachable: "No node has sent this page. It appears as soon as one does.",
-  outdated: "The nodes run another release than this dashboard, which therefore loads again.",
+  unreachable: "Failed to load this page from the cluster. Retrying…",
+  outdated: "The cluster is running a different version. Reloading the dashboard…",
 };
 
 class OtherRelease extends Error {}
@@ -31,7 +31,7 @@ async function download(file, seen, timeout_ms) {
   seen.add(file);
   const response = await fetch(new URL(file, import.meta.url), { signal: AbortSignal.timeout(timeout_ms) });
   if (response.redirected || response.status === 404) throw new OtherRelease();
-  if (!response.ok) throw new Error(`the response for ${file} was ${response.status}`);
+  if (!response.ok) throw new Error(`failed to load ${file}: HTTP ${response.status}`);
   await Promise.all(Array.from((await response.text()).matchAll(IMPORTS), ([, name]) => download(name, seen, timeout_ms)));
 }
 

@@ -71,7 +71,7 @@ export function chart_of(title, member, unit, series, more = {}) {
       marks: [],
       ...more,
     }),
-    step > 1000 && h("span", { class: "soft small" }, `${MEANS.includes(member) ? "mean" : "worst"} of each ${duration(step)}`),
+    step > 1000 && h("span", { class: "soft small" }, `${MEANS.includes(member) ? "mean" : "worst value"} per ${duration(step)}`),
   );
 }
 

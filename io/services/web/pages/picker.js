@@ -30,8 +30,8 @@ function named_option(field, noun, options, text) {
   const exact = found.filter(({ name }) => name === text.trim());
   const equal = exact.length ? exact : found.filter(({ name }) => folded(name) === folded(text).trim());
   if (equal.length === 1) return equal[0];
-  if (equal.length > 1) throw invalid(field, `"${text}" has ${equal.length} meanings: choose one from the field's list`);
-  throw invalid(field, `"${text}" is no ${noun}${found.length ? `; the nearest is "${found[0].name}"` : ""}`);
+  if (equal.length > 1) throw invalid(field, `"${text}" is ambiguous: select one of the ${equal.length} matches from the list`);
+  throw invalid(field, `"${text}" is not a known ${noun}${found.length ? `; the closest match is "${found[0].name}"` : ""}`);
 }
 
 /** A field of a dialog. */
@@ -94,8 +94,8 @@ export class Picker {
       "div",
       { class: "options", onmousedown: (/** @type {Event} */ event) => event.preventDefault() }, // the field keeps the focus
       h("ul", { id: `${this.name}-options`, role: "listbox", "aria-label": this.field.label }, found.slice(0, OPTIONS_SHOWN).map(item)),
-      found.length === 0 && h("p", { class: "soft small" }, `No ${this.field.noun} matches.`),
-      rest > 0 && h("p", { class: "soft small" }, `Type to find ${count(rest, "other")}.`),
+      found.length === 0 && h("p", { class: "soft small" }, `No matching ${this.field.noun}.`),
+      rest > 0 && h("p", { class: "soft small" }, `${count(rest, "more result")}. Type to narrow the list.`),
     );
   }
 

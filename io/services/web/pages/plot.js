@@ -28,11 +28,11 @@ function latest_index({ times, series }) {
 }
 
 /** @type {(value: ?number | undefined, plot: Plot) => string} */
-const value_text = (value, { unit, gap = "not measured" }) =>
+const value_text = (value, { unit, gap = "no data" }) =>
   value === undefined
     ? gap
     : value === null
-      ? "no answer"
+      ? "no response"
       : `${value.toLocaleString("en", { maximumFractionDigits: value < 1 ? 2 : 1 })} ${unit}`;
 
 /** @type {(plot: Plot, index: number) => object} */
@@ -93,7 +93,7 @@ const plain_text = view => (Array.isArray(view) ? view.map(plain_text).join("") 
 export function plot_view(plot) {
   const { times, step, series, unit } = plot;
   const latest = latest_index(plot);
-  if (latest < 0) return h("p", { class: "body soft" }, "No measurements in this time.");
+  if (latest < 0) return h("p", { class: "body soft" }, "No data for this time range.");
   const span = times.length * step;
   const has_cursor = app.cursor != null && app.cursor >= times[0] && app.cursor < times[0] + span;
   const index = has_cursor ? Math.floor((app.cursor - times[0]) / step) : latest;
@@ -122,7 +122,7 @@ export function plot_view(plot) {
           ...controls(plot, index),
         },
         has_cursor && h("div", { style: { left: share(begin - times[0]), width: share((end ?? begin) - begin) } }),
-        library.has_failed && h("p", {}, state("warning", "The chart library didn't load. The page tries again.")),
+        library.has_failed && h("p", {}, state("warning", "Failed to load the chart library. Retrying…")),
       ),
     ),
     h(
@@ -130,7 +130,7 @@ export function plot_view(plot) {
       { class: "small" },
       h("span", { class: "soft" }, time_of(times[index])),
       series.map((one, at) => h("span", {}, swatch(at), one.name, " ", h("b", {}, texts[at]))),
-      series.some(one => one.values.includes(null)) && h("span", { class: "soft" }, "Bar at the top: no answer"),
+      series.some(one => one.values.includes(null)) && h("span", { class: "soft" }, "Top bar: no response"),
     ),
   );
 }

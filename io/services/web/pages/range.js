@@ -57,11 +57,11 @@ export const local_text = ms => iso(ms - new Date(ms).getTimezoneOffset() * MINU
 export function typed_time(field, text) {
   const [, day, time = "00:00"] = text.trim().match(/^(\d{4}-\d\d-\d\d)(?:[ T]+(\S+))?$/) ?? [];
   const ms = day ? Date.parse(`${day}T${time}`) : NaN;
-  if (Number.isNaN(ms)) throw invalid(field, "must be a time such as 2030-01-31 14:30");
+  if (Number.isNaN(ms)) throw invalid(field, "must be a date and time, such as 2030-01-31 14:30");
   // Browsers move a day or an hour that doesn't exist.
-  if (iso(Date.parse(day)).slice(0, 10) !== day) throw invalid(field, `has the day ${day}, which doesn't exist`);
+  if (iso(Date.parse(day)).slice(0, 10) !== day) throw invalid(field, `contains an invalid date: ${day}`);
   const is_local = /^[\d:.]+$/.test(time) && !time.startsWith("24");
-  if (is_local && local_text(ms).slice(11, 16) !== time.slice(0, 5)) throw invalid(field, `has the time ${time}, which the clocks skip on that day`);
+  if (is_local && local_text(ms).slice(11, 16) !== time.slice(0, 5)) throw invalid(field, `contains an invalid time: ${time} is skipped by a clock change on that date`);
   return ms;
 }
 
@@ -69,15 +69,15 @@ function ask_range() {
   const { from, to } = chosen_range();
   ask({
     title: "Time range",
-    label: "Show",
-    text: "In this browser's time zone. You can also drag across a chart.",
+    label: "Apply",
+    text: "Times are in your browser's time zone. You can also drag across a chart to select a range.",
     fields: [
       { name: "from", label: "From", value: local_text(from), required: true },
       { name: "to", label: "To", value: local_text(to), required: true },
     ],
     run: async (/** @type {{from: string, to: string}} */ typed) => {
       const [begin, end] = [typed_time("from", typed.from), typed_time("to", typed.to)];
-      if (end - begin < 1000) throw invalid("to", "must be after the beginning");
+      if (end - begin < 1000) throw invalid("to", "must be later than the start time");
       go(`from=${iso(begin)}&to=${iso(end)}`);
     },
   });
@@ -94,8 +94,8 @@ export function range_buttons() {
     "div",
     { class: "row ranges", key: "ranges", role: "group", "aria-label": "Time range" },
     RANGES.map(range => choice(range.id, range.name, () => go(`range=${range.id}`), range.id === id)),
-    choice("free", id ? "Other…" : SHORT_TIME.formatRange(from, to), ask_range, !id),
+    choice("free", id ? "Custom…" : SHORT_TIME.formatRange(from, to), ask_range, !id),
     !id && choice("out", "Zoom out", () => zoom(2)),
-    h("span", { class: "soft small grow right middle" }, "In a chart: drag to zoom, or ← → for values and + − to zoom"),
+    h("span", { class: "soft small grow right middle" }, "Drag a chart to zoom. Keyboard: ← → to inspect, + − to zoom"),
   );
 }

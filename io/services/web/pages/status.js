@@ -5,48 +5,46 @@ import { ask_nodes, contact, who_answers } from "./api.js";
 import { completed, installed, start_command } from "./installation.js";
 import { command, count, duration, icon, isolated, list, sentence, since, state, table } from "./ui.js";
 
-const NUMBERS = ["No", "One", "Two", "Three"];
-
 // {kind, text, more, command}: the answer to "does it work, and what do I do?" `otherwise` is a last resort and its
 // command, and `covers` lists the findings that say the same.
 export function verdict(status) {
   if (app.is_stale)
     return {
       kind: "critical",
-      text: "No node answers.",
-      more: `What you see is ${duration(app.age_ms)} old. The page tries again every second. See whether the nodes and the load balancer run:`,
+      text: "The cluster is unreachable.",
+      more: `Last updated ${duration(app.age_ms)} ago. Retrying every second. Check that the nodes and the load balancer are running:`,
       command: "patronusctl doctor",
     };
-  if (!status) return { kind: "unknown", text: "Asking the cluster…" };
+  if (!status) return { kind: "unknown", text: "Connecting to the cluster…" };
   if (!status.cluster_id)
     return {
       kind: "warning",
-      text: "There is no cluster yet.",
-      more: `This node waits: ${status.waits_for ?? "for other nodes"}.`,
+      text: "The cluster has not formed yet.",
+      more: `This node is waiting${status.waits_for ? `: ${status.waits_for}` : " for other nodes"}.`,
     };
   const voters = (status.nodes ?? []).filter(node => node.voter);
   const down = voters.filter(node => !node.healthy && !node.link_down).map(node => node.id);
   if (!status.healthy) return no_writes(status, voters, down);
-  if (!status.nodes) return { kind: "ok", text: "Writes work." };
+  if (!status.nodes) return { kind: "ok", text: "Writes are available." };
   const spare = status.failure_tolerance;
   if (voters.length === 1)
     return {
       kind: "warning",
-      text: "Writes work. This is the only voting node.",
-      more: "If it fails, nobody can write. Add two more nodes.",
+      text: "Writes are available, but there is only one voting node.",
+      more: "If this node fails, writes become unavailable. Add two more nodes.",
       covers: ["one_voter"],
     };
   const text =
     spare === 0
-      ? "Writes work. No other node may fail."
-      : `Writes work. ${NUMBERS[spare] ?? spare} more node${spare === 1 ? "" : "s"} can fail.`;
+      ? "Writes are available, but the next node failure will stop them."
+      : `Writes are available. The cluster tolerates ${spare} node failure${spare === 1 ? "" : "s"}.`;
   if (down.length)
     return {
       kind: "warning",
       text,
       more: `${list(down)} ${down.length === 1 ? "is" : "are"} down.`,
       command: start_command(down),
-      otherwise: [`If ${down.length === 1 ? "this machine" : "a machine"} is lost for good`, `patronusctl node remove ${down.length === 1 ? down[0] : "NAME"}`],
+      otherwise: [`If ${down.length === 1 ? "this machine" : "a machine"} is permanently lost`, `patronusctl node remove ${down.length === 1 ? down[0] : "NAME"}`],
       covers: ["silent", "no_spare"],
     };
   return { kind: spare === 0 ? "warning" : "ok", text, more: zone_outlook(status) };
@@ -56,7 +54,7 @@ export function verdict(status) {
 export function zone_outlook(status) {
   if (!status.zones || !status.healthy) return undefined;
   const fatal = status.zones.filter(zone => zone.if_lost === "stops").map(zone => zone.name);
-  return fatal.length ? `If zone ${fatal.join(" or ")} fails, nobody can write.` : "The cluster survives the loss of any zone.";
+  return fatal.length ? `If zone ${fatal.join(" or ")} fails, writes become unavailable.` : "The cluster tolerates the loss of any one zone.";
 }
 
 // Each node reports these while there is no leader.
@@ -66,31 +64,31 @@ function no_writes(status, voters, down) {
   if (status.writes === "disks_full")
     return {
       kind: "critical",
-      text: "Nobody can write. The disks are full.",
-      more: "Free space on the nodes' data disks. Nothing has to be restarted.",
+      text: "Writes are unavailable. The disks are full.",
+      more: "Free up space on the nodes' data disks. No restart is required.",
       covers: ["disks_full"],
     };
   if (!status.nodes)
     return {
       kind: "critical",
-      text: "Nobody can write. There is no leader.",
-      more: "A majority of the nodes must run. On a node, or in its container, this shows which are down:",
+      text: "Writes are unavailable. There is no leader.",
+      more: "A majority of the nodes must be running. To see which nodes are down, run this on a node or in its container:",
       command: "patronusctl doctor",
     };
   const missing = status.quorum - (voters.length - down.length);
   if (missing <= 0)
     return {
       kind: "critical",
-      text: "Nobody can write. The nodes elect a leader.",
-      more: "This usually takes less than a few seconds. Writes wait meanwhile.",
+      text: "Writes are unavailable. A leader election is in progress.",
+      more: "This usually takes a few seconds at most. Writes are held until a leader is elected.",
       covers: NO_LEADER,
     };
   return {
     kind: "critical",
-    text: `Nobody can write. ${list(down)} ${down.length === 1 ? "is" : "are"} down.`,
-    more: `${status.quorum} of ${voters.length} nodes must run. Start ${missing === down.length ? list(down) : `${["none", "one", "two", "three"][missing]} of them`}${installed({ usual: "", kubernetes: ". This shows why Kubernetes can't" })}:`,
+    text: `Writes are unavailable. ${list(down)} ${down.length === 1 ? "is" : "are"} down.`,
+    more: `${status.quorum} of ${voters.length} nodes must be running. Start ${missing === down.length ? list(down) : `${["none", "one", "two", "three"][missing]} of them`}${installed({ usual: "", kubernetes: ". To see why Kubernetes has not done so, run" })}:`,
     command: start_command(down),
-    otherwise: ["If their disks are lost for good", "patronusctl node recover --skip-unreachable"],
+    otherwise: ["If their disks are permanently lost", "patronusctl node recover --skip-unreachable"],
     covers: NO_LEADER,
   };
 }
@@ -128,9 +126,9 @@ export function answer(status, ...actions) {
 function leading(status) {
   if (!status?.nodes) return null;
   const change = app.data.history?.value?.changes?.[0];
-  const parts = [status.leader ? `${status.leader} leads` : "no leader"];
+  const parts = [status.leader ? `${status.leader} is the leader` : "no leader"];
   if (status.leader && change?.leader === status.leader)
-    parts[0] = h("span", {}, `${status.leader} has led for `, since(change.time));
+    parts[0] = h("span", {}, `${status.leader} has been the leader for `, since(change.time));
   return h("p", { class: "soft" }, parts, ` · term ${status.term} · page served by ${app.node ?? contact.node}`);
 }
 
@@ -157,13 +155,13 @@ export function help_for({ remedy, command: line, last_resort = false }) {
 export const why_no_transfer = status =>
   status?.nodes?.some(node => node.voter && node.healthy && !node.draining && node.id !== status.leader)
     ? ""
-    : "No other voting node is ready to lead.";
+    : "No other voting node is ready to become the leader.";
 
 // What the loss of a node would mean now.
 export function outcome(status, node) {
   if (!status.healthy || !node.healthy || !node.voter) return h("span", { class: "soft" }, "–");
-  if (node.if_lost === "stops") return state("critical", "nobody can write");
-  const pause = node.id === status.leader ? "short pause, then " : "";
+  if (node.if_lost === "stops") return state("critical", "writes stop");
+  const pause = node.id === status.leader ? "brief pause, then " : "";
   return state("ok", `${pause}writes continue`);
 }
 
@@ -178,20 +176,20 @@ function down_for(status, node) {
 }
 
 export function condition(status, node) {
-  if (node.standing === "expected") return ["unknown", "expected, has not joined yet"];
+  if (node.standing === "expected") return ["unknown", "expected, not joined yet"];
   if (node.role === "replica")
-    return !node.healthy ? ["unknown", "replica, not reached"] : node.draining ? ["unknown", "replica, stops"] : ["ok", "replica"];
+    return !node.healthy ? ["unknown", "replica, unreachable"] : node.draining ? ["unknown", "replica, stopping"] : ["ok", "replica"];
   if (node.link_down) return ["warning", "link down"];
   if (!node.healthy) return ["critical", `down${down_for(status, node)}`];
-  if (node.role === "nonmember") return ["critical", "has another disk than the cluster knows"];
-  if (node.diverged) return ["warning", "state differs"];
+  if (node.role === "nonmember") return ["critical", "unrecognised data disk"];
+  if (node.diverged) return ["warning", "state diverged"];
   if (node.draining) return ["warning", "draining"];
   if (node.log_room === "none" || node.log_room === "low") return ["warning", "disk full"];
-  if (!node.voter) return ["warning", node.standing === "leaving" ? "leaving" : "catching up, no vote yet"];
+  if (!node.voter) return ["warning", node.standing === "leaving" ? "leaving" : "learner, catching up"];
   if (node.slow_network || node.slow_disk) return ["warning", node.slow_network ? "slow network" : "slow disk"];
-  if (node.weight === 0) return ["warning", "weight 0, gets no clients"];
+  if (node.weight === 0) return ["warning", "weight 0, no client traffic"];
   if (status.leader && (node.canary || node.weight < 100)) return ["ok", `${node.canary ? "canary" : "ready"}, weight ${node.weight}`];
-  return status.leader ? ["ok", "ready"] : ["unknown", "has no leader"];
+  return status.leader ? ["ok", "ready"] : ["unknown", "no leader"];
 }
 
 export function behind(status, node) {
@@ -230,13 +228,13 @@ const columns = status => [
   ...(status.zones ? [{ name: "Zone", class: "middle", width: "12%", value: node => node.zone ?? "–" }] : []),
   { name: "State", value: node => condition(status, node)[1], view: node => state(...condition(status, node)) },
   {
-    name: "If it fails now",
+    name: "Failure impact",
     class: "middle",
     width: "30%",
     value: node => node.if_lost,
     view: node => outcome(status, node),
   },
-  { name: "Behind", class: "wide end", width: "10%", value: node => node.lag_entries, view: node => behind(status, node) },
+  { name: "Lag", class: "wide end", width: "10%", value: node => node.lag_entries, view: node => behind(status, node) },
   {
     name: "Disk",
     class: "wide end",

@@ -92,7 +92,7 @@ async function copy(text) {
     await navigator.clipboard.writeText(text);
     notify("ok", "Copied.", 2);
   } catch {
-    notify("warning", "The browser doesn't allow copying here. Select the text instead.");
+    notify("warning", "Clipboard access is blocked. Select the text and copy it manually.");
   }
 }
 // One word for bash, whatever the text is: nothing that a user has entered may run when somebody pastes a command.
@@ -120,12 +120,12 @@ export function command(plain, { is_elsewhere = false } = {}) {
 // Why the user can't change anything now; empty if he can.
 function obstacle(role = "operator") {
   const status = app.data.status?.value;
-  if (app.is_stale) return "No node answers now.";
+  if (app.is_stale) return "The cluster is unreachable.";
   if (status && !status.healthy)
     return status.writes === "disks_full"
-      ? "The disks are full, so nobody can write."
-      : "There is no leader, so nobody can write.";
-  if (!may(role)) return `This needs the role ${role}.`;
+      ? "Writes are unavailable because the disks are full."
+      : "Writes are unavailable because there is no leader.";
+  if (!may(role)) return `This action requires the ${role} role.`;
   return "";
 }
 // A button that says why it can't be used. It keeps the focus, so that the reason can also be read with a keyboard.
@@ -182,7 +182,7 @@ export function pending(name) {
           {},
           has_leader && !is_refused
             ? explain(data.problem)
-            : "Without a leader, the nodes can't check whether you may see this.",
+            : "Your permissions can't be verified while the cluster has no leader.",
         ),
       )
     : h("p", { class: "soft", key: "pending", "aria-busy": "true" }, has_leader ? "Loading…" : "Waiting for a leader…");
@@ -349,7 +349,7 @@ export function table(id, rows, columns, key = row => row.id, by = "") {
       ),
     ),
     shown.length === 0 &&
-      h("p", { class: "empty soft" }, rows.length ? "Nothing matches the filter." : "Nothing here."),
+      h("p", { class: "empty soft" }, rows.length ? "No results match the filter." : "No items."),
   );
 }
 

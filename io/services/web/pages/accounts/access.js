@@ -13,10 +13,10 @@ import { expiry, last_use, revoke } from "./tokens.js";
 import { ago, button, card, command, empty, pending, quoted, search, table, time_of, title, under } from "./ui.js";
 
 const ROLES = [
-  ["member", "member: may use applications, and what grants permit"],
-  ["viewer", "viewer: may see everything but users and private namespaces"],
-  ["operator", "operator: may also write"],
-  ["admin", "admin: may do everything"],
+  ["member", "member: can use applications and granted namespaces"],
+  ["viewer", "viewer: can view everything except users and private namespaces"],
+  ["operator", "operator: viewer access plus write access"],
+  ["admin", "admin: full access"],
 ];
 
 const roles = () => ROLES.slice(needs_version_2() ? 1 : 0);
@@ -29,14 +29,14 @@ const is_last_admin = user =>
   );
 
 const link_view = ({ user, token, url, expires_at }) => [
-  h("p", {}, `Send this link to ${user.email}. It is shown only here, and works once until ${time_of(expires_at)}.`),
+  h("p", {}, `Send this link to ${user.email}. It can be used once, expires on ${time_of(expires_at)} and won't be shown again.`),
   command(url ?? new URL(`#/invitation/${token}`, document.baseURI).href, { is_elsewhere: true }),
 ];
 const invite_user = () =>
   ask_live({
     title: "Invite a user",
     label: "Create link",
-    text: "You get a link with which the user chooses a password.",
+    text: "Create a link that lets the user set a password.",
     fields: [
       { name: "name", label: "Name", required: true },
       { name: "email", label: "Email address", type: "email", required: true, autocomplete: "off" },
@@ -54,7 +54,7 @@ const edit_user = user =>
   ask_live({
     title: user ? `Edit ${user.name}` : "Add a user",
     label: user ? "Save" : "Add user",
-    text: user ? "It is only saved if nobody has changed the user meanwhile." : null,
+    text: user ? "Your changes are saved only if no one else has modified this user in the meantime." : null,
     fields: [
       { name: "name", label: "Name", value: user?.name, required: true },
       { name: "email", label: "Email address", type: "email", value: user?.email, required: true, autocomplete: "off" },
@@ -64,14 +64,14 @@ const edit_user = user =>
         value: user.username,
         required: true,
         autocomplete: "off",
-        hint: "Applications know the user by it, so a new one may open another account there.",
+        hint: "Applications identify users by username, so changing it may log the user in to a different account.",
       },
       {
         name: "role",
         label: "Role",
         options: is_last_admin(user) ? ROLES.slice(-1) : roles(),
         value: user?.role ?? "viewer",
-        hint: is_last_admin(user) && "The last administrator keeps this role, and can't be disabled.",
+        hint: is_last_admin(user) && "The last administrator can't be demoted or disabled.",
       },
       !user?.provider && {
         name: "password",
@@ -79,29 +79,29 @@ const edit_user = user =>
         type: "password",
         required: !user,
         autocomplete: "new-password",
-        hint: user ? "Empty: unchanged. A new one ends all sessions of this user." : "At least 12 characters.",
+        hint: user ? "Leave empty to keep the current password. Changing it revokes all of the user's sessions." : "At least 12 characters.",
       },
       user &&
         user.id !== session.user?.id &&
         !user.provider &&
         !needs_version_2() && {
           name: "reset",
-          label: "Replace the password by a link to choose one, and end all sessions",
+          label: "Reset the password, create a reset link and revoke all sessions",
           type: "checkbox",
         },
       user?.factors?.length > 0 &&
         user.id !== session.user?.id && {
           name: "drops_factors",
-          label: "Remove all second factors, and end all sessions (needs your login of the last ten minutes)",
+          label: "Remove all second factors and revoke all sessions (you must have logged in within the last 10 minutes)",
           type: "checkbox",
         },
-      user && !is_last_admin(user) && { name: "disabled", label: "Disabled: can't log in", type: "checkbox", value: user.disabled },
+      user && !is_last_admin(user) && { name: "disabled", label: "Disabled (can't log in)", type: "checkbox", value: user.disabled },
     ].filter(Boolean),
     command: ({ name, email, role }) =>
       user ? null : `patronusctl user add ${quoted(email || "EMAIL")} --name ${quoted(name || "NAME")} --role ${role}`,
     run: async ({ password, reset, drops_factors, ...fields }) => {
       if (fields.username === user?.username) delete fields.username;
-      if (password && reset) throw invalid("password", "must be empty if the user is to choose one");
+      if (password && reset) throw invalid("password", "must be empty when creating a reset link");
       const saved = await write(
         user ? "PUT" : "POST",
         user ? `users/${user.id}` : "users",
@@ -126,9 +126,9 @@ async function remove_user(user) {
     danger: true,
     label: "Delete user",
     confirm: user.email,
-    text: "The sessions, personal tokens and invitations of this user end at once.",
+    text: "This user's sessions, personal tokens and invitations will be revoked immediately.",
     fields: created.length
-      ? [{ name: "revokes", label: `Also revoke the API tokens that this user has created: ${created.join(", ")}`, type: "checkbox" }]
+      ? [{ name: "revokes", label: `Also revoke the API tokens created by this user: ${created.join(", ")}`, type: "checkbox" }]
       : [],
     run: async ({ revokes }) => {
       await write("DELETE", `users/${user.id}${revokes ? "?revoke_tokens=1" : ""}`);
@@ -154,43 +154,43 @@ export const change_password = () =>
         type: "password",
         required: true,
         autocomplete: "new-password",
-        hint: "At least 12 characters. Your other sessions end.",
+        hint: "At least 12 characters. Your other sessions will be logged out.",
       },
     ],
     run: async values => {
       await write("POST", "auth/change-password", values);
-      return h("p", {}, "Your password is changed. Your other sessions have ended.");
+      return h("p", {}, "Password changed. Your other sessions have been logged out.");
     },
   });
 
 const names_in = text => text.split(/[\s,]+/).filter(Boolean);
 const add_token = () =>
   ask_live({
-    title: "Add a token for a program",
+    title: "Add an API token",
     label: "Create token",
     fields: [
-      { name: "name", label: "Name", required: true, hint: "Which program uses it." },
+      { name: "name", label: "Name", required: true, hint: "Describe the client that will use this token." },
       { name: "role", label: "Role", options: roles(), value: "viewer" },
       { name: "days", label: "Expires", options: LIVES },
       {
         name: "namespaces",
         label: "Namespaces",
-        hint: "Separated by spaces. With them, the token permits only their keys. Empty: everything that the role permits.",
+        hint: "Restrict the token to these namespaces (space-separated). Leave empty to allow everything the role permits.",
       },
       !needs_version_2() && {
         name: "redis_namespace",
-        label: "Own Redis databases",
-        hint: "The namespace of its database 0. The token then permits only its 16 databases and the namespaces above.",
+        label: "Dedicated Redis databases",
+        hint: "Namespace for database 0. Restricts the token to its 16 databases and the namespaces above.",
       },
       !needs_version_2() && {
         name: "etcd_namespace",
-        label: "Own etcd namespace",
-        hint: "For its keys of etcd's API. The token then permits only this and the namespaces above.",
+        label: "Dedicated etcd namespace",
+        hint: "Namespace for the token's etcd keys. Restricts the token to this namespace and those above.",
       },
       app.data.status?.value?.cluster_version >= 3 && {
         name: "hosts",
-        label: "Hosts of applications",
-        hint: "Separated by spaces. The token passes only their login. Empty: none for a member, and otherwise all.",
+        label: "Application hosts",
+        hint: "Hosts the token can log in to (space-separated). Defaults to none for the member role and all hosts for other roles.",
       },
     ],
     command: ({ name, role, days, namespaces, redis_namespace, etcd_namespace, hosts = "" }) =>
@@ -217,14 +217,14 @@ const add_token = () =>
         { keyed: false },
       );
       expire("tokens");
-      return [h("p", {}, "Copy the token now. It is shown only once."), command(made.token)];
+      return [h("p", {}, "Copy the token now. It won't be shown again."), command(made.token)];
     },
   });
 const end_session = one =>
   ask({
-    title: "End this session",
-    label: "End session",
-    text: `${browser(one)}, ${one.address}. The user of this session must log in again.`,
+    title: "Revoke session",
+    label: "Revoke session",
+    text: `${browser(one)}, ${one.address}. The user will have to log in again.`,
     run: async () => {
       await write("DELETE", `auth/sessions/${one.id}`);
       expire("sessions");
@@ -240,9 +240,9 @@ async function show_sessions(user) {
     expire("sessions");
   };
   ask({
-    title: `Sessions of ${user.name}`,
-    label: "End the selected sessions",
-    text: others.length === 0 && (found.items.length > 0 ? "There is only this one." : "This user is not logged in."),
+    title: `Sessions for ${user.name}`,
+    label: "Revoke selected sessions",
+    text: others.length === 0 && (found.items.length > 0 ? "There are no other sessions." : "This user is not logged in."),
     fields: others.map(one => ({
       name: `session-${one.id}`,
       label: `${browser(one)}, ${one.address}, last used ${time_of(one.last_seen)}`,
@@ -255,28 +255,28 @@ async function show_sessions(user) {
 }
 const rotate = () =>
   ask({
-    title: "Replace the signing key",
-    label: "Replace key",
-    text: "New access tokens are signed with a new key. Nobody is logged out.",
+    title: "Rotate the signing key",
+    label: "Rotate key",
+    text: "New access tokens will be signed with a new key. Users stay logged in.",
     command: "patronusctl key rotate",
     run: async () => {
       await write("POST", "keys/rotate");
-      return h("p", {}, "The key is replaced.");
+      return h("p", {}, "Rotated the signing key.");
     },
   });
 
 const browser = one =>
   /(Edg|Firefox|Chrome|Safari|patronusctl|curl)/.exec(one.user_agent)?.[1]?.replace("Edg", "Edge") ||
   one.user_agent ||
-  "unknown program";
+  "unknown client";
 /** @type {(token: any, unlimited: string) => string} */
 const scope_of = (token, unlimited) =>
   token.role === "member"
-    ? "by grants"
+    ? "as granted"
     : [
         ...token.namespaces,
-        token.redis_namespace && `${token.redis_namespace} (its Redis databases)`,
-        token.etcd_namespace && `${token.etcd_namespace} (its etcd keys)`,
+        token.redis_namespace && `${token.redis_namespace} (Redis databases)`,
+        token.etcd_namespace && `${token.etcd_namespace} (etcd keys)`,
       ]
         .filter(Boolean)
         .join(", ") || unlimited;
@@ -305,7 +305,7 @@ const overview = {
     title(
       "Access",
       !session.user?.provider && button("Change password", change_password, { role: "viewer" }),
-      may("admin") && button("Replace signing key", rotate, { role: "admin" }),
+      may("admin") && button("Rotate signing key", rotate, { role: "admin" }),
       may("admin") && h("a", { class: "button", href: "#/history?show=actions,logins" }, "Audit log"),
     ),
     may("admin") &&
@@ -336,7 +336,7 @@ const overview = {
                 value: () => "",
                 view: user =>
                   user.invited_until !== undefined &&
-                  button("Show", () => show_sessions(user), { kind: "plain", role: "admin", name: `Show the sessions of ${user.name}` }),
+                  button("Show", () => show_sessions(user), { kind: "plain", role: "admin", name: `Show sessions for ${user.name}` }),
               },
               {
                 name: "Actions",
@@ -360,11 +360,11 @@ const overview = {
       ),
     may("admin") &&
       card(
-        "Tokens of programs",
+        "API tokens",
         !list("tokens")
           ? loading("tokens")
           : list("tokens").length === 0
-            ? empty("No tokens", "A program logs in with a token of its own instead of a user's password.")
+            ? empty("No API tokens", "API tokens let applications and scripts authenticate without a user's password.")
             : table("tokens", list("tokens"), [
                 {
                   name: "Name",
@@ -404,7 +404,7 @@ const overview = {
       list("sessions")
         ? table("sessions", list("sessions"), [
             {
-              name: "Program",
+              name: "Client",
               value: browser,
             },
             { name: "Address", class: "middle", value: one => one.address },
@@ -415,11 +415,11 @@ const overview = {
               value: () => "",
               view: one =>
                 one.current
-                  ? h("span", { class: "badge" }, "this one")
-                  : button("End", () => end_session(one), {
+                  ? h("span", { class: "badge" }, "current")
+                  : button("Revoke", () => end_session(one), {
                       kind: "plain",
                       role: "viewer",
-                      name: `End the session of ${browser(one)}`,
+                      name: `Revoke ${browser(one)} session`,
                     }),
             },
           ])

@@ -21,7 +21,7 @@ function first_start() {
     h(
       "p",
       { class: "soft" },
-      `Patronus keeps your data and your users' sessions on several nodes, so that nothing stops when one fails. This cluster is new and has no users. To show that it is yours, copy the setup token from the log of any node. Run this ${where_to_run()}:`,
+      `Patronus replicates your data and user sessions across several nodes, so your service stays up when a node fails. This cluster has no users yet. To prove that you own it, enter the setup token from any node's log. To find the token, run this ${where_to_run()}:`,
     ),
     command(setup_token_command()),
     field(
@@ -89,7 +89,7 @@ function invited() {
       h(
         "div",
         { class: "body stack" },
-        h("h1", {}, "This link doesn't work"),
+        h("h1", {}, "This link is not valid"),
         h("p", {}, explain(refusal)),
         h("a", { class: "button", href: "#/overview" }, "Log in"),
       ),
@@ -98,7 +98,7 @@ function invited() {
     "form",
     { class: "card", key: `invitation ${user.id}`, onsubmit: submit(accept) },
     h("h1", {}, "Choose your password"),
-    h("p", { class: "soft" }, "This link is for ", h("bdi", {}, user.name), ", and works once."),
+    h("p", { class: "soft" }, "This link is for ", h("bdi", {}, user.name), " and can be used only once."),
     field({ name: "email", label: "Email address", value: user.email, readonly: true, autocomplete: "username" }),
     field(
       {
@@ -134,7 +134,7 @@ export function entry() {
       { class: "entry" },
       h("p", { class: "brand", key: "brand" }, h("img", { src: app.icon, alt: "" }), "Patronus"),
       found.kind === "ok"
-        ? h("p", { class: "ok", key: "state" }, icon("ok"), " The cluster works.")
+        ? h("p", { class: "ok", key: "state" }, icon("ok"), " The cluster is operational.")
         : found.kind !== "unknown" &&
             h(
               "div",
@@ -151,13 +151,13 @@ export function entry() {
                     "p",
                     {},
                     waits
-                      ? "You are still logged in, and this page continues when there is a leader."
-                      : "You can log in when there is a leader.",
+                      ? "You are still logged in. This page will resume once a leader is elected."
+                      : "You can log in once a leader is elected.",
                   ),
               ),
             ),
       !status
-        ? !app.is_stale && h("p", { class: "soft", key: "wait" }, "Asking the cluster…")
+        ? !app.is_stale && h("p", { class: "soft", key: "wait" }, "Connecting to the cluster…")
         : status.needs_admin
           ? first_start()
           : is_invitation()

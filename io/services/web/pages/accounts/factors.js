@@ -9,7 +9,7 @@ import { button, card, command, count, pending, table } from "./ui.js";
 /** @type {any} */
 const app = state;
 const QUIET_ZONE = 4;
-const FRESH = "This needs a login of the last ten minutes.";
+const FRESH = "You must have logged in within the last 10 minutes.";
 
 // Nodes of release 20a673b know of none.
 const has_factors_here = () => session.user?.factors && !session.user.provider;
@@ -27,7 +27,7 @@ async function change(method, path, body) {
   refresh().catch(() => {});
   return (
     codes.length > 0 && [
-      h("p", {}, "Keep these recovery codes in a safe place. Each replaces your second factor once. They are shown only here."),
+      h("p", {}, "Keep these recovery codes in a safe place. Each code can be used once in place of your second factor. They won't be shown again."),
       command(codes.join("\n"), { is_elsewhere: true }),
     ]
   );
@@ -51,11 +51,11 @@ async function add_app() {
     title: "Add an authenticator app",
     label: "Add app",
     holds_page: session.user.lacks_factor,
-    text: "Scan this with the app, or type the key into it.",
+    text: "Scan the QR code with your authenticator app, or enter the key manually.",
     fields: [
       { name: "qr", view: () => qr_code(made.qr_code) },
       { name: "key", view: () => h("div", { key: "key" }, command(made.secret.match(/.{4}/g).join(" "), { is_elsewhere: true })) },
-      { name: "code", label: "The code that the app shows", required: true, autocomplete: "one-time-code", inputmode: "numeric" },
+      { name: "code", label: "Verification code", required: true, autocomplete: "one-time-code", inputmode: "numeric" },
     ],
     run: (/** @type {any} */ { code }) => change("POST", "totp", { challenge: made.challenge, code }),
   });
@@ -66,8 +66,8 @@ const add_passkey = () =>
     title: "Add a passkey",
     label: "Create passkey",
     holds_page: session.user.lacks_factor,
-    text: "With it you log in without your password. The password alone is then not enough any more.",
-    fields: [{ name: "name", label: "Name", required: true, hint: "Where it is, such as your laptop or a security key." }],
+    text: "A passkey lets you log in without a password. Once you add one, your password alone is no longer enough to log in.",
+    fields: [{ name: "name", label: "Name", required: true, hint: "Describe where the passkey is stored, such as your laptop or a security key." }],
     run: async (/** @type {any} */ { name }) =>
       change("POST", "passkeys", { name, ...(await create_passkey(await send("POST", "passkeys/options"))) }),
   });
@@ -86,14 +86,14 @@ const removable = (name, detail, path) => ({
 /** @type {(factors: any) => Row[]} */
 function rows_of({ totp, passkeys, recovery_codes }) {
   const rows = passkeys.map((/** @type {any} */ key) =>
-    removable(key.name, `passkey of ${key.created_at.slice(0, 10)}`, `passkeys/${key.id}`),
+    removable(key.name, `passkey, added ${key.created_at.slice(0, 10)}`, `passkeys/${key.id}`),
   );
-  if (totp) rows.push(removable("Authenticator app", "six digits", "totp"));
+  if (totp) rows.push(removable("Authenticator app", "six-digit codes", "totp"));
   const act = () =>
     ask({
       title: "Replace your recovery codes",
       label: "Replace codes",
-      text: `The present ones stop working. ${FRESH}`,
+      text: `Your current recovery codes will stop working. ${FRESH}`,
       run: () => change("POST", "recovery-codes"),
     });
   const codes = { id: "codes", name: "Recovery codes", detail: `${count(recovery_codes, "code")} left`, verb: "Replace", act };
@@ -106,12 +106,12 @@ export function factors_card() {
   const rows = factors ? rows_of(factors) : [];
   const role = { role: "member" };
   return card(
-    "Your second factors",
+    "Two-factor authentication",
     rows.length === 0
-      ? h("div", { class: "body" }, factors ? h("p", { class: "soft" }, "Your password alone opens your account.") : pending("factors"))
+      ? h("div", { class: "body" }, factors ? h("p", { class: "soft" }, "Your account is protected only by your password.") : pending("factors"))
       : table("factors", rows, [
           { name: "Name", value: (/** @type {Row} */ row) => row.name },
-          { name: "Detail", value: (/** @type {Row} */ row) => row.detail },
+          { name: "Details", value: (/** @type {Row} */ row) => row.detail },
           {
             name: "Actions",
             class: "end",
@@ -138,9 +138,9 @@ const encoded = bytes =>
 
 /** @type {Record<string, string>} */
 const REASONS = {
-  NotAllowedError: "no passkey was used: the browser's dialog was closed, or its time is over",
-  InvalidStateError: "this device has a passkey for your account already",
-  SecurityError: "passkeys work only at the address in the setting public_url",
+  NotAllowedError: "the passkey request was cancelled or timed out",
+  InvalidStateError: "this device already has a passkey for your account",
+  SecurityError: "passkeys only work at the address configured in public_url",
 };
 
 /** @type {(action: "create" | "get", publicKey: any) => Promise<any>} */
@@ -160,7 +160,7 @@ async function create_passkey(options) {
     excludeCredentials: options.excludeCredentials.map((/** @type {any} */ one) => ({ ...one, id: decoded(one.id) })),
   });
   const key = response.getPublicKey?.();
-  if (!key) throw new Problem(400, { detail: "this browser or password manager doesn't tell the passkey's public key" });
+  if (!key) throw new Problem(400, { detail: "this browser or password manager doesn't provide the passkey's public key" });
   return {
     client_data: encoded(response.clientDataJSON),
     authenticator_data: encoded(response.getAuthenticatorData()),

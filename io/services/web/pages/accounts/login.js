@@ -109,7 +109,7 @@ async function come_back() {
   }
   is_returning = true;
   await run(() => patiently(() => finish_login("sso/login", answer)));
-  if (form.problem && session.token) notify("critical", `${explain(form.problem)} You are still ${session.user.email}.`);
+  if (form.problem && session.token) notify("critical", `${explain(form.problem)} You are still logged in as ${session.user.email}.`);
   // The code leaves the browser's history.
   location.replace(way_back.startsWith("#/") && !way_back.startsWith("#/sso") ? way_back : "#/overview");
 }
@@ -138,12 +138,12 @@ function second_step() {
   return h(
     "form",
     { class: "card", key: "factor", onsubmit: submit(({ code }) => complete({ code })) },
-    h("h1", {}, "Confirm that it is you"),
+    h("h1", {}, "Verify your identity"),
     has_passkey && other_way("Use a passkey", async () => complete({ passkey: await ask_passkey(false) }), has_app ? "" : "main"),
     input({
       name: "code",
       label: has_app ? "Code" : "Recovery code",
-      hint: has_app ? "The six digits from your authenticator app, or a recovery code." : "If you don't have your passkey.",
+      hint: has_app ? "Enter the six-digit code from your authenticator app, or a recovery code." : "Use a recovery code if you don't have your passkey.",
       required: true,
       autocomplete: "one-time-code",
       spellcheck: "false",
@@ -164,12 +164,12 @@ function first_step() {
     { class: "card", key: "login", onsubmit: submit(values => begin_with_password(values.email, values.password)) },
     h("h1", {}, "Log in"),
     session.has_ended && h("p", { class: "soft", key: "ended" }, "Your session has ended. Log in to continue."),
-    destination() && h("p", { class: "soft", key: "to" }, `You then return to ${destination()}.`),
+    destination() && h("p", { class: "soft", key: "to" }, `After logging in, you will be redirected to ${destination()}.`),
     provider &&
       (is_home
         ? other_way(`Continue with ${provider}`, go_to_provider, "main")
-        : h("a", { class: "button", key: "home", href: `${public_url}/${location.hash}` }, `For ${provider}, go to ${public_url}`)),
-    provider && is_home && other_way("Choose another account there", () => go_to_provider("?choose_account=1"), "plain"),
+        : h("a", { class: "button", key: "home", href: `${public_url}/${location.hash}` }, `Log in with ${provider} at ${public_url}`)),
+    provider && is_home && other_way("Use a different account", () => go_to_provider("?choose_account=1"), "plain"),
     input(
       {
         name: "email",
@@ -213,12 +213,12 @@ async function find(event) {
     const { address, user_agent } = await send("find", code);
     problems.clear();
     ask({
-      title: "Let this program log in",
+      title: "Authorise this device",
       label: "Confirm",
-      text: `${user_agent || "A program"} at ${address} will act as ${session.user.email}. Confirm only if you have started it yourself.`,
+      text: `${user_agent || "A client"} at ${address} will be logged in as ${session.user.email}. Confirm only if you started this login yourself.`,
       run: async () => {
         await send("confirm", code);
-        return h("p", {}, "The program is logged in in a moment. You can close this page.");
+        return h("p", {}, "Login approved. You can close this page.");
       },
     });
   } catch (why) {
@@ -233,10 +233,10 @@ async function log_in_again() {
 }
 
 export const device = {
-  title: () => "Log in a program",
+  title: () => "Device login",
   needs: () => [],
   view: (problem = problems.get(own_session())) => [
-    title("Log in a program"),
+    title("Device login"),
     h(
       "form",
       { class: "card", key: "device", onsubmit: find },
@@ -245,8 +245,8 @@ export const device = {
         { class: "body stack" },
         input({
           name: "code",
-          label: "The code that patronusctl login shows",
-          hint: "Never enter a code that somebody else has sent you.",
+          label: "Code shown by patronusctl login",
+          hint: "Never enter a code that someone else sent you.",
           required: true,
           autocomplete: "off",
           spellcheck: "false",

@@ -9,18 +9,18 @@ import { button, card, facts, title } from "./ui.js";
 
 const held = () => [
   title("Add a second factor"),
-  h("p", { key: "why" }, "Your role needs a passkey or an authenticator app. Add one to continue."),
+  h("p", { key: "why" }, "Your role requires a passkey or an authenticator app. Add one to continue."),
   factors_card(),
 ];
 
 const account = () => [
   title("Your account", !session.user.provider && button("Change password", change_password, { role: "member" })),
   card(
-    "This account is for applications",
+    "Application access only",
     h(
       "div",
       { class: "body" },
-      h("p", {}, "You are logged in. Open your application to continue. The dashboard is for those who run the cluster."),
+      h("p", {}, "You are logged in. Open your application to continue. The dashboard is for cluster operators."),
       facts([
         ["Name", session.user.name],
         ["Email address", session.user.email],

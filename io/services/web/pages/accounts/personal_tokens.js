@@ -23,9 +23,9 @@ const add = applications =>
   ask({
     title: "Add a personal token",
     label: "Create token",
-    text: "It has your rights in the applications that you select. This needs a login of the last ten minutes.",
+    text: "The token has your permissions in the selected applications. You must have logged in within the last 10 minutes.",
     fields: [
-      { name: "name", label: "Name", required: true, hint: "Where you use it, such as git on your laptop." },
+      { name: "name", label: "Name", required: true, hint: "Describe where you will use the token, such as git on your laptop." },
       {
         name: "days",
         label: "Expires",
@@ -40,7 +40,7 @@ const add = applications =>
       const made = await write("POST", "auth/personal-tokens", wanted, { keyed: false });
       expire("personal");
       return [
-        h("p", {}, "Copy the token now. It is shown only once. Give it to git as the password, or send it as a Bearer token."),
+        h("p", {}, "Copy the token now. It won't be shown again. Use it as your git password, or send it as a bearer token."),
         command(made.token, { is_elsewhere: true }),
       ];
     },
@@ -52,7 +52,7 @@ const revoke = token =>
     title: `Revoke ${token.name}`,
     danger: true,
     label: "Revoke token",
-    text: "Programs that use this token are refused from now on.",
+    text: "Clients that use this token will lose access.",
     command: `patronusctl personal-token revoke -- ${token.id}`,
     run: async () => {
       await write("DELETE", `auth/personal-tokens/${token.id}`, undefined, { keyed: false });
@@ -84,7 +84,7 @@ export function personal_tokens_card() {
     "Your personal tokens",
     items.length > 0
       ? personal_token_table(items)
-      : h("p", { class: "body soft" }, "Programs such as git can't use the login page. They log in to an application with a personal token."),
+      : h("p", { class: "body soft" }, "Personal tokens let tools that can't use the login page, such as git, authenticate to an application."),
     applications.length > 0 && button("Add personal token", () => add(applications), { role: "member" }),
   );
 }

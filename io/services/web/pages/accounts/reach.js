@@ -20,26 +20,26 @@ const reason_of = (/** @type {Item} */ item) => [item.through, item.conditions].
 /** @type {(item: Item) => string} */
 function right_of({ access, resource_kind, resources }) {
   if (resource_kind !== "namespace") return `${access} ${resources.join(", ")}`;
-  return `${access} the namespace ${resources[0]}${resources.length > 1 ? ` and ${resources.length - 1} more` : ""}`;
+  return `${access} namespace ${resources[0]}${resources.length > 1 ? ` and ${resources.length - 1} more` : ""}`;
 }
 const key_of = (/** @type {Item} */ item) => [item.holder_id, item.access, reason_of(item), item.resources[0]].join(" ");
 
 /** @type {Column} */
 const WHO = {
-  name: "Who",
+  name: "Principal",
   class: "wrap",
-  value: item => item.holder ?? "everybody",
-  view: item => [h("bdi", {}, item.holder ?? "everybody"), HOLDERS[item.holder_kind] && [" ", h("span", { class: "badge" }, HOLDERS[item.holder_kind])]],
+  value: item => item.holder ?? "everyone",
+  view: item => [h("bdi", {}, item.holder ?? "everyone"), HOLDERS[item.holder_kind] && [" ", h("span", { class: "badge" }, HOLDERS[item.holder_kind])]],
 };
 /** @type {Column[]} */
 const ACCESS_COLUMNS = [
   {
-    name: "May",
+    name: "Permission",
     class: "wrap",
     value: item => `${item.access} ${item.resources.join(", ")}`,
     view: item => [h("span", { title: item.resources.join(", ") }, right_of(item)), under(reason_of(item))],
   },
-  { name: "Through", class: "middle wrap", value: reason_of },
+  { name: "Granted by", class: "middle wrap", value: reason_of },
   { name: "Last used", class: "middle", width: "16%", value: item => item.last_used_at ?? "", view: item => (item.last_used_at ? ago(item.last_used_at) : "–") },
 ];
 /** @type {Column[]} */
@@ -56,7 +56,7 @@ const CREATED_COLUMNS = [
   },
 ];
 
-const only_for_admins = () => card("Access", h("p", { class: "body soft" }, "Only administrators see who has access."));
+const only_for_admins = () => card("Access", h("p", { class: "body soft" }, "Only administrators can see who has access."));
 
 /** @type {(id: string) => Promise<Item>} */
 async function read_user(id) {
@@ -72,7 +72,7 @@ export function user_view() {
   const report = app.data.reach?.value;
   if (!may("admin")) return [up, title("User"), only_for_admins()];
   if (app.data.reach?.problem?.status === 404)
-    return [up, title("User"), h("section", { class: "card", key: "none" }, empty("No such user", "The user may have been deleted."))];
+    return [up, title("User"), h("section", { class: "card", key: "none" }, empty("User not found", "The user may have been deleted."))];
   if (!report?.user) return [up, title("User"), pending("reach")];
   const { user, items, personal_tokens, created_tokens } = report;
   const about = [["Email address", user.email], ["Username", user.username], ["Role", user.role], ["Groups", user.groups.join(", ") || "none"]];
@@ -81,14 +81,14 @@ export function user_view() {
     title(user.name),
     card("Account", h("div", { class: "body" }, facts(about))),
     card(
-      "What this user can reach",
+      "Effective permissions",
       items.length > 0
         ? table("reach", items, ACCESS_COLUMNS, key_of)
-        : h("p", { class: "body soft" }, user.disabled ? "Nothing: the account is disabled." : "Nothing."),
+        : h("p", { class: "body soft" }, user.disabled ? "No access: the account is disabled." : "No access."),
       search("reach", "access"),
     ),
     personal_tokens.length > 0 && card("Personal tokens", personal_token_table(personal_tokens)),
-    created_tokens.length > 0 && card("API tokens that this user has created", table("created tokens", created_tokens, CREATED_COLUMNS)),
+    created_tokens.length > 0 && card("API tokens created by this user", table("created tokens", created_tokens, CREATED_COLUMNS)),
   ];
 }
 
@@ -101,8 +101,8 @@ export function holder_view() {
   if (!may("admin")) return only_for_admins();
   const items = app.data.holders?.value?.items;
   return card(
-    "Who can reach it",
-    items ? table("holders", items, [WHO, ...ACCESS_COLUMNS], key_of, "Who") : h("div", { class: "body" }, pending("holders")),
+    "Who has access",
+    items ? table("holders", items, [WHO, ...ACCESS_COLUMNS], key_of, "Principal") : h("div", { class: "body" }, pending("holders")),
     search("holders", "access"),
   );
 }

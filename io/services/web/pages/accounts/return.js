@@ -45,9 +45,9 @@ export const application = {
             "div",
             { class: "note critical", role: "alert", key: "fault" },
             icon("critical"),
-            h("span", {}, `You can't return to ${destination() || "the application"}. ${explain(problem)}`),
+            h("span", {}, `Could not redirect you to ${destination() || "the application"}. ${explain(problem)}`),
           )
-        : h("p", { key: "wait" }, `Returning to ${destination()}…`),
+        : h("p", { key: "wait" }, `Redirecting to ${destination()}…`),
     ];
   },
 };

@@ -29,7 +29,7 @@ export const revoke = token =>
     danger: true,
     label: "Revoke token",
     confirm: token.name,
-    text: "The program that uses this token is refused at once.",
+    text: "Clients that use this token will lose access immediately.",
     command: `patronusctl token revoke ${token.id}`,
     run: async () => {
       await write("DELETE", `tokens/${token.id}`, undefined, { keyed: false });

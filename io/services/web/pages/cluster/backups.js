@@ -33,7 +33,7 @@ async function have_done(part, result) {
       const backup = await read(about(node, "backup/status"));
       if (backup[part].request >= request) return result(backup);
     }
-    return "It takes longer than two minutes and continues. This page shows the result.";
+    return "Still running after two minutes. The result will appear on this page.";
   };
   return Promise.all(
     nodes.map(async ([node]) => {
@@ -47,18 +47,18 @@ const back_up = () =>
   ask({
     title: "Back up now",
     label: "Back up",
-    text: "Every target of every node receives everything written until now.",
+    text: "All data written so far will be uploaded to every node's backup targets.",
     command: "patronusctl backup now",
     run: () =>
       have_done("now", ({ now }) =>
-        now.problem ? state("critical", now.problem) : state("ok", "Every target has everything written until now."),
+        now.problem ? state("critical", now.problem) : state("ok", "All backup targets are up to date."),
       ),
   });
 const verify = () =>
   ask({
-    title: "Verify the backups",
+    title: "Verify backups",
     label: "Verify",
-    text: "Every archive is replayed, and every copy is restored and compared. The cluster isn't changed.",
+    text: "Each archive is replayed, and each off-site backup is restored and compared. The cluster is not modified.",
     command: "patronusctl backup verify",
     run: () =>
       have_done("verify", backup =>
@@ -69,7 +69,7 @@ const take = () =>
   ask({
     title: "Take a snapshot",
     label: "Take snapshot",
-    text: "A snapshot is a file with the whole state. The node that takes it keeps the latest four. Download it afterwards to have it elsewhere; the command does both.",
+    text: "A snapshot is a single file containing all cluster data. Each node retains its four most recent snapshots. Download the snapshot to store it elsewhere; the command below does both steps.",
     command: file_command("snapshot save", ">", "state.snapshot"),
     run: async () => {
       await write("POST", "snapshots", undefined, { keyed: false, timeout_ms: SNAPSHOT_MS });
@@ -88,7 +88,7 @@ async function end_of_restore(snapshot, begun, tell) {
       tell(`Restoring: ${now.rows_done ?? 0} of ${now.rows_total ?? "?"} rows…`);
     }
     if (Date.now() - heard > SILENCE_MS)
-      throw new Problem(0, { detail: `node ${snapshot.node}, which restores, doesn't answer`, maybe_applied: true });
+      throw new Problem(0, { detail: `node ${snapshot.node} stopped responding during the restore`, maybe_applied: true });
     now = await read(about(snapshot.node, "snapshots/restore"))
       .catch(() => read("snapshots/restore"))
       .catch(() => null);
@@ -101,7 +101,7 @@ const request_restore = ({ node, id }, wish) =>
 
 /** @type {(snapshot: Values) => Promise<void>} */
 async function restore(snapshot) {
-  const checking = notify("ok", "The snapshot is being checked…", 0, "restore");
+  const checking = notify("ok", "Checking the snapshot…", 0, "restore");
   try {
     const preview = await request_restore(snapshot, { dry_run: true, other_cluster: true });
     const verb = `snapshot restore --into-cluster${preview.same_cluster ? "" : " --other-cluster"}`;
@@ -118,23 +118,23 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
   /** @type {Values[] | undefined} */
   const some = preview.namespaces;
   const name = some && (selection.as ?? selection.app ?? some[0].as);
-  const when = snapshot.at ? `${time_of(snapshot.at)}, revision ${snapshot.revision}` : `${duration(preview.age_ms)} ago`;
+  const when = snapshot.at ? `${time_of(snapshot.at)} (revision ${snapshot.revision})` : `${duration(preview.age_ms)} ago`;
   ask({
     title: `Restore ${name ?? "everything"}`,
     danger: true,
     label: "Restore",
     confirm: name ?? "restore",
     text: [
-      !preview.same_cluster && h("b", {}, "This snapshot is of another cluster. "),
+      !preview.same_cluster && h("b", {}, "This snapshot is from a different cluster. "),
       some
-        ? `These keys are replaced by those of ${when}. Other namespaces stay. `
-        : `Keys, sites and policies become those of ${when}. What was written since is lost. Users, passwords and nodes stay. Other sessions end: ${preview.sessions_end}. `,
+        ? `These keys will be replaced with the data from ${when}. Other namespaces are not affected. `
+        : `Keys, sites and policies will be replaced with the data from ${when}. All later writes will be lost. Users, passwords and nodes are not affected. Other sessions to be revoked: ${preview.sessions_end}. `,
       preview.left_out_text && h("b", {}, `Some keys are ${preview.left_out_text}. `),
-      preview.returning_sites && h("b", {}, `Deleted sites return with their probe keys: ${list(preview.returning_site_names)}. `),
-      !snapshot.at && "The command needs the downloaded file.",
+      preview.returning_sites && h("b", {}, `These deleted sites will be restored with their probe keys: ${list(preview.returning_site_names)}. `),
+      !snapshot.at && "To use the command below, download the snapshot first.",
     ],
     effects: some
-      ? some.filter((one, at) => !at || one.keys || one.keys_now).map(one => [`Keys of ${one.as}`, one.keys_now, one.keys])
+      ? some.filter((one, at) => !at || one.keys || one.keys_now).map(one => [`Keys in ${one.as}`, one.keys_now, one.keys])
       : [
           ["Keys", preview.keys_now, preview.keys],
           ["Sites", preview.sites_now, preview.sites],
@@ -149,7 +149,7 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
         : h(
             "p",
             {},
-            `Restored. ${now.keys_put} entries were written, ${now.keys_deleted} deleted, ${now.keys_unchanged} were equal.`,
+            `Restore complete. Entries: ${now.keys_put} written, ${now.keys_deleted} deleted, ${now.keys_unchanged} unchanged.`,
           );
     },
   });
@@ -173,9 +173,9 @@ async function replay({ node }, point, tell) {
   const { request } = await write("POST", path, point, { keyed: false });
   for (; ; await wait(500)) {
     const now = await read(path);
-    if (now.request !== request || now.error) throw new Problem(409, { detail: now.error ?? `${node} has stopped its replay` });
+    if (now.request !== request || now.error) throw new Problem(409, { detail: now.error ?? `the replay on ${node} was interrupted` });
     if (now.state === "done") return now;
-    tell(`${node} ${now.progress ?? "replays the archive"}…`);
+    tell(`${node}: ${now.progress ?? "replaying the archive"}…`);
   }
 }
 
@@ -184,26 +184,26 @@ async function replay({ node }, point, tell) {
 function restore_archive(source, change) {
   const is_app = /^(FLUSHALL|SWAPDB)$/.test(change?.operation);
   ask({
-    title: change ? `Restore to before revision ${change.revision}` : "Restore to a time",
+    title: change ? `Restore to before revision ${change.revision}` : "Point-in-time restore",
     label: "Preview",
-    text: "The archive is replayed for a preview. The cluster isn't changed.",
+    text: "The archive is replayed to preview the restore. The cluster is not modified yet.",
     fields: [
       !change && time_field("at", "Time", source.until),
       {
         name: "scope",
-        label: "Restore",
+        label: "Scope",
         value: is_app ? "app" : change && !change.namespace ? "" : "namespace",
         options: [
           ["namespace", "A namespace"],
-          ["app", "An application, with all its databases"],
+          ["app", "An application and all its databases"],
           ["", "Everything"],
         ],
       },
       { name: "name", label: "Name", value: change?.namespace },
-      { name: "as", label: "Under another name", hint: "Empty: in place." },
+      { name: "as", label: "Restore as", hint: "Leave empty to restore in place." },
     ].filter(Boolean),
     run: async (/** @type {Values} */ { at, scope, name, as }, /** @type {Tell} */ tell) => {
-      if (scope ? !name : name || as) throw invalid("name", scope ? "is missing" : "must be empty to restore everything");
+      if (scope ? !name : name || as) throw invalid("name", scope ? "is required" : "must be empty to restore everything");
       const form = app.dialog;
       const point = { target: source.target, ...(change ? { revision: change.revision - 1 } : { at: new Date(at).toISOString() }) };
       const selection = { ...(scope === "app" ? { app: name } : scope && { namespaces: [name] }), ...(as && { as }) };
@@ -240,14 +240,14 @@ const list_changes = source =>
   ask({
     title: "List changes",
     label: "List",
-    fields: [{ name: "namespace", label: "Namespace", hint: "Empty: all." }, time_field("since", "Since", Date.now() - 600_000)],
+    fields: [{ name: "namespace", label: "Namespace", hint: "Leave empty for all namespaces." }, time_field("since", "Since", Date.now() - 600_000)],
     run: (/** @type {Values} */ { namespace, since }) => load_changes({ source, query: { namespace, since: new Date(since).toISOString() } }),
   });
 
 /** @type {(known: Values) => unknown} */
 const changes = known =>
   card(
-    `Changes of ${known.query.namespace || "everything"} since ${time_of(known.query.since)}`,
+    `Changes to ${known.query.namespace || "all data"} since ${time_of(known.query.since)}`,
     table(
       "changes",
       known.items,
@@ -265,13 +265,13 @@ const changes = known =>
             one.at &&
             !/^(accounts|nodes)$/.test(one.operation) &&
             !one.namespace?.startsWith("_") &&
-            button("To before…", () => restore_archive(known.source, one), { kind: "plain", role: "admin" }),
+            button("Roll back…", () => restore_archive(known.source, one), { kind: "plain", role: "admin" }),
         },
       ]),
       one => `${one.revision} ${one.namespace} ${one.operation}`,
       "Time",
     ),
-    known.cursor && button("Load later ones", () => load_changes(known).catch(problem => notify("critical", explain(problem))), { role: "" }),
+    known.cursor && button("Load more", () => load_changes(known).catch(problem => notify("critical", explain(problem))), { role: "" }),
   );
 
 // `views` are what the nodes say about one archive. The node that uploads knows its end best.
@@ -283,7 +283,7 @@ function archive(views) {
   const tested = views.filter(view => view.verified).sort((a, b) => b.verified.at.localeCompare(a.verified.at));
   // A follower replays if there is one, since the leader has more to do.
   const source = { node: (usable.find(view => !view.uploads) ?? one).node, target: one.name, until: one.restorable_until };
-  const why_not = one.revision ? "" : "The archive has no base yet.";
+  const why_not = one.revision ? "" : "The archive has no base backup yet.";
   return card(
     `Archive at ${one.name}`,
     h(
@@ -294,22 +294,22 @@ function archive(views) {
       one.warnings?.map((/** @type {string} */ text) => h("p", {}, state("advice", text))),
       facts([
         ["Target", h("code", {}, one.url)],
-        ["Restorable", why_not || `${time_of(one.restorable_from)} to ${time_of(one.restorable_until)}`],
-        ["Gap", one.last_gap_before && state("warning", `some time before ${time_of(one.last_gap_before)} can't be restored`)],
-        ["Behind", one.revision && behind(one)],
+        ["Restore window", why_not || `${time_of(one.restorable_from)} to ${time_of(one.restorable_until)}`],
+        ["Gap", one.last_gap_before && state("warning", `a period before ${time_of(one.last_gap_before)} can't be restored`)],
+        ["Lag", one.revision && behind(one)],
         ["Uploaded by", list(uploaders.map(view => view.node)) || "–"],
-        ["Restore", verified(tested[0] ?? one)],
+        ["Restore test", verified(tested[0] ?? one)],
       ]),
     ),
     may("admin") && [
       button("List changes", () => list_changes(source), { role: "", why_not }),
-      button("Restore to a time…", () => restore_archive(source), { role: "admin", why_not }),
+      button("Point-in-time restore…", () => restore_archive(source), { role: "admin", why_not }),
     ],
   );
 }
 
 /** @type {(one: Values) => unknown} */
-const behind = one => (one.lag_ms == null ? "first copy under way" : state(one.lag_ms > 60_000 ? "critical" : "ok", duration(one.lag_ms)));
+const behind = one => (one.lag_ms == null ? "initial backup in progress" : state(one.lag_ms > 60_000 ? "critical" : "ok", duration(one.lag_ms)));
 const verified = target =>
   !target.verified
     ? state("unknown", "not verified yet")
@@ -344,7 +344,7 @@ export const backups = {
     const has_copies = [...known.values()].some(backup => backup.targets.length > 0);
     const has_targets = has_copies || archives.length > 0;
     const nodes = app.data.status.value.nodes.filter(node => !["expected", "replica"].includes(node.standing));
-    const options = { role: "admin", why_not: has_targets ? "" : "No node has a backup target." };
+    const options = { role: "admin", why_not: has_targets ? "" : "No backup targets are configured." };
     return [
       title(
         "Backups",
@@ -356,7 +356,7 @@ export const backups = {
         h("div", { key: `archive ${url}` }, archive(archives.filter(one => one.url === url))),
       ),
       may("admin") && app.data.archived && changes(app.data.archived),
-      has_targets ? nodes.map((/** @type {Values} */ { id }) => copies(id, known.get(id), has_copies)) : card("Off-site copies", no_copies()),
+      has_targets ? nodes.map((/** @type {Values} */ { id }) => copies(id, known.get(id), has_copies)) : card("Off-site backups", no_copies()),
       may("admin") && snapshots(),
       exports(),
     ];
@@ -365,8 +365,8 @@ export const backups = {
 
 const no_copies = () =>
   empty(
-    "No off-site copies",
-    "If all nodes are lost, so is the data. This command has the cluster archive every change, encrypted. Its --help explains targets and keys.",
+    "No off-site backups are configured",
+    "If all nodes are lost, so is the data. Run this command to archive every change in encrypted form. See its --help for details on targets and keys.",
     command("patronusctl backup set 's3://BUCKET/patronus?region=REGION'"),
   );
 
@@ -374,13 +374,13 @@ const no_copies = () =>
 const copies = (id, backup, has_copies) =>
   (backup ? backup.problem || backup.targets.length > 0 : has_copies) &&
   card(
-    `Off-site copies of ${id}`,
+    `Off-site backups of ${id}`,
     backup
       ? [
           backup.problem && h("p", { class: "body" }, state("critical", backup.problem)),
           backup.targets.map((/** @type {Values} */ one) => target(one, places(backup))),
         ]
-      : h("p", { class: "body" }, state("unknown", "The node doesn't answer.")),
+      : h("p", { class: "body" }, state("unknown", "The node is unreachable.")),
   );
 
 // Whole copies of the keys pause while an archive at the same place has them.
@@ -391,16 +391,16 @@ const target = (one, all) =>
     { class: "body", key: one.name },
     facts([
       ["Target", h("code", {}, one.url)],
-      ["Behind", behind(one)],
+      ["Lag", behind(one)],
       [
-        "Keys of namespaces",
+        "Key-value data",
         one.state_problem
           ? state("critical", one.state_problem)
           : all.some(other => other.url === one.url && other.revision && !other.advice)
             ? "in the archive"
-            : ["copied ", ago(one.state_at)],
+            : ["backed up ", ago(one.state_at)],
       ],
-      ["Restore", verified(one)],
+      ["Restore test", verified(one)],
     ]),
   );
 
@@ -411,7 +411,7 @@ function snapshots() {
   return card(
     "Snapshots",
     kept.length === 0
-      ? empty(`No snapshots on ${list([...known.keys()])}`, "Take one before a change that you may want to undo.")
+      ? empty(`No snapshots on ${list([...known.keys()])}`, "Take a snapshot before making a change that you may want to undo.")
       : table(
           "snapshots",
           kept,
@@ -442,7 +442,7 @@ function snapshots() {
   );
 }
 
-const report = one => state(one.lags ? "warning" : "ok", `${one.lags ? "lags: " : ""}${duration(one.age_seconds * 1000 || 1000)} ago`);
+const report = one => state(one.lags ? "warning" : "ok", `${one.lags ? "lagging: " : ""}${duration(one.age_seconds * 1000 || 1000)} ago`);
 function exports() {
   const all = app.data.status?.value?.exports;
   return card(
@@ -452,7 +452,7 @@ function exports() {
           "exports",
           all,
           [
-            { name: "Place", width: "55%", value: one => one.place, view: one => h("bdi", { title: one.place }, one.place) },
+            { name: "Destination", width: "55%", value: one => one.place, view: one => h("bdi", { title: one.place }, one.place) },
             { name: "Revision", class: "middle", value: one => one.revision },
             { name: "Last report", value: one => one.age_seconds, view: report },
           ],
@@ -461,7 +461,7 @@ function exports() {
       : h(
           "div",
           { class: "body stack" },
-          h("p", { class: "soft" }, "None. With your database's URL, this keeps a copy there for reports:"),
+          h("p", { class: "soft" }, "No exports are configured. To keep a copy in PostgreSQL for reporting, run this command with your database URL:"),
           command("patronusctl export postgres postgres://USER@HOST/DATABASE --follow"),
         ),
   );

@@ -28,10 +28,10 @@ export const balancer_need = { name: "balancers", path: "cluster/balancers", eve
 /** @type {(one: Balancer) => [string, string]} */
 function condition(one) {
   if (one.state === "down") return ["critical", one.silent_ms == null ? "down" : `down for ${duration(one.silent_ms)}`];
-  if (!one.enrolled) return ["advice", "checks the nodes"];
-  if (one.state !== "up") return ["unknown", "not heard yet"];
-  if (one.haproxy_runs === false) return ["critical", "HAProxy doesn't run"];
-  if (one.ready_nodes === 0) return ["critical", "finds no ready node"];
+  if (!one.enrolled) return ["advice", "sending health checks"];
+  if (one.state !== "up") return ["unknown", "no contact yet"];
+  if (one.haproxy_runs === false) return ["critical", "HAProxy not running"];
+  if (one.ready_nodes === 0) return ["critical", "no ready nodes"];
   if (["unreachable", "foreign"].includes(one.reach?.state ?? "")) return ["critical", "unreachable"];
   if (one.without_vrrp) return ["warning", "up, VRRP blocked"];
   return one.error ? ["warning", "up, with an error"] : ["ok", "up"];
@@ -52,7 +52,7 @@ function certificate_view({ certificate, certificate_current, certificate_overdu
   return [
     certificate_current === false && [certificate_overdue ? state("warning", "outdated") : state("unknown", "being replaced"), ", "],
     expiry(certificate),
-    h("span", { class: "soft small line", title: `SHA-256 ${certificate.fingerprint}` }, "from ", named(certificate.issuer)),
+    h("span", { class: "soft small line", title: `SHA-256 ${certificate.fingerprint}` }, "issued by ", named(certificate.issuer)),
   ];
 }
 
@@ -60,12 +60,12 @@ function certificate_view({ certificate, certificate_current, certificate_overdu
 function remove(all, one) {
   const working = all.items.filter(each => ["ok", "warning", "advice"].includes(condition(each)[0]));
   ask({
-    title: `Remove the load balancer ${one.name}`,
+    title: `Remove load balancer ${one.name}`,
     danger: true,
     label: "Remove load balancer",
     confirm: one.name,
-    text: `The cluster forgets it, and gives it no certificate again. Those that it has stay valid until they expire or you revoke them.${one.node ? ` The node ${one.node} on its machine stays.` : ""} To come back, it must be set up again.`,
-    effects: [["Load balancers that work", working.length, working.filter(each => each !== one).length]],
+    text: `The load balancer will be removed from the cluster and receive no new certificates. Its existing certificates remain valid until they expire or are revoked.${one.node ? ` Node ${one.node} on the same machine is not affected.` : ""} To add the load balancer back, set it up again.`,
+    effects: [["Working load balancers", working.length, working.filter(each => each !== one).length]],
     command: `patronusctl balancer remove ${quoted(one.name)}`,
     run: async () => {
       await write("DELETE", `cluster/balancers/${encodeURIComponent(one.name)}`, undefined, { keyed: false });
@@ -87,7 +87,7 @@ const columns = all => [
     view: one => [
       named(one.name),
       " ",
-      one.holds_address && h("span", { class: "badge leader" }, "virtual address"),
+      one.holds_address && h("span", { class: "badge leader" }, "virtual IP"),
       !one.enrolled && h("span", { class: "badge" }, "not enrolled"),
       h("span", { class: "narrow" }, state_view(one)),
       one.address !== one.name && under([one.address, one.ready_nodes != null && ` · ${count(one.ready_nodes, "ready node")}`]),
@@ -100,7 +100,7 @@ const columns = all => [
     class: "middle wrap",
     width: "14%",
     value: one => one.address,
-    view: one => [one.address, one.node && h("span", { class: "soft small line" }, `beside ${one.node}`)],
+    view: one => [one.address, one.node && h("span", { class: "soft small line" }, `same host as ${one.node}`)],
   },
   { name: "Ready nodes", class: "middle end", width: "11%", value: one => one.ready_nodes },
   { name: "Certificate", class: "middle wrap", width: "21%", value: one => one.certificate?.not_after, view: certificate_view },
@@ -121,17 +121,17 @@ const columns = all => [
 /** @param {Balancers} all */
 function holder_of({ items, settling }) {
   const holders = items.filter(one => one.holds_address).map(one => one.name);
-  if (holders.length === 1) return state("ok", `${holders[0]} has it`, undefined);
-  if (settling || items.some(one => one.state === "unknown")) return state("unknown", "it may be moving", undefined);
-  return state("critical", holders.length ? `${list(holders)} have it at once` : "no load balancer reports that it has it", undefined);
+  if (holders.length === 1) return state("ok", `held by ${holders[0]}`, undefined);
+  if (settling || items.some(one => one.state === "unknown")) return state("unknown", "failover may be in progress", undefined);
+  return state("critical", holders.length ? `held by ${list(holders)} at the same time` : "not reported by any load balancer", undefined);
 }
 
 /** @param {Acme} acme */
 function renewal_of({ due, renewing, error, retry_at }) {
-  if (renewing) return state("advice", `${renewing} is asking for a certificate`, undefined);
-  if (!error) return due ? state("advice", "by ACME, due", undefined) : "by ACME";
+  if (renewing) return state("advice", `${renewing} is requesting a certificate`, undefined);
+  if (!error) return due ? state("advice", "automatic (ACME), due now", undefined) : "automatic (ACME)";
   return [
-    state("warning", `ACME has failed${retry_at ? `; the next attempt is at ${time_of(retry_at)}` : ""}`, undefined),
+    state("warning", `ACME renewal failed${retry_at ? `; next attempt on ${time_of(retry_at)}` : ""}`, undefined),
     h("span", { class: "soft small line" }, isolated(error)),
   ];
 }
@@ -139,35 +139,35 @@ function renewal_of({ due, renewing, error, retry_at }) {
 /** What the enrolled ones share. @param {Balancers} all */
 function shared_facts(all) {
   const { host, names, virtual_address, certificate, uncovered_names = [], acme } = all;
-  const own = ["Each has its own, which the cluster signs. ", h("code", {}, "patronusctl balancer certificate"), " gives them one that browsers trust."];
+  const own = ["Each load balancer has its own certificate, signed by the cluster. Use ", h("code", {}, "patronusctl balancer certificate"), " to install a browser-trusted certificate."];
   return facts([
-    ["Clients use", [host, ...names].filter(Boolean).join(", ") || null],
-    ["Virtual address", virtual_address ? [virtual_address, " · ", holder_of(all)] : "none"],
+    ["Host names", [host, ...names].filter(Boolean).join(", ") || null],
+    ["Virtual IP address", virtual_address ? [virtual_address, " · ", holder_of(all)] : "none"],
     [
       "Certificate",
       certificate
         ? [
-            `for ${certificate.names?.join(", ") || "no name"} from `,
+            `for ${certificate.names?.join(", ") || "no host names"}, issued by `,
             named(certificate.issuer),
             " · ",
             expiry(certificate),
-            uncovered_names.length > 0 && [" · ", state("warning", `it lacks ${list(uncovered_names)}`, undefined)],
+            uncovered_names.length > 0 && [" · ", state("warning", `does not cover ${list(uncovered_names)}`, undefined)],
           ]
         : own,
     ],
-    ["Renewal", acme ? renewal_of(acme) : certificate && "by hand"],
+    ["Renewal", acme ? renewal_of(acme) : certificate && "manual"],
   ]);
 }
 
 const none_yet = () =>
   empty(
-    "No load balancer checks the nodes",
+    "No load balancers detected",
     ...installed({
       usual: /** @type {[string, object?]} */ ([
-        "A load balancer sends clients to the nodes that are ready. To put one beside a node, run this as root on the node's machine:",
+        "A load balancer routes clients to healthy nodes. To install one alongside a node, run this as root on the node's machine:",
         command("patronusctl balancer setup --host dashboard.example.org", { is_elsewhere: true }),
       ]),
-      kubernetes: ["In Kubernetes, the Service sends clients to the nodes that are ready."],
+      kubernetes: ["In Kubernetes, the Service routes clients to healthy nodes."],
     }),
   );
 
@@ -175,7 +175,7 @@ const none_yet = () =>
 function content(all) {
   if (all.items.length === 0) return none_yet();
   const enrol = installed({
-    usual: /** @type {unknown} */ ([" ", h("code", {}, "patronusctl balancer setup"), " on its machine enrols it."]),
+    usual: /** @type {unknown} */ ([" To enrol one, run ", h("code", {}, "patronusctl balancer setup"), " on its machine."]),
     local: null,
     compose: null,
     kubernetes: null,
@@ -184,15 +184,15 @@ function content(all) {
     all.items.some(one => one.enrolled) && h("div", { class: "body above", key: "shared" }, shared_facts(all)),
     table("balancers", all.items, columns(all), one => `${one.enrolled} ${one.name}`),
     all.items.some(one => !one.enrolled) &&
-      h("p", { class: "body below soft small", key: "others" }, "A load balancer that isn't enrolled is known only by its health checks.", enrol),
+      h("p", { class: "body below soft small", key: "others" }, "Load balancers that are not enrolled are detected only through their health checks.", enrol),
   ];
 }
 
 export function balancer_card() {
   const { value, problem } = app.data.balancers ?? {};
   const is_old = !value && problem && (problem.status === 404 || needs_version_3());
-  const waiting = is_old ? h("p", { class: "soft" }, "They appear when the nodes are upgraded.") : pending("balancers");
-  const why_not = app.data.status?.value?.signs_certificates ? needs_version_3() : "This cluster doesn't sign certificates, so it can't invite a machine.";
+  const waiting = is_old ? h("p", { class: "soft" }, "Load balancers will be listed here after the nodes are upgraded.") : pending("balancers");
+  const why_not = app.data.status?.value?.signs_certificates ? needs_version_3() : "Invitations are unavailable because this cluster doesn't sign certificates.";
   return card(
     "Load balancers",
     value ? content(value) : h("div", { class: "body" }, waiting),

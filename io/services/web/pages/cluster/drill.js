@@ -13,13 +13,13 @@ const KEPT_SECONDS = 600;
 export const drill = () =>
   ask({
     title: "Failover drill",
-    text: "The page writes keys for a few seconds and transfers leadership meanwhile. Then it reads them back. Other clients notice at most a short pause.",
+    text: "The drill transfers leadership while writing test keys for a few seconds, then reads the keys back. Other clients may notice a brief pause.",
     effects: [
       ["Leader", app.data.status.value.leader, "another ready node"],
-      ["Nodes that may fail", app.data.status.value.failure_tolerance, "the same"],
+      ["Failure tolerance", app.data.status.value.failure_tolerance, "unchanged"],
     ],
     command: "patronusctl leader transfer",
-    label: "Start the drill",
+    label: "Start drill",
     run,
   });
 
@@ -58,7 +58,7 @@ async function run(_, tell) {
     ends = moved ? performance.now() + AFTER_MS : 0;
     await Promise.all(writers);
   }
-  tell("Reading everything back…");
+  tell("Verifying writes…");
   const lost = await missing(id, written);
   const gaps = confirmed.slice(1).map((time, at) => [time - confirmed[at], time]);
   const pause = Math.max(...gaps.filter(([, time]) => time >= moved.asked).map(([gap]) => gap));
@@ -107,15 +107,15 @@ const show = (result, usual) => [
       {},
       result.lost
         ? `${result.lost} acknowledged writes are missing.`
-        : `Writes paused for ${duration(result.pause_ms)}. Nothing was lost.`,
+        : `Writes paused for ${duration(result.pause_ms)}. No data was lost.`,
     ),
   ),
   facts([
     ["Leader", `${result.old_leader} → ${result.new_leader}`],
     ["Longest pause between writes", duration(result.pause_ms)],
-    ["Usual time between writes", duration(usual)],
+    ["Median time between writes", duration(usual)],
     ["Acknowledged writes", result.writes.toLocaleString("en")],
-    ["Read back unchanged", (result.writes - result.lost).toLocaleString("en")],
-    ["Refused writes", result.failed],
+    ["Verified writes", (result.writes - result.lost).toLocaleString("en")],
+    ["Failed writes", result.failed],
   ]),
 ];

@@ -88,13 +88,13 @@ function event_row(event) {
       "div",
       {},
       h("p", {}, text_of(event)),
-      facts_of(event, `Began ${time_of(began_at)}${ended_at ? ` · ended ${time_of(ended_at)}` : ""}`),
+      facts_of(event, `Started ${time_of(began_at)}${ended_at ? ` · resolved ${time_of(ended_at)}` : ""}`),
       !ended_at && h("div", { class: "help" }, help_of(event)),
     ),
     h(
       "span",
       { class: "aside" },
-      ended_at ? state("ok", `over, ${length_of(event)}`) : h("span", { class: "soft" }, length_of(event)),
+      ended_at ? state("ok", `resolved, ${length_of(event)}`) : h("span", { class: "soft" }, length_of(event)),
       !ended_at && !acknowledged && button("Acknowledge", onclick, /** @type {any} */ ({ name: `Acknowledge: ${event.text}` })),
     ),
   );
@@ -111,7 +111,7 @@ const linked = () => (linked_id() && app.data.event?.path === path_of(linked_id(
 export function linked_event_card() {
   const data = linked();
   if (!data) return null;
-  const missing = "The cluster doesn't have this event. It keeps only the latest ones.";
+  const missing = "Event not found. Only recent events are retained.";
   const content = data.value
     ? event_list([data.value])
     : body(data.problem?.status === 404 ? h("p", { class: "soft" }, missing) : pending("event"));
@@ -132,14 +132,14 @@ export function open_events_card() {
   /** @type {(content: unknown) => object} */
   const only = content => card("Open events", body(content));
   if (status?.cluster_version < 3 || (!value && problem?.status === 404))
-    return only(h("p", { class: "soft" }, "The cluster records events once the upgrade of all nodes is finished."));
+    return only(h("p", { class: "soft" }, "Events will be recorded once all nodes are upgraded."));
   if (!value) return only(pending("open_events"));
   const others = value.filter((/** @type {ClusterEvent} */ event) => event.id !== linked()?.value?.id).sort(by_urgency);
   const is_blind = status?.healthy === false;
-  const blind = ["No event begins or ends while nobody can write. The ", h("a", { href: "#/overview" }, "Overview"), " shows what is wrong."];
+  const blind = ["Events are not updated while writes are unavailable. See the ", h("a", { href: "#/overview" }, "Overview"), " for details."];
   if (others.length === 0) {
     if (is_blind) return only(h("p", {}, blind));
-    return value.length > 0 ? null : only(h("p", {}, state("ok", "None."), h("span", { class: "soft" }, " A problem appears here once it has lasted a few seconds.")));
+    return value.length > 0 ? null : only(h("p", {}, state("ok", "No open events."), h("span", { class: "soft" }, " Problems appear here once they have persisted for a few seconds.")));
   }
   const shows_all = Boolean(app.shows_all_events);
   const toggle = () => {
@@ -154,7 +154,7 @@ export function open_events_card() {
       h(
         "button",
         { type: "button", class: "plain", "aria-expanded": String(shows_all), onclick: toggle },
-        shows_all ? "Show the most serious" : `Show all ${count(others.length, "event")}`,
+        shows_all ? "Show fewer" : `Show all ${count(others.length, "event")}`,
       ),
   );
 }

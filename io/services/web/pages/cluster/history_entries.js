@@ -22,7 +22,7 @@ const LOADED_PER_SHOWN = 20;
 const PAGE_ITEMS_MAX = 1000;
 const KINDS = [
   { id: "events", name: "Events", role: "" },
-  { id: "leaders", name: "Leaders", role: "" },
+  { id: "leaders", name: "Leader changes", role: "" },
   { id: "actions", name: "Actions", role: "admin" },
   { id: "logins", name: "Logins", role: "admin" },
 ];
@@ -64,13 +64,13 @@ function event_entry(event) {
   const end = () => {
     if (!ended_at) return null;
     const is_same_day = DAY.format(Date.parse(ended_at)) === DAY.format(Date.parse(began_at));
-    return `Ended ${is_same_day ? CLOCK.format(Date.parse(ended_at)) : time_of(ended_at)}`;
+    return `Resolved ${is_same_day ? CLOCK.format(Date.parse(ended_at)) : time_of(ended_at)}`;
   };
   return {
     key: `event ${id}`,
     kind: "events",
     ms: Date.parse(began_at),
-    words: () => `${id} ${code} ${severity} ${text} ${subject.kind} ${subject.name ?? ""} ${ended_at ? "ended" : "open"} ${event.flaps ? "flapped" : ""} ${acknowledged?.name ?? ""}`,
+    words: () => `${id} ${code} ${severity} ${text} ${subject.kind} ${subject.name ?? ""} ${ended_at ? "ended resolved" : "open"} ${event.flaps ? "flapped" : ""} ${acknowledged?.name ?? ""}`,
     cells: () => [
       severity_of(event),
       h(
@@ -78,7 +78,7 @@ function event_entry(event) {
         {},
         h("p", {}, text_of(event)),
         facts_of(event, end()),
-        event.remedy && h("details", {}, h("summary", { class: "small" }, "What helps"), h("div", { class: "help" }, help_of(event))),
+        event.remedy && h("details", {}, h("summary", { class: "small" }, "Suggested fix"), h("div", { class: "help" }, help_of(event))),
       ),
       h(ended_at ? "span" : "b", { class: ended_at ? "soft" : severity }, length_of(event)),
     ],
@@ -98,7 +98,7 @@ function leader_entry(change) {
       return [
         h("span", { class: "soft" }, "Leader"),
         h("div", {}, h("p", {}, `${change.leader} became leader`), h("p", { class: "soft small" }, cause)),
-        h("span", { class: "soft" }, pause != null && `pause of ${duration(pause)}`),
+        h("span", { class: "soft" }, pause != null && `${duration(pause)} pause`),
       ];
     },
   };
@@ -173,7 +173,7 @@ function kind_choices() {
   };
   return h(
     "div",
-    { class: "row kinds", role: "group", "aria-label": "What the timeline shows" },
+    { class: "row kinds", role: "group", "aria-label": "Entry types" },
     offered_kinds().map(({ id, name }) => {
       const onchange = (/** @type {{target: HTMLInputElement}} */ { target }) => choose(id, target.checked);
       return h("label", { class: "check", key: id }, h("input", { type: "checkbox", name: id, checked: chosen.includes(id), onchange }), name);
@@ -192,7 +192,7 @@ export function timeline_card() {
   const is_cut = entries.length > entries_wanted;
   // A node of an older release has no events, which the card of open events says.
   const missing = [app.data.events?.problem?.status !== 404 && pending("events"), may("admin") && pending("audit")].find(Boolean);
-  const end = complete_from > 0 ? `Nothing ${entries.length ? "else " : ""}since ${time_of(complete_from)}.` : entries.length ? "No older entries." : "Nothing matches.";
+  const end = complete_from > 0 ? `No ${entries.length ? "other " : ""}entries since ${time_of(complete_from)}.` : entries.length ? "No older entries." : "No matching entries.";
   return card(
     "Timeline",
     h(
@@ -208,6 +208,6 @@ export function timeline_card() {
       ),
     ),
     kind_choices(),
-    search("timeline", "the timeline"),
+    search("timeline", "timeline"),
   );
 }

@@ -36,7 +36,7 @@ async function create(wanted) {
   expire("invitations");
   const where = machines === 1 ? "the new machine" : `each of the ${machines} machines`;
   return [
-    h("p", {}, `Install Patronus on ${where}, and run this there as root before ${time_of(expires_at)}. It is shown only once.`),
+    h("p", {}, `Install Patronus on ${where}, then run this command as root before ${time_of(expires_at)}. The command won't be shown again.`),
     command(join_command(kind, token), { is_elsewhere: true }),
   ];
 }
@@ -46,18 +46,18 @@ export function invite(kind) {
   if (needs_version_3())
     return ask({
       title: "Add a node",
-      text: "With this invitation, one new machine can join within an hour. The node receives the state and then gets a vote.",
+      text: "This invitation lets one new machine join within an hour. The node becomes a voter once it has replicated the cluster's data.",
       label: "Create invitation",
       command: "patronusctl node invite",
       run: () => create(),
     });
   ask_live({
     title: "Invite machines",
-    text: "A node receives the cluster secret and the state, and then gets a vote. A load balancer receives neither.",
+    text: "A node receives the cluster secret and a copy of the data, then becomes a voter. A load balancer receives neither the secret nor the data.",
     label: "Create invitation",
     fields: [
-      { name: "kind", label: "They join as", value: kind, options: Object.entries(KINDS) },
-      { name: "count", label: "Machines", type: "number", value: 1, min: 1, required: true, class: "half" },
+      { name: "kind", label: "Join as", value: kind, options: Object.entries(KINDS) },
+      { name: "count", label: "Number of machines", type: "number", value: 1, min: 1, required: true, class: "half" },
       { name: "expires", label: "Valid for", value: "1h", options: Object.entries(LIFETIMES).map(([id, { name }]) => [id, name]), class: "half" },
     ],
     command: values =>
@@ -77,10 +77,10 @@ export function invite(kind) {
 /** @param {Invitation} invitation */
 const revoke = ({ id }) =>
   ask({
-    title: "Revoke the invitation",
+    title: "Revoke invitation",
     danger: true,
     label: "Revoke invitation",
-    text: "No other machine can join with it. Those that have joined stay.",
+    text: "The invitation can no longer be used. Machines that have already joined are not affected.",
     command: `patronusctl node uninvite ${id.startsWith("-") ? "-- " : ""}${quoted(id)}`,
     run: async () => {
       await write("DELETE", `${PATH}/${encodeURIComponent(id)}`, undefined, { keyed: false });
@@ -107,7 +107,7 @@ const COLUMNS = [
     value: one => one.id,
     view: one => [h("code", { class: "line" }, one.id), under(`${KINDS[one.kind] ?? one.kind}, used by ${use_of(one)}`), under(["expires ", expiry(one)])],
   },
-  { name: "For", class: "middle", value: one => KINDS[one.kind] ?? one.kind },
+  { name: "Type", class: "middle", value: one => KINDS[one.kind] ?? one.kind },
   { name: "Used by", class: "middle wrap", width: "25%", value: use_of },
   { name: "Expires", class: "middle", value: one => one.expires_at, view: expiry },
   {
@@ -115,7 +115,7 @@ const COLUMNS = [
     class: "end tight",
     width: "112px",
     value: () => "",
-    view: one => button("Revoke", () => revoke(one), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke the invitation ${one.id}` })),
+    view: one => button("Revoke", () => revoke(one), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke invitation ${one.id}` })),
   },
 ];
 

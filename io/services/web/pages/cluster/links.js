@@ -32,6 +32,6 @@ export function link_card({ nodes, network }) {
   }));
   return card("Links between nodes", [
     table("links", members, [{ name: "From", value: (/** @type {Member} */ from) => from.id }, ...columns]),
-    h("p", { class: "body soft small" }, "Mean round trips of the last 30 probes. An election needs the links between followers."),
+    h("p", { class: "body soft small" }, "Mean round-trip time over the last 30 probes. Links between followers are required for leader elections."),
   ]);
 }

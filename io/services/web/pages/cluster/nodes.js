@@ -29,19 +29,19 @@ function remove(node) {
     danger: true,
     label: "Remove node",
     confirm: node.id,
-    text: "The node drains, leaves and stops. Its data directory can't be used again; the machine can join again with an empty one.",
+    text: "The node will drain, leave the cluster and shut down. Its data directory can't be reused, but the machine can rejoin with an empty one.",
     effects: [
-      ["Leader", status.leader, node.id === status.leader ? "another node" : "the same"],
+      ["Leader", status.leader, node.id === status.leader ? "another node" : "unchanged"],
       ["Voting nodes", voters, left.length],
-      ["Majority", majority(voters), majority(left.length)],
-      ["Nodes that may fail", status.failure_tolerance, Math.max(0, spare)],
+      ["Quorum", majority(voters), majority(left.length)],
+      ["Failure tolerance", status.failure_tolerance, Math.max(0, spare)],
     ],
-    fields: [{ name: "revoke", label: "Revoke its certificate, so that the machine can't join again", type: "checkbox" }],
+    fields: [{ name: "revoke", label: "Revoke the node's certificate to prevent the machine from rejoining", type: "checkbox" }],
     command: ({ revoke }) => `patronusctl node remove ${node.id}${revoke ? " --revoke" : ""}`,
     check: () => request("DELETE", `${path}?dry_run=1`, { keyed: false }),
     run: async ({ revoke }) => {
       await write("DELETE", revoke ? `${path}?revoke=1` : path);
-      return h("p", {}, `${node.id} leaves the cluster. It disappears from the list when it has stopped.`);
+      return h("p", {}, `${node.id} is leaving the cluster. It will disappear from the list once it has stopped.`);
     },
   });
 }
@@ -54,40 +54,40 @@ function rebuild(node) {
     danger: true,
     label: "Rebuild node",
     confirm: node.id,
-    text: "The node moves its data aside and receives everything from the others. It has no vote until it has caught up.",
+    text: "The node will move its data aside and resync from the other nodes. It can't vote until it has caught up.",
     effects: [
-      ["Leader", status.leader, "the same"],
-      ["Nodes that may fail", tolerance(status), "one fewer, until it has caught up"],
+      ["Leader", status.leader, "unchanged"],
+      ["Failure tolerance", tolerance(status), "reduced by 1 until the node catches up"],
     ],
     command: `patronusctl node reinit ${node.id}`,
     check: () => request("POST", `${path}?dry_run=1`, { keyed: false }),
     run: async () => {
       await write("POST", path);
-      return h("p", {}, `${node.id} is being rebuilt. The list of nodes shows how far it is.`);
+      return h("p", {}, `${node.id} is being rebuilt. You can follow its progress in the node list.`);
     },
   });
 }
 
 const drain = node =>
   ask({
-    title: node.draining ? `End the drain of ${node.id}` : `Drain ${node.id}`,
-    label: node.draining ? "End drain" : "Drain node",
+    title: node.draining ? `Undrain ${node.id}` : `Drain ${node.id}`,
+    label: node.draining ? "Undrain node" : "Drain node",
     text: node.draining
-      ? "The node takes new clients again."
-      : "The node takes no new clients and gives up leadership. Then you can restart its machine. A restart ends the drain.",
+      ? "The node will accept new clients again."
+      : "The node will stop accepting new clients and hand over leadership, so that you can restart its machine. Restarting clears the drain.",
     command: `patronusctl node ${node.draining ? "undrain" : "drain"} ${node.id}`,
     run: async () => {
       const path = `admin/${node.draining ? "undrain" : "drain"}?node=${encodeURIComponent(node.id)}`;
       await write("POST", path, undefined, { keyed: false });
-      return h("p", {}, node.draining ? `${node.id} takes part again.` : `${node.id} drains. It takes no new clients.`);
+      return h("p", {}, node.draining ? `${node.id} is serving again.` : `${node.id} is draining and no longer accepts new clients.`);
     },
   });
 
 const weigh = node =>
   ask_live({
     title: `Change the weight of ${node.id}`,
-    text: "Load balancers share new clients by the nodes' weights. With 0, they also take its present clients away. It still votes.",
-    fields: [{ name: "weight", label: "Weight, 0 to 100", type: "number", value: node.weight, required: true }],
+    text: "Load balancers distribute new clients in proportion to node weights. A weight of 0 also moves existing clients off the node. The node remains a voter.",
+    fields: [{ name: "weight", label: "Weight (0–100)", type: "number", value: node.weight, required: true }],
     command: ({ weight }) => `patronusctl node weight ${node.id} ${weight}`,
     label: "Save",
     run: async body => void (await write("PUT", `cluster/nodes/${encodeURIComponent(node.id)}/weight`, body)),
@@ -97,9 +97,9 @@ const weigh = node =>
 function add_button(status) {
   const [text, line] = installed({
     usual: [],
-    compose: ["In deploy/compose, this adds a fourth node. The file says how to add more.", "docker compose -f compose.yml -f fourth-node.yml up -d"],
+    compose: ["To add a fourth node, run this command in deploy/compose. See fourth-node.yml for how to add more.", "docker compose -f compose.yml -f fourth-node.yml up -d"],
     kubernetes: [
-      "Raise replicas in the chart's values, upgrade, and run update.sh. With the plain manifests, raise count in kustomization.yaml. Each node needs a machine of its own.",
+      "Increase replicas in the chart values, upgrade the release and run update.sh. If you use the plain manifests, increase count in kustomization.yaml. Each node requires its own machine.",
       "helm upgrade RELEASE deploy/helm/patronus --reuse-values --set replicas=5",
     ],
   });
@@ -107,9 +107,9 @@ function add_button(status) {
   const why_not = installed({
     usual: status.signs_certificates
       ? ""
-      : "This cluster doesn't sign certificates, so it can't invite a node. Give the new node one from patronusctl tls issue.",
-    local: "make run always has three nodes.",
-    dev: "A development node stays alone.",
+      : "Invitations are unavailable because this cluster doesn't sign certificates. Create the new node's certificate with patronusctl tls issue.",
+    local: "A cluster started with make run always has three nodes.",
+    dev: "Nodes can't be added in development mode.",
   });
   return button("Add node", () => invite("node"), { role: "admin", why_not });
 }
@@ -161,7 +161,7 @@ export const nodes = {
 
 function node_view(status, node) {
   if (!node)
-    return empty(`There is no node ${app.id}`, "It may have been removed.", h("a", { href: "#/nodes" }, "All nodes"));
+    return empty(`Node ${app.id} not found`, "It may have been removed.", h("a", { href: "#/nodes" }, "All nodes"));
   const is_replica = node.role === "replica";
   if (!node.healthy && !is_replica) return down_view(status, node);
   const others = node.id !== status.leader && node.voter && !node.draining;
@@ -171,10 +171,10 @@ function node_view(status, node) {
     h("p", { key: "up" }, h("a", { href: "#/nodes" }, "Nodes")),
     title(
       [node.id, " ", node.id === status.leader && h("span", { class: "badge leader" }, "leader")],
-      others && button("Make it leader", () => transfer(node.id), { key: "transfer" }),
-      button(node.draining ? "End drain" : "Drain", () => drain(node), {
+      others && button("Make leader", () => transfer(node.id), { key: "transfer" }),
+      button(node.draining ? "Undrain" : "Drain", () => drain(node), {
         key: "drain",
-        why_not: is_last ? "No other node would take new clients." : "",
+        why_not: is_last ? "No other node is available to accept new clients." : "",
       }),
       node.voter && button("Weight", () => weigh(node), { role: "admin", key: "weight", why_not: needs_version_2() }),
       !is_replica && node.id !== status.leader && button("Rebuild", () => rebuild(node), { role: "admin", key: "rebuild" }),
@@ -195,12 +195,12 @@ function node_view(status, node) {
           { class: "body" },
           facts([
             ["State", state(...condition(status, node))],
-            ["If it fails now", outcome(status, node)],
-            ["Behind the leader", node.id !== status.leader && behind(status, node)],
+            ["Failure impact", outcome(status, node)],
+            ["Replication lag", node.id !== status.leader && behind(status, node)],
             [
-              "Space for the log",
+              "Log disk space",
               {
-                plenty: "enough",
+                plenty: "sufficient",
                 low: state("warning", "nearly full"),
                 none: state("critical", "full"),
                 unknown: "unknown",
@@ -218,11 +218,11 @@ function node_view(status, node) {
     ),
     range_buttons(),
     charts(({ others }) => [
-      chart("Disk: time of a write", "disk_ms", "ms"),
+      chart("Disk write latency", "disk_ms", "ms"),
       chart("Time without a leader", "pause_ms", "ms"),
-      others.map(other => chart(`${other.node}, reachable from here`, "reachable_pct", "%", other.samples)),
+      others.map(other => chart(`Connectivity to ${other.node}`, "reachable_pct", "%", other.samples)),
       chart("Requests", "requests_per_second", "/s"),
-      chart("Processor", "cpu_pct", "%"),
+      chart("CPU", "cpu_pct", "%"),
     ]),
   ];
 }
@@ -244,9 +244,9 @@ const down_view = (status, node) => [
         ["Address", h("code", {}, node.address || "unknown")],
       ]),
       node.standing !== "expected" && [
-        h("p", {}, "Start it, or see in its log why it ended:"),
+        h("p", {}, "Start the node, or check its log to see why it stopped:"),
         command(`${start_command([node.id])}\n${log_command(node.id)}`),
-        h("p", { class: "soft" }, "Its measurements are on its own disk. They appear here when it runs again."),
+        h("p", { class: "soft" }, "Metrics are stored on the node and will appear here once it is running again."),
       ],
     ),
   ),
@@ -256,24 +256,24 @@ const RENEW_DAYS = 21;
 function certificate(report) {
   if (!report?.certificate_ends.length) return null;
   const days = Math.floor((Math.min(...report.certificate_ends) * 1000 - Date.now()) / 86_400_000);
-  if (days < 0) return state("critical", "expired: “To do” on the Overview has the command");
+  if (days < 0) return state("critical", "expired: see “Action items” on the Overview page");
   return state(days < RENEW_DAYS ? "warning" : "ok", `expires in ${count(days, "day")}`);
 }
 
 const POOLS = {
   data: "Data",
-  history: "Histories of keys",
-  restore: "A restore",
+  history: "Key history",
+  restore: "Restore",
   staged_writes: "Large writes",
   log: "Writes in progress",
   scripts: "Lua scripts",
-  verification: "Checks of backups",
-  checkpoint: "Changes for the next checkpoint",
+  verification: "Backup verification",
+  checkpoint: "Changes awaiting checkpoint",
   clients: "Requests and responses",
-  log_cache: "Cache of the log",
-  deletions: "Deletions for watches",
+  log_cache: "Log cache",
+  deletions: "Deletions retained for watches",
   tracking: "Client tracking",
-  other: "Everything else",
+  other: "Other",
 };
 
 function memory(report) {
@@ -286,16 +286,16 @@ function memory(report) {
 }
 
 const COMPONENTS = {
-  wal: "writes its log to disk",
-  keys: "can read the signing key",
-  clients: "has room for clients",
-  sdwan: "probes sites",
-  database: "keeps the dashboard's database",
-  leader: "hears a leader",
-  replication: "keeps up with the leader",
-  vote: "has a vote",
-  admission: "is admitted as a replica",
-  clock: "has the right time",
+  wal: "writing the log to disk",
+  keys: "signing key is readable",
+  clients: "has capacity for more clients",
+  sdwan: "probing sites",
+  database: "maintaining the dashboard database",
+  leader: "in contact with the leader",
+  replication: "keeping up with the leader",
+  vote: "voting member",
+  admission: "admitted as a read replica",
+  clock: "clock is in sync",
 };
 
 function components() {
@@ -303,7 +303,7 @@ function components() {
   if (!node?.report)
     return card(
       "Components",
-      h("div", { class: "body" }, node ? h("p", { class: "soft" }, "The node has not reported lately.") : pending("node")),
+      h("div", { class: "body" }, node ? h("p", { class: "soft" }, "No recent status report from this node.") : pending("node")),
     );
   return card(
     "Components",

@@ -23,7 +23,7 @@ const PAUSES = [
 
 const SECRET = { name: "secret", type: "password", autocomplete: "new-password" };
 const LOGIN = [
-  { name: "user", label: "User (optional)", autocomplete: "off", class: "half" },
+  { name: "user", label: "Username (optional)", autocomplete: "off", class: "half" },
   { ...SECRET, label: "Password or token", class: "half" },
 ];
 /** `fields` are those that only some kinds have. @type {Record<string, {name: string, example: string, hint: string, fields: Values[]}>} */
@@ -31,19 +31,19 @@ export const KINDS = {
   webhook: {
     name: "Webhook",
     example: "https://hooks.example.org/patronus",
-    hint: "It receives signed JSON.",
-    fields: [{ ...SECRET, label: "Signing secret (optional)", hint: "Empty: the cluster makes one, and shows it once." }],
+    hint: "This URL receives signed JSON payloads.",
+    fields: [{ ...SECRET, label: "Signing secret (optional)", hint: "Leave empty to generate a secret, which is shown only once." }],
   },
-  slack: { name: "Slack", example: "https://hooks.slack.com/services/…", hint: "That of an incoming webhook.", fields: [] },
-  teams: { name: "Teams", example: "https://….logic.azure.com/workflows/…", hint: "That of a workflow that posts to a channel.", fields: [] },
-  ntfy: { name: "ntfy", example: "https://ntfy.example.org/topic", hint: "It ends with the topic.", fields: LOGIN },
-  alertmanager: { name: "Alertmanager", example: "https://alertmanager.example.org:9093", hint: "Alertmanager's own address.", fields: LOGIN },
+  slack: { name: "Slack", example: "https://hooks.slack.com/services/…", hint: "The URL of an incoming webhook.", fields: [] },
+  teams: { name: "Teams", example: "https://….logic.azure.com/workflows/…", hint: "The URL of a workflow that posts to a channel.", fields: [] },
+  ntfy: { name: "ntfy", example: "https://ntfy.example.org/topic", hint: "The server URL, followed by the topic.", fields: LOGIN },
+  alertmanager: { name: "Alertmanager", example: "https://alertmanager.example.org:9093", hint: "The base URL of Alertmanager.", fields: LOGIN },
   mail: {
-    name: "Mail",
+    name: "Email",
     example: "smtps://mail.example.org",
-    hint: "The mail server, with smtp:// or smtps://.",
+    hint: "The mail server URL, starting with smtp:// or smtps://.",
     fields: [
-      { name: "to", label: "To", required: true, hint: "Separate addresses by commas." },
+      { name: "to", label: "To", required: true, hint: "Separate multiple addresses with commas." },
       { name: "from", label: "From (optional)" },
       LOGIN[0],
       { ...LOGIN[1], label: "Password (optional)" },
@@ -52,7 +52,7 @@ export const KINDS = {
   heartbeat: {
     name: "Heartbeat",
     example: "https://watchdog.example.org/ping/…",
-    hint: "The cluster calls it regularly, so that the service there notices when all nodes are dead.",
+    hint: "The cluster pings this URL regularly, so that an external monitor can detect when all nodes are down.",
     fields: [],
   },
 };
@@ -67,15 +67,15 @@ const change = (method, path, body, options) => write(method, path, body, { keye
 async function send_test(name) {
   try {
     const { delivered, node, error } = await change("POST", `${path_of(name)}/test`, undefined, { timeout_ms: TEST_TIMEOUT_MS });
-    return delivered ? ["ok", `${name} has accepted the test from ${node}.`] : ["critical", `The test from ${node} didn't reach ${name}: ${error}`];
+    return delivered ? ["ok", `Delivered a test notification from ${node} to ${name}.`] : ["critical", `Failed to deliver a test notification from ${node} to ${name}: ${error}`];
   } catch (problem) {
-    return ["critical", `The test of ${name} has no result. ${explain(problem)}`];
+    return ["critical", `Could not complete the test of ${name}. ${explain(problem)}`];
   }
 }
 
 /** @param {Target} target */
 export async function test_target({ name }) {
-  notify("advice", `Sending a test to ${name}…`, 0, `test ${name}`);
+  notify("advice", `Sending a test notification to ${name}…`, 0, `test ${name}`);
   const [kind, text] = await send_test(name);
   notify(kind, text, kind === "ok" ? 8 : 30, `test ${name}`);
 }
@@ -115,16 +115,16 @@ function fields_of(kind) {
   const authority = h(
     "details",
     { key: "authority", oninput },
-    h("summary", {}, "The target has a certificate of a private authority"),
-    h("label", {}, "The authority's certificate, in PEM", h("textarea", { name: "authority", spellcheck: "false" })),
+    h("summary", {}, "The target uses a certificate from a private CA"),
+    h("label", {}, "CA certificate (PEM)", h("textarea", { name: "authority", spellcheck: "false" })),
   );
   return [
     { name: "name", label: "Name", required: true, placeholder: "ops", autocomplete: "off", class: "half" },
-    { name: "kind", label: "Kind", value: kind, options: Object.entries(KINDS).map(([id, { name }]) => [id, name]), class: "half" },
-    { name: "url", label: "URL", required: true, placeholder: example, autocomplete: "off", spellcheck: "false", hint: `${hint} Only its host is shown again.` },
+    { name: "kind", label: "Type", value: kind, options: Object.entries(KINDS).map(([id, { name }]) => [id, name]), class: "half" },
+    { name: "url", label: "URL", required: true, placeholder: example, autocomplete: "off", spellcheck: "false", hint: `${hint} Only the host name is displayed after saving.` },
     ...fields,
     { name: "wanted", view: () => authority, read: entered },
-    { name: "test", label: "Send a test", type: "checkbox", value: true },
+    { name: "test", label: "Send a test notification", type: "checkbox", value: true },
   ].map(field => ({ ...field, oninput }));
 }
 
@@ -136,11 +136,11 @@ export const add_target = () =>
     command: add_command({ kind: "webhook", test: true }),
     run: async (/** @type {Values} */ { wanted: { test, to, ...wanted } }, /** @type {(text: string) => void} */ progress) => {
       const { name, secret } = await change("POST", "notifications/targets", { ...wanted, ...(to && { to: addresses(to) }) });
-      if (test) progress("Sending a test…");
+      if (test) progress("Sending a test notification…");
       const [kind, text] = test ? await send_test(name) : [];
       return [
-        h("p", {}, `${name} is added.`),
-        secret && [h("p", {}, "The receiver checks signatures with this secret. Copy it, since it is shown only once:"), command(secret, { is_elsewhere: true })],
+        h("p", {}, `Added target ${name}.`),
+        secret && [h("p", {}, "Use this secret to verify signatures on the receiver. Copy it now; it won't be shown again:"), command(secret, { is_elsewhere: true })],
         kind && h("div", { class: `note ${kind}` }, icon(kind), h("span", {}, isolated(text))),
       ];
     },
@@ -149,11 +149,11 @@ export const add_target = () =>
 /** @param {Target} target */
 export const remove_target = ({ name }) =>
   ask({
-    title: `Remove the target ${name}`,
+    title: `Remove target ${name}`,
     danger: true,
     label: "Remove target",
     confirm: name,
-    text: "It gets no more notifications, not even the end of an event that is open. Its URL and its secret are deleted.",
+    text: "This target will receive no further notifications, even when open events are resolved. Its URL and secret will be deleted.",
     command: `patronusctl notify remove ${quoted(name)}`,
     run: async () => void (await change("DELETE", path_of(name))),
   });
@@ -162,8 +162,8 @@ export const pause = () =>
   ask_live({
     title: "Pause notifications",
     label: "Pause",
-    text: "Use this during planned work. Heartbeats continue. Afterwards, the targets get what is still wrong.",
-    fields: [{ name: "duration", label: "For", value: "2h", options: PAUSES.map(({ id, name }) => [id, name]) }],
+    text: "Pause notifications during planned maintenance. Heartbeats continue. When the pause ends, targets are notified of any unresolved problems.",
+    fields: [{ name: "duration", label: "Duration", value: "2h", options: PAUSES.map(({ id, name }) => [id, name]) }],
     command: ({ duration }) => `patronusctl notify pause ${duration}`,
     run: async (/** @type {Values} */ { duration }) =>
       void (await change("PUT", "notifications/pause", { seconds: PAUSES.find(({ id }) => id === duration)?.seconds })),
@@ -171,18 +171,18 @@ export const pause = () =>
 
 export const resume = () =>
   change("DELETE", "notifications/pause").then(
-    () => notify("ok", "Notifications are sent again."),
+    () => notify("ok", "Notifications resumed."),
     problem => notify("critical", explain(problem, true)),
   );
 
 /** @param {import("./notifications.js").Notifications} all */
 export const confirm_targets = ({ targets, paused_until }) =>
   ask({
-    title: "Confirm the targets",
+    title: "Confirm targets",
     label: "Send notifications",
     text:
-      `This cluster then sends to ${list(targets.filter(one => one.needs_confirmation).map(one => one.name))}${paused_until ? ", and the pause ends" : ""}. ` +
-      "Confirm if it replaces the original. If it is a copy for tests, remove the targets instead.",
+      `This cluster will start sending notifications to ${list(targets.filter(one => one.needs_confirmation).map(one => one.name))}${paused_until ? ", and the pause will end" : ""}. ` +
+      "Confirm if this cluster replaces the original. If it is a test copy, remove the targets instead.",
     command: "patronusctl notify resume",
     run: async () => void (await change("DELETE", "notifications/pause")),
   });

@@ -17,22 +17,22 @@ const admin_button = (label, onclick, more) => button(label, onclick, { role: "a
 
 /** @type {(all: Notifications, target: Target) => [string, unknown]} */
 function condition(all, target) {
-  if (target.needs_confirmation) return ["warning", "waits for confirmation"];
+  if (target.needs_confirmation) return ["warning", "awaiting confirmation"];
   if (target.failing_since) return ["critical", ["failing for ", since(target.failing_since)]];
-  if (target.error) return ["warning", "the last attempt failed"];
+  if (target.error) return ["warning", "last attempt failed"];
   if (all.paused_until && target.kind !== "heartbeat") return ["unknown", "paused"];
-  return target.delivered_at ? ["ok", "works"] : ["unknown", "not tested yet"];
+  return target.delivered_at ? ["ok", "healthy"] : ["unknown", "not tested yet"];
 }
 
 /** @type {(all: Notifications, target: Target) => unknown} */
 const state_view = (all, target) => [
   state(...condition(all, target), undefined),
-  target.waiting > 0 && ` · ${count(target.waiting, "notification")} to send`,
+  target.waiting > 0 && ` · ${count(target.waiting, "notification")} queued`,
   target.error && h("span", { class: "soft small line", title: target.error_at && `Since ${time_of(target.error_at)}` }, isolated(target.error)),
 ];
 
 const kind_of = (/** @type {Target} */ { kind }) => KINDS[kind]?.name ?? kind;
-const place_of = (/** @type {Target} */ { host, to }) => (to?.length ? `${to.join(", ")} through ${host}` : host);
+const place_of = (/** @type {Target} */ { host, to }) => (to?.length ? `${to.join(", ")} via ${host}` : host);
 // The cluster doesn't record each call of a heartbeat.
 const delivery_of = (/** @type {Target} */ { kind, delivered_at }) => (kind === "heartbeat" && delivered_at ? "not recorded" : ago(delivered_at));
 
@@ -76,13 +76,13 @@ function notices(all) {
     all.needs_confirmation &&
       note(
         "confirm",
-        [h("b", {}, "This cluster was restored or forked."), " The targets of the original get nothing until you confirm them."],
+        [h("b", {}, "This cluster was restored or forked."), " No notifications are sent to the original cluster's targets until you confirm them."],
         admin_button("Confirm targets", () => confirm_targets(all)),
       ),
     all.paused_until &&
       note(
         "paused",
-        [h("b", {}, `Notifications are paused until ${time_of(all.paused_until)}`), all.paused_by && [", by ", named(all.paused_by)], "."],
+        [h("b", {}, `Notifications are paused until ${time_of(all.paused_until)}`), all.paused_by && [" (paused by ", named(all.paused_by), ")"], "."],
         !all.needs_confirmation && admin_button("Resume", resume),
       ),
   ];
@@ -98,9 +98,9 @@ export const notifications = {
     /** @type {{value?: Notifications, problem?: {status: number}}} */
     const { value: all, problem } = app.data.notifications ?? {};
     if (!may("admin"))
-      return [title("Notifications"), only("Only administrators see the targets", "The History page has the events that are sent to them.", h("a", { href: "#/history" }, "History"))];
+      return [title("Notifications"), only("Only administrators can view notification targets", "The events that trigger notifications are listed on the History page.", h("a", { href: "#/history" }, "History"))];
     if (app.data.status?.value?.cluster_version < 3 || (!all && problem?.status === 404))
-      return [title("Notifications"), only("No notifications yet", "The cluster can send them once the upgrade of all nodes is finished.")];
+      return [title("Notifications"), only("Notifications are not available yet", "Finish upgrading all nodes to enable notifications.")];
     if (!all) return [title("Notifications"), pending("notifications")];
     return [
       title("Notifications", all.targets.length > 0 && !all.paused_until && admin_button("Pause", pause, { key: "pause" }), admin_button("Add target", add_target, { key: "add" })),
@@ -109,11 +109,11 @@ export const notifications = {
         ? card(
             "Targets",
             table("targets", all.targets, columns(all), target => target.name),
-            h("span", { class: "soft small" }, "They are told when an ", h("a", { href: "#/history" }, "event"), " begins and when it ends."),
+            h("span", { class: "soft small" }, "Targets are notified when an ", h("a", { href: "#/history" }, "event"), " starts and when it is resolved."),
           )
         : only(
-            "Nobody is told of a failure",
-            "The cluster can tell a webhook, Slack, Teams, ntfy, Alertmanager or a mailbox when a problem begins and when it ends.",
+            "No notifications are configured",
+            "Get notified by webhook, Slack, Teams, ntfy, Alertmanager or email when a problem occurs and when it is resolved.",
             command("patronusctl notify add ops https://hooks.example.org/patronus"),
           ),
     ];

@@ -90,9 +90,9 @@ function network_trouble() {
   const { sites, paths } = app.data.summary?.value ?? {};
   if (!sites) return [];
   const { outside, is_per_policy } = pair_counts();
-  const [pair, pairs] = is_per_policy ? ["policy", "policies"] : ["pair of sites", "pairs of sites"];
+  const [pair, pairs] = is_per_policy ? ["policy", "policies"] : ["site pair", "site pairs"];
   return [
-    [sites.inactive + sites.degraded, "site has a line that is down", "sites have a line that is down", "sites"],
+    [sites.inactive + sites.degraded, "site has an uplink down", "sites have an uplink down", "sites"],
     [outside, `${pair} has no usable path`, `${pairs} have no usable path`, "policies"],
     [paths.down + paths.degraded, "path is down or degraded", "paths are down or degraded", "paths"],
   ]
@@ -116,7 +116,7 @@ function tiles() {
   const worst = app.data.worst?.value;
   const last = app.data.drill?.value;
   const { within, outside, is_per_policy } = pair_counts();
-  const pairs = number => (is_per_policy ? number : count(number, "pair of sites", "pairs of sites"));
+  const pairs = number => (is_per_policy ? number : count(number, "site pair"));
   const tile = (name, target, ...text) =>
     h("a", { key: name, href: `#/${target}` }, h("b", {}, name), h("span", {}, ...text));
   const parts = items => items.filter(Boolean).map((item, at) => [at ? " · " : "", item]);
@@ -130,8 +130,8 @@ function tiles() {
           : parts([
               counts.sites.active > 0 && state("ok", `${counts.sites.active} active`),
               counts.sites.degraded > 0 && state("warning", `${counts.sites.degraded} degraded`),
-              silent > 0 && state("critical", `${silent} inactive`),
-              fresh > 0 && state("unknown", `${fresh} never answered`),
+              silent > 0 && state("critical", `${silent} offline`),
+              fresh > 0 && state("unknown", `${fresh} never seen`),
               silenced > 0 && state("advice", `${silenced} in maintenance`),
             ]),
       ),
@@ -140,7 +140,7 @@ function tiles() {
         "Paths",
         "paths",
         counts.paths.total === 0
-          ? h("span", { class: "soft" }, "none yet: a policy between two sites creates them")
+          ? h("span", { class: "soft" }, "none yet: add a policy between two sites")
           : parts([
               counts.paths.up > 0 && state("ok", `${counts.paths.up} up`),
               counts.paths.degraded > 0 && state("warning", `${counts.paths.degraded} degraded`),
@@ -167,7 +167,7 @@ function tiles() {
           ? h("span", { class: "soft" }, "no failover drill yet")
           : [
               ago(last.at),
-              `: writes paused for ${duration(last.pause_ms)}, ${last.lost === 0 ? "nothing was lost" : `${last.lost} lost`}`,
+              `: writes paused for ${duration(last.pause_ms)}, ${last.lost === 0 ? "no data lost" : `${last.lost} lost`}`,
             ],
       ),
   ];
@@ -191,7 +191,7 @@ function worst_state(path) {
   return [
     path.name,
     " ",
-    rounds.some(ms => ms != null) && line(rounds, "Round trips of the last minute", "tiny middle"),
+    rounds.some(ms => ms != null) && line(rounds, "Latency over the last minute", "tiny middle"),
     path.status === "down"
       ? state("critical", ["down for ", since(path.since)])
       : state("warning", `${path.latency_ms.toFixed(0)} ms, ${path.packet_loss_pct.toFixed(1)} % loss`),
@@ -201,7 +201,7 @@ function worst_state(path) {
 function backup_state(backup) {
   // An archive with advice is replaced by Litestream's copies at the same target.
   const all = places(backup).filter(one => !one.advice);
-  if (all.length === 0) return state("warning", "no off-site copy");
+  if (all.length === 0) return state("warning", "no off-site backup");
   if (backup.problem) return state("critical", backup.problem);
   if (backup.warning) return state("warning", backup.warning);
   const lag = Math.max(...all.map(target => target.lag_ms ?? Infinity));
@@ -210,12 +210,12 @@ function backup_state(backup) {
   const bad = verified.some(one => one && !one.ok);
   return [
     lag === Infinity
-      ? state("warning", "first copy under way")
-      : state(lag > 60_000 ? "critical" : "ok", `${duration(lag)} behind`),
+      ? state("warning", "initial backup in progress")
+      : state(lag > 60_000 ? "critical" : "ok", `${duration(lag)} lag`),
     verified.length > 0 && [
       " · ",
       bad
-        ? state("critical", "the last verification failed")
+        ? state("critical", "last verification failed")
         : verified.every(Boolean)
           ? ["restore verified ", ago(verified.map(one => one.at).sort()[0])]
           : "restore not verified yet",
@@ -228,24 +228,24 @@ const SEVERITIES = { ok: "advice", warning: "warning", critical: "critical" };
 // What to try on a new cluster.
 const first_steps = () =>
   card(
-    "First steps",
+    "Getting started",
     h(
       "ul",
       { class: "body stack", role: "list" },
       h(
         "li",
         {},
-        "These nodes hold the same data. If one fails, the others continue, and users stay logged in. The ",
+        "Your data is replicated across these nodes. If one fails, the others keep serving and users stay logged in. Run the ",
         h("b", {}, "failover drill"),
-        " above shows it.",
+        " above to see this in action.",
       ),
       h(
         "li",
         { class: "stack" },
-        h("span", {}, "Store a value, and find it under ", h("a", { href: "#/state" }, "State"), ":"),
+        h("span", {}, "Store a value, then view it under ", h("a", { href: "#/state" }, "Keys"), ":"),
         command("patronusctl state put demo greeting hello"),
       ),
-      h("li", {}, "Archive every change in another place: ", h("a", { href: "#/backups" }, "Backups")),
+      h("li", {}, "Archive every change off-site: ", h("a", { href: "#/backups" }, "Backups")),
     ),
   );
 const is_new = () =>
@@ -268,9 +268,9 @@ function to_do() {
   const is_unknown = !app.data.summary?.value || !app.data.alarms;
   if (findings.length + trouble.length === 0 && (kind !== "ok" || has_alarms || is_unknown)) return null;
   if (findings.length + trouble.length === 0)
-    return is_new() ? first_steps() : card("To do", h("p", { class: "body" }, state("ok", "Nothing.")));
+    return is_new() ? first_steps() : card("Action items", h("p", { class: "body" }, state("ok", "No action needed.")));
   return card(
-    "To do",
+    "Action items",
     h(
       "ul",
       { class: "body stack", role: "list" },

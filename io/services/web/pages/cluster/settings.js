@@ -18,26 +18,26 @@ import { ago, button, bytes, card, empty, pending, quoted, table, title, under }
 
 /** @type {Record<string, string>} */
 const MEANINGS = {
-  app_hosts: "Hosts of applications that use this login, with commas",
-  election_timeout: "A leader that is silent for longer is replaced",
-  etcd_listener: "Serves etcd clients over gRPC: on, off or a port",
-  etcd_max_txn_ops: "Operations in a transaction of etcd clients",
-  etcd_url: "Where applications are told to find the etcd port",
-  failover: "How quickly a silent machine is replaced: standard or fast",
-  heartbeat_interval: "At most a fifth of the election timeout",
-  leader_zone: "Leadership moves to a voter in this zone",
-  second_factor_roles: "Users with these roles need a second factor, such as admin,operator",
-  log_level: "debug, info, warn or error",
-  probe_interval: "How often sites are probed; 0: never",
-  probe_rate: "Probes that a node sends in a second at most",
-  public_url: "Where browsers find this dashboard",
-  quota_bytes: "For all keys, users and tables, such as 2GiB",
-  redis_listener: "Serves Redis clients: on, off or a port",
-  redis_scripts: "Whether Redis clients may run Lua scripts: on or off",
-  redis_url: "Where applications are told to find the Redis port",
-  session_idle: "A session that is unused for so long ends",
-  session_life: "Every session ends after this time",
-  trusted_proxies: "Load balancers whose X-Forwarded-For counts",
+  app_hosts: "Application hosts that use this login (comma-separated)",
+  election_timeout: "Time before an unresponsive leader is replaced",
+  etcd_listener: "gRPC listener for etcd clients: on, off or a port",
+  etcd_max_txn_ops: "Maximum operations per etcd transaction",
+  etcd_url: "etcd URL advertised to applications",
+  failover: "Failover speed for unresponsive machines: standard or fast",
+  heartbeat_interval: "Heartbeat interval, at most 1/5 of the election timeout",
+  leader_zone: "Preferred zone for the leader",
+  second_factor_roles: "Roles that require a second factor, such as admin,operator",
+  log_level: "Log level: debug, info, warn or error",
+  probe_interval: "Site probe interval (0 disables probing)",
+  probe_rate: "Maximum probes per second per node",
+  public_url: "Public URL of this dashboard",
+  quota_bytes: "Total quota for keys, users and tables, such as 2GiB",
+  redis_listener: "Listener for Redis clients: on, off or a port",
+  redis_scripts: "Allow Redis clients to run Lua scripts: on or off",
+  redis_url: "Redis URL advertised to applications",
+  session_idle: "Session idle timeout",
+  session_life: "Maximum session lifetime",
+  trusted_proxies: "Load balancers trusted to set X-Forwarded-For",
 };
 
 /** @type {(name: string, value: Value) => string} */
@@ -63,8 +63,8 @@ async function confirm_quota(config, value) {
 const edit = (config, name) =>
   ask_live({
     title: `Change ${name}`,
-    text: "All nodes use the new value at once, except those that have one of their own.",
-    fields: [{ name, label: MEANINGS[name] ?? name, value: config[name], hint: `Empty: the default, ${shown(name, config.defaults[name])}` }],
+    text: "The new value takes effect immediately on all nodes that don't override it.",
+    fields: [{ name, label: MEANINGS[name] ?? name, value: config[name], hint: `Leave empty to use the default (${shown(name, config.defaults[name])}).` }],
     command: values => `patronusctl config ${values[name] === "" ? `unset ${name}` : `set ${name} ${quoted(String(values[name]))}`}`,
     label: "Save",
     run: async (/** @type {Record<string, string>} */ values) => {
@@ -80,7 +80,7 @@ function roll_back(config, version) {
   const values = new Map(changes.filter(one => one.version > version).flatMap(one => one.edits.map(({ name, before }) => [name, before])));
   ask({
     title: "Undo changes",
-    text: "This undoes the change and all later ones. It is recorded as a new change.",
+    text: "This reverts the selected change and all later changes. The rollback is recorded as a new change.",
     effects: [...values].map(([name, value]) => [name, ...[config[name], value].map(one => shown(name, one ?? config.defaults[name]))]),
     command: `patronusctl config rollback ${version}`,
     label: "Undo",
@@ -97,7 +97,7 @@ const value_view = (config, name) => [
   config[name] === null && h("span", { class: "soft" }, " (default)"),
   config.overrides
     .filter(one => one.name === name && one.value !== (config[name] ?? config.defaults[name]))
-    .map(one => ` · ${one.node} has ${one.value || "none"}`)
+    .map(one => ` · ${one.node} uses ${one.value || "none"}`)
     .map((text, _, all) => h("span", { class: "soft", title: all.join("") }, text)),
 ];
 
@@ -113,7 +113,7 @@ const values_table = config =>
     /** @type {{ name: string, class?: string, width?: string, value: (row: { id: string }) => unknown, view?: (row: { id: string }) => unknown }[]} */ ([
       { name: "Setting", width: "16%", value: ({ id }) => id },
       { name: "Value", value: ({ id }) => config[id], view: ({ id }) => value_view(config, id) },
-      { name: "Meaning", class: "wide", width: "32%", value: ({ id }) => MEANINGS[id] ?? "" },
+      { name: "Description", class: "wide", width: "32%", value: ({ id }) => MEANINGS[id] ?? "" },
       {
         name: "Actions",
         class: "end tight",
@@ -131,7 +131,7 @@ const changes_table = (config, changes) =>
     changes,
     /** @type {{ name: string, class?: string, width?: string, value: (row: Change) => unknown, view?: (row: Change) => unknown }[]} */ ([
       { name: "Change", width: "45%", value: edits_of, view: one => [edits_of(one), under(one.user_name ?? one.user)] },
-      { name: "By", class: "middle", value: one => one.user_name ?? one.user },
+      { name: "Changed by", class: "middle", value: one => one.user_name ?? one.user },
       { name: "When", value: one => one.time, view: one => ago(one.time) },
       {
         name: "Actions",
@@ -155,12 +155,12 @@ export const settings = {
     const config = data.config?.value;
     const changes = data.changes?.value?.changes ?? [];
     if (!config && data.config?.problem?.status === 404)
-      return [title("Settings"), empty("No shared settings yet", "They appear when the nodes are upgraded.")];
+      return [title("Settings"), empty("Cluster settings are not available yet", "Settings will appear here after the nodes are upgraded.")];
     if (!config) return [title("Settings"), pending("config")];
     return [
       title("Settings"),
-      card("For all nodes", values_table(config)),
-      changes.length > 0 && card("Latest changes", changes_table(config, changes)),
+      card("Cluster-wide settings", values_table(config)),
+      changes.length > 0 && card("Recent changes", changes_table(config, changes)),
     ];
   },
 };

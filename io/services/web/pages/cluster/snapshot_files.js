@@ -22,7 +22,7 @@ async function patiently(transfer) {
       return await transfer();
     } catch (/** @type {any} */ problem) {
       if (problem.status > 0 && problem.status < 500) throw problem;
-      if (tries === TRIES) throw problem instanceof Problem ? problem : new Problem(0, { detail: "the transfer broke off" });
+      if (tries === TRIES) throw problem instanceof Problem ? problem : new Problem(0, { detail: "the transfer was interrupted" });
       await new Promise(resolve => setTimeout(resolve, 500 * tries));
     }
   }
@@ -33,7 +33,7 @@ export const download = ({ id, node, bytes: size }) =>
   ask({
     title: "Download a snapshot",
     label: "Download",
-    text: `The file has ${bytes(size)}, with all values, password hashes and encrypted keys. Keep it secret.`,
+    text: `The file (${bytes(size)}) contains all values, password hashes and encrypted keys. Store it securely.`,
     run: async (/** @type {unknown} */ _, /** @type {Tell} */ tell) => {
       const parts = [];
       for (let at = 0; at < size; at += parts[parts.length - 1].size) {
@@ -44,16 +44,16 @@ export const download = ({ id, node, bytes: size }) =>
       const href = URL.createObjectURL(new Blob(parts));
       Object.assign(document.createElement("a"), { href, download: `${id}.snapshot` }).click();
       setTimeout(() => URL.revokeObjectURL(href), PART_MS);
-      return h("p", {}, `The browser saves ${id}.snapshot.`);
+      return h("p", {}, `Downloaded ${id}.snapshot.`);
     },
   });
 
 // The id is the revision, from the head, and the hash, from the end (io/storage/snapshot/format.h). The node checks both.
 /** @type {(file: File) => Promise<string>} */
 async function id_of(file) {
-  if (file.size < 44 || (await file.slice(0, 8).text()) !== "PTRNART1") throw invalid("file", "is not a snapshot");
+  if (file.size < 44 || (await file.slice(0, 8).text()) !== "PTRNART1") throw invalid("file", "is not a valid snapshot");
   const [head, end] = await Promise.all([file.slice(16, 24), file.slice(-20)].map(async part => new DataView(await part.arrayBuffer())));
-  if (end.getUint32(0)) throw invalid("file", "is cut off or damaged");
+  if (end.getUint32(0)) throw invalid("file", "is truncated or corrupt");
   return `${head.getBigUint64(0, true)}-${end.getBigUint64(12, true).toString(16).padStart(16, "0")}`;
 }
 
@@ -74,14 +74,14 @@ async function send(file, node, tell) {
       at = Number(problem.errors[0].reason.match(/\d+/));
     }
   }
-  throw invalid("file", "is cut off or damaged");
+  throw invalid("file", "is truncated or corrupt");
 }
 
 export const upload = () =>
   ask({
     title: "Upload a snapshot",
     label: "Upload",
-    text: "The node checks the file and keeps it among its latest four. Nothing is restored yet.",
+    text: "The node verifies the file and stores it as one of its four most recent snapshots. Uploading does not start a restore.",
     fields: [
       { name: "file", label: "File", type: "file", required: true },
       { name: "node", label: "Node", value: who_answers()[0], options: who_answers().map((/** @type {string} */ id) => [id, id]) },
@@ -89,6 +89,6 @@ export const upload = () =>
     run: async (/** @type {{ node: string }} */ { node }, /** @type {Tell} */ tell) => {
       await send(/** @type {any} */ (document.getElementById("field-file")).files[0], node, tell);
       expire("snapshots");
-      return h("p", {}, `The snapshot is intact, and ${node} keeps it. “Restore…” shows what it would change.`);
+      return h("p", {}, `Verified the snapshot and stored it on ${node}. Click “Restore…” to preview the changes.`);
     },
   });

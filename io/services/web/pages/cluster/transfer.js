@@ -13,16 +13,16 @@ export function transfer(target) {
   const status = app.data.status.value;
   ask({
     title: target ? `Transfer leadership to ${target}` : "Transfer leadership",
-    text: "Writes wait for a moment until the new leader has taken over. No write is lost.",
+    text: "Writes pause briefly while the new leader takes over. No writes are lost.",
     effects: [
       ["Leader", status.leader, target ?? "another ready node"],
-      ["Nodes that may fail", tolerance(status), "the same"],
+      ["Failure tolerance", tolerance(status), "unchanged"],
     ],
     command: `patronusctl leader transfer${target ? ` --to ${target}` : ""}`,
     label: "Transfer leadership",
     run: async () => {
       const done = await write("POST", "admin/force-election", target ? { target } : {}, { keyed: false });
-      return h("p", {}, `Leadership moved from ${done.old_leader} to ${done.new_leader} in ${done.took_ms} ms.`);
+      return h("p", {}, `Transferred leadership from ${done.old_leader} to ${done.new_leader} in ${done.took_ms} ms.`);
     },
   });
 }
