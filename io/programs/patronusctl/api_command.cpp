@@ -29,7 +29,7 @@ bool is_json_text(std::string_view text) {
 int ask(Cluster& cluster, const ApiGiven& given) {
   if (!given.path.starts_with('/'))
     throw Stop{kUsage,
-               "'" + given.path + "' is no path; it begins with a slash, such as /api/v1/cluster/status"};
+               "invalid path '" + given.path + "': expected a leading slash, as in /api/v1/cluster/status"};
   Question question;
   question.is_for_node = true;
   question.method = given.method;
@@ -47,7 +47,7 @@ int ask(Cluster& cluster, const ApiGiven& given) {
     } else if (http::is_json(given.content_type) || is_there(given.body.substr(1))) {
       throw Stop{kError, file.error};
     } else {
-      print_warning(file.error + ", so the text itself is sent");
+      print_warning(file.error + "; sending the argument as literal text");
     }
   }
   question.content_type = given.content_type;
@@ -62,13 +62,13 @@ int ask(Cluster& cluster, const ApiGiven& given) {
 void add_api_command(const Verb& top) {
   auto& given = top.keep<ApiGiven>();
   top.add("api",
-          "Sends a request to the HTTP API with your login, and prints the response. Example: patronusctl "
-          "api GET /api/v1/sites",
+          "Send an authenticated request to the HTTP API and print the response. Example: patronusctl api "
+          "GET /api/v1/sites",
           {ask, given},
           {Option("METHOD", given.method).one_of("GET PUT POST DELETE PATCH").in_any_case(),
-           {"PATH", given.path, "the request's path, with its query string"},
-           {"--body", given.body, "the request's body; @FILE reads it from a file, @- from standard input"},
-           Option("--content-type", given.content_type, "the body's content type").with_default()});
+           {"PATH", given.path, "request path, including the query string"},
+           {"--body", given.body, "request body; @FILE reads it from a file, @- from standard input"},
+           Option("--content-type", given.content_type, "content type of the request body").with_default()});
 }
 
 }  // namespace patronus::ctl

@@ -126,10 +126,11 @@ void print_candidates(const CLI::App& app, const std::vector<std::string>& words
 }
 
 void add_completion_command(const Verb& top) {
-  const Verb completion = top.group("completion", "Prints a shell script that completes verbs and options.");
-  completion.add("bash", "For bash.", {print_script, kBash});
-  completion.add("zsh", "For zsh.", {print_script, kZsh});
-  completion.add("fish", "For fish.", {print_script, kFish});
+  const Verb completion =
+      top.group("completion", "Print a shell completion script for commands and options.");
+  completion.add("bash", "Print the completion script for bash.", {print_script, kBash});
+  completion.add("zsh", "Print the completion script for zsh.", {print_script, kZsh});
+  completion.add("fish", "Print the completion script for fish.", {print_script, kFish});
 }
 
 }  // namespace patronus::ctl

@@ -26,25 +26,24 @@ namespace {
 void add_connection_options(CLI::App& app, Connection& connection) {
   app.add_option(
          "--endpoint", connection.endpoints,
-         "the address of a node or load balancer, https://host:port; if repeated, they are tried in turn [a "
-         "running patronusd --dev, else the address of your login, else https://127.0.0.1:8443]")
+         "address of a node or load balancer (https://host:port); if repeated, the endpoints are tried in "
+         "order [a running patronusd --dev, else the address used at login, else https://127.0.0.1:8443]")
       ->expected(1)
       ->delimiter(',')
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->envname("PATRONUS_ENDPOINTS");
-  app.add_option(
-         "--ca", connection.ca,
-         "the CA file that verifies the nodes' certificates [the file used at login, else the system's CAs]")
+  app.add_option("--ca", connection.ca,
+                 "CA file used to verify node certificates [the file used at login, else the system CAs]")
       ->envname("PATRONUS_CA");
   app.add_option("--crl", connection.crl,
-                 "the CA's list of revoked certificates; a node with such a certificate is refused [the "
-                 "ca.crl beside --ca, if there is one]")
+                 "certificate revocation list; nodes with a revoked certificate are rejected [ca.crl next to "
+                 "--ca, if present]")
       ->envname("PATRONUS_CRL");
-  app.add_option(
-         "--token", connection.token,
-         "use this token instead of your login: a token from patronusctl token add, or an access token")
+  app.add_option("--token", connection.token,
+                 "authenticate with this token instead of your login: an API token from patronusctl token "
+                 "add, or an access token")
       ->envname("PATRONUS_TOKEN");
-  app.add_option("--timeout", connection.timeout, "how long one request may take: 10, 10s, 500ms")
+  app.add_option("--timeout", connection.timeout, "request timeout, such as 10, 10s or 500ms")
       ->capture_default_str();
   app.add_flag("--yes", connection.yes, "don't ask for confirmation");
 }
@@ -78,7 +77,7 @@ std::string without_passwords(std::string message, const std::vector<std::string
 int finish_output(int code) {
   std::cout.flush();
   if (std::cout.good() && std::fflush(stdout) == 0 && std::ferror(stdout) == 0) return code;
-  print_error("the output can't be written: " + std::string(std::strerror(errno)));
+  print_error("failed to write output: " + std::string(std::strerror(errno)));
   return code == kOk ? kError : code;
 }
 
@@ -142,16 +141,16 @@ int run(int argc, char** argv) {
   const bool only_parses = !arguments.empty() && arguments.front() == "__parse";
   if (only_parses) arguments.erase(arguments.begin());
   CLI::App app(
-      "patronusctl: operates a Patronus cluster.\n"
+      "patronusctl: manage a Patronus cluster.\n"
       "Exit codes: 0 ok, 1 error, 2 usage, 3 degraded, 4 no quorum,\n5 not allowed, 6 conflict.",
       "patronusctl");
   const CLI::Option* in_full = app.add_flag_callback(
-      "--help-all", [] { throw CLI::CallForHelp(); }, "Describe all options and verbs, and exit");
+      "--help-all", [] { throw CLI::CallForHelp(); }, "Describe all options and commands, then exit");
   app.set_version_flag("--version", std::string("patronusctl ") + kProgramVersion);
   app.require_subcommand(1);
   app.fallthrough();
   std::string output = "table";
-  app.add_option("-o,--output", output, "table or json")->capture_default_str();
+  app.add_option("-o,--output", output, "output format: table or json")->capture_default_str();
   CommandLine line;
   Connection& connection = line.connection;
   add_connection_options(app, connection);
@@ -176,7 +175,7 @@ int run(int argc, char** argv) {
     return kUsage;
   }
   if (output != "table" && output != "json") {
-    print_error("--output '" + output + "' is no format; use table or json");
+    print_error("invalid --output '" + output + "': expected table or json");
     return kUsage;
   }
   if (only_parses) return kOk;

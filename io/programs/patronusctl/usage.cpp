@@ -17,13 +17,13 @@ constexpr size_t kExclusionsShown = 5;
 // A verb that no task names is listed with the last.
 constexpr std::pair<std::string_view, std::string_view> kTasks[] = {
     {"Check the cluster", "status doctor history event bench"},
-    {"Set it up", "setup init-admin balancer tls kubernetes render"},
-    {"Operate it", "node leader config upgrade secret key notify"},
+    {"Set up the cluster", "setup init-admin balancer tls kubernetes render"},
+    {"Operate the cluster", "node leader config upgrade secret key notify"},
     {"Log in", "login logout session"},
     {"Manage access", "user group token personal-token sso audit"},
     {"Add applications", "app"},
     {"Work with keys", "state namespace lock"},
-    {"Back up, move data", "backup snapshot redis etcd export"},
+    {"Back up and migrate", "backup snapshot redis etcd export"},
     {"Run the SD-WAN", "site policy path alarm probe-responder"},
     {"Other", ""}};
 constexpr size_t kTaskColumns = 20;
@@ -84,7 +84,7 @@ std::string suggestion(const std::vector<std::string>& names, const std::string&
       nearest = name;
     }
   }
-  return nearest.empty() ? "use one of " + all : "did you mean " + nearest + "?";
+  return nearest.empty() ? "expected one of " + all : "did you mean " + nearest + "?";
 }
 
 std::string suggestion(const CLI::App& group, const std::string& typed) {
@@ -108,7 +108,7 @@ std::string explained(const std::string& fault) {
     else
       names.back() += c;
   }
-  return fault.substr(0, colon) + " can't be '" + typed + "': " + suggestion(names, typed);
+  return "invalid " + fault.substr(0, colon) + " '" + typed + "': " + suggestion(names, typed);
 }
 
 }  // namespace
@@ -116,7 +116,7 @@ std::string explained(const std::string& fault) {
 std::string overview(const CLI::App& app) {
   std::vector<std::string> left;
   for (const CLI::App* verb : verbs_of(app)) left.push_back(verb->get_name());
-  std::string text = app.get_description() + "\nUsage: patronusctl [OPTIONS] VERB\n\n";
+  std::string text = app.get_description() + "\nUsage: patronusctl [OPTIONS] COMMAND\n\n";
   for (const auto& [task, names] : kTasks) {
     text.append("  ").append(task).append(kTaskColumns - task.size(), ' ');
     for (const std::string& name : names.empty() ? left : list_items(names)) {
@@ -127,8 +127,8 @@ std::string overview(const CLI::App& app) {
   std::string options = "Options:";
   for (const CLI::Option* option : app.get_options()) options += " " + option->get_name(false, true);
   return text + "\n" + wrapped(options, kColumns) +
-         "\n\npatronusctl VERB --help describes a verb, and --help-all the options and verbs.\n"
-         "In these descriptions, [brackets] show the default.\n";
+         "\n\nUse patronusctl COMMAND --help for one command, or --help-all for an overview.\n"
+         "Default values are shown in [brackets].\n";
 }
 
 void fit_help(CLI::App& app) {
@@ -151,14 +151,14 @@ std::string usage_fault(const CLI::App& app, const CLI::ParseError& error) {
     at = at->get_subcommands().front();
     typed += " " + at->get_name();
   }
-  const std::string help = "; " + typed + " --help says more";
+  const std::string help = "; see " + typed + " --help";
   if (verbs_of(*at).empty()) return explained(error.what()) + help;
   const std::vector<std::string> rest = app.remaining(true);
   const auto word =
       std::find_if(rest.begin(), rest.end(), [](const std::string& one) { return !one.starts_with('-'); });
   if (word == rest.end() && !rest.empty()) return error.what() + help;
-  if (word == rest.end()) return typed + " needs a verb: " + suggestion(*at, "") + help;
-  return typed + " has no verb '" + *word + "': " + suggestion(*at, *word) + help;
+  if (word == rest.end()) return typed + " requires a command: " + suggestion(*at, "") + help;
+  return "unknown command '" + *word + "' for " + typed + ": " + suggestion(*at, *word) + help;
 }
 
 }  // namespace patronus::ctl

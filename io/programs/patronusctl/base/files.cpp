@@ -64,9 +64,9 @@ Result<> write_file(const std::string& path, std::string_view content, mode_t mo
     if (link(draft.c_str(), path.c_str()) != 0) error = errno;
   }
   unlink(draft.c_str());
-  if (error == EEXIST) return Error::failed("'" + path + "' exists and is not overwritten");
+  if (error == EEXIST) return Error::failed("'" + path + "' already exists; refusing to overwrite it");
   if (error != 0)
-    return Error::failed("'" + path + "' can't be written: " + std::generic_category().message(error));
+    return Error::failed("cannot write '" + path + "': " + std::generic_category().message(error));
   sync_directory(directory_of(path));
   return {};
 }
@@ -80,9 +80,9 @@ ReadFile read_small_file(const std::string& path) {
   std::variant<std::string, int> read = read_text_file(path, limits::kTlsFileBytesMax);
   if (auto* content = std::get_if<std::string>(&read)) return {std::move(*content), ""};
   const int error = std::get<int>(read);
-  if (error == EISDIR || error == EINVAL) return {"", "'" + path + "' is no file"};
+  if (error == EISDIR || error == EINVAL) return {"", "'" + path + "' is not a regular file"};
   if (error == EFBIG) return {"", "'" + path + "' is too large to be a key or certificate"};
-  return {"", "'" + path + "' can't be read: " + std::generic_category().message(error)};
+  return {"", "cannot read '" + path + "': " + std::generic_category().message(error)};
 }
 
 ReadFile read_input(const std::string& path, size_t bytes_max) {
@@ -95,9 +95,9 @@ ReadFile read_input(const std::string& path, size_t bytes_max) {
   while (in != nullptr && std::feof(in) == 0 && std::ferror(in) == 0 && file.content.size() <= bytes_max)
     file.content.append(part.data(), std::fread(part.data(), 1, part.size(), in));
   if (in == nullptr || std::ferror(in) != 0)
-    return {"", name + " can't be read: " + std::generic_category().message(errno)};
+    return {"", "cannot read " + name + ": " + std::generic_category().message(errno)};
   if (file.content.size() > bytes_max)
-    return {"", name + " has more than " + std::to_string(bytes_max) + " bytes"};
+    return {"", name + " is larger than " + std::to_string(bytes_max) + " bytes"};
   return file;
 }
 
@@ -107,7 +107,7 @@ Result<> make_directory(const std::string& path, mode_t mode) {
   const int error = errno;
   struct stat about{};
   if (error == EEXIST && stat(path.c_str(), &about) == 0 && S_ISDIR(about.st_mode)) return {};
-  return Error::failed("directory '" + path + "' can't be made: " + std::generic_category().message(error));
+  return Error::failed("cannot create directory '" + path + "': " + std::generic_category().message(error));
 }
 
 bool is_there(const std::string& path) {

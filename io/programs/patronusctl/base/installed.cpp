@@ -29,7 +29,7 @@ void link_units(const std::string& prefix) {
   for (const auto& unit : std::filesystem::directory_iterator(prefix + "/lib/systemd/system", error)) {
     if (unit.path().filename().string().starts_with("patronus")) arguments.push_back(unit.path());
   }
-  systemctl(arguments, "the services in '" + prefix + "' can't be installed: ");
+  systemctl(arguments, "failed to install the services in '" + prefix + "': ");
 }
 
 }  // namespace
@@ -47,16 +47,16 @@ void complete_installation() {
   // The services can't see these directories.
   if (prefix.starts_with("/root/") || prefix.starts_with("/home/") || prefix.starts_with("/tmp/")) return;
   run_program({"systemd-sysusers", prefix + "/lib/sysusers.d/patronus.conf"},
-              "the user patronus can't be created: ");
+              "failed to create user patronus: ");
   // The only file target that the node's unit may write to. It must exist when the node starts.
   if (!is_there(kBackupDirectory)) {
     run_program({"install", "-d", "-m", "0700", "-o", "patronus", "-g", "patronus", kBackupDirectory},
-                "the directory for backups can't be created: ");
+                "failed to create the backup directory: ");
   }
   if (prefix != "/usr/local") link_units(prefix);
-  systemctl({"daemon-reload"}, "systemd doesn't read the services: ");
+  systemctl({"daemon-reload"}, "failed to reload the systemd units: ");
   systemctl({"enable", "--now", "patronus-renew.timer", "patronus-balancer.timer"},
-            "the timers that renew certificates can't be enabled: ");
+            "failed to enable the certificate renewal timers: ");
 }
 
 }  // namespace patronus::ctl

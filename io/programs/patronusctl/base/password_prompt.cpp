@@ -117,8 +117,8 @@ std::optional<std::string> read_at_terminal(const std::string& prompt) {
 std::string read_password(const std::string& prompt) {
   if (const char* given = std::getenv("PATRONUS_PASSWORD"); given != nullptr && *given != '\0') return given;
   std::optional<std::string> password = read_at_terminal(prompt);
-  if (!password) throw Stop{kUsage, "there is no terminal to type a password at; set PATRONUS_PASSWORD"};
-  if (password->empty()) throw Stop{kUsage, "no password was typed"};
+  if (!password) throw Stop{kUsage, "cannot prompt for a password without a terminal; set PATRONUS_PASSWORD"};
+  if (password->empty()) throw Stop{kUsage, "no password was entered"};
   return std::move(*password);
 }
 
@@ -126,8 +126,8 @@ std::string read_new_password(const std::string& prompt) {
   std::string first = read_password(prompt);
   const char* given = std::getenv("PATRONUS_PASSWORD");
   if (given != nullptr && *given != '\0') return first;
-  if (first != read_password("the same again"))
-    throw Stop{kUsage, "the two passwords differ; nothing was done"};
+  if (first != read_password("confirm password"))
+    throw Stop{kUsage, "the passwords do not match; nothing was changed"};
   return first;
 }
 

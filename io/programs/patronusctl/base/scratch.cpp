@@ -51,8 +51,8 @@ Scratch::Scratch(const std::string& where) {
   while (path_.empty()) {
     std::string path = pattern;
     if (mkdtemp(path.data()) == nullptr)
-      throw Stop{kError, "can't make a directory like " + pattern + ": " + std::strerror(errno) +
-                             "; TMPDIR says where there is room"};
+      throw Stop{kError, "cannot create temporary directory " + pattern + ": " + std::strerror(errno) +
+                             "; set TMPDIR to a directory with free space"};
     lock_ = open_directory(path);
     while (lock_ >= 0 && ::flock(lock_, LOCK_EX) != 0 && errno == EINTR) {
     }
@@ -69,7 +69,7 @@ Scratch::Scratch(const Exactly& place) {
   std::filesystem::remove_all(place.path, error);
   std::filesystem::create_directories(std::filesystem::path(place.path).parent_path(), error);
   if (mkdir(place.path.c_str(), 0700) != 0)
-    throw Stop{kError, "can't make the directory " + place.path + ": " + std::strerror(errno)};
+    throw Stop{kError, "cannot create directory " + place.path + ": " + std::strerror(errno)};
   path_ = place.path;
 }
 

@@ -50,7 +50,7 @@ void systemctl(const std::vector<std::string>& arguments, const std::string& fai
 
 // systemctl disable would also unlink a unit that is installed outside /usr.
 void stop_for_good(const std::string& service) {
-  systemctl({"stop", service}, service + " can't be stopped: ");
+  systemctl({"stop", service}, "failed to stop " + service + ": ");
   ::unlink(("/etc/systemd/system/multi-user.target.wants/" + service + ".service").c_str());
 }
 
@@ -75,8 +75,8 @@ void wait_until(const std::string& what, const std::string& service, Duration pa
   print_error("waiting until " + what);
   while (!happens_within(kStillWaitingAfter, has_happened)) {
     if (std::chrono::steady_clock::now() >= end || systemctl_agrees({"is-failed", "--quiet", service}))
-      throw Stop{kError, "gave up waiting until " + what + "; journalctl -u " + service + " says why"};
-    print_error("still waiting; journalctl -u " + service + " shows what happens");
+      throw Stop{kError, "gave up waiting until " + what + "; for details, run journalctl -u " + service};
+    print_error("still waiting; to check progress, run journalctl -u " + service);
   }
   print_error(what);
 }

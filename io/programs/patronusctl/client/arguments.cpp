@@ -43,7 +43,7 @@ void add_rules(CLI::Option& option) {
   const auto apply = [=](std::string& value) -> std::string {
     if (value.ends_with(kLiteralMark)) value.pop_back();
     if (is_trimmed) value = std::string(trimmed(value));
-    if (value.empty() && !may_be_empty) return "the value is empty; give one, or leave this out";
+    if (value.empty() && !may_be_empty) return "empty value; specify a value or omit the argument";
     if (!is_path) return "";
     ParsedPath parsed = parse_path(value);
     // A shell has expanded the variables, so a $ that is left belongs to the name.

@@ -93,7 +93,8 @@ void take_pages(Cluster& cluster, const Question& first, OnFailure on_failure, c
     contract::take_fields(page, table, list);
     return true;
   });
-  if (!ends && on_failure == OnFailure::kStop) throw Stop{kError, "the list " + first.path + " doesn't end"};
+  if (!ends && on_failure == OnFailure::kStop)
+    throw Stop{kError, "the list at " + first.path + " has too many pages"};
 }
 
 int print_pages(Cluster& cluster, const Question& first,
@@ -116,7 +117,7 @@ int print_pages(Cluster& cluster, const Question& first,
     for (auto& [heading, cell] : row_of(picojson::value())) headings.push_back(std::move(heading));
     print_table(headings, rows);
   }
-  if (!ends) throw Stop{kError, "the list is longer than this; name less of it, such as by --prefix"};
+  if (!ends) throw Stop{kError, "the list was truncated; narrow it down, for example with --prefix"};
   return kOk;
 }
 

@@ -37,10 +37,9 @@ Result<> complete_endpoint(std::string& endpoint) {
   const bool plain = url.scheme == "http";
   const std::optional<Address> address = url.bare_address(443);
   if (!address || (!plain && url.scheme != "https"))
-    return Error::invalid("--endpoint '" + endpoint + "' is not an endpoint; use https://host:port");
+    return Error::invalid("invalid --endpoint '" + endpoint + "': expected https://host:port");
   if (plain && !address->is_loopback())
-    return Error::invalid("--endpoint '" + endpoint +
-                          "' would show the token to anyone on the way; use https://");
+    return Error::invalid("--endpoint '" + endpoint + "' would send the token unencrypted; use https://");
   return {};
 }
 
@@ -90,15 +89,15 @@ Cluster::Cluster(const Connection& connection)
   // CLI11 takes an empty variable for one that isn't set.
   if (const char* set = std::getenv("PATRONUS_TOKEN");
       set != nullptr && token_.empty() && session_ && usable_.ok())
-    usable_ =
-        Error::invalid("PATRONUS_TOKEN is empty; give it a token, or unset it to act as " + session_->email);
+    usable_ = Error::invalid("PATRONUS_TOKEN is empty; set it to a token, or unset it to act as " +
+                             session_->email);
   if (token_.empty() && session_) token_ = session_->access_token;
   const std::optional<Duration> timeout = parse_duration(connection.timeout);
   const bool in_range =
       timeout && *timeout >= std::chrono::milliseconds(1) && *timeout <= limits::kCtlTimeoutMax;
   if (!in_range && usable_.ok())
-    usable_ = Error::invalid("--timeout '" + connection.timeout +
-                             "' is not a duration of 1ms to 10m; use for example 10s");
+    usable_ = Error::invalid("invalid --timeout '" + connection.timeout +
+                             "': expected a duration from 1ms to 10m, such as 10s");
   auto revoked = read_revoked_nodes(connection.crl, ca_);
   if (!revoked.ok()) {
     if (usable_.ok()) usable_ = revoked.error();
@@ -154,7 +153,7 @@ HttpReply Cluster::ask_in_turn(const Question& question) {
       if (last.status == 0) last = std::move(reply);
       last.error = errors;
       if (may_have_been_done) {
-        last.error += "; the request may have been carried out, so no other endpoint was asked";
+        last.error += "; the request may have been applied, so it was not retried on another endpoint";
         return last;
       }
       if (endpoint == endpoints.end() && !outlook_ && !fallback_members().empty()) {
@@ -266,10 +265,10 @@ int explain(const HttpReply& reply) {
   const std::string& code = problem.code;
   std::string line = problem.detail.empty() ? reply.error : problem.detail;
   if (line.empty()) line = "the node responded with HTTP status " + std::to_string(reply.status);
-  if (reply.status == 401) line += "; patronusctl login --email ADDRESS begins a session";
+  if (reply.status == 401) line += "; to log in, run patronusctl login --email ADDRESS";
   // The node's text names an HTTP header, which a user of patronusctl doesn't write.
   if (reply.status == 401 && problem.detail.starts_with("this needs a token: "))
-    line = "this needs a login; run patronusctl login --email ADDRESS, or give a token with --token";
+    line = "login required; run patronusctl login --email ADDRESS, or pass a token with --token";
   // The user hasn't seen the request's body, so name only the wrong fields.
   if (!problem.errors.empty()) line.clear();
   for (const auto& [field, reason] : problem.errors)

@@ -17,9 +17,9 @@ void add_loss_of_keys(const contract::Namespace& space, std::optional<uint64_t> 
   if (!quota && evicts && cluster_quota && !space.shares_quota)
     quota = *cluster_quota / limits::kEvictingShare;
   if (!quota || space.usage.bytes <= quota) return;
-  const std::string keys = "the " + shown(space.usage.keys) + " keys of the namespace " + space.name + " (" +
+  const std::string keys = "the " + shown(space.usage.keys) + " keys in namespace " + space.name + " (" +
                            rounded_size(space.usage.bytes) + ")";
-  steps.push_back((evicts ? "delete keys until " : "refuse new keys until ") + keys + " fit into " +
+  steps.push_back((evicts ? "evict keys until " : "reject new keys until ") + keys + " fit within " +
                   rounded_size(*quota));
 }
 
@@ -35,14 +35,14 @@ Steps losses_of_namespace(Cluster& cluster, const contract::Namespace& before,
                           const contract::Namespace& after) {
   const NamespaceSettings& was = before.settings;
   const NamespaceSettings& will = after.settings;
-  const std::string space = "the namespace " + before.name;
+  const std::string space = "namespace " + before.name;
   Steps steps;
   if (was.quota_bytes != will.quota_bytes || was.eviction != will.eviction)
     add_loss_of_keys(after, status_of(cluster)->state_quota_bytes, steps);
   const uint64_t history = will.history_bytes.value_or(limits::kChangeLogBytesMax);
   if (was.history_bytes != will.history_bytes && before.usage.history_bytes > history)
-    steps.push_back("shorten the history of " + space + " from " + rounded_size(before.usage.history_bytes) +
-                    " to " + rounded_size(history) + ", which ends watches that lag");
+    steps.push_back("truncate the history of " + space + " from " + rounded_size(before.usage.history_bytes) +
+                    " to " + rounded_size(history) + ", which cancels lagging watches");
   if (was.is_private && !will.is_private) steps.push_back("open " + space + " to all viewers and operators");
   return steps;
 }
@@ -53,7 +53,7 @@ Steps losses_by_quota(Cluster& cluster, uint64_t quota_bytes) {
     if (!space.settings.quota_bytes) add_loss_of_keys(space, quota_bytes, steps);
   }
   if (const auto used = status_of(cluster)->state_bytes; used > quota_bytes)
-    steps.push_back("refuse writes that add to the state, which already takes " + rounded_size(*used));
+    steps.push_back("reject writes that grow the state, which already uses " + rounded_size(*used));
   return steps;
 }
 
@@ -77,15 +77,15 @@ void warn_if_open(Cluster& cluster, const std::vector<std::string>& names) {
   }
   if (!open.empty())
     print_warning(
-        "all viewers can read these keys; to keep them out: patronusctl namespace set --private --" + open);
+        "all viewers can read these keys; to restrict access, run patronusctl namespace set --private --" +
+        open);
 }
 
 void tell_grants_of_group(Cluster& cluster, const std::string& group) {
   for (const auto& space : items_of(cluster, to(contract::kListNamespaces), OnFailure::kSilence)) {
     for (const contract::Grant& grant : space.grants.value_or(std::vector<contract::Grant>())) {
       if (grant.group == group)
-        print_warning("the group " + group + " has a grant to " + grant.access + " the namespace " +
-                      space.name);
+        print_warning("group " + group + " has " + grant.access + " access to namespace " + space.name);
     }
   }
 }

@@ -19,8 +19,9 @@ std::optional<dev::RunningNode> find_development_node(const std::vector<std::str
     const bool has_other_cluster =
         session && !session->endpoints.empty() && session->endpoints.front() != node.endpoint;
     if (has_other_cluster && !std::exchange(has_warned, true)) {
-      print_warning("this goes to the development node at " + node.endpoint +
-                    "; for the cluster of your login add --endpoint " + session->endpoints.front());
+      print_warning("using the development node at " + node.endpoint +
+                    "; to use the cluster you are logged in to, add --endpoint " +
+                    session->endpoints.front());
     }
     return std::move(node);
   }

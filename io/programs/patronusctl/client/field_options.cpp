@@ -32,7 +32,7 @@ picojson::value value_given(const std::string& option, const contract::Schema& s
   if (schema.is_nullable && ascii_lower(trimmed(text)) == "none") return {};
   if (schema.type == contract::Type::kText) return picojson::value(text);
   if (const std::optional<int64_t> number = exact_number(trimmed(text))) return picojson::value(*number);
-  throw Stop{kUsage, option + " '" + text + "' is no whole number"};
+  throw Stop{kUsage, "invalid " + option + " '" + text + "': expected an integer"};
 }
 
 }  // namespace
@@ -79,7 +79,7 @@ picojson::value size_given(const std::string& what, const std::string& text) {
     return picojson::value(static_cast<int64_t>(*bytes));
   if (const int64_t bytes = exact_number(trimmed(text)).value_or(-1); bytes >= 0)
     return picojson::value(bytes);
-  throw Stop{kUsage, what + " '" + text + "' is no size; use for example 64MiB or 2GB, or none"};
+  throw Stop{kUsage, "invalid " + what + " '" + text + "': expected a size such as 64MiB or 2GB, or none"};
 }
 
 }  // namespace patronus::ctl

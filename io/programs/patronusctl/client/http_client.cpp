@@ -17,12 +17,12 @@ constexpr std::chrono::seconds kConnectPatience{3};
 
 // Puts the error in words for an operator.
 HttpReply with_plain_error(HttpReply reply) {
-  if (reply.failure == curl::Failure::kBodyRefused) reply.error = "the response is too long";
+  if (reply.failure == curl::Failure::kBodyRefused) reply.error = "the response is too large";
   if (reply.failure == curl::Failure::kGivenUp)
     reply.error = "the connection timed out after " + std::to_string(kConnectPatience.count()) + " s";
   if (reply.failure == curl::Failure::kUnverified && reply.error.find("revoked") == std::string::npos)
-    reply.error += "; --ca FILE names the authority to trust, such as tls/ca.crt";
-  if (reply.certificate_expired) reply.error = "its certificate has expired";
+    reply.error += "; use --ca FILE to specify a trusted CA, such as tls/ca.crt";
+  if (reply.certificate_expired) reply.error = "the server certificate has expired";
   return reply;
 }
 
@@ -44,7 +44,7 @@ Result<> check_origin(const Question& request, const HttpReply& reply) {
   const bool has_fields = reply.status <= 202 && request.response != nullptr &&
                           !contract::certain_fields(*request.response).empty();
   if (has_fields) return contract::check_response(reply.body, *request.response);
-  return reply.header("x-patronus-node").empty() ? Error::invalid("lacks the header X-Patronus-Node")
+  return reply.header("x-patronus-node").empty() ? Error::invalid("is missing the X-Patronus-Node header")
                                                  : Result<>();
 }
 

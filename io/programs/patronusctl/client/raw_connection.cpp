@@ -32,11 +32,11 @@ RawConnection::RawConnection(const Options& options)
 }
 
 void RawConnection::check(curl::Failure failure) const {
-  if (failure == curl::Failure::kNoLibrary) throw Stop{kError, "libcurl can't be used"};
-  if (failure == curl::Failure::kBroken) throw Stop{kError, name_ + " has closed the connection"};
+  if (failure == curl::Failure::kNoLibrary) throw Stop{kError, "libcurl is unavailable"};
+  if (failure == curl::Failure::kBroken) throw Stop{kError, name_ + " closed the connection"};
   if (failure == curl::Failure::kTimedOut)
-    throw Stop{kError, name_ + " does not answer in time; --timeout gives it longer"};
-  if (failure != curl::Failure::kNone) throw Stop{kError, name_ + " does not answer: " + stream_.error()};
+    throw Stop{kError, name_ + " did not respond in time; use --timeout to wait longer"};
+  if (failure != curl::Failure::kNone) throw Stop{kError, name_ + " is unreachable: " + stream_.error()};
 }
 
 }  // namespace patronus::ctl

@@ -43,13 +43,13 @@ std::optional<StoredSession> load_session() {
 
 Result<> store_session(const StoredSession& session) {
   const std::string path = session_path();
-  if (path.empty())
-    return Error::failed("there is nowhere to keep a session: HOME is not set; use --token instead");
+  if (path.empty()) return Error::failed("cannot save the session: HOME is not set; use --token instead");
   const std::filesystem::path directory = std::filesystem::path(path).parent_path();
   std::error_code error;
   std::filesystem::create_directories(directory.parent_path(), error);
   if (error)
-    return Error::failed("'" + directory.parent_path().string() + "' can't be made: " + error.message());
+    return Error::failed("cannot create directory '" + directory.parent_path().string() +
+                         "': " + error.message());
   TRY(make_directory(directory.string()));
   return write_file(path, contract::to_json(session) + "\n", kPrivate, IfThere::kReplace);
 }

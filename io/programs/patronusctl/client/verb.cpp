@@ -93,8 +93,8 @@ Verb Verb::add_diagnostic(std::string_view name, std::string_view about, const A
   };
   return add(name, about, with_secret, options)
       .with({{"--cluster-secret-file", file,
-              "a file with the cluster secret, to use instead of a login [PATRONUS_CLUSTER_SECRET, or that "
-              "of this machine's node]"}});
+              "authenticate with this cluster secret file instead of a login [PATRONUS_CLUSTER_SECRET, or "
+              "the local node's secret]"}});
 }
 
 }  // namespace patronus::ctl

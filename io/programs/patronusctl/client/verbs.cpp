@@ -13,8 +13,8 @@
 namespace patronus::ctl {
 
 std::string how_to_see_more(bool has_leader) {
-  if (has_leader) return "patronusctl login";
-  return "a login needs a leader, so run this as root on a node's machine, or with --cluster-secret-file "
+  if (has_leader) return "run patronusctl login";
+  return "logging in requires a leader, so run this command as root on a node, or with --cluster-secret-file "
          "FILE";
 }
 
@@ -40,7 +40,7 @@ void print_stake(Cluster& cluster, const char* when) {
     if (node.healthy && !node.draining) ++well;
   }
   print_line(std::string(when) + ": leader " + shown(status->leader) + ", " + shown(well) + " of " +
-             shown(members) + " nodes take part, quorum " + shown(status->quorum) + ", failure tolerance " +
+             shown(members) + " nodes are serving, quorum " + shown(status->quorum) + ", failure tolerance " +
              shown(status->failure_tolerance));
 }
 
@@ -50,7 +50,7 @@ bool person_agrees(const std::string& step) {
   std::string said;
   std::getline(std::cin, said);
   if (said == "yes") return true;
-  print_error("nothing was done");
+  print_error("aborted; nothing was changed");
   return false;
 }
 
