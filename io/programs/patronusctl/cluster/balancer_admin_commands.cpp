@@ -46,15 +46,15 @@ std::string balancer_state(const contract::BalancerView& one) {
 
 std::string balancer_certificate(const contract::BalancerView& one) {
   if (!one.certificate) return "-";
-  return std::string(one.certificate_current == true ? "current" : "outdated") + ", until " +
+  return std::string(one.certificate_current == true ? "current" : "outdated") + ", valid until " +
          rfc3339(one.certificate->not_after.unix_ms).substr(0, std::string_view("2030-01-31").size()) +
-         ", by " + one.certificate->issuer;
+         ", issued by " + one.certificate->issuer;
 }
 
 Rows front_rows(const contract::BalancerList& list) {
   return {{"host", shown(list.host)},
-          {"other names", shown(list.names)},
-          {"virtual address", shown(list.virtual_address)}};
+          {"additional names", shown(list.names)},
+          {"virtual IP address", shown(list.virtual_address)}};
 }
 
 int list_balancers(Cluster& cluster) {
@@ -62,14 +62,15 @@ int list_balancers(Cluster& cluster) {
   if (cluster.format() == Format::kJson) return tell(cluster, list, "");
   print_rows(front_rows(*list));
   print_line("");
-  if (list->items.empty()) return tell(cluster, list, "no load balancer is enrolled or checks this cluster");
+  if (list->items.empty())
+    return tell(cluster, list, "no load balancers are enrolled or health-checking this cluster");
   Table rows;
   for (const contract::BalancerView& one : list->items) {
     rows.push_back({one.name, one.address, shown(one.node), balancer_state(one), shown(one.checks),
                     shown(one.ready_nodes), list->virtual_address.empty() ? "-" : shown(one.holds_address),
                     balancer_certificate(one)});
   }
-  print_table({"BALANCER", "ADDRESS", "NODE", "STATE", "CHECKS", "READY", "HOLDS", "CERTIFICATE"}, rows);
+  print_table({"BALANCER", "ADDRESS", "NODE", "STATE", "CHECKS", "READY", "VIRTUAL IP", "CERTIFICATE"}, rows);
   for (const contract::BalancerView& one : list->items) {
     if (!one.error.empty()) print_line(one.name + ": " + one.error);
   }
@@ -79,25 +80,25 @@ int list_balancers(Cluster& cluster) {
 int change_front(Cluster& cluster, const contract::BalancerSettingsChange& change) {
   const auto list = call(cluster, to(contract::kChangeBalancerSettings).with(change).repeatable());
   if (std::ranges::none_of(list->items, &contract::BalancerView::enrolled))
-    print_warning("no load balancer is enrolled, so none follows these settings yet");
+    print_warning("no load balancers are enrolled, so these settings have no effect yet");
   if (!list->uncovered_names.empty() && !list->acme) {
-    print_warning("the load balancers' certificate is not for " + shown(list->uncovered_names) +
-                  "; give them another with patronusctl balancer certificate set");
+    print_warning("the load balancers' certificate does not cover " + shown(list->uncovered_names) +
+                  "; replace it with patronusctl balancer certificate set");
   }
   return tell_rows(cluster, list, front_rows(*list));
 }
 
 int set_front(Cluster& cluster, const FrontGiven& given) {
   if (!given.host && given.names.empty() && !given.virtual_address)
-    throw Stop{kUsage, "say what to set: --host, --name or --virtual-address"};
+    throw Stop{kUsage, "nothing to set; specify --host, --name or --virtual-address"};
   // A script's variable may be empty by mistake.
   if (trimmed(given.host.value_or("-")).empty() || trimmed(given.virtual_address.value_or("-")).empty())
-    throw Stop{kUsage, "a value is empty; patronusctl balancer unset removes a setting"};
+    throw Stop{kUsage, "empty value; to remove a setting, use patronusctl balancer unset"};
   if (given.virtual_address) {
     const std::string present = call(cluster, to(contract::kListBalancers))->virtual_address;
     const bool replaces = !present.empty() && present != trimmed(*given.virtual_address);
-    if (replaces &&
-        !may_go_on(cluster, "replace the virtual address " + present + ", although clients may use it"))
+    if (replaces && !may_go_on(cluster, "replace the virtual IP address " + present +
+                                            ", which clients may still be using"))
       return kError;
   }
   contract::BalancerSettingsChange change{given.host, std::nullopt, given.virtual_address};
@@ -113,7 +114,7 @@ int set_front(Cluster& cluster, const FrontGiven& given) {
 
 int unset_front(Cluster& cluster, const FrontUnsetGiven& given) {
   if (!given.host && given.names.empty() && !given.virtual_address)
-    throw Stop{kUsage, "say what to unset: --host, --name NAME or --virtual-address"};
+    throw Stop{kUsage, "nothing to unset; specify --host, --name NAME or --virtual-address"};
   const auto present = call(cluster, to(contract::kListBalancers));
   contract::BalancerSettingsChange change;
   std::vector<std::string> lost;
@@ -125,10 +126,10 @@ int unset_front(Cluster& cluster, const FrontUnsetGiven& given) {
   for (const std::string& typed : given.names) {
     lost.push_back(ascii_lower(trimmed(typed)));
     if (std::erase(*change.names, lost.back()) == 0)
-      throw Stop{kError, "'" + typed + "' is not among the other names, which are: " + shown(present->names)};
+      throw Stop{kError, "'" + typed + "' is not one of the additional names: " + shown(present->names)};
   }
   if (lost.empty()) return tell_rows(cluster, present, front_rows(*present));
-  const std::string step = "take " + shown(lost) + " from the load balancers, although clients may use it";
+  const std::string step = "remove " + shown(lost) + " from the load balancers, which may disrupt clients";
   if (given.dry_run) return print_plan(cluster, step);
   return may_go_on(cluster, step) ? change_front(cluster, change) : kError;
 }
@@ -137,24 +138,27 @@ int remove_balancer(Cluster& cluster, const BalancerRemovalGiven& given) {
   const auto list = call(cluster, to(contract::kListBalancers));
   const auto found = std::ranges::find(list->items, given.name, &contract::BalancerView::name);
   if (found == list->items.end())
-    throw Stop{kError,
-               "there is no load balancer '" + given.name + "'; patronusctl balancer list shows them"};
+    throw Stop{kError, "load balancer '" + given.name + "' not found; see patronusctl balancer list"};
   if (!found->enrolled)
-    throw Stop{kError,
-               "load balancer " + given.name + " is not enrolled; it leaves the list when its HAProxy stops"};
-  std::string step = "remove the load balancer " + given.name;
+    throw Stop{kError, "load balancer " + given.name +
+                           " is not enrolled; it disappears from the list once its HAProxy is stopped"};
+  std::string step = "remove load balancer " + given.name;
   if (std::ranges::count(list->items, true, &contract::BalancerView::enrolled) == 1)
     step += ", which is the last one";
   else if (found->holds_address == true)
-    step += ", which holds the virtual address";
+    step += ", which holds the virtual IP address";
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kRemoveBalancer, given.name));
-  std::string done = "load balancer " + given.name + " is removed";
+  std::string done = "removed load balancer " + given.name;
   if (list->acme) {
-    done += "; it knows the key of the shared certificate, so the others obtain another one";
+    done +=
+        "; it has the shared certificate's private key, so the other load balancers will obtain a new "
+        "certificate";
   } else if (list->certificate) {
-    done += "; it knows the key of the shared certificate, so replace that if you don't trust its machine";
+    done +=
+        "; it has the shared certificate's private key, so replace the certificate if you don't trust that "
+        "machine";
   }
   return print_done(cluster, "removed", done);
 }
@@ -164,38 +168,40 @@ int remove_balancer(Cluster& cluster, const BalancerRemovalGiven& given) {
 void add_balancer_admin_commands(const Verb& top) {
   const Verb balancer = top.group("balancer");
   balancer.add_diagnostic("list",
-                          "The cluster's load balancers: which are up, how many ready nodes each sees, which "
-                          "holds the virtual address, and which certificate each shows.",
+                          "List the load balancers with their state, ready node count and certificate, and "
+                          "show which one holds the virtual IP address.",
                           list_balancers);
 
   auto& wanted = top.keep<FrontGiven>();
   balancer.add(
-      "set", "Sets what all enrolled load balancers share. They follow within seconds.", {set_front, wanted},
+      "set", "Change the settings shared by all enrolled load balancers. Changes take effect within seconds.",
+      {set_front, wanted},
       {{"--host", wanted.host,
-        "the name that clients use, such as dashboard.example.org; it also determines the setting "
-        "public_url"},
-       Option("--name", wanted.names, "adds another name or address that clients use; may be repeated")
+        "public host name, such as dashboard.example.org; also determines the public_url setting"},
+       Option("--name", wanted.names, "additional name or address used by clients; may be repeated")
            .repeated()
            .with_commas(),
        {"--virtual-address", wanted.virtual_address,
-        "an unused address that moves between the load balancers: 192.0.2.10 or 192.0.2.10/24"}});
+        "unused IP address that fails over between the load balancers, such as 192.0.2.10 or "
+        "192.0.2.10/24"}});
 
   auto& unwanted = top.keep<FrontUnsetGiven>();
-  balancer.add(
-      "unset", "Removes settings that the load balancers share.", {unset_front, unwanted},
-      {{"--host", unwanted.host, "remove the name that clients use"},
-       Option("--name", unwanted.names, "remove this additional name; may be repeated")
-           .repeated()
-           .with_commas(),
-       {"--virtual-address", unwanted.virtual_address, "remove the virtual address from all load balancers"},
-       {"--dry-run", unwanted.dry_run, "says what would be removed"}});
+  balancer.add("unset", "Remove shared load balancer settings.", {unset_front, unwanted},
+               {{"--host", unwanted.host, "remove the public host name"},
+                Option("--name", unwanted.names, "remove this additional name; may be repeated")
+                    .repeated()
+                    .with_commas(),
+                {"--virtual-address", unwanted.virtual_address,
+                 "remove the virtual IP address from all load balancers"},
+                {"--dry-run", unwanted.dry_run, "show what would be removed"}});
 
   auto& removed = top.keep<BalancerRemovalGiven>();
-  balancer.add("remove",
-               "Removes an enrolled load balancer. The cluster gives it no certificate or key again.",
-               {remove_balancer, removed},
-               {{"NAME", removed.name, "as patronusctl balancer list shows it"},
-                {"--dry-run", removed.dry_run, "says what would be removed"}});
+  balancer.add(
+      "remove",
+      "Remove an enrolled load balancer. It no longer receives certificates or keys from the cluster.",
+      {remove_balancer, removed},
+      {{"NAME", removed.name, "name as shown by patronusctl balancer list"},
+       {"--dry-run", removed.dry_run, "show what would be removed"}});
 }
 
 }  // namespace patronus::ctl

@@ -48,7 +48,7 @@ struct AcmeGiven {
 
 Duration certificate_patience(const std::string& typed) {
   const std::optional<Duration> patience = parse_duration(typed);
-  if (!patience) throw Stop{kUsage, "--wait '" + typed + "' is no duration such as 30s or 5m"};
+  if (!patience) throw Stop{kUsage, "invalid --wait '" + typed + "': expected a duration such as 30s or 5m"};
   return *patience;
 }
 
@@ -71,18 +71,18 @@ int print_shared_certificate(const Cluster& cluster, const Answer<BalancerList>&
             {"issuer", one->issuer},
             {"valid until", shown(one->not_after)},
             {"fingerprint", one->fingerprint},
-            {"shown by", shown(balancers_showing(*list, true, {BalancerState::kUp}))}};
-    if (!list->uncovered_names.empty()) rows.emplace_back("not for", shown(list->uncovered_names));
+            {"served by", shown(balancers_showing(*list, true, {BalancerState::kUp}))}};
+    if (!list->uncovered_names.empty()) rows.emplace_back("does not cover", shown(list->uncovered_names));
     const auto others =
         balancers_showing(*list, false, {BalancerState::kUp, BalancerState::kUnknown, BalancerState::kDown});
-    if (!others.empty()) rows.emplace_back("not yet by", shown(others));
+    if (!others.empty()) rows.emplace_back("pending on", shown(others));
   } else {
-    rows = {{"certificate", "none is shared; each load balancer shows its own, which the cluster signs"}};
+    rows = {{"certificate", "not shared; each load balancer serves its own cluster-signed certificate"}};
   }
   if (const auto& acme = list->acme) {
-    rows.emplace_back("renewed by", "ACME at " + acme->directory + ", for " + acme->email);
+    rows.emplace_back("renewed by", "ACME at " + acme->directory + ", account " + acme->email);
     rows.emplace_back("challenge",
-                      acme->dns_provider.empty() ? "HTTP-01" : "DNS-01, by " + acme->dns_provider);
+                      acme->dns_provider.empty() ? "HTTP-01" : "DNS-01 via " + acme->dns_provider);
     if (!acme->renewing.empty()) rows.emplace_back("being obtained by", acme->renewing);
     if (!acme->error.empty())
       rows.insert(rows.end(), {{"last error", acme->error}, {"next attempt", shown(acme->retry_at)}});
@@ -96,15 +96,16 @@ int print_shared_certificate(const Cluster& cluster, const Answer<BalancerList>&
 std::string awaited_of_balancers(const BalancerList& list) {
   if (list.acme && list.acme->due) {
     return list.acme->renewing.empty() ? "a load balancer to order the certificate"
-                                       : list.acme->renewing + " to get the certificate from the authority";
+                                       : list.acme->renewing + " to obtain the certificate from the CA";
   }
   const auto late = balancers_showing(list, false, {BalancerState::kUp, BalancerState::kUnknown});
-  return late.empty() ? "" : shown(late) + " to show the certificate";
+  return late.empty() ? "" : shown(late) + " to serve the certificate";
 }
 
 int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Duration patience) {
   if (std::ranges::none_of(list->items, &contract::BalancerView::enrolled)) {
-    print_warning("no load balancer is enrolled yet; patronusctl balancer setup does that on its machine");
+    print_warning(
+        "no load balancers are enrolled yet; to enrol one, run patronusctl balancer setup on its machine");
     patience = {};
   }
   const auto end = std::chrono::steady_clock::now() + patience;
@@ -112,13 +113,13 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
   for (std::string awaited = awaited_of_balancers(*list); patience > Duration{} && !awaited.empty();
        awaited = awaited_of_balancers(*list)) {
     if (list->acme && list->acme->due && !list->acme->error.empty()) {
-      throw Stop{kError, "no certificate was obtained: " + list->acme->error + "\nThe next attempt is at " +
-                             shown(list->acme->retry_at) + ", or when you run this command again."};
+      throw Stop{kError, "failed to obtain a certificate: " + list->acme->error +
+                             "\nThe next attempt is at " + shown(list->acme->retry_at) +
+                             ", or when you run this command again."};
     }
     if (std::chrono::steady_clock::now() >= end) {
       throw Stop{kDegraded, "still waiting for " + awaited +
-                                "; the load balancers go on by themselves, and patronusctl doctor says what "
-                                "is wrong"};
+                                "; the load balancers keep retrying; run patronusctl doctor for details"};
     }
     if (std::exchange(told, awaited) != awaited && cluster.format() == Format::kTable) {
       print_line("waiting for " + awaited);
@@ -131,10 +132,9 @@ int await_shared_certificate(Cluster& cluster, Answer<BalancerList> list, Durati
   }
   print_shared_certificate(cluster, list);
   if (patience == Duration{} || !list->acme || list->acme->error.empty()) return kOk;
-  throw Stop{kDegraded,
-             "the certificate is not for " + shown(list->uncovered_names) +
-                 ". The load balancers try again by themselves. If you don't need a name, remove it "
-                 "with patronusctl balancer unset --name NAME"};
+  throw Stop{kDegraded, "the certificate does not cover " + shown(list->uncovered_names) +
+                            ". The load balancers will retry automatically. If you don't need a name, remove "
+                            "it with patronusctl balancer unset --name NAME"};
 }
 
 int set_shared_certificate(Cluster& cluster, const ChainGiven& given) {
@@ -147,27 +147,27 @@ int set_shared_certificate(Cluster& cluster, const ChainGiven& given) {
   if (has_key(chain) && !has_key(key)) std::swap(chain, key);
   const tls::Served served = or_stop(tls::check_served(chain, key, wall_now_ms() / 1000));
   if (served.key.size() > limits::kSharedKeyBytesMax || served.chain.size() > limits::kSharedChainBytesMax)
-    throw Stop{kError, "the key or the chain is too large: RSA keys may have 4,096 bits, and chains 11 KiB"};
+    throw Stop{kError,
+               "the key or chain is too large: the limits are 4,096 bits for RSA keys and 11 KiB for chains"};
   const auto certificates = or_stop(tls::parse_certificates(served.chain));
   const tls::CertificateInfo first = tls::describe(certificates.front().get());
   if (certificates.size() == 1 && first.issuer != first.subject)
     print_warning(
-        "the chain lacks the certificate of its issuer, which many clients need; of certbot's files, use "
+        "the chain is missing the issuer's certificate, which many clients require; with certbot, use "
         "fullchain.pem");
   const auto before = attempt(cluster, to(contract::kListBalancers));
   auto list =
       call(cluster, to(contract::kPutSharedCertificate).with({served.chain, served.key}).repeatable());
-  if (before->acme) print_warning("the load balancers don't use ACME any more");
+  if (before->acme) print_warning("the load balancers no longer use ACME");
   return await_shared_certificate(cluster, std::move(list), patience);
 }
 
 // --yes is no agreement, since scripts pass it to every command.
 void agree_to_acme_terms(const Cluster& cluster, contract::AcmeWanted& wanted) {
   if (wanted.agree_terms) return;
-  const std::string terms =
-      wanted.directory == kLetsEncrypt
-          ? "the terms of service of Let's Encrypt (https://letsencrypt.org/repository/)"
-          : "the terms of service of the authority at " + wanted.directory;
+  const std::string terms = wanted.directory == kLetsEncrypt
+                                ? "the Let's Encrypt terms of service (https://letsencrypt.org/repository/)"
+                                : "the terms of service of the CA at " + wanted.directory;
   if (cluster.format() != Format::kTable || ::isatty(STDIN_FILENO) != 1)
     throw Stop{kUsage, "add --agree-terms if you accept " + terms};
   if (!person_agrees("accept " + terms)) throw Stop{kError};
@@ -193,7 +193,7 @@ std::vector<std::string> read_dns_settings(const std::string& file) {
                                     : value.find(" #") == std::string_view::npos;
     if (sign == std::string_view::npos || !is_clear) {
       throw Stop{kUsage, "line " + shown(number) + " of '" + file +
-                             "' is invalid: expected NAME=VALUE on one line, without a comment after it"};
+                             "' is invalid: expected NAME=VALUE on a single line with no trailing comment"};
     }
     if (is_quoted) value = value.substr(1, value.size() - 2);
     settings.push_back(std::string(trimmed(line.substr(0, sign))).append("=").append(value));
@@ -215,7 +215,7 @@ int use_acme(Cluster& cluster, const AcmeGiven& given) {
         trimmed(plain_text(content_of(read_input(given.eab_key_file, limits::kAcmeUrlBytesMax), "", kUsage)));
   const auto present = call(cluster, to(contract::kListBalancers));
   if (!present->acme && wanted.email.empty())
-    throw Stop{kUsage, "the load balancers don't use ACME yet, so --email ADDRESS is required"};
+    throw Stop{kUsage, "ACME is not configured yet, so --email ADDRESS is required"};
   if (!present->acme && wanted.directory.empty()) wanted.directory = kLetsEncrypt;
   if (!wanted.directory.empty() && (!present->acme || wanted.directory != present->acme->directory))
     agree_to_acme_terms(cluster, wanted);
@@ -229,14 +229,15 @@ int show_shared_certificate(Cluster& cluster) {
 
 int unset_shared_certificate(Cluster& cluster, const bool& dry_run) {
   const auto present = call(cluster, to(contract::kListBalancers));
-  if (!present->certificate && !present->acme) throw Stop{kError, "the load balancers share no certificate"};
+  if (!present->certificate && !present->acme) throw Stop{kError, "no shared certificate is configured"};
   const std::string step = std::string("delete the load balancers' shared certificate") +
-                           (present->acme ? " and turn ACME off" : "") +
-                           "; clients then need the cluster's authority";
+                           (present->acme ? " and disable ACME" : "") +
+                           "; clients must then trust the cluster CA";
   if (dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kDeleteSharedCertificate));
-  return print_done(cluster, "deleted", "each load balancer shows its own certificate again");
+  return print_done(cluster, "deleted",
+                    "deleted the shared certificate; each load balancer now serves its own");
 }
 
 }  // namespace
@@ -244,53 +245,56 @@ int unset_shared_certificate(Cluster& cluster, const bool& dry_run) {
 void add_balancer_certificate_commands(const Verb& top) {
   const Verb certificate =
       top.group("balancer")
-          .group("certificate", "The HTTPS certificate that all enrolled load balancers present to clients.");
-  constexpr const char* kAboutWait = "how long to wait until the load balancers show it; 0: not at all";
+          .group("certificate", "Manage the HTTPS certificate served by all enrolled load balancers.");
+  constexpr const char* kAboutWait =
+      "how long to wait for the load balancers to serve the certificate; 0 to skip waiting";
 
   auto& acme = top.keep<AcmeGiven>();
   certificate.add(
       "acme",
-      "Lets the load balancers obtain a certificate for their host names from Let's Encrypt or another "
-      "authority, and renew it. Without --dns, the names must lead to their port 80. What you leave out "
-      "stays as it is.",
+      "Obtain and automatically renew a certificate for the load balancers' host names from Let's Encrypt or "
+      "another CA. Without --dns, the load balancers must be reachable on port 80 under those names. Omitted "
+      "options keep their current values.",
       {use_acme, acme},
-      {{"--email", acme.wanted.email, "the email address of the ACME account; required the first time"},
-       {"--directory", acme.wanted.directory, "URL of the authority's ACME directory [Let's Encrypt's]"},
-       {"--acme-ca", acme.ca_file, "the CA file that verifies the ACME server [the system's CAs]"},
+      {{"--email", acme.wanted.email, "email address for the ACME account; required the first time"},
+       {"--directory", acme.wanted.directory, "URL of the CA's ACME directory [Let's Encrypt]"},
+       {"--acme-ca", acme.ca_file, "CA file used to verify the ACME server [the system CAs]"},
        Option("--dns", acme.wanted.dns_provider,
-              "prove the names by DNS-01, with this DNS provider of lego, such as route53; see lego dnshelp"),
+              "use the DNS-01 challenge with this lego DNS provider, such as route53; see lego dnshelp"),
        Option("--dns-settings", acme.dns_file,
-              "a file with the provider's credentials, as lines of NAME=VALUE")
+              "file containing the provider's credentials as NAME=VALUE lines")
            .needs("--dns"),
-       Option("--dns-resolver", acme.wanted.dns_resolvers,
-              "a name server that sees the public zone; may be repeated [those of each load balancer]")
+       Option(
+           "--dns-resolver", acme.wanted.dns_resolvers,
+           "name server that resolves the public zone; may be repeated [each load balancer's own resolvers]")
            .repeated()
            .needs("--dns"),
-       Option("--http", acme.uses_http, "prove the names by HTTP-01 again").excludes("--dns"),
-       {"--eab-kid", acme.wanted.eab_kid, "the key id, if the authority requires external account binding"},
-       Option("--eab-key-file", acme.eab_key_file, "a file with the HMAC key of that binding")
+       Option("--http", acme.uses_http, "switch back to the HTTP-01 challenge").excludes("--dns"),
+       {"--eab-kid", acme.wanted.eab_kid, "key id, if the CA requires external account binding"},
+       Option("--eab-key-file", acme.eab_key_file,
+              "file containing the HMAC key for external account binding")
            .needs("--eab-kid"),
-       {"--agree-terms", acme.wanted.agree_terms, "you accept the authority's terms of service"},
-       {"--renew", acme.wanted.renew, "renew the certificate now, even if it doesn't expire soon"},
+       {"--agree-terms", acme.wanted.agree_terms, "accept the CA's terms of service"},
+       {"--renew", acme.wanted.renew, "renew the certificate now, even if it is not close to expiry"},
        Option("--wait", acme.wait, kAboutWait).with_default()});
 
   auto& files = top.keep<ChainGiven>();
-  certificate.add("set", "Gives all load balancers a certificate of your own, and turns ACME off.",
+  certificate.add("set", "Install your own certificate on all load balancers and disable ACME.",
                   {set_shared_certificate, files},
-                  {{"CHAIN", files.chain, "file of the certificate and its issuers, such as fullchain.pem"},
-                   {"KEY", files.key, "file of its private key, such as privkey.pem"},
+                  {{"CHAIN", files.chain, "certificate chain file, such as fullchain.pem"},
+                   {"KEY", files.key, "private key file, such as privkey.pem"},
                    Option("--wait", files.wait, kAboutWait).with_default()});
 
   certificate.add_diagnostic(
-      "show", "Shows the shared certificate, which load balancers use it, and how it is renewed.",
+      "show", "Show the shared certificate, which load balancers use it, and how it is renewed.",
       show_shared_certificate);
 
   auto& dry_run = top.keep<bool>();
   certificate.add("unset",
-                  "Deletes the shared certificate and turns ACME off. Each load balancer then uses its own "
-                  "certificate, which the cluster signs.",
+                  "Delete the shared certificate and disable ACME. Each load balancer then serves its own "
+                  "cluster-signed certificate.",
                   {unset_shared_certificate, dry_run},
-                  {{"--dry-run", dry_run, "says what would be deleted"}});
+                  {{"--dry-run", dry_run, "show what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

@@ -56,28 +56,27 @@ int bench_disk(const std::string& directory, Format format) {
               {"max", ms_text(times.back())}});
   const std::string timeout =
       "the default election timeout of " + format_duration(default_election_timeout());
-  print_line(is_fast
-                 ? "fast enough for " + timeout
-                 : "too slow for " + timeout + ": 99 of 100 appends should take at most " +
-                       format_duration(slow_append()) + "; use a faster disk, or one with less other load");
+  print_line(is_fast ? "fast enough for " + timeout
+                     : "too slow for " + timeout + ": 99% of appends should take at most " +
+                           format_duration(slow_append()) + "; use a faster or less busy disk");
   return is_fast ? kOk : kDegraded;
 }
 
 }  // namespace
 
 void add_bench_commands(const Verb& top) {
-  const Verb bench = top.group("bench", "Measures whether a machine is fast enough for a node.");
+  const Verb bench = top.group("bench", "Check whether a machine is fast enough to run a node.");
   auto& directory = top.keep<std::string>();
   directory = ".";
-  bench.add("disk",
-            "Measures how long a small durable append takes, which every write waits for. Takes up to about "
-            "ten seconds, and slows down a node on the same disk meanwhile. Exit code 3 if the disk is too "
-            "slow for the default timeouts.",
-            {bench_disk, directory},
-            {Option("DIRECTORY", directory,
-                    "a directory on the disk to measure, such as a node's PATRONUS_DATA_DIR")
-                 .required(false)
-                 .with_default()});
+  bench.add(
+      "disk",
+      "Measure the latency of small durable appends, which every write depends on. Runs for up to about ten "
+      "seconds and slows down any node on the same disk. Exit code 3 if the disk is too slow for the default "
+      "timeouts.",
+      {bench_disk, directory},
+      {Option("DIRECTORY", directory, "directory on the disk to measure, such as a node's PATRONUS_DATA_DIR")
+           .required(false)
+           .with_default()});
 }
 
 }  // namespace patronus::ctl

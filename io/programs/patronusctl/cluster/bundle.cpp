@@ -69,7 +69,7 @@ void write_bundle(const std::string& path, Cluster& cluster, const std::vector<f
   const auto nodes = static_cast<size_t>(std::ranges::count_if(examined, answers));
   if (nodes > 0 && complete == examined.end())
     throw Stop{kNotAllowed,
-               "a bundle needs a login or the cluster secret; run patronusctl login, or add "
+               "creating a bundle requires a login or the cluster secret; run patronusctl login, or add "
                "--cluster-secret-file FILE"};
   utsname system{};
   ::uname(&system);
@@ -90,8 +90,8 @@ void write_bundle(const std::string& path, Cluster& cluster, const std::vector<f
     add_bundled_settings(out, cluster, complete->status.value_or(contract::ClusterStatus{}));
   out.finish();
   or_stop(write_file(path, json_of({.body = text}).serialize(true), kPrivate, IfThere::kRefuse));
-  print_error("wrote '" + path + "' with the reports of " + counted(nodes, "node") +
-              ". It has addresses and the names of nodes, namespaces, applications and sites, but no "
+  print_error("wrote '" + path + "' with reports from " + counted(nodes, "node") +
+              ". It contains addresses and the names of nodes, namespaces, applications and sites, but no "
               "secrets, keys or values");
 }
 

@@ -56,9 +56,9 @@ HttpReply put_weight(Cluster& cluster, const std::string& id, uint64_t weight) {
 
 int set_node_weight(Cluster& cluster, const CanaryGiven& given) {
   return tell(cluster, successful(put_weight(cluster, given.node, given.weight)),
-              "node " + given.node + " has the weight " + shown(given.weight) +
-                  (given.weight == 0 ? ": within seconds, HAProxy sends its clients to the other nodes"
-                                     : " of 100: HAProxy shares new clients by the nodes' weights"));
+              "set the weight of node " + given.node + " to " + shown(given.weight) +
+                  (given.weight == 0 ? "; HAProxy will send its clients to the other nodes within seconds"
+                                     : " out of 100; HAProxy distributes new clients by weight"));
 }
 
 Answer<contract::NodeWithReport> look_at_node(Cluster& cluster, const std::string& id) {
@@ -116,13 +116,13 @@ class CanaryTrial {
 
   CanaryCheck check_state() {
     const auto node = look_at_node(cluster_, canary_);
-    if (node->diverged) return {"state", Comparison::kWorse, "it differs from the majority's"};
+    if (node->diverged) return {"state", Comparison::kWorse, "differs from the majority"};
     if (is_success(node) && !node->healthy)
-      return {"state", Comparison::kWorse, "the node is down or not heard"};
+      return {"state", Comparison::kWorse, "the node is down or unreachable"};
     const std::optional<Index> compared = node->report ? node->report->compared_index : std::nullopt;
     if (!compared || compared < began_at_)
-      return {"state", Comparison::kUnknown, "it was not compared with the others' in this time"};
-    return {"state", Comparison::kGood, "it equals the majority's at revision " + shown(compared)};
+      return {"state", Comparison::kUnknown, "not compared with the other nodes during the check"};
+    return {"state", Comparison::kGood, "matches the majority at revision " + shown(compared)};
   }
 
   std::vector<CanaryCheck> with_traffic(CanaryCheck state) {
@@ -131,7 +131,7 @@ class CanaryTrial {
     if (!own) {
       const bool has_restarted = !first_.at(canary_).process.empty() && !last.process.empty();
       return {{"errors", has_restarted ? Comparison::kWorse : Comparison::kUnknown,
-               has_restarted ? "the node has restarted" : "the node has not reported its requests"},
+               has_restarted ? "the node has restarted" : "the node has not reported request statistics"},
               std::move(state)};
     }
     std::vector<findings::Traffic> others;
@@ -173,25 +173,28 @@ void print_checks(const Cluster& cluster, const CanaryVerdict& verdict) {
   const auto& [id, overall, is_taken_out, checks] = verdict;
   Table rows;
   for (const CanaryCheck& one : checks) rows.push_back({one.name, comparison_name(one.result), one.text});
-  print_table({"CHECK", "RESULT", "WHAT WAS SEEN"}, rows);
-  if (overall == Comparison::kGood) return print_line("node " + id + " is as good as the others");
+  print_table({"CHECK", "RESULT", "DETAILS"}, rows);
+  if (overall == Comparison::kGood)
+    return print_line("node " + id + " is performing as well as the other nodes");
   if (overall == Comparison::kUnknown)
     return print_line("node " + id +
-                      " can't be judged yet; give it more clients, or check for longer with --for");
-  print_line("node " + id + " is worse than the others" + (is_taken_out ? ", so its weight is 0" : "") +
-             ". Give it the former program again; then: patronusctl node weight " + id + " 100");
+                      " cannot be evaluated yet; send it more traffic, or run a longer check with --for");
+  print_line("node " + id + " is performing worse than the other nodes" +
+             (is_taken_out ? ", so its weight was set to 0" : "") +
+             ". Roll it back to the previous release, then run patronusctl node weight " + id + " 100");
 }
 
 int check_canary(Cluster& cluster, const CanaryGiven& given) {
   const std::optional<Duration> duration = parse_duration(given.duration);
   if (!duration)
-    throw Stop{kUsage, "--for '" + given.duration + "' is not a duration; use for example 30s or 5m"};
+    throw Stop{kUsage, "invalid --for '" + given.duration + "': expected a duration such as 30s or 5m"};
   const auto found = look_at_node(cluster, given.node);
   if (found.status != 200) return explain(found);
   const Answer<contract::ClusterStatus> status(ask_past_canary(cluster, to(contract::kGetStatus)));
   if (!status->is_complete() || !status->healthy)
-    throw Stop{kNoQuorum, "the cluster has no leader, so no node can be judged; see patronusctl doctor"};
-  std::fprintf(stderr, "watching the nodes for %s, and until their states were compared\n",
+    throw Stop{kNoQuorum,
+               "cannot evaluate the node because the cluster has no leader; see patronusctl doctor"};
+  std::fprintf(stderr, "monitoring the nodes for at least %s, until their states have been compared\n",
                spell_duration(*duration).c_str());
   const std::vector<CanaryCheck> checks = CanaryTrial(cluster, given.node, *status).run(*duration);
   const Comparison overall = std::ranges::max(checks, {}, &CanaryCheck::result).result;
@@ -207,19 +210,19 @@ int check_canary(Cluster& cluster, const CanaryGiven& given) {
 
 void add_canary_commands(const Verb& top) {
   auto& given = top.keep<CanaryGiven>();
-  const Option node("NODE", given.node, "the node's id");
-  top.group("node").add(
-      "weight", "Sets a voter's share of the clients, which HAProxy follows. All nodes begin with 100.",
-      {set_node_weight, given},
-      {node, Option("WEIGHT", given.weight, "0 to 100").range(0, contract::kFullWeight)});
+  const Option node("NODE", given.node, "node id");
+  top.group("node").add("weight",
+                        "Set the share of clients that HAProxy sends to a voter. The default weight is 100.",
+                        {set_node_weight, given},
+                        {node, Option("WEIGHT", given.weight, "0 to 100").range(0, contract::kFullWeight)});
   top.group("upgrade").add(
       "check",
-      "Compares a node's errors, latency and state with the others'. If it is worse, its weight falls to 0, "
-      "and the exit code is 3. Exit code 1 if there were too few requests to compare.",
+      "Compare a node's errors, latency and state with those of the other nodes. If it performs worse, its "
+      "weight is set to 0 and the exit code is 3. Exit code 1 if there were too few requests to compare.",
       {check_canary, given},
       {node,
-       Option("--for", given.duration, "how long to watch").with_default(),
-       {"--dry-run", given.dry_run, "leaves the weight as it is"}});
+       Option("--for", given.duration, "how long to monitor the nodes").with_default(),
+       {"--dry-run", given.dry_run, "don't change the node's weight"}});
 }
 
 }  // namespace patronus::ctl

@@ -31,13 +31,14 @@ bool is_in_kubernetes(const Installation& all) { return all.status.ctl_command.s
 ChecklistItem nodes_item(const Installation& all) {
   const size_t voters = contract::count_voters(all.status.nodes);
   if (voters < kProductionVoters) {
-    return open_item((voters == 1 ? "one node votes" : "two nodes vote") + std::string(", so none may fail"),
+    return open_item((voters == 1 ? "only one voter" : "only two voters") +
+                         std::string(", so the cluster cannot tolerate a node failure"),
                      voters == 1 ? "patronusctl node invite --count 2" : "patronusctl node invite");
   }
   if (!all.status.healthy || contract::are_degraded(all.status.nodes, all.status.failure_tolerance))
     return open_item("not all nodes are healthy", "patronusctl doctor");
-  return done_item(std::to_string(voters) + " nodes vote, and " + shown(all.status.failure_tolerance) +
-                   " may fail");
+  return done_item(std::to_string(voters) + " voters; tolerates " + shown(all.status.failure_tolerance) +
+                   (all.status.failure_tolerance == 1U ? " node failure" : " node failures"));
 }
 
 ChecklistItem zones_item(const Installation& all) {
@@ -45,9 +46,11 @@ ChecklistItem zones_item(const Installation& all) {
   if (all.status.zone_tolerance > 0U) return done_item(sentence);
   if (is_in_kubernetes(all))
     return open_item(
-        "the pods are not in three zones, by the label topology.kubernetes.io/zone of their machines", "");
-  return open_item((sentence.empty() ? "it is not known which nodes may fail together" : sentence) +
-                       "; name three racks or data centres, on one node after the other",
+        "the pods are not spread across three zones, according to the topology.kubernetes.io/zone label of "
+        "their hosts",
+        "");
+  return open_item((sentence.empty() ? "the nodes' failure zones are unknown" : sentence) +
+                       "; assign the nodes to three racks or data centres, one node at a time",
                    "echo PATRONUS_ZONE=NAME >> /etc/patronus/patronusd.conf && systemctl restart patronusd");
 }
 
@@ -62,9 +65,10 @@ ChecklistItem failover_item(const Installation& all) {
       all.status.cluster_version < protocol::kFastFailover)
     return done_item("standard");
   if (const std::optional<std::string> doubt = findings::doubt_about_fast_failover(all.status))
-    return done_item("standard; fast is not recommended, because " + *doubt);
+    return done_item("standard; fast is not recommended because " + *doubt);
   return {"", true,
-          "standard; the links and disks allow fast, which replaces a dead machine in about a second",
+          "standard; the network and disks support fast failover, which recovers from a machine failure in "
+          "about a second",
           "patronusctl config set failover fast"};
 }
 
@@ -73,13 +77,14 @@ bool serves_clients(const contract::BalancerView& one) {
 }
 
 ChecklistItem balancers_item(const Installation& all) {
-  if (is_in_kubernetes(all)) return {"", std::nullopt, "in Kubernetes, a Service leads to the nodes", ""};
+  if (is_in_kubernetes(all))
+    return {"", std::nullopt, "in Kubernetes, a Service routes traffic to the nodes", ""};
   const contract::BalancerList& list = all.balancers;
   const auto serving = static_cast<size_t>(std::ranges::count_if(list.items, serves_clients));
   const auto failed = std::ranges::find_if(
       list.items, [](const contract::BalancerView& one) { return one.enrolled && !serves_clients(one); });
   if (failed != list.items.end())
-    return open_item("load balancer " + failed->name + " doesn't serve", "patronusctl balancer list");
+    return open_item("load balancer " + failed->name + " is not serving", "patronusctl balancer list");
   const auto is_blocked = [](const contract::Reach& reach) {
     return reach.state >= contract::ReachState::kUnreachable;
   };
@@ -87,58 +92,59 @@ ChecklistItem balancers_item(const Installation& all) {
     if (is_blocked(one.reach))
       return open_item("load balancer " + one.name + " is unreachable", "patronusctl doctor");
     if (!one.without_vrrp.empty())
-      return open_item("VRRP doesn't pass between all load balancers", "patronusctl doctor");
+      return open_item("VRRP is blocked between some load balancers", "patronusctl doctor");
   }
   if (is_blocked(list.address_reach))
-    return open_item("clients don't reach this cluster at " + list.virtual_address, "patronusctl doctor");
+    return open_item("clients cannot reach this cluster at " + list.virtual_address, "patronusctl doctor");
   if (serving < kProductionBalancers) {
     return open_item(
-        std::string(serving == 0 ? "no load balancer is known" : "there is only one load balancer") +
-            "; put one beside each node, with this command on its machine",
+        std::string(serving == 0 ? "no load balancers were found" : "there is only one load balancer") +
+            "; run this command on each node's machine to add one",
         list.host.empty() ? "patronusctl balancer setup --host NAME" : "patronusctl balancer setup");
   }
   const bool are_reached = std::ranges::all_of(list.items, [](const contract::BalancerView& one) {
     return one.reach.state == contract::ReachState::kReached;
   });
-  const std::string count =
-      std::to_string(serving) +
-      (are_reached ? " load balancers serve" : " load balancers run (not tested from another machine)");
+  const std::string count = std::to_string(serving) +
+                            (are_reached ? " load balancers are serving"
+                                         : " load balancers are running (not tested from another machine)");
   if (list.virtual_address.empty())
-    return done_item(count +
-                     "; they have no virtual address, so DNS or a TCP load balancer must lead to them");
+    return done_item(
+        count +
+        "; they have no virtual IP address, so DNS or a TCP load balancer must route clients to them");
   const auto holds = [](const contract::BalancerView& one) { return one.holds_address == true; };
   if (std::ranges::count_if(list.items, holds) != 1)
-    return open_item(count + ", but not exactly one has " + list.virtual_address,
+    return open_item(count + ", but " + list.virtual_address + " is not held by exactly one of them",
                      "patronusctl balancer list");
-  return done_item(count + ", and " + std::ranges::find_if(list.items, holds)->name + " has " +
+  return done_item(count + ", and " + std::ranges::find_if(list.items, holds)->name + " holds " +
                    list.virtual_address);
 }
 
 ChecklistItem certificate_item(const Installation& all) {
-  if (is_in_kubernetes(all)) return {"", std::nullopt, "in Kubernetes, an Ingress shows it", ""};
+  if (is_in_kubernetes(all))
+    return {"", std::nullopt, "in Kubernetes, an Ingress serves the certificate", ""};
   const contract::BalancerList& list = all.balancers;
   const char* acme = "patronusctl balancer certificate acme --email ADDRESS";
   const char* show = "patronusctl balancer certificate show";
-  if (list.acme && !list.acme->error.empty()) return open_item("ACME has failed: " + list.acme->error, show);
+  if (list.acme && !list.acme->error.empty()) return open_item("ACME failed: " + list.acme->error, show);
   if (!list.certificate) {
     const bool has_agents = std::ranges::any_of(list.items, &contract::BalancerView::enrolled);
     if (!has_agents && !list.items.empty())
-      return {"", std::nullopt, "the load balancers aren't enrolled, so their certificates are not known",
-              ""};
-    return open_item("the load balancers have no certificate that browsers trust", list.acme ? show : acme);
+      return {"", std::nullopt, "the load balancers aren't enrolled, so their certificates are unknown", ""};
+    return open_item("the load balancers have no browser-trusted certificate", list.acme ? show : acme);
   }
   if (list.certificate->not_after.unix_ms <= all.now_ms)
     return open_item("the certificate has expired", acme);
   if (!list.uncovered_names.empty())
-    return open_item("the certificate is not for " + shown(list.uncovered_names), acme);
+    return open_item("the certificate does not cover " + shown(list.uncovered_names), acme);
   for (const contract::BalancerView& one : list.items) {
     if (one.enrolled && one.certificate_current != true)
-      return open_item("load balancer " + one.name + " doesn't show the certificate",
+      return open_item("load balancer " + one.name + " is not serving the certificate",
                        "patronusctl balancer list");
   }
-  return done_item("from " + list.certificate->issuer + ", until " +
+  return done_item("issued by " + list.certificate->issuer + ", valid until " +
                    rfc3339_seconds(list.certificate->not_after.unix_ms / 1000) +
-                   (list.acme ? "; ACME renews it" : "; you renew it"));
+                   (list.acme ? "; renewed via ACME" : "; renewed manually"));
 }
 
 // Each node verifies by itself, so the latest verification of a target counts.
@@ -155,11 +161,12 @@ ChecklistItem backups_item(const Installation& all) {
     std::ranges::for_each(node.archives, note);
     if (node.archives.empty()) std::ranges::for_each(node.targets, note);
   }
-  if (latest.empty()) return open_item("there is no backup", "patronusctl backup set s3://BUCKET/PREFIX");
+  if (latest.empty())
+    return open_item("no backups are configured", "patronusctl backup set s3://BUCKET/PREFIX");
   std::vector<std::string> urls;
   for (const auto& [url, verified] : latest) {
     if (!verified.ok)
-      return open_item("the backup at " + url + " is not verified", "patronusctl backup verify");
+      return open_item("the backup at " + url + " has not been verified", "patronusctl backup verify");
     urls.push_back(url);
   }
   return done_item("verified at " + shown(urls));
@@ -169,16 +176,17 @@ ChecklistItem kit_item(const Installation& all) {
   const contract::KitStatus& kit = all.kit;
   const char* write = "patronusctl backup kit FILE";
   const char* drill = "patronusctl backup drill FILE";
-  if (kit.cluster_id.empty()) return {"", std::nullopt, "the nodes' release knows no recovery kit", ""};
+  if (kit.cluster_id.empty())
+    return {"", std::nullopt, "the nodes' release does not support recovery kits", ""};
   if (kit.made_at.unix_ms == 0) return open_item("there is no recovery kit", write);
   if (!kit.outdated.empty()) return open_item("the recovery kit is outdated: " + kit.outdated, write);
-  if (kit.drilled_at.unix_ms == 0) return open_item("no drill has restored the cluster from its kit", drill);
+  if (kit.drilled_at.unix_ms == 0) return open_item("the recovery kit has not been tested in a drill", drill);
   const std::string when = rfc3339_seconds(kit.drilled_at.unix_ms / 1000);
   if (all.now_ms - kit.drilled_at.unix_ms > in_ms(kDrillInterval))
     return open_item(
         "the last drill was at " + when + ", more than " + shown(kDrillInterval.count()) + " days ago",
         drill);
-  return done_item("a drill at " + when + " restored the cluster from its kit");
+  return done_item("a drill at " + when + " restored the cluster from its recovery kit");
 }
 
 ChecklistItem recovery_item(const Installation& all) {
@@ -189,20 +197,23 @@ ChecklistItem recovery_item(const Installation& all) {
 
 ChecklistItem notifications_item(const Installation& all) {
   if (all.notifications.needs_confirmation)
-    return open_item("this cluster was restored or forked, and sends nothing", "patronusctl notify resume");
+    return open_item("this cluster was restored or forked and is not sending notifications",
+                     "patronusctl notify resume");
   if (all.notifications.paused_until.unix_ms != 0)
     return open_item("notifications are paused", "patronusctl notify resume");
   std::vector<std::string> tested;
   for (const contract::NotifyTarget& target : all.notifications.targets) {
     const std::string test = "patronusctl notify test " + shell_quoted(target.name);
-    if (!target.error.empty()) return open_item("target " + target.name + " fails: " + target.error, test);
+    if (!target.error.empty())
+      return open_item("target " + target.name + " is failing: " + target.error, test);
     // It tells of no finding.
     if (target.kind == contract::NotifyKind::kHeartbeat) continue;
-    if (target.delivered_at.unix_ms == 0) return open_item("target " + target.name + " is not tested", test);
+    if (target.delivered_at.unix_ms == 0)
+      return open_item("target " + target.name + " has not been tested", test);
     tested.push_back(target.name);
   }
   if (tested.empty())
-    return open_item("nobody is told of a failure", "patronusctl notify add NAME URL --test");
+    return open_item("no failure notifications are configured", "patronusctl notify add NAME URL --test");
   return done_item("delivered to " + shown(tested));
 }
 
@@ -214,16 +225,16 @@ ChecklistItem second_factor_item(const Installation& all) {
       lacking.push_back(user.email);
   }
   if (("," + all.factor_roles + ",").find(",admin,") != std::string::npos)
-    return done_item("administrators need one");
+    return done_item("required for administrators");
   const std::string require = "patronusctl config set second_factor_roles admin" +
                               (all.factor_roles.empty() ? "" : "," + all.factor_roles);
-  if (lacking.empty()) return open_item("new administrators need none", require);
+  if (lacking.empty()) return open_item("not required for new administrators", require);
   if (lacking.size() > kNamedUsersMax) {
     lacking.resize(kNamedUsersMax);
     lacking.emplace_back("and others");
   }
-  return open_item("a password is enough for " + shown(lacking) +
-                       "; add a factor on the dashboard's page Access, and then require it",
+  return open_item("no second factor is set up for " + shown(lacking) +
+                       "; add one on the dashboard's Access page, then make it mandatory",
                    require);
 }
 
@@ -232,15 +243,14 @@ ChecklistItem authority_item(const Installation& all) {
   if (is_in_kubernetes(all))
     return {"", std::nullopt, "keep a copy of the cluster secret outside Kubernetes", ""};
   if (here.is_node && !here.authority.empty()) {
-    return open_item(
-        "the cluster's authority is on a node; copy it to your own machine, and then delete it here",
-        "scp -r " + shell_quoted(here.name + ":" + here.authority) + " .");
+    return open_item("the cluster CA is stored on a node; copy it to your own machine, then delete it here",
+                     "scp -r " + shell_quoted(here.name + ":" + here.authority) + " .");
   }
-  if (here.is_first_node) return done_item("its directory has been moved away from this node");
-  if (all.first_node == "") return done_item("the machine that created it is no longer a node");
+  if (here.is_first_node) return done_item("the CA directory has been moved off this node");
+  if (all.first_node == "") return done_item("the machine that created the CA is no longer a node");
   return {"", std::nullopt,
-          "only the machine of " + (all.first_node ? "node " + *all.first_node : "the first node") +
-              " shows whether it was moved away; run this there",
+          "run this command on " + (all.first_node ? "node " + *all.first_node : "the first node") +
+              " to check whether the CA has been moved off it",
           "patronusctl doctor --production"};
 }
 

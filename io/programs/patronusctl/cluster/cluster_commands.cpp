@@ -28,7 +28,7 @@ struct ClusterGiven {
 // The column says only whether writes survive the failure. The sentence below the table says how many nodes
 // may fail.
 std::string if_lost(const contract::NodeView& node) {
-  return node.if_lost == contract::IfLost::kStops ? "writes stop" : "writes go on";
+  return node.if_lost == contract::IfLost::kStops ? "writes stop" : "writes continue";
 }
 
 void print_nodes(const std::vector<contract::NodeView>& nodes) {
@@ -37,12 +37,12 @@ void print_nodes(const std::vector<contract::NodeView>& nodes) {
       std::ranges::any_of(nodes, [](const contract::NodeView& node) { return !node.zone.empty(); });
   for (const contract::NodeView& node : nodes) {
     const bool is_expected = node.state == "expected";
-    const std::string state = is_expected             ? "to join"
-                              : node.has_other_disk() ? "other disk"
+    const std::string state = is_expected             ? "not joined"
+                              : node.has_other_disk() ? "disk mismatch"
                               : node.diverged         ? "state differs"
                               : node.draining         ? "draining"
                               : node.link_down        ? "link down"
-                              : !node.healthy         ? "not heard"
+                              : !node.healthy         ? "unreachable"
                               : node.has_full_disk()  ? "disk full"
                               : node.awaits_vote()    ? "catching up"
                               : node.slow_network     ? "slow network"
@@ -64,23 +64,22 @@ void print_nodes(const std::vector<contract::NodeView>& nodes) {
 // Explains the status in a sentence.
 std::string verdict(const contract::ClusterStatus& status, int code) {
   if (status.writes == contract::WriteService::kDisksFull)
-    return "every write is refused: the disks of a majority of the nodes are full; free some space there";
+    return "writes are rejected because a majority of the nodes have full disks; free up disk space on them";
   if (code == kNoQuorum)
-    return "nobody can write: there is no leader that a majority of the nodes follows; see patronusctl "
-           "doctor";
+    return "writes are unavailable because there is no leader with a quorum; see patronusctl doctor";
   if (findings::is_quota_full(status.state_bytes.value_or(0), status.state_quota_bytes.value_or(0)))
-    return "the quota of the state is full, so writes that need more room are refused; see patronusctl "
+    return "the state quota is exhausted, so writes that need more space are rejected; see patronusctl "
            "doctor";
   const std::string spare = shown(status.failure_tolerance);
   if (!status.failure_tolerance)
-    return code == kDegraded ? "writes are served, but the cluster is degraded" : "writes are served";
+    return code == kDegraded ? "writes are available, but the cluster is degraded" : "writes are available";
   if (contract::count_voters(status.nodes) == 1)
-    return "writes are served by one node; if it fails, nobody can write";
-  if (spare == "0") return "writes are served, but the next failure stops them";
-  const std::string nodes = spare == "1" ? " node" : " nodes";
-  if (code == kOk) return "the cluster is healthy: writes are served, and " + spare + nodes + " may fail";
-  return "writes are served, and " + spare + " more" + nodes +
-         " may fail; some nodes are not healthy, see patronusctl doctor";
+    return "writes are available, but the only voter is a single point of failure";
+  if (spare == "0") return "writes are available, but the cluster cannot tolerate another node failure";
+  const std::string nodes = spare == "1" ? " node failure" : " node failures";
+  if (code == kOk) return "the cluster is healthy: it accepts writes and tolerates " + spare + nodes;
+  return "the cluster accepts writes and tolerates " + spare + " more" + nodes +
+         ", but some nodes are unhealthy; see patronusctl doctor";
 }
 
 int code_of(const contract::ClusterStatus& status) {
@@ -92,8 +91,8 @@ int code_of(const contract::ClusterStatus& status) {
 int explain_unknown(const Cluster& cluster) {
   print_error(
       cluster.is_refused()
-          ? "the token or session was refused, so the nodes are not shown; log in again, or replace the token"
-          : "these nodes show their health only after a login: patronusctl login");
+          ? "the token or session was rejected, so the nodes are not shown; log in again or replace the token"
+          : "you must be logged in to see the health of these nodes; run patronusctl login");
   return kNotAllowed;
 }
 
@@ -127,8 +126,8 @@ int show_status(Cluster& cluster) {
   print_line(verdict(status, code));
   if (const std::string zones = findings::zone_sentence(status); !zones.empty()) print_line(zones);
   for (const contract::ExportStatus& one : status.exports) {
-    print_line("the " + one.place + " had revision " + shown(one.revision) + ", " + shown(one.age_seconds) +
-               " s ago");
+    print_line("the " + one.place + " was at revision " + shown(one.revision) + " as of " +
+               shown(one.age_seconds) + " s ago");
   }
   return code;
 }
@@ -166,9 +165,9 @@ int set_draining(Cluster& cluster, const ClusterGiven& given, bool on) {
   const auto request = to(on ? contract::kDrainNode : contract::kUndrainNode).repeatable();
   tell(cluster, successful(cluster.ask_about(id, address, request)),
        "node " + id +
-           (on ? " drains: it serves its connected clients, takes no new clients and does not lead, until it "
-                 "is undrained or restarted"
-               : " takes part again"));
+           (on ? " is draining: it serves existing clients, but accepts no new ones and will not be leader "
+                 "until it is undrained or restarted"
+               : " is back in service"));
   return print_after(cluster, [&](const contract::ClusterStatus& status) {
     return status.node(id) == nullptr || status.node(id)->draining == on;
   });
@@ -178,11 +177,11 @@ int drain_node(Cluster& cluster, const ClusterGiven& given) { return set_drainin
 int undrain_node(Cluster& cluster, const ClusterGiven& given) { return set_draining(cluster, given, false); }
 
 int add_node(Cluster& cluster, const ClusterGiven& given) {
-  if (given.dry_run) return print_plan(cluster, "expect node " + given.node + " at " + given.address);
+  if (given.dry_run) return print_plan(cluster, "register node " + given.node + " at " + given.address);
   return tell(cluster, call(cluster, to(contract::kAddNode).with({given.node, given.address})),
-              "node " + given.node + " is expected at " + given.address +
+              "registered node " + given.node + " at " + given.address +
                   "; start it there with an empty data directory and a certificate for " + given.node +
-                  ", and `patronusctl node list` shows when it has a vote");
+                  "; `patronusctl node list` shows when it becomes a voter");
 }
 
 int remove_node(Cluster& cluster, const ClusterGiven& given) {
@@ -191,26 +190,25 @@ int remove_node(Cluster& cluster, const ClusterGiven& given) {
   const bool only_revokes = given.revoke && found.status == 404;
   if (found.status != 200 && !only_revokes) return explain(found);
   if (!only_revokes) print_stake(cluster, "before");
-  const std::string step =
-      only_revokes ? "revoke the certificates of node " + id : "take node " + id + " out";
-  if (!given.dry_run && !may_go_on(cluster, step + " for good")) return kUsage;
+  const std::string step = only_revokes ? "revoke the certificates of node " + id : "remove node " + id;
+  if (!given.dry_run && !may_go_on(cluster, step + " permanently")) return kUsage;
   const auto reply = call(cluster, to(contract::kRemoveNode, id)
                                        .query("force", given.force ? "1" : "0")
                                        .query("revoke", given.revoke ? "1" : "")
                                        .query("dry_run", given.dry_run ? "1" : ""));
   if (given.dry_run)
-    return print_plan(cluster, step + (given.force ? " at once" : "") +
-                                   (given.revoke && !only_revokes ? ", and revoke its certificates" : ""));
+    return print_plan(cluster, step + (given.force ? " immediately" : "") +
+                                   (given.revoke && !only_revokes ? " and revoke its certificates" : ""));
   if (cluster.format() == Format::kJson) return tell(cluster, reply, "");
   if (given.revoke)
-    print_line("the certificates of node " + id + " are revoked: no node accepts them any more");
+    print_line("revoked the certificates of node " + id + "; the nodes no longer accept them");
   if (only_revokes) return kOk;
-  print_line("node " + id +
-             " is taken out: it stops by itself when the others have agreed, and its data directory may then "
-             "be deleted");
+  print_line("removed node " + id +
+             "; it shuts down once the other nodes have committed the removal, and its data directory can "
+             "then be deleted");
   await_status(cluster, [&](const contract::ClusterStatus& status) { return status.node(id) == nullptr; });
   if (!given.revoke && std::ranges::count(status_of(cluster)->removed_with_certificate, id) > 0)
-    print_line("its certificate is still valid; to keep its machine out: patronusctl node remove " + id +
+    print_line("its certificate is still valid; to lock the machine out, run patronusctl node remove " + id +
                " --revoke");
   print_stake(cluster, "after");
   return kOk;
@@ -220,15 +218,16 @@ int reinit_node(Cluster& cluster, const ClusterGiven& given) {
   const std::string node = "node " + given.node;
   call(cluster, to(contract::kGetNode, given.node));
   print_stake(cluster, "before");
-  if (!given.dry_run && !may_go_on(cluster, "have " + node + " begin with nothing")) return kUsage;
+  if (!given.dry_run && !may_go_on(cluster, "reinitialise " + node + " with an empty data directory"))
+    return kUsage;
   const auto reply =
       call(cluster, to(contract::kReinitNode, given.node).query("dry_run", given.dry_run ? "1" : ""));
   if (given.dry_run)
-    return print_plan(cluster, "have " + node + " set its data directory aside and begin with nothing");
+    return print_plan(cluster, "reinitialise " + node + " and move its data directory aside");
   return tell(cluster, reply,
               node +
-                  " sets its data directory aside and gets the whole state from the other nodes; "
-                  "`patronusctl node list` shows when it has a vote again");
+                  " will move its data directory aside and fetch the full state from the other nodes; "
+                  "`patronusctl node list` shows when it is a voter again");
 }
 
 int show_leader(Cluster& cluster) {
@@ -241,14 +240,14 @@ int show_leader(Cluster& cluster) {
 
 int move_leader(Cluster& cluster, const ClusterGiven& given) {
   print_stake(cluster, "before");
-  const std::string who = given.node.empty() ? "the best suited other node" : "node " + given.node;
-  if (given.dry_run) return print_plan(cluster, "have " + who + " lead");
+  const std::string who = given.node.empty() ? "the most suitable other node" : "node " + given.node;
+  if (given.dry_run) return print_plan(cluster, "transfer leadership to " + who);
   auto request = to(contract::kForceElection);
   if (!given.node.empty()) request.with({given.node});
   const auto moved = call(cluster, request);
   tell(cluster, moved,
-       "node " + moved->new_leader + " leads term " + shown(moved->term) + " instead of " +
-           moved->old_leader + ", after " + shown(moved->took_ms) + " ms");
+       "transferred leadership from " + moved->old_leader + " to " + moved->new_leader + " in " +
+           shown(moved->took_ms) + " ms (term " + shown(moved->term) + ")");
   return print_after(
       cluster, [&](const contract::ClusterStatus& status) { return status.leader == moved->new_leader; });
 }
@@ -257,47 +256,47 @@ int move_leader(Cluster& cluster, const ClusterGiven& given) {
 
 void add_cluster_commands(const Verb& top) {
   auto& given = top.keep<ClusterGiven>();
-  const Option id{"NODE", given.node, "the node's id"};
-  const Option dry{"--dry-run", given.dry_run, "show what would be done, and change nothing"};
+  const Option id{"NODE", given.node, "node id"};
+  const Option dry{"--dry-run", given.dry_run, "show what would be done without making changes"};
   top.add_diagnostic("status",
-                     "Shows the leader and the health of each node. Exit code 3 if a node is not healthy, 4 "
-                     "if nobody can write.",
-                     {watch_status, given}, {{"--watch", given.watch, "refresh every second, until Ctrl-C"}});
+                     "Show the leader and the health of each node. Exit code 3 if a node is unhealthy, 4 if "
+                     "writes are unavailable.",
+                     {watch_status, given}, {{"--watch", given.watch, "refresh every second until Ctrl-C"}});
   top.add_diagnostic(
-      "history",
-      "Changes of leader, the latest first, with the cause of each and how long there was no leader.",
+      "history", "List leader changes, newest first, with the cause of each and the time without a leader.",
       show_history);
 
-  const Verb node = top.group("node", "The nodes of the cluster.");
-  node.add_diagnostic("list", "Lists the nodes, with their roles and health.", list_nodes);
+  const Verb node = top.group("node", "Manage cluster nodes.");
+  node.add_diagnostic("list", "List the nodes with their roles and health.", list_nodes);
   node.add(
-      "add", "Announces a new node. It joins when you start it with an empty data directory.",
+      "add", "Register a new node. It joins when you start it with an empty data directory.",
       {add_node, given},
       {id,
        Option("--address", given.address, "host:port at which the other nodes reach the new node").required(),
        dry});
-  node.add("remove", "Removes a node permanently. Its data directory can't be used in this cluster again.",
+  node.add("remove", "Remove a node permanently. Its data directory cannot be reused in this cluster.",
            {remove_node, given},
            {id,
-            {"--force", given.force, "don't wait for the node to drain, or for other nodes that are leaving"},
+            {"--force", given.force, "don't wait for the node to drain or for other removals to finish"},
             {"--revoke", given.revoke,
-             "also revoke the node's certificates; works for a node that was removed earlier too"},
+             "also revoke the node's certificates; this works for previously removed nodes as well"},
             dry});
   node.add("reinit",
-           "Rebuilds a node: it moves its data aside, starts empty, and gets the whole state from the other "
+           "Rebuild a node. It moves its data aside, starts empty and fetches the full state from the other "
            "nodes.",
            {reinit_node, given}, {id, dry});
   node.add("drain",
-           "Takes a node out of service without stopping it. Load balancers send it no new clients. It gives "
-           "up leadership, and doesn't become leader.",
+           "Take a node out of service without stopping it. Load balancers stop sending it new clients, and "
+           "it gives up leadership and will not be elected.",
            {drain_node, given}, {id, dry});
-  node.add("undrain", "Puts a drained node back into service.", {undrain_node, given}, {id, dry});
+  node.add("undrain", "Return a drained node to service.", {undrain_node, given}, {id, dry});
 
-  const Verb leader = top.group("leader", "Shows the leader, or moves leadership to another node.");
-  leader.add("show", "Shows the leader and its term.", show_leader);
-  leader.add("transfer", "Hands leadership to another node; no acknowledged write is lost.",
-             {move_leader, given}, {{"--to", given.node, "the new leader [the best suited node]"}, dry});
-  leader.add("force-election", "Hands leadership to the best suited other node, like transfer without --to.",
+  const Verb leader = top.group("leader", "Show the leader or transfer leadership to another node.");
+  leader.add("show", "Show the leader and its term.", show_leader);
+  leader.add("transfer", "Transfer leadership to another node without losing acknowledged writes.",
+             {move_leader, given}, {{"--to", given.node, "new leader [the most suitable node]"}, dry});
+  leader.add("force-election",
+             "Transfer leadership to the most suitable other node. Same as transfer without --to.",
              {move_leader, given}, {dry});
 }
 

@@ -85,7 +85,7 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
   one.node = std::string(status.header("x-patronus-node"));
   if (status.status == 0 || one.node.empty()) {
     one.node.clear();
-    one.error = status.status == 0 ? status.error : "what answers there is no node of this kind";
+    one.error = status.status == 0 ? status.error : "the server at this address is not a Patronus node";
     // The finding begins in the same way.
     const std::string begin = endpoint + " does not answer: ";
     if (one.error.starts_with(begin)) one.error.erase(0, begin.size());
@@ -228,9 +228,10 @@ void add_unexamined(const std::vector<Examined>& examined, std::vector<Finding>&
       if (!node.healthy || !node.voter || !named.insert(id).second) continue;
       found.push_back(
           {Severity::kOk, "not_examined", id,
-           "node " + id + " doesn't answer at " + node.address +
-               ", so its disk, certificates and backups are not examined",
-           "`patronusctl api GET /api/v1/cluster/findings` shows what it has told the other nodes", ""});
+           "node " + id + " is unreachable at " + node.address +
+               ", so its disk, certificates and backups were not checked",
+           "`patronusctl api GET /api/v1/cluster/findings` shows what it has reported to the other nodes",
+           ""});
     }
   }
 }
@@ -292,11 +293,12 @@ int doctor(Cluster& cluster, const Connection& connection, const DoctorOptions& 
     });
     if (safe != examined.end()) print_line(findings::zone_sentence(*safe->status));
     if (!in_full && answers)
-      print_line("not logged in, so the nodes tell little: " + how_to_see_more(worst != Severity::kCritical));
+      print_line("not logged in, so only limited information is available; " +
+                 how_to_see_more(worst != Severity::kCritical));
     else if (worst == Severity::kOk && !alarms.empty())
-      print_line("the cluster is well, but the network has alarms");
+      print_line("the cluster is healthy, but there are active network alarms");
     else if (worst == Severity::kOk)
-      print_line(found.empty() ? "all is well" : "nothing is wrong");
+      print_line(found.empty() ? "all checks passed" : "no problems found");
   }
   // A script must not take silence for health: once its login has ended, or from nodes of an earlier version.
   const bool says_if_well = std::any_of(examined.begin(), examined.end(), [](const Examined& one) {
@@ -313,17 +315,18 @@ void add_doctor_command(const Verb& top) {
   auto& options = top.keep<DoctorOptions>();
   top.add_diagnostic(
       "doctor",
-      "Asks every node and says what is wrong, and the command that helps. Exit code 3 if "
-      "something is wrong with the cluster, 4 if it is critical. Alarms of sites don't count.",
+      "Check every node and report problems, with the commands to fix them. Exit code 3 if the cluster has a "
+      "problem, 4 if it is critical. Site alarms do not affect the exit code.",
       {doctor, options},
       {Option("--network", options.shows_network,
-              "the round trips between all nodes and their disks' sync times instead")
+              "show round-trip times between all nodes and their disk sync times instead")
            .excludes("--production"),
        {"--production", options.for_production,
-        "a checklist for production instead, for administrators; exit code 3 while an item is open"},
+        "show a production readiness checklist instead (administrators only); exit code 3 if any item is "
+        "incomplete"},
        Option("--bundle", options.bundle,
-              "also write a new file for a bug report, with the status, metrics and history of each node "
-              "that answers")
+              "also write a diagnostic bundle for bug reports to a new file, with the status, metrics and "
+              "history of each reachable node")
            .type_name("FILE")
            .excludes("--network --production")});
 }

@@ -27,14 +27,16 @@ std::string start_of_events(const std::string& typed) {
   if (typed.empty()) return "";
   if (const std::optional<int64_t> time = parse_time(typed)) return rfc3339(*time);
   if (const std::optional<Duration> ago = parse_duration(typed)) return rfc3339(wall_now_ms() - in_ms(*ago));
-  throw Stop{kUsage, "--since is a duration such as 2h or 7d, or a time such as 2026-03-01T12:00:00Z"};
+  throw Stop{
+      kUsage,
+      "invalid --since: expected a duration such as 2h or 7d, or a timestamp such as 2026-03-01T12:00:00Z"};
 }
 
 std::string typed_event_id(std::string id) {
   std::erase_if(id, [](unsigned char one) { return std::isspace(one) != 0; });
   std::ranges::transform(id, id.begin(),
                          [](unsigned char one) { return static_cast<char>(std::tolower(one)); });
-  if (id.empty()) throw Stop{kUsage, "ID is empty; patronusctl event list shows the ids"};
+  if (id.empty()) throw Stop{kUsage, "ID is empty; to find event ids, run patronusctl event list"};
   return id;
 }
 
@@ -55,7 +57,7 @@ int list_events(Cluster& cluster, const EventGiven& given) {
                            .query("code", given.code);
   const auto row_of = [](const contract::ClusterEvent& event) {
     return Rows{{"ID", event.id},
-                {"BEGAN", rfc3339_seconds(event.began_at.unix_ms / 1000)},
+                {"STARTED", rfc3339_seconds(event.began_at.unix_ms / 1000)},
                 {"ENDED", event_end(event)},
                 {"SEVERITY", event_severity(event)},
                 {"CODE", event.code},
@@ -75,7 +77,7 @@ int show_event(Cluster& cluster, const EventGiven& given) {
                     {"severity", event_severity(*event)},
                     {"problem", event->text},
                     {"remedy", event->remedy},
-                    {"began", rfc3339_seconds(event->began_at.unix_ms / 1000)},
+                    {"started", rfc3339_seconds(event->began_at.unix_ms / 1000)},
                     {"ended", event_end(*event)},
                     {"flaps", shown(event->flaps)},
                     {"acknowledged", by ? by->name + " at " + rfc3339_seconds(by->at.unix_ms / 1000) : "-"}});
@@ -84,25 +86,27 @@ int show_event(Cluster& cluster, const EventGiven& given) {
 int acknowledge_one_event(Cluster& cluster, const EventGiven& given) {
   const auto event = call(cluster, to(contract::kAcknowledgeEvent, typed_event_id(given.id)).repeatable());
   const contract::Acknowledgement by = event->acknowledged.value_or(contract::Acknowledgement{});
-  return tell(cluster, event, "event " + event->id + " is acknowledged by " + by.name);
+  return tell(cluster, event, "event " + event->id + " was acknowledged by " + by.name);
 }
 
 }  // namespace
 
 void add_event_commands(const Verb& top) {
   auto& given = top.keep<EventGiven>();
-  const Option id("ID", given.id, "from event list");
-  const Verb event = top.group("event", "The history of problems: what was wrong, and when.");
+  const Option id("ID", given.id, "id as shown by event list");
+  const Verb event = top.group("event", "View and acknowledge current and past problems.");
   event.add_diagnostic(
-      "list", "Lists the events, the latest first.", {list_events, given},
-      {{"--open", given.only_open, "only those that have not ended"},
-       {"--since", given.since, "only those that were open within a duration such as 2h, or since a time"},
-       {"--code", given.code, "only those with this code, such as silent or site_down"},
-       Option("--limit", given.limit, "the largest number of events to list")
+      "list", "List events, newest first.", {list_events, given},
+      {{"--open", given.only_open, "show only open events"},
+       {"--since", given.since,
+        "show only events that were open within a duration such as 2h, or since a timestamp"},
+       {"--code", given.code, "show only events with this code, such as silent or site_down"},
+       Option("--limit", given.limit, "maximum number of events to list")
            .range(size_t{1}, limits::kListItemsMax)
            .with_default()});
-  event.add_diagnostic("show", "Shows one event, and how to solve its problem.", {show_event, given}, {id});
-  event.add("acknowledge", "Records that you have seen an event.", {acknowledge_one_event, given}, {id});
+  event.add_diagnostic("show", "Show an event and how to resolve it.", {show_event, given}, {id});
+  event.add("acknowledge", "Acknowledge an event to record that you have seen it.",
+            {acknowledge_one_event, given}, {id});
 }
 
 }  // namespace patronus::ctl

@@ -52,19 +52,20 @@ int fork_first(Format format, const ForkGiven& given) {
   or_stop(give_with_parent(given.directory));
   if (format == Format::kJson) return print_fork_json(given, options.cluster);
   const auto& summary = *forked;
-  print_line(given.directory + " is the first node of the new cluster " + options.cluster.hex() + ", with " +
-             std::to_string(summary.keys) + " keys, " + std::to_string(summary.users) + " users and " +
-             std::to_string(summary.sites) + " sites. Sessions and tokens are gone; passwords are the same.");
-  print_line("1. On the machine of each other copy: patronusctl node fork --data-dir DIR --join " +
+  print_line(given.directory + " is now the first node of the new cluster " + options.cluster.hex() +
+             ", with " + std::to_string(summary.keys) + " keys, " + std::to_string(summary.users) +
+             " users and " + std::to_string(summary.sites) +
+             " sites. Sessions and tokens were revoked; passwords are unchanged.");
+  print_line("1. On each of the other copies, run: patronusctl node fork --data-dir DIR --join " +
              options.cluster.hex());
-  print_line("2. Give all these nodes the secret in " + given.secret_file +
-             " (PATRONUS_CLUSTER_SECRET_FILE), their own addresses (PATRONUS_PEERS), certificates of another "
-             "authority, and their own place for backups.");
+  print_line("2. Configure all of these nodes with the secret in " + given.secret_file +
+             " (PATRONUS_CLUSTER_SECRET_FILE), their own addresses (PATRONUS_PEERS), certificates from a "
+             "different CA, and their own backup target.");
   print_line(
-      "3. Delete their dashboard's database (PATRONUS_DB_PATH), and the original's authority "
-      "(PATRONUS_NODE_CA) where a machine has it.");
+      "3. Delete their dashboard database (PATRONUS_DB_PATH) and, where present, the original cluster's CA "
+      "(PATRONUS_NODE_CA).");
   print_line(
-      "4. On copies of load balancers, disable haproxy, patronus-agent, patronus-keepalived and "
+      "4. On copied load balancers, disable haproxy, patronus-agent, patronus-keepalived and "
       "patronus-balancer.timer, and delete patronus, patronus.cfg and certs in /etc/haproxy. Then start the "
       "nodes.");
   return kOk;
@@ -74,18 +75,21 @@ int fork_other(Format format, const ForkGiven& given, const ClusterId& cluster) 
   or_stop(join_fork(given.directory, cluster));
   or_stop(give_with_parent(given.directory));
   if (format == Format::kJson) return print_fork_json(given, cluster);
-  print_line(given.directory + " is empty; its node joins cluster " + cluster.hex() + " and no other");
+  print_line(given.directory + " is now empty; its node will only join cluster " + cluster.hex());
   return kOk;
 }
 
 int fork_copy(const Connection& connection, const ForkGiven& given) {
   if (given.join.empty() && given.secret_file.empty())
-    throw Stop{kUsage, "the first copy needs --new-secret-file FILE, the others --join CLUSTER"};
+    throw Stop{kUsage, "specify --new-secret-file FILE for the first copy, or --join CLUSTER for the others"};
   const std::optional<ClusterId> cluster = backup::parse_cluster_id(given.join);
   if (!given.join.empty() && !cluster)
-    throw Stop{kUsage, "--join needs the 32 hexadecimal digits that the first copy's fork has printed"};
+    throw Stop{kUsage,
+               "invalid --join: expected the cluster id (32 hexadecimal digits) printed when the first copy "
+               "was forked"};
   const bool must_ask = !connection.yes && ::isatty(STDIN_FILENO) != 0;
-  if (must_ask && !person_agrees("take " + given.directory + " out of its cluster for good")) return kUsage;
+  if (must_ask && !person_agrees("permanently detach " + given.directory + " from its cluster"))
+    return kUsage;
   return cluster ? fork_other(connection.format, given, *cluster) : fork_first(connection.format, given);
 }
 
@@ -95,10 +99,10 @@ void add_fork_command(const Verb& top) {
   auto& given = top.keep<ForkGiven>();
   top.group("node").add(
       "fork",
-      "Turns copies of data directories into a cluster of their own, with a new id and secret, such as for "
+      "Turn copied data directories into a separate cluster with a new id and secret, for example for "
       "staging. Run it on each copy while its node is stopped.",
       {fork_copy, given},
-      {Option("--data-dir", given.directory, "the copied data directory; it is changed in place").required(),
+      {Option("--data-dir", given.directory, "copied data directory, which is modified in place").required(),
        {"--new-secret-file", given.secret_file,
         "for the first copy: where to write the new cluster's secret"},
        Option("--join", given.join, "for the other copies: the new cluster's id; their data is deleted")

@@ -32,7 +32,8 @@ struct UninviteGiven {
 contract::InvitationWanted invitation_wanted(const InviteGiven& given) {
   const std::optional<Duration> life = parse_duration(given.expires);
   if (!life || *life < limits::kJoinTokenLifeMin || *life > limits::kJoinTokenLifeMax)
-    throw Stop{kUsage, "--expires '" + given.expires + "' is no duration from 1s to 7d, such as 30m or 12h"};
+    throw Stop{kUsage, "invalid --expires '" + given.expires +
+                           "': expected a duration from 1s to 7d, such as 30m or 12h"};
   contract::InvitationWanted wanted;
   if (ascii_lower(given.kind) == "balancer") wanted.kind = InvitationKind::kBalancer;
   if (given.count != 1) wanted.count = given.count;
@@ -50,15 +51,15 @@ int invite_machines(Cluster& cluster, const InviteGiven& given) {
   if (const std::string code = problem_of(made).code;
       code == "unexpected_body" || code == "upgrade_pending") {
     throw Stop{kConflict,
-               "--kind, --count and --expires need a cluster whose upgrade is finished (patronusctl upgrade "
-               "status); until then, an invitation is for one machine and one hour"};
+               "--kind, --count and --expires require the cluster upgrade to be finished (patronusctl "
+               "upgrade status); until then, invitations are valid for one machine and one hour"};
   }
   if (!is_success(made)) return explain(made);
   const std::string until = "until " + shown(made->expires_at);
   return tell(cluster, made,
-              (given.count == 1 ? "Run this on the new machine. The token works once, " + until
-                                : "Run this on each of " + shown(given.count) +
-                                      " new machines. The token works " + until) +
+              (given.count == 1 ? "Run this on the new machine. The token is single-use and valid " + until
+                                : "Run this on each of the " + shown(given.count) +
+                                      " new machines. The token is valid " + until) +
                   ":\n\n  patronusctl " + (is_for_balancers ? "balancer " : "") + "setup --join " +
                   shell_quoted(made->token));
 }
@@ -77,16 +78,17 @@ int uninvite_machines(Cluster& cluster, const UninviteGiven& given) {
   const std::string id(trimmed(given.id));
   // It is a secret, and must not get into a URL or a message.
   if (id.find('@') != std::string::npos)
-    throw Stop{kUsage, "this is the token itself; name its id, which patronusctl node invitations shows"};
+    throw Stop{kUsage,
+               "expected an invitation id, not the token; to find the id, run patronusctl node invitations"};
   if (std::ranges::count(items_of(cluster, to(contract::kListJoinTokens)), id,
                          &contract::InvitationView::id) == 0)
-    throw Stop{kError, "there is no invitation '" + id + "'; patronusctl node invitations lists them"};
-  const std::string step = "revoke the invitation " + id;
+    throw Stop{kError, "invitation '" + id + "' not found; see patronusctl node invitations"};
+  const std::string step = "revoke invitation " + id;
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kRevokeJoinToken, id));
   return print_done(cluster, "revoked",
-                    "invitation " + id + " is revoked; the machines that have used it stay");
+                    "revoked invitation " + id + "; machines that have already joined are not affected");
 }
 
 }  // namespace
@@ -94,26 +96,26 @@ int uninvite_machines(Cluster& cluster, const UninviteGiven& given) {
 void add_invitation_commands(const Verb& top) {
   const Verb node = top.group("node");
   auto& invited = top.keep<InviteGiven>();
-  node.add(
-      "invite",
-      "Creates a token with which new machines can join. By default it admits one machine, within an hour.",
-      {invite_machines, invited},
-      {Option("--kind", invited.kind,
-              "node: admits nodes and load balancers; balancer: admits only load balancers, and never "
-              "reveals the cluster secret")
-           .one_of("node balancer")
-           .in_any_case()
-           .with_default(),
-       Option("--count", invited.count, "how many machines it admits")
-           .range(uint64_t{1}, limits::kJoinCountMax)
-           .with_default(),
-       Option("--expires", invited.expires, "how long it lasts, up to 7d").with_default()});
-  node.add("invitations", "The invitations that haven't expired, and who has used them.", list_invitations);
+  node.add("invite",
+           "Create a join token for new machines. By default, it is valid for one machine and one hour.",
+           {invite_machines, invited},
+           {Option("--kind", invited.kind,
+                   "node: admits nodes and load balancers; balancer: admits only load balancers and never "
+                   "reveals the cluster secret")
+                .one_of("node balancer")
+                .in_any_case()
+                .with_default(),
+            Option("--count", invited.count, "number of machines that can use the token")
+                .range(uint64_t{1}, limits::kJoinCountMax)
+                .with_default(),
+            Option("--expires", invited.expires, "token lifetime, up to 7d").with_default()});
+  node.add("invitations", "List unexpired invitations and the machines that have used them.",
+           list_invitations);
   auto& revoked = top.keep<UninviteGiven>();
-  node.add("uninvite", "Revokes an invitation. The machines that have used it stay.",
+  node.add("uninvite", "Revoke an invitation. Machines that have already joined are not affected.",
            {uninvite_machines, revoked},
-           {{"ID", revoked.id, "as patronusctl node invitations shows it"},
-            {"--dry-run", revoked.dry_run, "says what would be revoked"}});
+           {{"ID", revoked.id, "id as shown by patronusctl node invitations"},
+            {"--dry-run", revoked.dry_run, "show what would be revoked"}});
 }
 
 }  // namespace patronus::ctl

@@ -40,7 +40,7 @@ std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const st
   Question request = to(contract::kGetAuthorities);
   request.trusts_anyone = true;
   const HttpReply reply = HttpClient("", timeout).ask("https://" + endpoint, request);
-  if (reply.status == 0) return Stop{kError, endpoint + " does not answer: " + reply.error};
+  if (reply.status == 0) return Stop{kError, endpoint + " is unreachable: " + reply.error};
   const auto parsed = tls::parse_certificates(reply.body);
   if (parsed.ok()) {
     for (const tls::Certificate& one : *parsed) {
@@ -49,8 +49,7 @@ std::variant<std::string, Stop> fetch_root(const std::string& endpoint, const st
   }
   return Stop{
       kNotAllowed,
-      endpoint +
-          " is not of the cluster that the token is for: its certificate comes from another authority"};
+      endpoint + " does not belong to the token's cluster: its certificate was issued by a different CA"};
 }
 
 bool says_node_is_up(const HttpReply& reply) {
@@ -69,8 +68,8 @@ HttpReply ask_until_node_is_down(HttpClient& client, const std::string& endpoint
   const auto wait = std::min(std::chrono::seconds(seconds), kNodeUpWaitMax);
   const auto end = std::chrono::steady_clock::now() + wait;
   const std::string kind = problem_of(reply).code == "node_is_up" ? "a node" : "a load balancer";
-  print_warning(kind + " of this name was up a moment ago; waiting up to " + std::to_string(wait.count()) +
-                " s for the cluster to notice if it is gone");
+  print_warning(kind + " with this name was online a moment ago; waiting up to " +
+                std::to_string(wait.count()) + " s for the cluster to detect whether it has gone offline");
   while (says_node_is_up(reply) && std::chrono::steady_clock::now() < end) {
     std::this_thread::sleep_for(kNodeUpPause);
     reply = client.ask(endpoint, request);
@@ -110,7 +109,7 @@ contract::JoinAnswer send_join(const auth::JoinToken& token, const contract::Joi
 }
 
 Stop refusal_of(const HttpReply& reply) {
-  if (reply.status == 0) return {kError, "the node does not answer: " + reply.error};
+  if (reply.status == 0) return {kError, "the node is unreachable: " + reply.error};
   const int code = reply.status == 401 ? kNotAllowed : reply.status == 409 ? kConflict : kError;
   return {reply.status == 503 ? kNoQuorum : code, shown(problem_of(reply).detail)};
 }
@@ -119,7 +118,7 @@ HttpReply ask_with_token(const auth::JoinToken& token, Question request, Duratio
   request.headers = {"Authorization: Join " + json::base64url_encode(token.secret)};
   const Scratch scratch;
   const std::string ca_file = scratch.path() + "/root.crt";
-  Stop last{kUsage, "the token names no node"};
+  Stop last{kUsage, "the token contains no node addresses"};
   bool may_have_answered = true;
   for (int round = 0; round < kRounds && may_have_answered; ++round) {
     if (round > 0) std::this_thread::sleep_for(kRoundPause);
@@ -137,7 +136,7 @@ HttpReply ask_with_token(const auth::JoinToken& token, Question request, Duratio
       const std::string detail = shown(problem_of(reply).detail);
       // A response may have been lost, so this endpoint is asked again.
       may_have_answered = may_have_answered || reply.was_sent;
-      last = reply.status == 0 ? Stop{kError, endpoint + " does not answer: " + reply.error}
+      last = reply.status == 0 ? Stop{kError, endpoint + " is unreachable: " + reply.error}
                                : Stop{kNoQuorum, endpoint + ": " + detail};
     }
   }

@@ -47,10 +47,10 @@ int show_history(Cluster& cluster) {
     rows.push_back({shown(change.time), shown(change.term), shown(change.leader), shown(change.cause),
                     pause_before(cluster, change)});
   }
-  print_table({"TIME", "TERM", "LEADER", "CAUSE", "NO LEADER BEFORE"}, rows);
+  print_table({"TIME", "TERM", "LEADER", "CAUSE", "TIME WITHOUT LEADER"}, rows);
   for (const contract::PastDivergence& one : history->divergences) {
-    print_line(shown(one.time) + ": the state of node " + shown(one.node) + " differed from " +
-               (one.majority ? "the majority's" : "another node's") + " at entry " + shown(one.index));
+    print_line(shown(one.time) + ": the state of node " + shown(one.node) + " diverged from " +
+               (one.majority ? "the majority" : "that of another node") + " at entry " + shown(one.index));
   }
   return kOk;
 }

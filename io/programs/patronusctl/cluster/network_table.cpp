@@ -59,7 +59,7 @@ int show_network(Cluster& cluster) {
   if (reply.status != 200) return explain(reply);
   const contract::ClusterStatus& status = *reply;
   if (!status.is_complete()) {
-    print_error("the links are shown only after a login: " + how_to_see_more(status.healthy));
+    print_error("you must be logged in to see the network links; " + how_to_see_more(status.healthy));
     return kNotAllowed;
   }
   if (cluster.format() == Format::kJson) {
@@ -67,10 +67,10 @@ int show_network(Cluster& cluster) {
   } else {
     print_matrix(status);
     const std::string spare = shown(status.failure_tolerance);
-    print_line("\nMean round trips of the last 30 probes. " +
+    print_line("\nMean round-trip times over the last 30 probes. " +
                (status.healthy
                     ? "The cluster tolerates " + spare + (spare == "1" ? " node failure." : " node failures.")
-                    : "The cluster accepts no writes; see patronusctl doctor."));
+                    : "The cluster is not accepting writes; see patronusctl doctor."));
   }
   const auto has_fault = [](const contract::NodeView& node) {
     return !node.healthy || node.link_down || node.slow_network || node.slow_disk;

@@ -49,16 +49,16 @@ contract::WantedNotifyTarget wanted_notify_target(const NotifyGiven& given) {
   contract::WantedNotifyTarget target = given.target;
   target.kind = ascii_lower(target.kind);
   if (target.url.empty() == given.url_file.empty())
-    throw Stop{kUsage, "give a name, and either a URL or --url-file: patronusctl notify add NAME URL"};
+    throw Stop{kUsage, "specify a name and either a URL or --url-file: patronusctl notify add NAME URL"};
   const std::string url_file = target.url == "-" ? "-" : given.url_file;
   if (url_file == "-" && given.secret_file == "-")
-    throw Stop{kUsage, "only one of the URL and the secret can come from standard input"};
+    throw Stop{kUsage, "the URL and the secret cannot both be read from standard input"};
   if (!url_file.empty()) target.url = notify_file_text(url_file);
   if (!given.authority_file.empty()) target.authority = notify_file_text(given.authority_file);
   if (!given.secret_file.empty()) {
     target.secret = notify_file_text(given.secret_file);
   } else if (!target.user.empty()) {
-    target.secret = read_at_terminal("the password of " + target.user).value_or("");
+    target.secret = read_at_terminal("password for " + target.user).value_or("");
   }
   return target;
 }
@@ -71,9 +71,10 @@ bool send_notify_test(Cluster& cluster, const std::string& name, const std::stri
   results.back().get<picojson::object>()["name"] = picojson::value(name);
   if (!test->delivered) {
     flush_output();
-    print_error("node " + test->node + " could not deliver a test to " + name + ": " + test->error);
+    print_error("node " + test->node + " could not deliver a test notification to " + name + ": " +
+                test->error);
   } else if (cluster.format() != Format::kJson) {
-    print_line("node " + test->node + " has delivered a test to " + name);
+    print_line("node " + test->node + " delivered a test notification to " + name);
   }
   return test->delivered;
 }
@@ -83,7 +84,7 @@ int notify_add(Cluster& cluster, const NotifyGiven& given) {
   Rows rows{{"target", added->name}, {"kind", notify_kind_name(added->kind)}, {"host", added->host}};
   if (!added->to.empty()) rows.emplace_back("to", shown(added->to));
   if (!added->secret.empty())
-    rows.emplace_back("secret", added->secret + " (signs its requests; shown only now)");
+    rows.emplace_back("secret", added->secret + " (used to sign requests; shown only once)");
   if (!given.tests) rows.emplace_back("to test it", "patronusctl notify test " + added->name);
   tell_rows(cluster, added, rows);
   picojson::array results;
@@ -92,14 +93,15 @@ int notify_add(Cluster& cluster, const NotifyGiven& given) {
 
 std::string notify_target_state(const contract::NotifyTarget& target) {
   if (target.needs_confirmation) return "needs confirmation";
-  if (!target.error.empty()) return "fails: " + target.error;
+  if (!target.error.empty()) return "failing: " + target.error;
   return target.delivered_at.unix_ms == 0 ? "not tested" : "ok";
 }
 
 int notify_list(Cluster& cluster) {
   const auto all = call(cluster, to(contract::kGetNotifications));
   if (cluster.format() == Format::kJson || all->targets.empty())
-    return tell(cluster, all, "there is no target; add one with patronusctl notify add NAME URL");
+    return tell(cluster, all,
+                "no notification targets are configured; add one with patronusctl notify add NAME URL");
   Table rows;
   for (const contract::NotifyTarget& one : all->targets)
     rows.push_back({one.name, notify_kind_name(one.kind), one.host, shown(one.delivered_at),
@@ -107,7 +109,7 @@ int notify_list(Cluster& cluster) {
   print_table({"NAME", "KIND", "HOST", "DELIVERED", "WAITING", "STATE"}, rows);
   if (all->paused_until.unix_ms != 0)
     print_line("paused by " + shown(all->paused_by) + " until " + shown(all->paused_until) +
-               "; patronusctl notify resume ends that");
+               "; to resume now, run patronusctl notify resume");
   if (all->needs_confirmation)
     print_line(
         "this cluster was restored, recovered or forked; if it replaces the original, run patronusctl notify "
@@ -122,7 +124,9 @@ int notify_test(Cluster& cluster, const NotifyGiven& given) {
     const auto all = call(cluster, to(contract::kGetNotifications));
     for (const contract::NotifyTarget& one : all->targets) names.push_back(one.name);
   }
-  if (names.empty()) throw Stop{kError, "there is no target; add one with patronusctl notify add NAME URL"};
+  if (names.empty())
+    throw Stop{kError,
+               "no notification targets are configured; add one with patronusctl notify add NAME URL"};
   picojson::array results;
   bool is_ok = true;
   for (const std::string& name : names) is_ok = send_notify_test(cluster, name, given.node, results) && is_ok;
@@ -137,27 +141,27 @@ int notify_remove(Cluster& cluster, const NotifyGiven& given) {
   const std::string& name = given.target.name;
   const auto all = call(cluster, to(contract::kGetNotifications));
   if (std::ranges::count(all->targets, name, &contract::NotifyTarget::name) == 0)
-    throw Stop{kError, "there is no target " + name + "; patronusctl notify list shows them"};
-  const std::string step = "remove the target " + name + ", which then gets no more notifications";
+    throw Stop{kError, "target " + name + " not found; see patronusctl notify list"};
+  const std::string step = "remove target " + name + ", which will no longer receive notifications";
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   call(cluster, to(contract::kRemoveNotifyTarget, name));
-  return print_done(cluster, "deleted", "removed the target " + name);
+  return print_done(cluster, "deleted", "removed target " + name);
 }
 
 int notify_pause(Cluster& cluster, const NotifyGiven& given) {
   const int64_t seconds = in_ms(parse_duration(given.duration).value_or(Duration{})) / 1000;
   if (seconds < 1 || seconds > contract::kNotifyPauseSecondsMax)
-    throw Stop{kUsage, "a pause takes a duration from 1s to 7d, such as 30m or 2h"};
+    throw Stop{kUsage, "invalid pause duration: expected 1s to 7d, such as 30m or 2h"};
   const auto all = call(cluster, to(contract::kPauseNotifications).with({seconds}).repeatable());
   return tell(cluster, all,
-              "notifications are paused for " + spell_duration(std::chrono::seconds(seconds)) + ", until " +
-                  shown(all->paused_until) + "; what is still wrong then is sent");
+              "paused notifications for " + spell_duration(std::chrono::seconds(seconds)) + ", until " +
+                  shown(all->paused_until) + "; problems still open at that time will be reported");
 }
 
 int notify_resume(Cluster& cluster) {
   const auto all = call(cluster, to(contract::kResumeNotifications).repeatable());
-  return tell(cluster, all, "notifications are sent; patronusctl notify list shows the targets");
+  return tell(cluster, all, "resumed notifications; to see the targets, run patronusctl notify list");
 }
 
 }  // namespace
@@ -166,33 +170,34 @@ void add_notify_commands(const Verb& top) {
   auto& given = top.keep<NotifyGiven>();
   contract::WantedNotifyTarget& target = given.target;
   const Verb notify =
-      top.group("notify", "Notifications of problems, by webhook, chat or mail; for administrators.");
-  notify.add(
-      "add", "Adds a target. Its URL is stored encrypted, and never shown again.", {notify_add, given},
-      {{"NAME", target.name, "your name for the target"},
-       Option("URL", target.url, "https://…, or smtp://… for mail; - reads standard input").required(false),
-       Option("--kind", target.kind, "the kind of target [recognised from the URL, else webhook]")
-           .one_of(contract::kNotifyKind.choices)
-           .in_any_case(),
-       {"--test", given.tests, "also send a test"},
-       {"--url-file", given.url_file, "file of the URL, instead of the argument"},
-       {"--secret-file", given.secret_file,
-        "a file with the secret: the password for --user, a webhook's signing key [a new key], or else a "
-        "bearer token; - reads standard input"},
-       {"--user", target.user, "the user name for the login at the target"},
-       Option("--to", target.to, "recipient of mail; may be repeated").with_commas().repeated(),
-       {"--from", target.from, "sender of mail [--user, or the first recipient]"},
-       {"--target-ca", given.authority_file, "the CA file that verifies the target [the system's CAs]"}});
-  notify.add("list", "The targets, and whether they work.", notify_list);
-  notify.add("test", "Sends a test notification, and says whether the target accepted it.",
+      top.group("notify", "Manage problem notifications by webhook, chat or email (administrators only).");
+  notify.add("add", "Add a notification target. Its URL is stored encrypted and never shown again.",
+             {notify_add, given},
+             {{"NAME", target.name, "name for the new target"},
+              Option("URL", target.url, "https://…, or smtp://… for email; - reads from standard input")
+                  .required(false),
+              Option("--kind", target.kind, "target type [detected from the URL, else webhook]")
+                  .one_of(contract::kNotifyKind.choices)
+                  .in_any_case(),
+              {"--test", given.tests, "also send a test notification"},
+              {"--url-file", given.url_file, "read the URL from a file instead of the command line"},
+              {"--secret-file", given.secret_file,
+               "file containing the secret: the password for --user, a webhook signing key [generated], or "
+               "otherwise a bearer token; - reads from standard input"},
+              {"--user", target.user, "user name for authenticating to the target"},
+              Option("--to", target.to, "email recipient; may be repeated").with_commas().repeated(),
+              {"--from", target.from, "email sender [--user, or the first recipient]"},
+              {"--target-ca", given.authority_file, "CA file used to verify the target [the system CAs]"}});
+  notify.add("list", "List the notification targets and their delivery status.", notify_list);
+  notify.add("test", "Send a test notification and report whether the target accepted it.",
              {notify_test, given},
-             {Option("NAME", target.name, "the target to test [all targets]").required(false),
-              {"--node", given.node, "the node that sends it [the one that is asked]"}});
-  notify.add("remove", "Removes a target.", {notify_remove, given},
-             {{"NAME", target.name}, {"--dry-run", given.dry_run, "says what would be removed"}});
-  notify.add("pause", "Sends nothing for a while, for planned work.", {notify_pause, given},
-             {{"DURATION", given.duration, "such as 30m or 2h"}});
-  notify.add("resume", "Ends a pause, and confirms the targets of a restored or forked cluster.",
+             {Option("NAME", target.name, "target to test [all targets]").required(false),
+              {"--node", given.node, "node to send the test from [the node that receives the request]"}});
+  notify.add("remove", "Remove a notification target.", {notify_remove, given},
+             {{"NAME", target.name}, {"--dry-run", given.dry_run, "show what would be removed"}});
+  notify.add("pause", "Pause notifications during planned maintenance.", {notify_pause, given},
+             {{"DURATION", given.duration, "length of the pause, such as 30m or 2h"}});
+  notify.add("resume", "Resume notifications, and confirm the targets of a restored or forked cluster.",
              notify_resume);
 }
 

@@ -83,9 +83,9 @@ std::optional<findings::Finding> changed_address(const std::string& config_file)
         findings::Severity::kWarning,
         "address_changed",
         node.config().node_id,
-        "node " + node.config().node_id + " is set up for " + node.config().advertised_api +
+        "node " + node.config().node_id + " is configured for " + node.config().advertised_api +
             ", but this machine doesn't have that address",
-        "unless NAT forwards the address to this machine, give the node its new address: " + command,
+        "unless NAT forwards the address to this machine, update the node's address: " + command,
         command};
   } catch (const Stop&) {
     return std::nullopt;

@@ -92,7 +92,7 @@ void print_checklist(const std::vector<ChecklistItem>& items) {
   const auto done = std::ranges::count(items, true, &ChecklistItem::done);
   const bool is_ready = std::cmp_equal(done, items.size());
   print_line(is_ready ? "the cluster is ready for production"
-                      : std::to_string(done) + " of " + std::to_string(items.size()) + " are done");
+                      : std::to_string(done) + " of " + std::to_string(items.size()) + " items complete");
 }
 
 }  // namespace

@@ -52,11 +52,11 @@ std::optional<Survivor> look_at(const Connection& connection, const std::string&
   Cluster node(alone);
   const auto known = attempt(node, to(contract::kGetStatus).without_token());
   if (known.status != 200) {
-    print_error(known.status == 0 ? known.error : endpoint + " does not answer as a node does");
+    print_error(known.status == 0 ? known.error : endpoint + " did not respond like a Patronus node");
     return std::nullopt;
   }
   if (known->cluster_id.empty()) {
-    print_warning(endpoint + " has an empty data directory; it joins once there is a leader");
+    print_warning(endpoint + " has an empty data directory; it will join once there is a leader");
     ++empty;
     return std::nullopt;
   }
@@ -71,11 +71,11 @@ void print_survivors(const std::vector<Survivor>& survivors) {
   Table rows;
   for (const Survivor& one : survivors) {
     rows.push_back({one.node, one.endpoint, shown(one.last_term), shown(one.last_index),
-                    shown(one.committed_index), one.voter ? "voter" : "no vote", shown(one.silence_ms),
+                    shown(one.committed_index), one.voter ? "voter" : "non-voter", shown(one.silence_ms),
                     one.lost ? "lost" : "has a leader"});
   }
   print_table({"NODE", "ENDPOINT", "LAST TERM", "LAST ENTRY", "KNOWN COMMITTED", "MEMBERSHIP",
-               "LEADER HEARD MS AGO", "MAJORITY"},
+               "LAST LEADER CONTACT (MS)", "MAJORITY"},
               rows);
 }
 
@@ -92,19 +92,19 @@ void print_loss(const Survivor& best) {
     print_line("node " + best.node + " has entries up to " + std::to_string(end) +
                " that the other nodes have lost");
     print_line(
-        "what is lost: all that the other nodes have written since; they keep it in aside-1 in their data "
+        "data loss: everything the other nodes have written since; they keep a copy in aside-1 in their data "
         "directories");
     return;
   }
-  print_line("node " + best.node + " holds the most: entries up to " + std::to_string(end) + " of term " +
-             shown(best.last_term));
+  print_line("node " + best.node + " has the most recent log: entries up to " + std::to_string(end) +
+             " in term " + shown(best.last_term));
   if (committed > end) {
-    print_line("what is lost: at least " + std::to_string(committed - end) +
-               " entries that were acknowledged to clients, and whatever came after");
+    print_line("data loss: at least " + std::to_string(committed - end) +
+               " entries that were acknowledged to clients, and any later writes");
   } else {
     print_line(
-        "what may be lost: writes that the lost nodes acknowledged after that entry, which nobody here can "
-        "know");
+        "possible data loss: any writes that the lost nodes acknowledged after that entry; the surviving "
+        "nodes have no record of them");
   }
 }
 
@@ -125,25 +125,21 @@ int begin(const Connection& connection, const Survivor& best, auth::Crypto& cryp
   while (std::chrono::steady_clock::now() < until) {
     const auto now = attempt(node, to(contract::kGetStatus).without_token());
     if (now->cluster_id != best.cluster_id && now->healthy) {
-      tell(connection, "node " + now->leader + " leads cluster " + now->cluster_id +
-                           ", which goes on from cluster " + best.cluster_id);
+      tell(connection, "node " + now->leader + " is now the leader of cluster " + now->cluster_id +
+                           ", recovered from cluster " + best.cluster_id);
       tell(connection, best.contradicted
-                           ? "the nodes that contradict it set their data aside and join it by themselves"
-                           : "the other nodes, those that are back and those that were lost, belong to the "
-                             "cluster that is "
-                             "given up and "
-                             "stop when they hear of this one: move their data directories away, start them "
-                             "again, and they "
-                             "join");
+                           ? "nodes with conflicting logs will move their data aside and rejoin automatically"
+                           : "all other nodes, whether surviving or lost, still belong to the abandoned "
+                             "cluster and will stop when they detect the new one; to rejoin them, move their "
+                             "data directories aside and restart them");
       return kOk;
     }
     std::this_thread::sleep_for(200ms);
   }
-  throw Stop{
-      kError,
-      "node " + best.node +
-          " was told to go on alone, and isn't seen to lead yet; its log says why. Don't go on from another "
-          "node before that is clear, or there may be two clusters"};
+  throw Stop{kError,
+             "node " + best.node +
+                 " was instructed to start a new cluster but has not become leader yet; check its log. Do "
+                 "not recover from another node until this is resolved, or you may end up with two clusters"};
 }
 
 int recover(const Connection& connection, const RecoverGiven& given) {
@@ -158,8 +154,8 @@ int recover(const Connection& connection, const RecoverGiven& given) {
       survivors.push_back(std::move(*one));
   }
   if (survivors.empty())
-    throw Stop{code, std::string(empty == 0 ? "no node answered" : "no node with data answered") +
-                         "; name each that is left by --endpoint"};
+    throw Stop{code, std::string(empty == 0 ? "no node responded" : "no node with data responded") +
+                         "; specify each surviving node with --endpoint"};
   const auto wanted = [&](const Survivor& one) {
     return given.node.empty() ? one.voter : one.node == given.node;
   };
@@ -174,8 +170,8 @@ int recover(const Connection& connection, const RecoverGiven& given) {
   if (best == nullptr)
     throw Stop{kUsage,
                given.node.empty()
-                   ? "none of these nodes has a vote; name one by --node to go on from it all the same"
-                   : "node " + given.node + " is none of those that answered"};
+                   ? "none of these nodes is a voter; to recover from one anyway, specify it with --node"
+                   : "node " + given.node + " is not among the nodes that responded"};
   if (connection.format == Format::kJson) {
     print_json_of(survivors, *best);
   } else {
@@ -185,22 +181,22 @@ int recover(const Connection& connection, const RecoverGiven& given) {
   if (!is_one_cluster)
     throw Stop{
         kConflict,
-        "these nodes do not belong to one cluster; name by --endpoint only those of the one that is lost"};
+        "these nodes belong to different clusters; use --endpoint to specify only nodes of the lost cluster"};
   // The others have a leader, but the operator prefers this node's log to theirs.
   const bool is_chosen = !given.node.empty() && best->contradicted;
   if (!is_lost && !is_chosen)
-    throw Stop{kConflict, "a majority may still be there: a leader is heard, or was a moment ago"};
+    throw Stop{kConflict, "the cluster may still have a quorum: a leader is active or was seen moments ago"};
   if (!connection.yes) {
-    tell(connection, "nothing was done; with --yes node " + best->node +
-                         " goes on alone, and all others are given up. Be sure that they do not run");
+    tell(connection,
+         "nothing was changed; with --yes, node " + best->node +
+             " starts a new cluster and all other nodes are abandoned. Make sure they are not running");
     return kOk;
   }
   if (given.node.empty() && !given.skips_unreachable &&
       survivors.size() + empty < connection.endpoints.size())
-    throw Stop{
-        kError,
-        "not every node that you named has answered, and one that hasn't may have more; try again, leave out "
-        "those that are lost (--skip-unreachable), or name by --node the one to go on from"};
+    throw Stop{kError,
+               "some of the specified nodes did not respond and may have newer data; try again, skip the "
+               "lost nodes (--skip-unreachable), or choose the node to recover from with --node"};
   return begin(connection, *best, crypto);
 }
 
@@ -210,12 +206,13 @@ void add_recover_command(const Verb& top) {
   auto& given = top.keep<RecoverGiven>();
   top.group("node").add(
       "recover",
-      "Use this if a majority of the nodes is lost permanently. Name every remaining node with --endpoint. "
-      "It shows how much data each has. With --yes, it starts a new cluster from the node that has the most.",
+      "Recover a cluster that has permanently lost a majority of its nodes. Specify every surviving node "
+      "with --endpoint to see how much data each has. With --yes, start a new cluster from the most "
+      "up-to-date node.",
       {recover, given},
       {{"--cluster-secret-file", given.secret_file,
-        "the file that patronusctl tls init creates [PATRONUS_CLUSTER_SECRET, or that of this machine's "
-        "node]"},
+        "cluster secret file created by patronusctl tls init [PATRONUS_CLUSTER_SECRET, or the local node's "
+        "secret]"},
        {"--node", given.node, "start the new cluster from this node instead"},
        {"--skip-unreachable", given.skips_unreachable, "continue without the nodes that don't respond"}});
 }

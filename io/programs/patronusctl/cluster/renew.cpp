@@ -80,7 +80,7 @@ Config read_node(const std::string& path) {
   LoadedConfig loaded = make_config(sources);
   if (!loaded.errors.empty()) throw Stop{kError, loaded.errors.front()};
   if (!loaded.config.peer_tls || !loaded.config.listen_https)
-    throw Stop{kError, "'" + path + "' names no certificate for other nodes, which this command needs"};
+    throw Stop{kError, "'" + path + "' does not configure a peer certificate, which this command requires"};
   return std::move(loaded.config);
 }
 
@@ -95,11 +95,11 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
   const tls::Certificate own = certificate_in(content_of(read_small_file(path)), path);
   const tls::CertificateInfo before = tls::describe(own.get());
   if (!options.always && before.not_after - now() > kRenewNodeDays * kDay) {
-    report({{path, "lasts until " + rfc3339_seconds(before.not_after) + ", and is not renewed yet"}},
+    report({{path, "valid until " + rfc3339_seconds(before.not_after) + "; not yet due for renewal"}},
            connection.format);
     return kOk;
   }
-  const auto [key, request] = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  const auto [key, request] = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
   std::string endpoint =
       connection.endpoints.empty() ? "https://" + config.advertised_api : connection.endpoints.front();
   or_stop(complete_endpoint(endpoint), "", kUsage);
@@ -107,7 +107,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
                                    connection.request_timeout());
   if (reply.certificate_expired && connection.endpoints.empty())
     throw Stop{kError,
-               "this node's certificate has expired, so it can't sign the next one; name another node with "
+               "this node's certificate has expired, so it cannot sign a new one; specify another node with "
                "--endpoint https://HOST:8443"};
   const std::optional<findings::Finding> moved = changed_address(options.config_file);
   if (moved) print_warning(moved->text + "; " + moved->remedy);
@@ -122,7 +122,7 @@ int renew_node(const Connection& connection, const RenewOptions& options) {
     or_stop(write_file(where, content, mode, IfThere::kReplace));
     or_stop(give_to_service(where));
   }
-  report({{path, "certificate of node " + config.node_id + ", until " + shown(answer->not_after)}},
+  report({{path, "certificate for node " + config.node_id + ", valid until " + shown(answer->not_after)}},
          connection.format);
   return kOk;
 }

@@ -28,23 +28,23 @@ bool has_service_for(const NodePlace& place) {
 void check_node_can_start(const NodePlace& place, const NodeSpot& spot) {
   if (!has_service_for(place)) {
     throw Stop{kError,
-               "--start and --balancer need root, systemd, the usual --config-dir, and the service "
-               "patronusd; install "
-               "the package, or unpack the whole tarball to /usr/local"};
+               "--start and --balancer require root, systemd, the default --config-dir and the patronusd "
+               "service; install the package, or extract the full tarball to /usr/local"};
   }
   for (const uint16_t port : {spot.api_port, spot.peer_port}) {
     if (dev::is_free({"0.0.0.0", port})) continue;
-    throw Stop{kError,
-               "the node needs port " + std::to_string(port) +
-                   ", which is in use; stop the program that ss -ltnp shows, or choose another with " +
-                   (port == spot.api_port ? "--port" : "--peer-port")};
+    throw Stop{
+        kError,
+        "the node needs port " + std::to_string(port) +
+            ", which is already in use; stop the process listed by ss -ltnp, or choose another port with " +
+            (port == spot.api_port ? "--port" : "--peer-port")};
   }
 }
 
 void start_node(const std::string& config_file) {
   const Config config = read_node(config_file);
-  systemctl({"enable", "patronusd"}, "the node's service can't be enabled: ");
-  systemctl({"start", "--no-block", "patronusd"}, "the node doesn't start: ");
+  systemctl({"enable", "patronusd"}, "failed to enable the node's service: ");
+  systemctl({"start", "--no-block", "patronusd"}, "failed to start the node: ");
   HttpClient client = client_of_own_node(config, kNodeLookPatience);
   wait_until(
       "node " + config.node_id + " is ready at " + config.advertised_api, "patronusd", kNodeReadyPatience,

@@ -98,18 +98,18 @@ void add_render_cluster_commands(const Verb& top) {
   auto& given = top.keep<PrometheusPeers>();
   const Verb render = top.group("render");
   render.add("haproxy",
-             "Prints this cluster's nodes as a file that HAProxy reads before the shipped haproxy.cfg. You "
-             "don't need it if you use balancer setup.",
+             "Print the cluster's nodes as an HAProxy configuration file to load before the bundled "
+             "haproxy.cfg. Not needed if you use balancer setup.",
              render_haproxy);
   render.add(
-      "prometheus", "The configuration of Prometheus for this cluster's nodes.", {render_prometheus, given},
+      "prometheus", "Print a Prometheus configuration for the cluster's nodes.", {render_prometheus, given},
       {Option("--haproxy", given.balancers,
-              "host:port of HAProxy's metrics, which FRONT_STATS sets; may be repeated")
+              "host:port of HAProxy's metrics, as set by FRONT_STATS; may be repeated")
            .repeated(),
        Option("--litestream", given.litestream,
-              "host:port of Litestream's metrics, which PATRONUS_BACKUP_METRICS_ADDR sets; may be repeated")
+              "host:port of Litestream's metrics, as set by PATRONUS_BACKUP_METRICS_ADDR; may be repeated")
            .repeated(),
-       {"--alertmanager", given.alertmanager, "host:port of the Alertmanager that notifies you"}});
+       {"--alertmanager", given.alertmanager, "host:port of the Alertmanager to send alerts to"}});
 }
 
 }  // namespace patronus::ctl

@@ -39,26 +39,28 @@ std::string upgrade_sentence(const Upgrade& upgrade) {
   const std::string text = "the cluster is " + std::string(upgrade.held ? "held " : "") + "at version " +
                            shown(upgrade.cluster_version);
   if (upgrade.state == Upgrade::State::kDone)
-    return text + (upgrade.held ? ", the newest that its nodes speak; the hold is for the next upgrade"
-                                : "; there is no upgrade under way");
-  if (upgrade.state == Upgrade::State::kRising) return text + ", which is about to rise";
-  if (upgrade.held) return text + ", so every node can be downgraded; `patronusctl upgrade finish` ends that";
-  return text + "; it rises once all nodes speak more, unless you run `patronusctl upgrade hold`";
+    return text + (upgrade.held ? ", the latest that its nodes support; the hold applies to the next upgrade"
+                                : "; no upgrade is in progress");
+  if (upgrade.state == Upgrade::State::kRising) return text + " and is about to move to a newer version";
+  if (upgrade.held)
+    return text + ", so every node can be downgraded; `patronusctl upgrade finish` releases the hold";
+  return text +
+         "; it will be upgraded once all nodes support a newer version, unless you run `patronusctl upgrade "
+         "hold`";
 }
 
 int print_upgrade(const Cluster& cluster, const HttpReply& reply) {
   if (reply.status == 404)
-    throw Stop{
-        kError,
-        "no node that answers has this command yet; name an upgraded one with --endpoint. To keep the way "
-        "back, start the first upgraded node with PATRONUS_PROTOCOL_MAX=1: in a cluster of one the version "
-        "rises at once otherwise"};
+    throw Stop{kError,
+               "no reachable node supports this command yet; specify an upgraded node with --endpoint. To be "
+               "able to downgrade, start the first upgraded node with PATRONUS_PROTOCOL_MAX=1; otherwise a "
+               "single-node cluster raises its version immediately"};
   const Answer<Upgrade> upgrade(successful(reply));
   Table rows;
   for (const contract::Speaker& node : upgrade->nodes)
-    rows.push_back({node.id, node.program.empty() ? "not reached" : node.program,
+    rows.push_back({node.id, node.program.empty() ? "unreachable" : node.program,
                     node.speaks == 0 ? "-" : shown(node.speaks)});
-  if (cluster.format() != Format::kJson) print_table({"NODE", "PROGRAM", "SPEAKS VERSION"}, rows);
+  if (cluster.format() != Format::kJson) print_table({"NODE", "RELEASE", "SUPPORTED VERSION"}, rows);
   return tell(cluster, reply, upgrade_sentence(*upgrade));
 }
 
@@ -82,16 +84,16 @@ int finish_upgrade(Cluster& cluster) {
   const bool is_early =
       ::isatty(STDIN_FILENO) == 0 &&
       Answer<Upgrade>(ask_upgraded_node(cluster, to(contract::kGetUpgrade)))->state == Upgrade::State::kMixed;
-  if (!is_early && !may_go_on(cluster, "finish the upgrade, so that no node can be downgraded any more"))
+  if (!is_early && !may_go_on(cluster, "finish the upgrade, after which nodes can no longer be downgraded"))
     return kUsage;
   HttpReply reply = ask_upgraded_node(cluster, to(contract::kFinishUpgrade).repeatable());
   const auto until = std::chrono::steady_clock::now() + kRisePatience;
   while (reply.status == 200 && !has_risen(*Answer<Upgrade>(reply))) {
     if (std::chrono::steady_clock::now() > until) {
       (void)print_upgrade(cluster, reply);
-      throw Stop{
-          kError,
-          "the hold has ended, but the version has not risen yet; it does once the leader reaches all nodes"};
+      throw Stop{kError,
+                 "the hold was released, but the version has not been raised yet; it will be once the leader "
+                 "can reach all nodes"};
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(100));
     reply = cluster.ask(to(contract::kGetUpgrade));
@@ -102,15 +104,16 @@ int finish_upgrade(Cluster& cluster) {
 }  // namespace
 
 void add_upgrade_commands(const Verb& top) {
-  const Verb upgrade = top.group("upgrade", "The cluster's version, and whether nodes can be downgraded.");
-  upgrade.add_diagnostic("status", "Shows the cluster version, and the release that each node runs.",
+  const Verb upgrade =
+      top.group("upgrade", "Manage the cluster version and whether nodes can be downgraded.");
+  upgrade.add_diagnostic("status", "Show the cluster version and the release running on each node.",
                          show_upgrade);
   upgrade.add(
       "hold",
-      "Keeps the cluster version from rising during an upgrade, so that you can still downgrade the nodes.",
+      "Hold the cluster at its current version during an upgrade so that you can still downgrade the nodes.",
       hold_upgrade);
   upgrade.add("finish",
-              "Ends the hold and raises the cluster version. After that, no node can be downgraded.",
+              "Release the hold and raise the cluster version. Nodes can no longer be downgraded afterwards.",
               finish_upgrade);
   add_canary_commands(top);
 }
