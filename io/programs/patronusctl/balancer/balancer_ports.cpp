@@ -79,8 +79,8 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
       if (variable == "FRONT_HTTP" && !around.needs_http) return false;
       ports.warnings.push_back(
           "port " + std::to_string(port) +
-          " is in use on this machine, so HAProxy doesn't open it; name another one with " + variable +
-          " in /etc/default/haproxy");
+          " is already in use on this machine, so HAProxy will not listen on it; choose another port with " +
+          variable + " in /etc/default/haproxy");
       return false;
     }
     ports.text += unless_set(variable, bind);
@@ -95,8 +95,8 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
     // Also if it is free: the node may not have opened it yet. Clients of etcd use the nodes anyway.
     if (has_port(around.own_nodes, is_redis, port)) {
       if (is_redis) {
-        ports.warnings.push_back("the node on this machine has port " + std::to_string(port) +
-                                 ", so HAProxy doesn't open it; restart the node, with "
+        ports.warnings.push_back("the local node uses port " + std::to_string(port) +
+                                 ", so HAProxy will not listen on it; restart the node with "
                                  "PATRONUS_REDIS_OWN_PORT=16379 in patronusd.conf");
       }
       continue;

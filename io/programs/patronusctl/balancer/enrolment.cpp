@@ -16,7 +16,7 @@ std::optional<Enrolment> stored_enrolment(const char* path) {
   auto self = contract::from_json<Enrolment>(std::string_view(content_of(read_small_file(path))));
   if (self.credential.empty() || self.key.empty()) {
     throw Stop{kError,
-               "'" + std::string(path) + "' is damaged; delete it, and run patronusctl balancer setup"};
+               "'" + std::string(path) + "' is corrupt; delete it and run patronusctl balancer setup"};
   }
   return self;
 }
@@ -46,7 +46,7 @@ bool says_removed(const HttpReply& reply) {
 std::string failure_of(const HttpReply& reply) {
   if (reply.status == 0) return reply.error;
   const std::string detail = problem_of(reply).detail;
-  return detail.empty() ? "a node answers with the status " + std::to_string(reply.status) : detail;
+  return detail.empty() ? "a node responded with HTTP status " + std::to_string(reply.status) : detail;
 }
 
 HttpClient client_of_nodes(Duration timeout) {
@@ -57,11 +57,11 @@ HttpClient client_of_nodes(Duration timeout) {
 
 HttpReply Nodes::ask(const Question& question) const {
   HttpReply last;
-  last.error = std::string(kNodesFile) + " names no node; run patronusctl balancer setup";
+  last.error = std::string(kNodesFile) + " does not list any nodes; run patronusctl balancer setup";
   HttpClient client = client_of_nodes(timeout);
   for (const std::string& address : addresses) {
     last = client.ask("https://" + address, question);
-    if (last.status == 0) last.error = address + " does not answer: " + last.error;
+    if (last.status == 0) last.error = address + " is unreachable: " + last.error;
     if (last.status != 0 && last.status < 500 && problem_of(last).code != "unknown_balancer") break;
   }
   return last;

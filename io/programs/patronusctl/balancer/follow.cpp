@@ -55,7 +55,8 @@ template <typename Response>
 Response fetched_from(const Nodes& nodes, const Question& question, const std::string& what) {
   const Answer<Response> answer(nodes.ask(question));
   if (answer.status == 200) return *answer;
-  throw Stop{answer.status == 401 ? kNotAllowed : kError, "can't get " + what + ": " + failure_of(answer)};
+  throw Stop{answer.status == 401 ? kNotAllowed : kError,
+             "failed to fetch " + what + ": " + failure_of(answer)};
 }
 
 void mark_keepalived_due() { or_stop(write_file(kKeepalivedReloadDue, "", kPublic, IfThere::kReplace)); }
@@ -63,10 +64,10 @@ void mark_keepalived_due() { or_stop(write_file(kKeepalivedReloadDue, "", kPubli
 void write_keepalived_file(const std::string& text) {
   const std::string program = find_program("keepalived");
   if (program.empty())
-    throw Stop{kError, "it can't take the virtual address; run apt-get install keepalived nftables"};
+    throw Stop{kError, "cannot claim the virtual IP address; run apt-get install keepalived nftables"};
   or_stop(write_file(kKeepalivedDraft, text, kPublic, IfThere::kReplace));
   run_program({program, "--config-test", std::string("--use-file=") + kKeepalivedDraft},
-              "keepalived refuses its new configuration: ");
+              "keepalived rejected the new configuration: ");
   mark_keepalived_due();
   or_stop(write_file(kKeepalivedFile, text, kPublic, IfThere::kReplace));
   ::unlink(kKeepalivedDraft);
@@ -81,10 +82,11 @@ void set_keepalived_file(const std::string& text, Rows& written) {
     } else {
       write_keepalived_file(text);
     }
-    written.emplace_back(kKeepalivedFile, text.empty() ? "deleted" : "the virtual address");
+    written.emplace_back(kKeepalivedFile, text.empty() ? "deleted" : "virtual IP address settings");
   }
   if (!is_there(kKeepalivedReloadDue)) return;
-  systemctl({text.empty() ? "stop" : "reload-or-restart", kKeepalivedService}, "keepalived doesn't follow: ");
+  systemctl({text.empty() ? "stop" : "reload-or-restart", kKeepalivedService},
+            "failed to apply the keepalived configuration: ");
   ::unlink(kKeepalivedReloadDue);
 }
 
@@ -93,7 +95,7 @@ void set_keepalived_file(const std::string& text, Rows& written) {
 File lock_files() {
   File lock = or_stop(File::open(kOwnDirectory, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   while (::flock(lock.fd(), LOCK_EX) != 0) {
-    if (errno != EINTR) throw Stop{kError, "'" + std::string(kOwnDirectory) + "' can't be locked"};
+    if (errno != EINTR) throw Stop{kError, "cannot lock '" + std::string(kOwnDirectory) + "'"};
   }
   return lock;
 }
@@ -110,7 +112,8 @@ bool lacks_shared_certificate(const Wanted& cluster) {
 
 contract::OwnCertificate fetch_own_certificate(const Enrolment& self, const Nodes& nodes) {
   return fetched_from<contract::OwnCertificate>(
-      nodes, signed_by(self, to(contract::kRenewBalancer).with({self.request})), "its own certificate");
+      nodes, signed_by(self, to(contract::kRenewBalancer).with({self.request})),
+      "the load balancer's certificate");
 }
 
 contract::SharedCertificate fetch_shared_certificate(const Enrolment& self, const Nodes& nodes) {
@@ -128,19 +131,19 @@ void write_haproxy_files(const Enrolment& self, const Wanted& cluster, const Fet
   const HaproxyPlan plan = plan_haproxy(cluster, site);
   const std::string revocations =
       newest_revocations(text_of(kRevocationsFile), cluster.revocations, cluster.authorities);
-  std::vector<Content> all{
-      {kAuthoritiesFile, cluster.authorities, kPublic, "authority of the nodes' certificates"},
-      {kRevocationsFile, revocations, kPublic, "revoked certificates"}};
+  std::vector<Content> all{{kAuthoritiesFile, cluster.authorities, kPublic, "CA for node certificates"},
+                           {kRevocationsFile, revocations, kPublic, "certificate revocation list"}};
   if (fetched.own) {
     all.push_back({kOwnPem, fetched.own->certificate + self.key, kPrivate,
-                   "certificate for clients, until " + shown(fetched.own->not_after)});
+                   "client-facing certificate, valid until " + shown(fetched.own->not_after)});
   }
   // A file exists for as long as patronus.cfg names it, whenever the machine may lose its power.
   const auto place = static_cast<ptrdiff_t>(all.size());
-  all.push_back({kNodesFile, plan.text, kPublic, "the nodes and the ports"});
-  all.insert(shared.empty() ? all.end() : all.begin() + place,
-             {{kSharedPem, shared, kPrivate, "the shared certificate"},
-              {kCertificateList, shared.empty() ? "" : certificate_list(), kPublic, "both certificates"}});
+  all.push_back({kNodesFile, plan.text, kPublic, "node addresses and ports"});
+  all.insert(
+      shared.empty() ? all.end() : all.begin() + place,
+      {{kSharedPem, shared, kPrivate, "shared certificate"},
+       {kCertificateList, shared.empty() ? "" : certificate_list(), kPublic, "list of both certificates"}});
   const Rows written = write_checked(all);
   remember(cluster);
   result.written.insert(result.written.end(), written.begin(), written.end());
@@ -156,9 +159,10 @@ void follow_with_keepalived(const Enrolment& self, const Wanted& cluster, Follow
   set_keepalived_file(*plan.text, result.written);
   if (!plan.text->empty() && !is_there(kKeepalivedRuntime))
     result.problems.emplace_back(
-        "it can't take the virtual address; run systemctl start patronus-keepalived");
+        "cannot claim the virtual IP address; run systemctl start patronus-keepalived");
   if (!plan.text->empty() && find_program("nft").empty())
-    result.problems.emplace_back("a restart of this machine can fail requests; run apt-get install nftables");
+    result.problems.emplace_back(
+        "restarting this machine may cause requests to fail; run apt-get install nftables");
 }
 
 void leave_cluster() {

@@ -124,7 +124,8 @@ Rows write_checked(const std::vector<Content>& all) {
   if (former.empty()) return {};
   try {
     Rows written = write_changed(all);
-    run_program(check_command(), "HAProxy refuses its new configuration, so the old rules stay active: ");
+    run_program(check_command(),
+                "HAProxy rejected the new configuration, so the previous one remains active: ");
     return written;
   } catch (const Stop&) {
     for (const Content& one : former) store(one);
@@ -145,7 +146,7 @@ std::string with_our_configuration(const std::string& defaults) {
 void stop_services() {
   if (!has_systemd()) return;
   for (const char* service : {kAgentService, kKeepalivedService}) stop_for_good(service);
-  systemctl({"stop", "haproxy"}, "HAProxy can't be stopped: ");
+  systemctl({"stop", "haproxy"}, "failed to stop HAProxy: ");
 }
 
 // The script postrm of the package does the same when it is purged.
@@ -157,24 +158,25 @@ void remove_files() {
                            kRevocationsFile, kHaproxyReloadDue, kUnitFile, kNodesFile}) {
     std::error_code error;
     std::filesystem::remove_all(path, error);
-    if (error) throw Stop{kError, "'" + std::string(path) + "' can't be deleted: " + error.message()};
+    if (error) throw Stop{kError, "cannot delete '" + std::string(path) + "': " + error.message()};
   }
   for (const char* directory : {kCertificatesDirectory, kUnitDirectory}) ::rmdir(directory);
-  if (has_systemd()) systemctl({"daemon-reload"}, "systemd doesn't read the services again: ");
+  if (has_systemd()) systemctl({"daemon-reload"}, "failed to reload the systemd units: ");
 }
 
 Rows configure_service(bool is_enrolled, bool listens_on_ipv6) {
   std::string defaults = text_of(kHaproxyDefaults);
   if (listens_on_ipv6 && !variable_in(defaults, "FRONT_BIND")) defaults += "\nFRONT_BIND=:::443\n";
   std::vector<Content> all{
-      {kHaproxyDefaults, with_our_configuration(defaults), kPublic, "settings of HAProxy's service"}};
+      {kHaproxyDefaults, with_our_configuration(defaults), kPublic, "HAProxy service settings"}};
   if (has_systemd()) {
     or_stop(make_directory(kUnitDirectory, 0755));
     all.push_back({kUnitFile, std::string(kUnitText) + (is_enrolled ? kUnitSoftStop : ""), kPublic,
-                   "makes systemd start HAProxy until it succeeds"});
+                   "systemd override that retries HAProxy until it starts"});
   }
   Rows written = write_changed(all);
-  if (has_systemd()) systemctl({"daemon-reload"}, "systemd doesn't read '" + std::string(kUnitFile) + "': ");
+  if (has_systemd())
+    systemctl({"daemon-reload"}, "systemd failed to load '" + std::string(kUnitFile) + "': ");
   return written;
 }
 
@@ -247,10 +249,11 @@ bool has_recent_requests(const std::string& streams) {
 void reload_haproxy() {
   flush_output();
   const std::optional<HaproxyState> before = is_there(kEnrolmentFile) ? haproxy_state() : std::nullopt;
-  systemctl({"reload", "haproxy"}, "HAProxy isn't reloaded: ");
+  systemctl({"reload", "haproxy"}, "failed to reload HAProxy: ");
   // systemctl only sends a signal, which HAProxy ignores during another reload.
   if (before && !is_replaced_soon(*before))
-    throw Stop{kError, "HAProxy goes on with its former configuration; journalctl -u haproxy says why"};
+    throw Stop{kError,
+               "HAProxy is still using its previous configuration; for details, run journalctl -u haproxy"};
   ::unlink(kHaproxyReloadDue);
 }
 

@@ -100,14 +100,14 @@ std::string keepalived_text(const Interface& own, const Network& shared, const s
 
 Result<> check_texts(const Wanted& cluster) {
   const auto wrong = [](const std::string& what) {
-    return Error::invalid("the cluster has sent an invalid " + what);
+    return Error::invalid("the cluster sent an invalid " + what);
   };
   if (cluster.nodes.empty() || cluster.nodes.size() > limits::kMembersMax) return wrong("number of nodes");
   for (const contract::Machine& node : cluster.nodes) {
-    if (!is_node_id(node.id)) return wrong("id of a node");
+    if (!is_node_id(node.id)) return wrong("node id");
     const bool are_ports_valid = (node.redis_address.empty() || is_endpoint(node.redis_address)) &&
                                  (node.etcd_address.empty() || is_endpoint(node.etcd_address));
-    if (!is_endpoint(node.address) || !are_ports_valid) return wrong("address of node " + node.id);
+    if (!is_endpoint(node.address) || !are_ports_valid) return wrong("address for node " + node.id);
   }
   if (cluster.redis_port.value_or(0) > UINT16_MAX || cluster.etcd_port.value_or(0) > UINT16_MAX)
     return wrong("port");
@@ -116,9 +116,9 @@ Result<> check_texts(const Wanted& cluster) {
     if (!is_node_id(one.name) || !Network::parse_address(one.address)) return wrong("load balancer");
   }
   if (!cluster.virtual_address.empty() && !Network::parse(cluster.virtual_address))
-    return wrong("virtual address");
+    return wrong("virtual IP address");
   if (!is_word(cluster.acme_thumbprint, "-_")) return wrong("thumbprint");
-  if (cluster.authorities.empty()) return wrong("authority");
+  if (cluster.authorities.empty()) return wrong("CA certificate");
   return {};
 }
 
@@ -182,7 +182,8 @@ HaproxyPlan plan_haproxy(const Wanted& cluster, const Site& site) {
   // So an upgrade that changes them changes this file, and HAProxy is checked and reloaded.
   text += "# For the package's rules " + to_hex(site.packaged_rules) + "\n";
   if (site.has_shared_certificate && variable_in(site.defaults, "FRONT_CERT"))
-    ports.warnings.emplace_back("FRONT_CERT in /etc/default/haproxy hides the shared certificate; remove it");
+    ports.warnings.emplace_back(
+        "FRONT_CERT in /etc/default/haproxy overrides the shared certificate; remove it");
   return {std::move(text), ports.redis_port, std::move(ports.warnings)};
 }
 
@@ -192,20 +193,21 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   const std::optional<Network> shared = Network::parse(cluster.virtual_address);
   const auto self = std::ranges::find(cluster.balancers, site.self.name, &contract::EnrolledBalancer::name);
   if (!shared || self == cluster.balancers.end()) return {""};
-  const std::string cannot = "it can't take the virtual address: ";
+  const std::string cannot = "cannot claim the virtual IP address: ";
   const Interface* own = interface_with(site.interfaces, self->address);
   // Its own address may be missing only for a moment, and a mistyped virtual one must not end the former one.
   if (own == nullptr || !is_word(own->name, "._-"))
-    return {std::nullopt, cannot + "no interface has its own address " + self->address};
+    return {std::nullopt, cannot + "no interface has the load balancer's address " + self->address};
   if (own->address.is_v6 != shared->is_v6)
-    return {std::nullopt,
-            cannot + "one of that and its own is IPv6; run patronusctl balancer setup --address"};
+    return {std::nullopt, cannot +
+                              "its IP version differs from that of the load balancer's address; run "
+                              "patronusctl balancer setup --address"};
   const Interface* beside = interface_beside(site.interfaces, *shared);
   if (beside == nullptr && cluster.virtual_address.find('/') == std::string::npos)
-    return {std::nullopt, cannot + "that is in none of its networks, and has no prefix length"};
+    return {std::nullopt, cannot + "it is not on a local subnet and has no prefix length"};
   const std::string host = host_of_https(site.defaults);
   if (!host.empty() && host != "0.0.0.0" && host != "::" && host != "[::]")
-    return {"", cannot + "FRONT_BIND in /etc/default/haproxy limits HAProxy to one address"};
+    return {"", cannot + "FRONT_BIND in /etc/default/haproxy restricts HAProxy to a single address"};
   std::string peers;
   for (const contract::EnrolledBalancer& one : cluster.balancers) {
     const std::optional<Network> peer = Network::parse(one.address);

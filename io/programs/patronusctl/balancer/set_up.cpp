@@ -63,10 +63,10 @@ bool has_authority(const Address& server, const std::string& root) {
 // Key and credential are stored before the request, since a used invitation works only for the same ones.
 Enrolment pending_enrolment() {
   if (std::optional<Enrolment> earlier = stored_enrolment(kPendingEnrolmentFile)) return std::move(*earlier);
-  auto own = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  auto own = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
   std::string random(kCredentialRandomBytes, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(random.data()), static_cast<int>(random.size())) != 1)
-    throw Stop{kError, "OpenSSL made no random number"};
+    throw Stop{kError, "OpenSSL failed to generate random bytes"};
   Enrolment self{.credential = json::base64url_encode(random), .key = own.key, .request = own.request};
   or_stop(write_file(kPendingEnrolmentFile, contract::to_json(self), kPrivate, IfThere::kReplace));
   return self;
@@ -85,7 +85,7 @@ void reuse_enrolment(const std::string& name, const std::string& root) {
 std::pair<Enrolment, contract::OwnCertificate> ask_to_enrol(const Front& front, const std::string& node,
                                                             const SendEnrolment& send) {
   if (!is_node_id(front.name))
-    throw Stop{kUsage, "'" + front.name + "' can't be the name of a load balancer; choose one with --as"};
+    throw Stop{kUsage, "invalid load balancer name '" + front.name + "'; choose another with --as"};
   if (front.address.empty()) throw Stop{kError, "this machine has no route to the nodes"};
   std::vector<std::string> names = front.names;
   if (tls::is_dns_name(front.name)) names.push_back(front.name);
@@ -104,8 +104,8 @@ std::pair<Enrolment, contract::OwnCertificate> ask_to_enrol(const Front& front, 
 }
 
 void start_services(const Enrolment& self, const Wanted& cluster, Followed& result) {
-  systemctl({"enable", "haproxy", kAgentService, kKeepalivedService}, "the services can't be enabled: ");
-  systemctl({"restart", "haproxy"}, "HAProxy doesn't start: ");
+  systemctl({"enable", "haproxy", kAgentService, kKeepalivedService}, "failed to enable the services: ");
+  systemctl({"restart", "haproxy"}, "failed to start HAProxy: ");
   ::unlink(kHaproxyReloadDue);
   try {
     // It may be stopped although its file is right.
@@ -114,7 +114,7 @@ void start_services(const Enrolment& self, const Wanted& cluster, Followed& resu
   } catch (const Stop& stop) {
     result.problems.push_back(stop.message);
   }
-  systemctl({"restart", kAgentService}, "the agent doesn't start: ");
+  systemctl({"restart", kAgentService}, "failed to start the agent: ");
 }
 
 // Nothing is sent that needs to know the server, whose certificate may be the operator's.
@@ -132,8 +132,8 @@ void wait_for_service(const Wanted& cluster) {
   const bool is_in_reach = shared && (interface_beside(interfaces_here(), *shared) != nullptr ||
                                       cluster.virtual_address.find('/') != std::string::npos);
   if (!shared || !is_in_reach || !is_there(kKeepalivedFile)) return;
-  wait_until("the virtual address " + shared->address_text() + " answers", kKeepalivedService, kServePatience,
-             [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
+  wait_until("the virtual IP address " + shared->address_text() + " is reachable", kKeepalivedService,
+             kServePatience, [&] { return leads_to_ready_node({shared->address_text(), own.port}); });
 }
 
 Rows enrol(const Front& front, const std::string& node, Duration timeout, const SendEnrolment& send) {
@@ -152,7 +152,7 @@ Rows enrol(const Front& front, const std::string& node, Duration timeout, const 
   }
   write_haproxy_files(self, cluster, fetched, result);
   or_stop(write_file(kEnrolmentFile, contract::to_json(self), kPrivate, IfThere::kReplace));
-  result.written.emplace_back(kEnrolmentFile, "enrolled as " + self.name + ", at " + self.address);
+  result.written.emplace_back(kEnrolmentFile, "enrolled as " + self.name + " at " + self.address);
   start_services(self, cluster, result);
   lock.close();
   for (const std::string& problem : result.problems) print_warning(problem);
@@ -176,19 +176,18 @@ void check_front(const Front& front) {
   const std::vector<Interface> here = interfaces_here();
   if (!front.address.empty() &&
       (interface_with(here, front.address) == nullptr || !tls::is_ip_address(front.address)))
-    throw Stop{kUsage, "--address '" + front.address + "' is no IP address of this machine"};
+    throw Stop{kUsage, "--address '" + front.address + "' is not one of this machine's IP addresses"};
   if (front.virtual_address.empty()) return;
   const std::string option = "--virtual-address '" + front.virtual_address + "' ";
   const std::optional<Network> shared = Network::parse(front.virtual_address);
   if (!shared || shared->length == 0)
-    throw Stop{kUsage, option + "is no IP address, such as 192.0.2.10 or 192.0.2.10/24"};
+    throw Stop{kUsage, option + "is not a valid IP address; use a form such as 192.0.2.10 or 192.0.2.10/24"};
   const std::optional<Network> held = Network::parse(stored_configuration().virtual_address);
   if (interface_with(here, shared->address_text()) != nullptr && (!held || held->bytes != shared->bytes))
-    throw Stop{kUsage, option + "belongs to this machine; choose one that no machine has"};
+    throw Stop{kUsage, option + "is already assigned to this machine; choose an unused address"};
   if (interface_beside(here, *shared) == nullptr && front.virtual_address.find('/') == std::string::npos) {
-    throw Stop{kUsage, option +
-                           "is in no network of this machine; choose an unused one there, or add the "
-                           "length of its prefix"};
+    throw Stop{kUsage,
+               option + "is not on a local subnet; choose an unused local address, or add a prefix length"};
   }
 }
 
@@ -209,7 +208,7 @@ void check_address_is_free(const Front& front, const std::string& root) {
     return;
   throw Stop{kConflict, "--virtual-address " + shared->address_text() + " is in use by another machine" +
                             (owner->empty() ? "" : " (" + *owner + ")") +
-                            ", whose clients this cluster would take; choose an unused address"};
+                            ", whose traffic would be diverted to this cluster; choose an unused address"};
 }
 
 void check_programs(bool with_keepalived) {
@@ -220,13 +219,13 @@ void check_programs(bool with_keepalived) {
   // Debian's haproxy.service reloads with it.
   if (find_program("kill").empty()) missing += " procps";
   if (!missing.empty())
-    throw Stop{kError, "a load balancer needs more programs; run apt-get install" + missing};
+    throw Stop{kError, "missing packages for the load balancer; run apt-get install" + missing};
   if (::access(kHaproxyDirectory, W_OK) != 0)
-    throw Stop{kError, "'" + std::string(kHaproxyDirectory) + "' can't be written; run this as root"};
+    throw Stop{kError, "cannot write to '" + std::string(kHaproxyDirectory) + "'; run this command as root"};
   if (!is_there(shared_file(kPackagedConfiguration)) || !systemctl_agrees({"cat", kAgentService}))
     throw Stop{kError,
-               "a load balancer needs the files and services of Patronus; install the package, or unpack the "
-               "whole tarball to /usr/local"};
+               "a load balancer requires the Patronus support files and services; install the package, or "
+               "extract the full tarball to /usr/local"};
 }
 
 Result<> check_ports() {
@@ -237,7 +236,7 @@ Result<> check_ports() {
   if (host_of_https(defaults).empty()) https.host = "0.0.0.0";
   const auto in_use = [](const Address& address, const std::string& remedy) {
     return Error::failed("HAProxy needs " + address.text() +
-                         ", which is in use; stop the program that ss -ltnp shows" + remedy);
+                         ", which is already in use; stop the process listed by ss -ltnp" + remedy);
   };
   if (!dev::is_free(https)) return in_use(https, ", or set FRONT_BIND in /etc/default/haproxy");
   if (const Address stats{"127.0.0.1", 8404}; !variable_in(defaults, "FRONT_STATS") && !dev::is_free(stats))
@@ -252,7 +251,7 @@ std::optional<std::string> too_old(const auth::JoinToken& token, Duration timeou
   question.body = "{}";
   const HttpReply reply = ask_with_token(token, question, timeout);
   if (reply.status != 404 && problem_of(reply).code != "upgrade_pending") return std::nullopt;
-  return "the cluster enrols load balancers only once all its nodes are upgraded (cluster version 3)";
+  return "load balancers cannot be enrolled until all nodes are upgraded (cluster version 3)";
 }
 
 std::string address_for(const Front& front, const std::vector<std::string>& endpoints) {

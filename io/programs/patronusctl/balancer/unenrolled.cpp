@@ -38,14 +38,14 @@ std::vector<Content> contents_of(const contract::JoinAnswer& answer, const Balan
   const std::string revocations =
       newest_revocations(read_small_file(kRevocationsFile).content, answer.revocations, answer.authorities);
   std::vector<Content> all{
-      {kAuthoritiesFile, answer.authorities, kPublic, "authority of the nodes' certificates"},
-      {kRevocationsFile, revocations, kPublic, "revoked certificates"},
+      {kAuthoritiesFile, answer.authorities, kPublic, "CA for node certificates"},
+      {kRevocationsFile, revocations, kPublic, "certificate revocation list"},
       {kNodesFile, haproxy_nodes(nodes) + ports.text, kPublic,
        std::to_string(nodes.size()) + " nodes" +
            (ports.redis_port == 0 ? "" : ", Redis clients on port " + std::to_string(ports.redis_port))}};
   if (with_certificate) {
     all.push_back({kOwnPem, answer.certificate + key, kPrivate,
-                   "certificate for clients, until " + shown(answer.not_after)});
+                   "client-facing certificate, valid until " + shown(answer.not_after)});
   }
   return all;
 }
@@ -71,13 +71,13 @@ int report_redis_port(const Connection& connection, const contract::JoinAnswer& 
 void require_revocations(const std::string& revocations) {
   if (!revocations.empty()) return;
   throw Stop{kError,
-             "the nodes have no list of revoked certificates, which HAProxy needs; make one with patronusctl "
-             "tls crl and name it in PATRONUS_TLS_CRL"};
+             "HAProxy requires a certificate revocation list, but the nodes have none; create one with "
+             "patronusctl tls crl and set PATRONUS_TLS_CRL to its path"};
 }
 
 int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token, const std::string& host,
                       const std::vector<std::string>& names) {
-  const auto own = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  const auto own = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
   const contract::JoinRequest body{.balancer = host, .names = names, .certificate_request = own.request};
   const contract::JoinAnswer answer = send_join(token, body, connection.request_timeout());
   require_revocations(answer.revocations);
@@ -101,7 +101,8 @@ int renew_unenrolled(const Connection& connection, bool always) {
   const X509* present = certificate.get();
   const auto key = or_stop(tls::parse_private_key_of(present, pem), "'" + std::string(kOwnPem) + "' ");
   // With the same key, since the request's signature proves that this machine has it.
-  const auto own = or_stop(tls::make_signing_request_for(key.get()), "OpenSSL made no request: ");
+  const auto own =
+      or_stop(tls::make_signing_request_for(key.get()), "OpenSSL failed to create a signing request: ");
   const contract::JoinRequest body{.certificate = tls::to_pem(present), .certificate_request = own.request};
   const Answer<contract::JoinAnswer> reply(ask_known_nodes(body, connection.request_timeout()));
   if (reply.status == 401) throw Stop{kNotAllowed, shown(problem_of(reply).detail)};
@@ -110,7 +111,7 @@ int renew_unenrolled(const Connection& connection, bool always) {
   const BalancerPorts ports = ports_of(*reply);
   const Rows written = write_changed(contents_of(*reply, ports, own.key, is_due));
   if (written.empty() && !is_there(kHaproxyReloadDue)) {
-    report({{kOwnPem, "lasts until " + rfc3339_seconds(tls::not_after(present)) + "; nothing has changed"}},
+    report({{kOwnPem, "valid until " + rfc3339_seconds(tls::not_after(present)) + "; no changes"}},
            connection.format);
   } else {
     report(written, connection.format);

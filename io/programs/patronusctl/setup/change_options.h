@@ -23,12 +23,11 @@ struct ChangeWish {
 };
 
 inline void add_change_options(const Verb& setup, ChangeWish& wish) {
-  constexpr const char* kHeading = "Change a machine that is set up";
+  constexpr const char* kHeading = "Change an existing setup";
   setup.with(
       {Option("--reconfigure", wish.reconfigures,
-              "give this machine's node and load balancer the address of --address, or the machine's new "
-              "one, and the "
-              "names of --name; the data stays")
+              "update the local node and load balancer to use --address (or the machine's new address) and "
+              "the names in --name; data is preserved")
            .excludes("--join --restore --node --host --start --balancer --proxy --port --peer-port --data "
                      "--then-run")
            .under(kHeading),
@@ -38,7 +37,7 @@ inline void add_change_options(const Verb& setup, ChangeWish& wish) {
            .needs("--reconfigure")
            .under(kHeading),
        Option("--kit", wish.kit,
-              "the recovery kit, if there is no majority and the CA is not on this machine")
+              "recovery kit to use if there is no quorum and the CA is not on this machine")
            .needs("--reconfigure")
            .under(kHeading),
        Option("--remove", wish.removes,
@@ -47,18 +46,18 @@ inline void add_change_options(const Verb& setup, ChangeWish& wish) {
                      "--proxy --port --peer-port "
                      "--data --then-run")
            .under(kHeading),
-       Option("--dry-run", wish.is_dry_run, "show what would be done, and change nothing").under(kHeading),
+       Option("--dry-run", wish.is_dry_run, "show what would be done without making changes").under(kHeading),
        Option(
            "--force", wish.is_forced,
-           "with --remove: also without a majority, and the last node without a current recovery kit; with "
-           "--reconfigure: also for an address behind NAT, or while another node is down")
+           "with --remove: proceed without a quorum, or remove the last node without an up-to-date recovery "
+           "kit; with --reconfigure: allow an address behind NAT, or proceed while another node is down")
            .under(kHeading)});
 }
 
 // `typed` has the options that a first setup has too.
 inline int change_setup(const Connection& connection, const ChangeWish& wish, ReconfigureWish typed) {
   if (wish.removes) return remove_setup(connection, {typed.place, wish.is_dry_run, wish.is_forced});
-  if (!wish.reconfigures) throw Stop{kUsage, "--dry-run and --force need --reconfigure or --remove"};
+  if (!wish.reconfigures) throw Stop{kUsage, "--dry-run and --force require --reconfigure or --remove"};
   typed.peers = wish.peers;
   typed.kit = wish.kit;
   typed.is_dry_run = wish.is_dry_run;

@@ -33,8 +33,8 @@ tls::PrivateKey key_of_node(const OwnNode& node) {
 // The request is signed with the node's key, and authenticated with the cluster secret.
 HttpReply request_certificate(OwnNode& node, const std::string& address, Question question,
                               const std::vector<std::string>& names) {
-  const tls::KeyAndRequest own =
-      or_stop(tls::make_signing_request_for(key_of_node(node).get()), "OpenSSL made no signing request: ");
+  const tls::KeyAndRequest own = or_stop(tls::make_signing_request_for(key_of_node(node).get()),
+                                         "OpenSSL failed to create a signing request: ");
   const std::string body = contract::to_json(
       contract::JoinRequest{.id = node.config().node_id, .names = names, .certificate_request = own.request});
   auth::OpensslCrypto crypto(node.config().cluster_secrets.back());
@@ -49,13 +49,13 @@ std::string sign_for_node(const OwnNode& node, const recovery::Kit& files,
   const tls::Authority signer =
       or_stop(has_root ? tls::parse_authority(files.file(kKeyFile), files.file(kCertificateFile))
                        : tls::parse_authority(files.file(kNodeAuthorityFile), files.file(kNodeAuthorityFile)),
-              "the certificate authority can't be used: ");
+              "cannot load the certificate authority: ");
   const NodeId& id = node.config().node_id;
   tls::Request request{id, id, names, validity_of({kLeafDays, "", ""}, now())};
   request.validity.not_after = std::min(request.validity.not_after, tls::not_after(signer.certificate.get()));
   if (request.validity.not_after <= now()) throw Stop{kError, "the certificate authority has expired"};
-  const tls::Certificate made =
-      or_stop(tls::issue_for(signer, request, key_of_node(node).get()), "OpenSSL made no certificate: ");
+  const tls::Certificate made = or_stop(tls::issue_for(signer, request, key_of_node(node).get()),
+                                        "OpenSSL failed to issue a certificate: ");
   return tls::to_pem(made.get()) + (has_root ? "" : tls::to_pem(signer.certificate.get()));
 }
 
@@ -86,7 +86,8 @@ std::string certificate_from_authority(OwnNode& node, const std::string& directo
       request_certificate(node, OwnNode::kHere, to(contract::kRenewOwnCertificate), names));
   if (answer.status == 0)
     throw Stop{kError,
-               "this kit has no key of the CA, so the node must sign; run systemctl start patronusd first"};
+               "this recovery kit has no CA key, so the node must sign the certificate; run systemctl start "
+               "patronusd first"};
   if (answer.status != 200) throw refusal_of(answer);
   return answer->certificate;
 }

@@ -79,14 +79,15 @@ void check_clock(const contract::JoinCheckResult& cluster) {
   if (std::abs(ahead_ms) <= limits::kWallOffsetMaxMs) return;
   print_warning("this machine's clock is " + std::to_string(std::abs(ahead_ms) / 1000) + " s " +
                 (ahead_ms > 0 ? "ahead of" : "behind") +
-                " the cluster's; synchronize it with chrony or systemd-timesyncd");
+                " the cluster's clock; synchronize it with chrony or systemd-timesyncd");
 }
 
 }  // namespace
 
 std::string firewall_rules(const NodeSpot& spot, bool has_balancer) {
-  std::string rules = "A firewall on this machine must allow:\n  TCP port " + std::to_string(spot.peer_port) +
-                      " from the other nodes\n  TCP port " + std::to_string(spot.api_port) +
+  std::string rules = "Any firewall on this machine must allow:\n  TCP port " +
+                      std::to_string(spot.peer_port) + " from the other nodes\n  TCP port " +
+                      std::to_string(spot.api_port) +
                       " from the other nodes, the load balancers and operators";
   if (has_balancer) {
     rules +=
@@ -129,13 +130,13 @@ void check_network(const auth::JoinToken& token, const NodeSpot& spot, bool must
     if (!is_linked) ++cut_off;
   }
   if (must_connect && nodes > 0 && cut_off == nodes) {
-    throw Stop{
-        kError,
-        "this node could not talk to any other, so nothing was changed and the token is still valid. " +
-            firewall_rules(spot, false) + "\nThe other nodes' machines need the same rules."};
+    throw Stop{kError,
+               "this node could not communicate with any other node, so nothing was changed and the token is "
+               "still valid. " +
+                   firewall_rules(spot, false) + "\nThe other nodes' machines need the same rules."};
   }
   if (is_any_closed)
-    print_warning("check the firewalls of these machines; patronusctl doctor --network shows the result");
+    print_warning("check the firewalls on these machines, then verify with patronusctl doctor --network");
 }
 
 }  // namespace patronus::ctl

@@ -90,7 +90,7 @@ std::optional<Majority> find_majority(OwnNode& node, const PeerAddresses& typed,
       addresses.push_back(Address{address_in(peer.address).host, port}.text());
   }
   for (const std::string& address : addresses) {
-    print_error("asking " + address + " for the cluster's status");
+    print_error("requesting the cluster status from " + address);
     if (std::optional<contract::ClusterStatus> status = node.status_at(address); status && status->healthy)
       return Majority{address, std::move(*status)};
   }
@@ -115,8 +115,8 @@ std::string new_host(OwnNode& node, const ReconfigureWish& wish, const PeerAddre
            (address.find(':') != std::string::npos) != was_v6;
   });
   if (own.size() != 1)
-    throw Stop{kUsage,
-               "name the node's new address with --address; this machine has " + shown(uv::own_addresses())};
+    throw Stop{kUsage, "specify the node's new address with --address; this machine has " +
+                           shown(uv::own_addresses())};
   return own.front();
 }
 
@@ -170,19 +170,19 @@ void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan
   if (majority && member == nullptr)
     throw Stop{
         kConflict,
-        "node " + id + " is not a member of the cluster; run patronusctl setup --remove, and join again"};
+        "node " + id + " is not a member of the cluster; run patronusctl setup --remove, then join again"};
   for (const auto& [peer, address] : typed) {
     if (status && status->node(peer) == nullptr)
-      throw Stop{kUsage, "--peer names " + peer + ", which is not a member of the cluster"};
+      throw Stop{kUsage, "invalid --peer: " + peer + " is not a member of the cluster"};
   }
   std::set<std::string> places{node.config().advertised_api, plan.api.text()};
   if (member != nullptr) places.insert(member->address);
   for (const std::string& address : places) {
     if (!node.is_elsewhere(address)) continue;
     throw Stop{kConflict,
-               std::string("node ").append(id).append(" still answers at ").append(address) +
-                   " from another machine, so nothing was changed. Stop it there first. If this machine is "
-                   "a copy, patronusctl node fork makes it a cluster of its own"};
+               std::string("node ").append(id).append(" is still responding at ").append(address) +
+                   " from another machine, so nothing was changed. Stop it there first. If this machine is a "
+                   "copy, turn it into a separate cluster with patronusctl node fork"};
   }
   if (wish.is_forced) return;
   if (parse_ip(plan.api.host) && plan.api.text() != node.config().advertised_api &&
@@ -193,7 +193,7 @@ void check_move(OwnNode& node, const ReconfigureWish& wish, const MovePlan& plan
   if (majority && plan.needs_settings && member != nullptr && member->healthy &&
       member->if_lost == contract::IfLost::kStops && contract::count_voters(majority->status.nodes) > 2)
     throw Stop{kDegraded,
-               "writes would stop while this node restarts, since another node is down; see patronusctl "
+               "writes would stop while this node restarts because another node is down; see patronusctl "
                "doctor, or add --force"};
 }
 
@@ -205,9 +205,10 @@ std::string new_certificate(OwnNode& node, const ReconfigureWish& wish, const Mo
     return certificate_from_authority(node, wish.authority, wish.kit, plan.names);
   throw Stop{
       majority ? kConflict : kNoQuorum,
-      std::string(majority ? "this cluster doesn't sign certificates" : "no node with a leader answers") +
+      std::string(majority ? "this cluster doesn't sign certificates" : "no reachable node has a leader") +
           ", so nothing was changed. Add --kit FILE with the recovery kit, or --authority DIR with the CA" +
-          (majority ? "" : ". If other machines have new addresses too, name each with --peer NODE=ADDRESS")};
+          (majority ? ""
+                    : ". If other machines also have new addresses, specify each with --peer NODE=ADDRESS")};
 }
 
 // It keeps the file's owner and mode.
@@ -216,7 +217,7 @@ void replace_node_file(const std::string& path, const std::string& content) {
   const bool is_known = ::stat(path.c_str(), &before) == 0;
   or_stop(write_file(path, content, is_known ? before.st_mode & 0777U : kPublic, IfThere::kReplace));
   if (is_known && ::chown(path.c_str(), before.st_uid, before.st_gid) != 0)
-    throw Stop{kError, "'" + path + "' can't be given back to its owner"};
+    throw Stop{kError, "cannot restore the ownership of '" + path + "'"};
 }
 
 // The leader must reach the node, the cluster must list the new address, and that must lead here.
@@ -230,17 +231,17 @@ bool has_arrived(OwnNode& node) {
 
 void await_arrival(OwnNode& node, bool had_majority) {
   const Config& config = node.config();
-  const std::string what = "the cluster reaches node " + config.node_id + " at " + config.advertised_api;
+  const std::string what = "the cluster can reach node " + config.node_id + " at " + config.advertised_api;
   try {
     wait_until(what, "patronusd", kMoveWait, [&] { return has_arrived(node); });
   } catch (const Stop& stop) {
     const NodeSpot spot{config.node_id, "", address_in(config.advertised_api).port, config.peer_address.port,
                         ""};
     throw Stop{had_majority ? kError : kNoQuorum,
-               stop.message + "\nThe node's files are written. " +
+               stop.message + "\nThe node's files have been written. " +
                    (had_majority ? firewall_rules(spot, false)
                                  : "Run patronusctl setup --reconfigure on the other machines.") +
-                   "\nThen repeat this command here."};
+                   "\nThen run this command here again."};
   }
 }
 
@@ -295,8 +296,8 @@ int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
   const std::string config_file = wish.place.config_file();
   if (!is_there(config_file)) {
     throw Stop{kUsage,
-               "this machine has no node. To give a separate load balancer its new address, run patronusctl "
-               "balancer setup --join TOKEN again"};
+               "this machine has no node. To change the address of a standalone load balancer, run "
+               "patronusctl balancer setup --join TOKEN again"};
   }
   if (!wish.host.empty()) check_names("--address", {wish.host});
   check_names("--name", wish.names);
@@ -308,7 +309,7 @@ int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
   const MovePlan plan = plan_move(config, wish, new_host(node, wish, typed, majority), typed);
   check_move(node, wish, plan, typed, majority, majority ? majority->status : own);
 
-  const std::string step = "give node " + config.node_id + " the address " + plan.api.text() +
+  const std::string step = "reconfigure node " + config.node_id + " with the address " + plan.api.text() +
                            " and the names " + shown(plan.names) +
                            (plan.needs_settings ? ", and restart it" : "");
   const Cluster asker(connection);
@@ -323,16 +324,16 @@ int reconfigure(const Connection& connection, const ReconfigureWish& wish) {
     replace_node_file(written.back().first, chain);
   }
   if (plan.needs_settings) replace_node_file(config_file, plan.configuration);
-  written.emplace_back(config_file, "settings of node " + config.node_id + " at " + plan.api.text() +
+  written.emplace_back(config_file, "settings for node " + config.node_id + " at " + plan.api.text() +
                                         (plan.needs_settings ? "" : ", unchanged"));
   if (!has_service_for(wish.place)) {
     report(written, connection.format);
-    if (changes_files) print_warning("restart the node; patronusctl node list then shows its address");
+    if (changes_files) print_warning("restart the node, then check its address with patronusctl node list");
     return kOk;
   }
   OwnNode moved(config_file, connection.request_timeout());
   if (plan.needs_settings || !has_arrived(moved))
-    systemctl({"restart", "patronusd"}, "the node doesn't restart: ");
+    systemctl({"restart", "patronusd"}, "failed to restart the node: ");
   await_arrival(moved, majority.has_value());
   std::ranges::copy(
       move_balancer(moved, wish, address_in(config.advertised_api).host, connection.request_timeout()),

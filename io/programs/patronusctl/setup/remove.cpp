@@ -49,7 +49,7 @@ struct RemovalReport {
 void delete_tree(const std::string& path) {
   std::error_code error;
   std::filesystem::remove_all(path, error);
-  if (error) throw Stop{kError, "'" + path + "' can't be deleted: " + error.message()};
+  if (error) throw Stop{kError, "cannot delete '" + path + "': " + error.message()};
 }
 
 // Whether the cluster can be changed. It must be this machine's, although a login may lead to another one.
@@ -57,16 +57,18 @@ bool can_leave(Cluster& cluster, const RemovalWish& wish, const std::string& own
                const Answer<contract::ClusterStatus>& status) {
   if (status->healthy && !own_cluster.empty() && status->cluster_id != own_cluster)
     throw Stop{kConflict,
-               "your login or --endpoint is for another cluster than this machine's; nothing was changed"};
+               "your login or --endpoint refers to a different cluster from the one this machine belongs to; "
+               "nothing was changed"};
   if (status->healthy && status->is_complete() && !cluster.is_refused()) return true;
   if (wish.is_forced) return false;
   if (status->healthy && !status->needs_admin)
     throw Stop{kNotAllowed,
-               "leaving the cluster needs an administrator; run patronusctl login --email ADDRESS first"};
-  throw Stop{status->healthy ? kConflict : kNoQuorum,
-             std::string(status->healthy ? "the cluster has no administrator yet"
-                                         : "no node with a leader answers") +
-                 ", so this machine can't leave it. To delete its data and settings anyway, add --force"};
+               "leaving the cluster requires an administrator; run patronusctl login --email ADDRESS first"};
+  throw Stop{
+      status->healthy ? kConflict : kNoQuorum,
+      std::string(status->healthy ? "the cluster has no administrator yet"
+                                  : "no reachable node has a leader") +
+          ", so this machine cannot leave the cluster. To delete its data and settings anyway, add --force"};
 }
 
 void check_last_node(Cluster& cluster, const RemovalWish& wish) {
@@ -77,8 +79,9 @@ void check_last_node(Cluster& cluster, const RemovalWish& wish) {
                            : !kit.outdated.empty()  ? "the recovery kit is outdated: " + kit.outdated
                                                     : backups.problem;
   if (lack.empty()) return;
-  throw Stop{kConflict, "this is the last node, so the cluster's data would be lost: " + lack +
-                            ". Write a current kit with patronusctl backup kit FILE, or add --force"};
+  throw Stop{kConflict,
+             "this is the last node, so the cluster's data would be lost: " + lack +
+                 ". Create an up-to-date recovery kit with patronusctl backup kit FILE, or add --force"};
 }
 
 // The node must run until the others have committed its removal, for which they may need its vote.
@@ -103,7 +106,7 @@ void leave_as_node(Cluster& cluster, const NodeId& id, const contract::ClusterSt
 // HAProxy stops first, or the nodes would take its health checks for those of a load balancer that isn't
 // enrolled.
 void add_balancer_steps(Cluster& cluster, bool may_leave, RemovalSteps& steps) {
-  steps.push_back({"stop HAProxy, and give up the virtual IP address", balancer::stop_services});
+  steps.push_back({"stop HAProxy and release the virtual IP address", balancer::stop_services});
   const std::optional<balancer::Enrolment> self = balancer::stored_enrolment(balancer::kEnrolmentFile);
   if (self && may_leave) {
     steps.push_back(
@@ -112,7 +115,7 @@ void add_balancer_steps(Cluster& cluster, bool may_leave, RemovalSteps& steps) {
            if (removal.status != 404) successful(removal);
          }});
   }
-  steps.push_back({"delete HAProxy's certificates and its settings of Patronus", balancer::remove_files});
+  steps.push_back({"delete HAProxy's certificates and Patronus settings", balancer::remove_files});
 }
 
 // Only what setup has written. The settings go last: while they exist, the removal can be repeated.
@@ -121,7 +124,7 @@ void add_file_steps(const NodePlace& place, const Config& config, RemovalSteps& 
   if (std::filesystem::path(config.data_dir).filename() == "raft")
     paths.push_back(config.data_dir);
   else
-    print_warning("setup has not created '" + config.data_dir + "', so the data there stays");
+    print_warning("'" + config.data_dir + "' was not created by setup, so its data will be kept");
   for (const char* suffix : {"", "-wal", "-shm", ".lock"}) {
     if (!config.database_path.empty() && is_there(config.database_path + suffix))
       paths.push_back(config.database_path + suffix);
@@ -141,12 +144,13 @@ void add_file_steps(const NodePlace& place, const Config& config, RemovalSteps& 
 void stop_node(OwnNode& node, const NodePlace& place) {
   if (has_service_for(place)) {
     for (const char* service : {"patronus-export", "patronusd", "patronus-backup"}) stop_for_good(service);
-    systemctl({"daemon-reload"}, "systemd doesn't read the services again: ");
+    systemctl({"daemon-reload"}, "failed to reload the systemd units: ");
   }
   if (!happens_within(kOwnNodeTimeout,
                       [&] { return node.ask(OwnNode::kHere, to(contract::kGetLive)).status == 0; }))
-    throw Stop{kError,
-               "the node still runs, so its files stay; stop it, and repeat this command with --force"};
+    throw Stop{
+        kError,
+        "the node is still running, so its files were kept; stop it and run this command again with --force"};
 }
 
 RemovalSteps plan_removal(Cluster& cluster, const RemovalWish& wish, std::optional<OwnNode>& node,
@@ -159,7 +163,8 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalWish& wish, std::option
   const bool is_copy =
       node && node->is_elsewhere(listed != nullptr ? listed->address : node->config().advertised_api);
   if (is_copy && !wish.is_forced)
-    throw Stop{kConflict, "node " + id + " runs on another machine; to clear only this one, add --force"};
+    throw Stop{kConflict,
+               "node " + id + " is running on another machine; to clean up only this machine, add --force"};
   const std::string cluster_id = own            ? own->cluster_id
                                  : has_balancer ? balancer::stored_configuration().cluster_id
                                                 : "";
@@ -175,20 +180,22 @@ RemovalSteps plan_removal(Cluster& cluster, const RemovalWish& wish, std::option
   if (member != nullptr && !is_last) {
     const size_t left = contract::count_voters(status->nodes) - (member->voter ? 1 : 0);
     steps.push_back({"remove node " + id +
-                         " from the cluster and revoke its certificate; the cluster then has " +
-                         counted(left, "voter") + (left < 3 ? " and tolerates no node failure" : ""),
+                         " from the cluster and revoke its certificate; the cluster will then have " +
+                         counted(left, "voter") + (left < 3 ? " and cannot tolerate a node failure" : ""),
                      [&cluster, id, before = *status] { leave_as_node(cluster, id, before); }});
   }
   if (!node) return steps;
-  steps.push_back({is_last ? "stop node " + id + ", the last one, which ends the cluster" : "stop node " + id,
-                   [&node, place = wish.place] {
-                     if (node) stop_node(*node, place);
-                   }});
+  steps.push_back(
+      {is_last ? "stop node " + id + " (the last node), which shuts down the cluster" : "stop node " + id,
+       [&node, place = wish.place] {
+         if (node) stop_node(*node, place);
+       }});
   add_file_steps(wish.place, node->config(), steps);
   if (!may_leave && !is_copy)
     print_warning(
-        "the cluster is not told. If it goes on, run this on another node: patronusctl node remove " + id +
-        " --revoke");
+        "the cluster will not be notified. If it remains in use, run this on another node: patronusctl node "
+        "remove " +
+        id + " --revoke");
   return steps;
 }
 
@@ -201,7 +208,7 @@ int remove_setup(const Connection& connection, const RemovalWish& wish) {
       wish.place.configuration == NodePlace().configuration && is_there(balancer::kNodesFile);
   if (!node && !has_balancer) throw Stop{kError, "this machine is not set up, so there is nothing to remove"};
   if (::access(node ? wish.place.configuration.c_str() : balancer::kHaproxyDirectory, W_OK) != 0)
-    throw Stop{kNotAllowed, "this command deletes files of other users; run it as root"};
+    throw Stop{kNotAllowed, "this command deletes files owned by other users; run it as root"};
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
   const RemovalSteps steps = plan_removal(cluster, wish, node, has_balancer);
@@ -211,17 +218,17 @@ int remove_setup(const Connection& connection, const RemovalWish& wish) {
   if (is_for_people) {
     print_line(wish.is_dry_run ? "This would:" : "This will:");
     for (const std::string& text : report.steps) print_line("  " + text);
-    print_line("The certificate authority, recovery kits and backups stay.");
+    print_line("The certificate authority, recovery kits and backups are kept.");
   }
   if (!wish.is_dry_run) {
     if (!connection.yes && (!is_for_people || ::isatty(STDIN_FILENO) != 1))
       throw Stop{kUsage, "nothing was changed; add --yes to confirm"};
-    if (!connection.yes && !person_agrees("go on")) return kUsage;
+    if (!connection.yes && !person_agrees("continue")) return kUsage;
     for (const RemovalStep& step : steps) step.take();
     report.done = true;
   }
   if (!is_for_people) print_line(contract::to_json(report));
-  if (is_for_people && report.done) print_line("\nThis machine is no longer set up.");
+  if (is_for_people && report.done) print_line("\nRemoved the Patronus setup from this machine.");
   return kOk;
 }
 

@@ -37,7 +37,7 @@ namespace {
 constexpr std::chrono::seconds kUploadSilence{10};
 constexpr std::chrono::minutes kRecentUpload{1};
 constexpr std::chrono::seconds kOriginalAnswerPatience{3};
-constexpr const char* kNotLost = "nothing was restored, since the cluster is not lost: ";
+constexpr const char* kNotLost = "nothing was restored because the cluster is still running: ";
 
 // The target that reaches the wanted time, and of those the one that reaches furthest.
 std::unique_ptr<Recovery> best_recovery(const recovery::Kit& kit, const RestoreWish& wish,
@@ -53,7 +53,7 @@ std::unique_ptr<Recovery> best_recovery(const recovery::Kit& kit, const RestoreW
       if (!best || rank(*one) > rank(*best)) best = std::move(one);
     } catch (const Stop& stop) {
       if (stop.code != kError || (!best && &target == &targets.back())) throw;
-      print_warning(stop.message + "; this target is passed over, although it may have later data");
+      print_warning(stop.message + "; skipping this target, although it may have newer data");
     }
   }
   return best;
@@ -74,15 +74,15 @@ void refuse_if_answering(const std::set<std::string>& endpoints, const Recovery&
                              [&](const recovery::Generation& one) { return one.id.hex() == id; }))
       continue;
     throw Stop{kConflict,
-               kNotLost + ("a node of " + id) + " answers at " + asked[i] +
-                   ". Stop all its nodes first. To add this machine to it, use setup --join; to get back "
-                   "a lost majority, node recover; to undo changes, backup restore --into-cluster"};
+               kNotLost + ("a node of " + id) + " is responding at " + asked[i] +
+                   ". Stop all its nodes first. To add this machine to it, use setup --join; to recover a "
+                   "lost quorum, use node recover; to undo changes, use backup restore --into-cluster"};
   }
 }
 
 void refuse_if_uploading(Recovery& recovery) {
   if (!recovery.has_grown()) return;
-  throw Stop{kConflict, kNotLost + recovery.line().back().id.hex() + " still uploads to " +
+  throw Stop{kConflict, kNotLost + recovery.line().back().id.hex() + " is still uploading to " +
                             recovery.target().url() +
                             ". Stop all its nodes first, or revoke their keys for that target"};
 }
@@ -90,9 +90,9 @@ void refuse_if_uploading(Recovery& recovery) {
 void watch_uploads(Recovery& recovery) {
   const Duration silence = kUploadSilence + recovery.target().sync_interval;
   if (wall_now_ms() - recovery.line().back().until_ms > in_ms(kRecentUpload + silence)) return;
-  print_warning("the last upload is recent; watching for " +
+  print_warning("the last upload was recent; waiting " +
                 spell_duration(std::chrono::floor<std::chrono::seconds>(silence)) +
-                " whether another follows");
+                " to check for further uploads");
   for (const auto until = std::chrono::steady_clock::now() + silence;
        std::chrono::steady_clock::now() < until;) {
     std::this_thread::sleep_for(std::chrono::seconds(1));
@@ -130,12 +130,13 @@ NodeFiles files_from(const recovery::Kit& authority, const tls::Request& request
   const tls::Authority signer =
       or_stop(has_root ? tls::parse_authority(authority.file(kKeyFile), files.authorities)
                        : tls::parse_authority(files.node_authority, files.node_authority),
-              "the certificate authority can't be used: ");
+              "cannot load the certificate authority: ");
   if (tls::not_after(signer.certificate.get()) <= now())
-    throw Stop{kError, "the certificate authority has expired; --new-credentials creates a new one"};
+    throw Stop{kError, "the certificate authority has expired; use --new-credentials to create a new one"};
   tls::Request limited = request;
   limited.validity.not_after = std::min(request.validity.not_after, tls::not_after(signer.certificate.get()));
-  tls::KeyAndCertificate issued = or_stop(tls::issue(signer, limited), "OpenSSL made no certificate: ");
+  tls::KeyAndCertificate issued =
+      or_stop(tls::issue(signer, limited), "OpenSSL failed to issue a certificate: ");
   files.certificate = issued.certificate + (has_root ? "" : tls::to_pem(signer.certificate.get()));
   files.key = std::move(issued.key);
   return files;
@@ -145,25 +146,26 @@ NodeFiles files_from(const recovery::Kit& authority, const tls::Request& request
 void check_places(const RestoreWish& wish, const NodePlace& place, const std::string& authority) {
   const std::string directory = place.data_directory();
   if (!data_in(directory).empty() && !has_restore_note(directory))
-    throw Stop{kError, "'" + directory + "' has a node's data; move the directory away first"};
+    throw Stop{kError, "'" + directory + "' already contains node data; move the directory aside first"};
   if (wish.replaces_credentials &&
       (is_there(below(authority, kKeyFile)) || is_there(below(authority, kSecretFile))))
-    throw Stop{kUsage, "--new-credentials needs a new certificate authority, but '" + authority +
-                           "' has one; move it away, or name another directory with --authority"};
+    throw Stop{kUsage,
+               "--new-credentials requires a new certificate authority, but '" + authority +
+                   "' already contains one; move it aside, or choose another directory with --authority"};
   std::error_code error;
   std::filesystem::create_directories(directory, error);
-  if (error) throw Stop{kError, "'" + directory + "' can't be made: " + error.message()};
+  if (error) throw Stop{kError, "cannot create directory '" + directory + "': " + error.message()};
 }
 
 std::vector<std::string> steps_after(const Store& state, const RestoreWish& wish, const RestoreReport& report,
                                      const recovery::Secrets& secrets) {
   std::vector<std::string> steps{
-      "patronusctl login --email ADDRESS    all sessions have ended",
-      "patronusctl node invite --count 2    prints the command for two more machines"};
+      "patronusctl login --email ADDRESS    all sessions were revoked",
+      "patronusctl node invite --count 2    print the join command for two more machines"};
   if (!api::stored_balancers(state).empty())
-    steps.emplace_back("patronusctl balancer list            remove those whose machines are lost");
+    steps.emplace_back("patronusctl balancer list            find and remove lost load balancers");
   if (!notify::targets_in(state).empty())
-    steps.emplace_back("patronusctl notify resume            a restored cluster sends nothing until then");
+    steps.emplace_back("patronusctl notify resume            notifications are paused after a restore");
   const bool has_targets = !api::stored_targets(state, *recovery::open_secrets(secrets, "")).empty();
   if (!has_targets)
     steps.emplace_back("patronusctl backup set TARGET        this cluster has no backups yet");
@@ -183,26 +185,28 @@ void print_section(const std::string& heading, const std::vector<std::string>& l
 
 void add_restore_options(const Verb& setup, RestoreWish& wish) {
   const auto restoring = [](const Option& option) { return option.needs("--restore").under("Restore"); };
-  setup.with({Option("--restore", wish.from,
-                     "restore a lost cluster, and start its first node: from the file of backup kit, or from "
-                     "a target's URL with --cluster-secret-file")
-                  .excludes("--join")
-                  .under("Restore"),
-              restoring(Option("--at", wish.at,
-                               "as of this time, such as 2026-03-01T12:00:00Z; later revocations are applied")
-                            .with_default()),
-              restoring({"--cluster", wish.cluster,
-                         "the id of the cluster to restore [the latest descendant of the kit's]"}),
-              restoring({"--target", wish.target,
-                         "the name of the kit's target to use [the one with the latest data]"}),
-              restoring({"--cluster-secret-file", wish.secret_file,
-                         "has cluster secrets that the kit lacks, a line for each"}),
-              restoring({"--keep-credentials", wish.keeps_credentials,
-                         "don't apply the revocations after --at, to undo a mistaken removal"}),
-              restoring({"--new-credentials", wish.replaces_credentials,
-                         "after a break-in: replace the certificate authorities, the cluster secret and the "
-                         "signing keys, and revoke all tokens, invitations, load balancers and site agents"})
-                  .excludes("--keep-credentials")});
+  setup.with(
+      {Option("--restore", wish.from,
+              "restore a lost cluster and start its first node, from a recovery kit file (see backup kit) or "
+              "from a backup target URL with --cluster-secret-file")
+           .excludes("--join")
+           .under("Restore"),
+       restoring(
+           Option("--at", wish.at,
+                  "point in time to restore to, such as 2026-03-01T12:00:00Z; later revocations still apply")
+               .with_default()),
+       restoring({"--cluster", wish.cluster,
+                  "id of the cluster to restore [the latest descendant of the kit's cluster]"}),
+       restoring({"--target", wish.target,
+                  "name of the backup target in the recovery kit [the target with the newest data]"}),
+       restoring({"--cluster-secret-file", wish.secret_file,
+                  "file of cluster secrets that are missing from the recovery kit, one per line"}),
+       restoring({"--keep-credentials", wish.keeps_credentials,
+                  "skip revocations made after --at, to undo an accidental removal"}),
+       restoring({"--new-credentials", wish.replaces_credentials,
+                  "after a security breach: replace the certificate authorities, the cluster secret and the "
+                  "signing keys, and revoke all tokens, invitations, load balancers and site agents"})
+           .excludes("--keep-credentials")});
 }
 
 contract::Object RestoreReport::table() {
@@ -228,9 +232,9 @@ void RestoreReport::print(Format format) {
             {"new cluster id", cluster_id}};
   for (const WrittenFile& file : files) rows.emplace_back("written", file.path + ": " + file.what);
   print_rows(rows);
-  print_section("These credentials don't work in the restored cluster:", revoked);
-  print_section("These later revocations were NOT applied, so the credentials work again:", kept);
-  print_section("Review these, which the cluster can't replace by itself:", to_review);
+  print_section("These credentials are not valid in the restored cluster:", revoked);
+  print_section("These later revocations were NOT applied, so the credentials are valid again:", kept);
+  print_section("Review these items, which cannot be replaced automatically:", to_review);
 }
 
 recovery::Kit kit_for(const RestoreWish& wish) {
@@ -283,7 +287,7 @@ NodeFiles restore_cluster(const recovery::Kit& kit, const RestoreWish& wish, con
   if (report.has_new_authority) {
     provide_authority(authority, "--authority", secret_lines({access.node_secrets.back()}));
     signer.authority = authority_files_in(authority);
-    report.files.push_back({authority, "a NEW certificate authority: give its ca.crt to all clients"});
+    report.files.push_back({authority, "a NEW certificate authority: distribute its ca.crt to all clients"});
   }
   NodeFiles files = files_from(signer, request);
   files.cluster_secret = secret_lines(access.node_secrets);

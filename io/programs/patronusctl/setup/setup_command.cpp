@@ -46,15 +46,15 @@ namespace patronus::ctl {
 namespace {
 
 constexpr const char* kAboutSetup =
-    "Makes this machine the first node of a new cluster, or with --join a node of an existing cluster.\n"
-    "Writes certificates and configuration. --start also starts the node, and --balancer a load balancer "
-    "beside it.\n\n"
+    "Set up this machine as the first node of a new cluster, or add it to an existing cluster with --join.\n"
+    "Writes the certificates and configuration. --start also starts the node, and --balancer runs a load "
+    "balancer alongside it.\n\n"
     "  patronusctl setup                   on the first machine\n"
-    "  patronusctl node invite             there, once the node runs: prints a token\n"
+    "  patronusctl node invite             once that node is running: prints a token\n"
     "  patronusctl setup --join TOKEN      on the next machine\n"
-    "  patronusctl setup --restore KIT     on the first machine, after all nodes were lost\n"
-    "  patronusctl setup --reconfigure     on a machine that has got another address\n"
-    "  patronusctl setup --remove          leaves the cluster, and undoes the setup";
+    "  patronusctl setup --restore KIT     on the first machine, after losing all nodes\n"
+    "  patronusctl setup --reconfigure     on a machine whose address has changed\n"
+    "  patronusctl setup --remove          leaves the cluster and undoes the setup";
 
 struct SetupGiven {
   std::string token;
@@ -112,12 +112,12 @@ void place_host(SetupGiven& given) {
   } else if (given.spot.host.empty()) {
     given.spot.host = given.host;
   } else {
-    throw Stop{kUsage, "without --balancer, --host and --address mean the same; give one of them"};
+    throw Stop{kUsage, "without --balancer, --host and --address are equivalent; specify only one"};
   }
 }
 
 auth::JoinToken token_of(const SetupGiven& given) {
-  return or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+  return or_stop(auth::parse_join_token(given.token), "the value of --join ", kUsage);
 }
 
 std::string usual_host(const SetupGiven& given) {
@@ -130,11 +130,10 @@ std::string usual_host(const SetupGiven& given) {
 void ask_about_front(SetupGiven& given, bool may_ask) {
   if (!given.has_balancer || !given.is_new_cluster()) return;
   balancer::Front& front = given.front;
-  if (front.host.empty())
-    front.host = ask("Name that clients use, such as dashboard.example.org", "", may_ask);
+  if (front.host.empty()) front.host = ask("Public host name, such as dashboard.example.org", "", may_ask);
   if (front.virtual_address.empty()) {
     front.virtual_address =
-        ask("Unused IP address that moves between the load balancers; nothing: none", "", may_ask);
+        ask("Virtual IP address for the load balancers, not yet in use (leave blank for none)", "", may_ask);
   }
 }
 
@@ -142,8 +141,8 @@ void ask_for_rest(SetupGiven& given, bool may_ask) {
   const bool knows_nothing =
       given.is_new_cluster() && given.spot.id.empty() && given.spot.host.empty() && given.host.empty();
   if (knows_nothing)
-    given.token = ask("Join token of a cluster, from patronusctl node invite; nothing begins a new cluster",
-                      "", may_ask);
+    given.token =
+        ask("Join token from patronusctl node invite (leave blank to create a new cluster)", "", may_ask);
   place_host(given);
   // A command that leaves nothing else open may be in a script, which must not wait for an answer.
   const bool is_complete = !given.spot.id.empty() && !given.spot.host.empty() &&
@@ -151,15 +150,15 @@ void ask_for_rest(SetupGiven& given, bool may_ask) {
   const bool may_offer =
       may_ask && !is_complete && !given.starts && given.program.empty() && has_service_for(given.place);
   if (!given.has_balancer && !find_program("haproxy").empty())
-    given.has_balancer = agrees_to("Run a load balancer beside the node, and start both", may_offer);
+    given.has_balancer = agrees_to("Run a load balancer alongside the node and start both", may_offer);
   ask_about_front(given, may_ask);
-  if (given.spot.id.empty()) given.spot.id = ask("Name of this node", uv::host_name(), may_ask);
+  if (given.spot.id.empty()) given.spot.id = ask("Node name", uv::host_name(), may_ask);
   if (given.spot.host.empty())
     given.spot.host =
-        ask("Name or address under which other machines reach this one", usual_host(given), may_ask);
+        ask("Host name or address that other machines use to reach this node", usual_host(given), may_ask);
   // Joining nodes get this from the cluster, which also knows its enrolled load balancers.
   if (given.token.empty() && given.spot.proxies.empty() && !given.has_balancer)
-    given.spot.proxies = ask("Addresses of load balancers in front, with commas; nothing: none", "", may_ask);
+    given.spot.proxies = ask("Load balancer addresses, comma-separated (leave blank for none)", "", may_ask);
   if (!given.restore.from.empty() && given.program.empty() && has_service_for(given.place))
     given.starts = true;
   given.starts = given.starts || given.has_balancer || agrees_to("Start the node now", may_offer);
@@ -180,16 +179,15 @@ void check(const SetupGiven& given) {
   if (!is_node_id(given.spot.id) || given.spot.id == "." || given.spot.id == "..")
     refuse_node_id(given.spot.id);
   if (!tls::is_alternative_name(given.spot.host) || given.spot.host.starts_with("*"))
-    throw Stop{kUsage, (given.host == given.spot.host ? "--host '" : "--address '") + given.spot.host +
-                           "' is neither a host name nor an IP address"};
+    throw Stop{kUsage, (given.host == given.spot.host ? "invalid --host '" : "invalid --address '") +
+                           given.spot.host + "': expected a host name or IP address"};
   check_names("--name", given.names);
   or_stop(auth::TrustedProxies::parse(given.spot.proxies), "--proxy '" + given.spot.proxies + "' ", kUsage);
   if (is_there(given.place.config_file())) {
-    throw Stop{
-        kUsage,
-        "this machine is set up already; '" + given.place.config_file() +
-            "' has its settings. setup --reconfigure changes its address, and setup --remove undoes it" +
-            (given.starts ? "; to go on instead, run " + completing_command(given) : "")};
+    throw Stop{kUsage,
+               "this machine is already set up; its settings are in '" + given.place.config_file() +
+                   "'. Use setup --reconfigure to change its address, or setup --remove to undo the setup" +
+                   (given.starts ? "; to continue instead, run " + completing_command(given) : "")};
   }
 }
 
@@ -207,7 +205,8 @@ void check_services(const SetupGiven& given, Duration timeout) {
                                        : token_of(given).pin);
   if (given.token.empty()) return;
   if (const std::optional<std::string> why = balancer::too_old(token_of(given), timeout))
-    throw Stop{kConflict, *why + "; use --start instead of --balancer, and later patronusctl balancer setup"};
+    throw Stop{kConflict,
+               *why + "; use --start instead of --balancer, and afterwards run patronusctl balancer setup"};
 }
 
 tls::Request first_request(const SetupGiven& given) {
@@ -228,7 +227,8 @@ NodeFiles found_cluster(const SetupGiven& given) {
   files.node_authority = content_of(read_small_file(below(given.authority, kNodeAuthorityFile)));
   files.cluster_secret = content_of(read_small_file(below(given.authority, kSecretFile)));
   while (files.cluster_secret.ends_with('\n')) files.cluster_secret.pop_back();
-  auto issued = or_stop(tls::issue(authority, first_request(given)), "OpenSSL made no certificate: ");
+  auto issued =
+      or_stop(tls::issue(authority, first_request(given)), "OpenSSL failed to issue a certificate: ");
   files.certificate = std::move(issued.certificate);
   files.key = std::move(issued.key);
   return files;
@@ -244,10 +244,10 @@ Rows set_up_first(const SetupGiven& given) {
   const NodeFiles files = found_cluster(given);
   or_stop(make_first_data_directory(given.place));
   write_files(given, files, {});
-  return {{given.place.config_file(), "settings of node " + given.spot.id + ", the first of a new cluster"},
-          {given.authority,
-           "the cluster's authority: move it to a safe place off this machine; it renews and revokes "
-           "certificates"}};
+  return {
+      {given.place.config_file(), "settings for node " + given.spot.id + ", the first node of a new cluster"},
+      {given.authority,
+       "cluster CA, used to renew and revoke certificates: move it to a safe place off this machine"}};
 }
 
 // Creates the joining node's key and request, and stores them before the token is used. The token then works
@@ -257,7 +257,7 @@ tls::KeyAndRequest own_request(const NodePlace& place) {
   const std::string request = place.tls("joining.csr");
   if (is_there(key) && is_there(request))
     return {content_of(read_small_file(key)), content_of(read_small_file(request))};
-  auto fresh = or_stop(tls::make_signing_request(), "OpenSSL made no key: ");
+  auto fresh = or_stop(tls::make_signing_request(), "OpenSSL failed to generate a key: ");
   or_stop(make_tls_directory(place));
   or_stop(write_file(key, fresh.key, kPrivate, IfThere::kReplace));
   or_stop(write_file(request, fresh.request, kPrivate, IfThere::kReplace));
@@ -272,9 +272,9 @@ Rows set_up_joining(SetupGiven& given, Duration timeout) {
   if (given.spot.proxies.empty()) given.spot.proxies = joined.proxies;
   write_files(given, joined.files, joined.peers);
   for (const char* name : {"joining.key", "joining.csr"}) ::unlink(given.place.tls(name).c_str());
-  return {{given.place.config_file(), "settings of node " + given.spot.id + ", which joins " +
+  return {{given.place.config_file(), "settings for node " + given.spot.id + ", which will join " +
                                           std::to_string(joined.peers.size()) +
-                                          (joined.peers.size() == 1 ? " other" : " others")}};
+                                          (joined.peers.size() == 1 ? " other node" : " other nodes")}};
 }
 
 // Returns the load balancer's files. After a failure it reports `written`, if that is set.
@@ -288,7 +288,7 @@ Rows start_services(const SetupGiven& given, const Connection& connection, const
     flush_output();
     throw Stop{stop.code,
                stop.message +
-                   "\nThe node's files are written. When you have solved this problem, continue with: " +
+                   "\nThe node's files have been written. After fixing the problem, continue with: " +
                    completing_command(given)};
   }
 }
@@ -297,10 +297,10 @@ void print_next_steps(const SetupGiven& given) {
   std::string steps = given.starts ? "" : "\n  systemctl enable --now patronusd";
   if (given.token.empty()) {
     steps += "\n  patronusctl init-admin --email you@example.org\n";
-    steps +=
-        given.has_balancer
-            ? "  patronusctl node invite --count 2   prints the command for two more machines; add --balancer"
-            : "  patronusctl node invite             prints the command for the next machine";
+    steps += given.has_balancer
+                 ? "  patronusctl node invite --count 2   print the join command for two more machines; add "
+                   "--balancer"
+                 : "  patronusctl node invite             print the join command for the next machine";
   }
   print_line("\n" + firewall_rules(given.spot, given.has_balancer));
   if (!steps.empty()) print_line("\nNext:" + steps);
@@ -311,7 +311,7 @@ int become_node(const SetupGiven& given) {
   flush_output();
   const std::string config = given.place.config_file();
   execlp(given.program.c_str(), given.program.c_str(), "--config", config.c_str(), nullptr);
-  throw Stop{kError, "'" + given.program + "' can't be started: " + std::generic_category().message(errno)};
+  throw Stop{kError, "cannot start '" + given.program + "': " + std::generic_category().message(errno)};
 }
 
 void set_up_restored(const Connection& connection, const SetupGiven& given) {
@@ -320,7 +320,7 @@ void set_up_restored(const Connection& connection, const SetupGiven& given) {
   write_files(given,
               restore_cluster(kit, given.restore, given.place, given.authority, first_request(given), done),
               {});
-  done.files.insert(done.files.begin(), {given.place.config_file(), "settings of node " + given.spot.id});
+  done.files.insert(done.files.begin(), {given.place.config_file(), "settings for node " + given.spot.id});
   // The revocations are listed even if the node doesn't start.
   done.print(connection.format);
   flush_output();
@@ -370,38 +370,38 @@ void add_setup_commands(const Verb& top) {
   given.authority = default_authority();
   const Verb setup = top.add(
       "setup", kAboutSetup, {set_up, given},
-      {{"--join", given.token, "the token that patronusctl node invite printed"},
-       {"--node", given.spot.id, "the node's name in the cluster [the host's name]"},
+      {{"--join", given.token, "join token printed by patronusctl node invite"},
+       {"--node", given.spot.id, "node name in the cluster [the host name]"},
        {"--address", given.spot.host,
-        "name or address under which other machines reach this one [its IP address]"},
+        "host name or address that other machines use to reach this node [this machine's IP address]"},
        {"--host", given.host,
-        "with --balancer: the name that clients use, such as dashboard.example.org; otherwise the same as "
+        "with --balancer: the public host name, such as dashboard.example.org; otherwise the same as "
         "--address"},
        {"--start", given.starts, "also enable and start the node, and wait until it is ready"},
-       {"--balancer", given.has_balancer, "also make this machine a load balancer, and start both"},
+       {"--balancer", given.has_balancer,
+        "also set up a load balancer on this machine, and start both services"},
        Option("--virtual-address", given.front.virtual_address,
-              "an unused IP address that moves between the load balancers")
+              "unused IP address that fails over between the load balancers")
            .needs("--balancer"),
        Option("--name", given.names,
-              "another name or address that clients use for this machine alone; may be repeated. balancer "
-              "set --name adds one for all load balancers")
+              "additional name or address that clients use for this machine only; may be repeated. To add "
+              "one for all load balancers, use balancer set --name")
            .repeated(),
        {"--proxy", given.spot.proxies,
-        "the addresses of your load balancers, separated by commas. Nodes trust the client addresses that "
-        "these report. Machines that join inherit the list"},
-       Option("--port", given.spot.api_port, "the port for HTTPS").with_default(),
-       Option("--peer-port", given.spot.peer_port, "the port at which the other nodes connect")
+        "comma-separated addresses of your load balancers. Nodes trust the client addresses they report. "
+        "Joining machines inherit the list"},
+       Option("--port", given.spot.api_port, "HTTPS port").with_default(),
+       Option("--peer-port", given.spot.peer_port, "port for connections from other nodes").with_default(),
+       Option("--config-dir", given.place.configuration, "directory for settings and certificates")
            .with_default(),
-       Option("--config-dir", given.place.configuration, "the directory for settings and certificates")
-           .with_default(),
-       Option("--data", given.place.data, "the directory for the node's data").with_default(),
+       Option("--data", given.place.data, "node data directory").with_default(),
        Option("--then-run", given.program,
-              "run this program after the setup, or at once if the machine is set up already; for patronusd "
-              "in a container")
+              "program to run after setup, or immediately if the machine is already set up; intended for "
+              "patronusd in a container")
            .excludes("--start --balancer"),
        Option("--authority", given.authority,
-              "for a new cluster: the directory of its certificate authority, which is created if it is "
-              "missing; --reconfigure signs with it if there is no majority")
+              "CA directory for a new cluster, created if missing; --reconfigure also uses it to sign "
+              "certificates if there is no quorum")
            .with_default()});
 
   add_restore_options(setup, given.restore);
@@ -411,11 +411,11 @@ void add_setup_commands(const Verb& top) {
   renewed.config_file = NodePlace().config_file();
   top.group("node").add(
       "renew",
-      "Renews the certificate of this machine's node, if it expires within 120 days. The package's systemd "
-      "timer runs this. If the certificate has expired already, name another node with --endpoint.",
+      "Renew the local node's certificate if it expires within 120 days. The packaged systemd timer runs "
+      "this command. If the certificate has already expired, specify another node with --endpoint.",
       {renew_node, renewed},
-      {Option("--config", renewed.config_file, "the node's configuration file").with_default(),
-       {"--now", renewed.always, "renew the certificate now, even if it doesn't expire soon"}});
+      {Option("--config", renewed.config_file, "node configuration file").with_default(),
+       {"--now", renewed.always, "renew the certificate now, even if it is not close to expiry"}});
 }
 
 }  // namespace patronus::ctl
