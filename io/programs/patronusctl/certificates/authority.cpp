@@ -41,7 +41,7 @@ std::string random_hex(size_t bytes) {
 
 void check(const IssueOptions& options) {
   if (options.node.empty() == options.host.empty())
-    throw Stop{kUsage, "say for whom: either --node ID, --host NAME or --replicas"};
+    throw Stop{kUsage, "specify one of --node ID, --host NAME or --replicas"};
   if (!options.node.empty() && !is_node_id(options.node) && options.node != kAnyReplica)
     refuse_node_id(options.node);
   if (!options.host.empty()) check_names("--host", {options.host});
@@ -66,16 +66,15 @@ Made make(const IssueOptions& options) {
   const tls::Authority authority = open_authority(options.directory);
   const int64_t end = tls::not_after(authority.certificate.get());
   if (end <= now()) {
-    throw Stop{kError,
-               "the authority in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
-                   "; make a new one with patronusctl tls init and give all nodes certificates of it"};
+    throw Stop{kError, "the CA in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
+                           "; create a new CA with patronusctl tls init and reissue all node certificates"};
   }
   if (validity.not_after > end) {
-    print_warning("the certificate ends with its authority, on " + rfc3339_seconds(end));
+    print_warning("the certificate will expire together with its CA on " + rfc3339_seconds(end));
     validity.not_after = end;
   }
   if (validity.not_after - now() > kBrowserDaysMax * kDay) {
-    print_warning("browsers refuse certificates that are valid for more than " +
+    print_warning("browsers reject certificates that are valid for more than " +
                   std::to_string(kBrowserDaysMax) + " days");
   }
   tls::Request request;
@@ -87,7 +86,7 @@ Made make(const IssueOptions& options) {
   if (!options.host.empty() && !listed) request.names.insert(request.names.begin(), options.host);
   request.validity = validity;
   request.crl_url = list_url_of(options);
-  return {or_stop(tls::issue(authority, request), "OpenSSL made no certificate: "), validity,
+  return {or_stop(tls::issue(authority, request), "OpenSSL failed to issue a certificate: "), validity,
           request.crl_url};
 }
 
@@ -100,7 +99,7 @@ void publish(const ProvisionOptions& options, MadeFiles& made) {
     const std::string path = below(options.out, name);
     if (is_there(path) && read_small_file(path).content == content) continue;
     or_stop(write_file(path, content, mode, IfThere::kReplace));
-    made.emplace_back(path, "as in " + options.directory);
+    made.emplace_back(path, "copied from " + options.directory);
   }
 }
 
@@ -128,22 +127,21 @@ MadeFiles issue_files(const IssueOptions& options, IfThere if_there) {
   const Made made = make(options);
   const std::string directory = output_directory(options);
   or_stop(make_directory(directory));
-  const std::string until =
-      ", until " + rfc3339_seconds(made.validity.not_after) +
-      (made.list_url.empty() ? "" : ", says that " + made.list_url + " lists those that are revoked");
+  const std::string until = ", valid until " + rfc3339_seconds(made.validity.not_after) +
+                            (made.list_url.empty() ? "" : ", revocation list at " + made.list_url);
   const std::string certificate = certificate_path(options);
   if (options.node.empty()) {
     or_stop(write_file(certificate, made.pem.certificate + made.pem.key, kPrivate, if_there));
-    return MadeFiles{{certificate, "certificate and key of " + options.host + until}};
+    return MadeFiles{{certificate, "certificate and key for " + options.host + until}};
   }
   const std::string key = below(directory, stem_of(options) + ".key");
   if (if_there == IfThere::kRefuse && is_there(certificate)) {
-    throw Stop{kError, "'" + certificate + "' exists and is not overwritten; use patronusctl tls renew"};
+    throw Stop{kError, "'" + certificate + "' already exists; to replace it, use patronusctl tls renew"};
   }
   if (if_there == IfThere::kRefuse && is_there(key)) {
     throw Stop{kError, "'" + key +
-                           "' exists without a certificate, perhaps since patronusctl was interrupted; " +
-                           "delete it if nobody uses it, and repeat this"};
+                           "' exists without a certificate, possibly because patronusctl was interrupted; " +
+                           "delete it if it is unused, then try again"};
   }
   // Write the certificate last, so that the key exists for everybody who waits for the certificate.
   or_stop(write_file(key, made.pem.key, kPrivate, if_there));
@@ -151,8 +149,8 @@ MadeFiles issue_files(const IssueOptions& options, IfThere if_there) {
     if (if_there == IfThere::kRefuse) ::unlink(key.c_str());
     throw Stop{kError, error->message};
   }
-  return MadeFiles{{key, "key of " + tls::owner_of(options.node)},
-                   {certificate, "certificate of " + tls::owner_of(options.node) + until}};
+  return MadeFiles{{key, "private key for " + tls::owner_of(options.node)},
+                   {certificate, "certificate for " + tls::owner_of(options.node) + until}};
 }
 
 struct MadeFile {
@@ -171,8 +169,7 @@ MadeFiles write_together(const std::string& directory, const std::vector<MadeFil
   const bool was_cut_off = is_there(mark) && !is_there(files.back().path);
   for (const MadeFile& file : files) {
     if (is_there(file.path) && !was_cut_off) {
-      throw Stop{kError,
-                 "'" + file.path + "' exists and is not overwritten; name another directory with " + option};
+      throw Stop{kError, "'" + file.path + "' already exists; choose another directory with " + option};
     }
   }
   or_stop(write_file(mark, "", kPrivate, IfThere::kReplace));
@@ -192,25 +189,26 @@ MadeFiles make_authority_directory(const InitOptions& options, const std::string
   const tls::Validity validity = validity_of(options.lifetime, now());
   // Random names distinguish the certificates of different authorities.
   const std::string name = options.name.empty() ? "Patronus CA " + random_hex(4) : options.name;
-  const auto pem = or_stop(tls::make_authority(name, validity), "OpenSSL made no authority: ");
-  const std::string failure = "OpenSSL made no authority for nodes: ";
+  const auto pem = or_stop(tls::make_authority(name, validity), "OpenSSL failed to create the CA: ");
+  const std::string failure = "OpenSSL failed to create the node CA: ";
   const auto root = or_stop(tls::parse_authority(pem.key, pem.certificate), failure);
   const auto for_nodes = or_stop(tls::make_authority_below(root, name + " for nodes", validity), failure);
   const std::string lists = first_list(pem, validity) + first_list(for_nodes, validity);
   std::vector<MadeFile> files{
       {below(options.directory, kNodeAuthorityFile), for_nodes.certificate + for_nodes.key, kPrivate,
-       "signs for nodes that join with a token: PATRONUS_NODE_CA of the first node"},
+       "CA for nodes that join with a token: PATRONUS_NODE_CA on the first node"},
       {below(options.directory, kCertificateFile), pem.certificate + for_nodes.certificate, kPublic,
-       "the authority, for nodes and clients, until " + rfc3339_seconds(validity.not_after)},
+       "CA certificate for nodes and clients, valid until " + rfc3339_seconds(validity.not_after)},
       {below(options.directory, kListFile), lists, kPublic,
-       "the certificates that are revoked (none), for nodes: PATRONUS_TLS_CRL"},
+       "certificate revocation list (empty) for nodes: PATRONUS_TLS_CRL"},
       {below(options.directory, kSecretFile), secret + "\n", kPrivate,
-       "the cluster's secret, for nodes: PATRONUS_CLUSTER_SECRET_FILE"},
+       "cluster secret for nodes: PATRONUS_CLUSTER_SECRET_FILE"},
       // Written last: if this file exists, the directory is complete.
-      {below(options.directory, kKeyFile), pem.key, kPrivate, "the authority's key: keep it off the nodes"}};
+      {below(options.directory, kKeyFile), pem.key, kPrivate,
+       "CA private key: do not store it on the nodes"}};
   if (!options.list_url.empty()) {
     files.insert(files.begin(), {below(options.directory, kListUrlFile), options.list_url + "\n", kPublic,
-                                 "where certificates say that ca.crl is found"});
+                                 "URL of ca.crl to embed in certificates"});
   }
   if (secret.empty())
     std::erase_if(files, [](const MadeFile& file) { return file.path.ends_with(kSecretFile); });
@@ -280,12 +278,12 @@ int issue_certificate(const IssueOptions& options, Format format) {
 int renew_certificate(IssueOptions options, Format format) {
   check(options);
   const std::string path = certificate_path(options);
-  const std::string pem = content_of(read_small_file(path), "; make it with patronusctl tls issue first");
+  const std::string pem = content_of(read_small_file(path), "; create it with patronusctl tls issue first");
   const tls::CertificateInfo before = tls::describe(certificate_in(pem, path).get());
   if (before.node != options.node) {
     throw Stop{kError, "'" + path + "' is " +
-                           (before.node.empty() ? "no node's certificate"
-                                                : "the certificate of " + tls::owner_of(before.node))};
+                           (before.node.empty() ? "not a node certificate"
+                                                : "the certificate for " + tls::owner_of(before.node))};
   }
   for (const std::string& name : before.names) {
     const bool listed = std::find(options.names.begin(), options.names.end(), name) != options.names.end();

@@ -36,11 +36,11 @@ void report(const Rows& files, Format format) {
 
 tls::Authority open_authority(const std::string& directory) {
   std::string key = content_of(read_small_file(below(directory, kKeyFile)),
-                               "; make an authority with patronusctl tls init --dir " + directory);
+                               "; create a CA with patronusctl tls init --dir " + directory);
   const std::string certificate = content_of(read_small_file(below(directory, kCertificateFile)));
   auto authority = tls::parse_authority(key, certificate);
   OPENSSL_cleanse(key.data(), key.size());
-  return or_stop(std::move(authority), "the authority in '" + directory + "' can't be used: ");
+  return or_stop(std::move(authority), "cannot load the CA in '" + directory + "': ");
 }
 
 std::optional<tls::Authority> open_node_authority(const std::string& directory) {
@@ -49,7 +49,7 @@ std::optional<tls::Authority> open_node_authority(const std::string& directory) 
   std::string file = content_of(read_small_file(path));
   auto authority = tls::parse_authority(file, file);
   OPENSSL_cleanse(file.data(), file.size());
-  return or_stop(std::move(authority), "'" + path + "' can't be used: ");
+  return or_stop(std::move(authority), "cannot load '" + path + "': ");
 }
 
 tls::Certificate certificate_in(const std::string& pem, const std::string& path) {
@@ -59,13 +59,13 @@ tls::Certificate certificate_in(const std::string& pem, const std::string& path)
 void check_names(const std::string& option, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (!tls::is_alternative_name(name))
-      throw Stop{kUsage, option + " '" + name + "' is neither a host name nor an IP address"};
+      throw Stop{kUsage, "invalid " + option + " '" + name + "': expected a host name or IP address"};
   }
 }
 
 void refuse_node_id(const std::string& id) {
-  throw Stop{kUsage, "--node '" + id + "' is not a node id; use 1 to " +
-                         std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'"};
+  throw Stop{kUsage, "invalid --node '" + id + "': expected 1 to " + std::to_string(limits::kNodeIdBytesMax) +
+                         " letters, digits, '.', '-' or '_'"};
 }
 
 }  // namespace patronus::ctl

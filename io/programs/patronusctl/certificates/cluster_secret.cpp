@@ -39,19 +39,20 @@ std::vector<std::string> read_cluster_secrets(const std::string& named) {
   } else {
     throw Stop{
         kUsage,
-        "this needs the cluster secret: --cluster-secret-file FILE, which patronusctl tls init creates"};
+        "the cluster secret is required; pass --cluster-secret-file FILE (created by patronusctl tls init)"};
   }
   std::vector<std::string> secrets = parse_cluster_secrets(text, SIZE_MAX);
   if (secrets.empty())
-    throw Stop{kUsage, (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
-                           " has no valid cluster secret; patronusctl tls init and setup create one"};
+    throw Stop{kUsage,
+               (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
+                   " does not contain a valid cluster secret; create one with patronusctl tls init or setup"};
   return secrets;
 }
 
 std::string new_cluster_secret() {
   std::array<unsigned char, limits::kClusterSecretBytesMin> bytes{};
   if (RAND_bytes(bytes.data(), static_cast<int>(bytes.size())) != 1)
-    throw Stop{kError, "the system gives no random numbers for a cluster secret"};
+    throw Stop{kError, "failed to generate random bytes for the cluster secret"};
   return format_cluster_secret(std::string(bytes.begin(), bytes.end()));
 }
 

@@ -32,9 +32,8 @@ std::string made_up(const IssueOptions& options) {
 
 void check_list_url(const std::string& url) {
   if (url.empty() || url == kNoListUrl || tls::is_crl_url(url)) return;
-  throw Stop{kUsage,
-             "--crl-url '" + url +
-                 "' is no address; use for example https://dashboard.example.org/pki/ca.crl, or none"};
+  throw Stop{kUsage, "invalid --crl-url '" + url +
+                         "': expected a URL such as https://dashboard.example.org/pki/ca.crl, or none"};
 }
 
 std::string list_url_of(const IssueOptions& options) {
@@ -44,8 +43,8 @@ std::string list_url_of(const IssueOptions& options) {
     url = content_of(read_small_file(path));
     while (!url.empty() && (url.back() == '\n' || url.back() == '\r' || url.back() == ' ')) url.pop_back();
     if (url.empty() || (url != kNoListUrl && !tls::is_crl_url(url))) {
-      throw Stop{kError, "'" + path + "' holds no address; write one into it such as " +
-                             "https://dashboard.example.org/pki/ca.crl, or none, or delete it"};
+      throw Stop{kError, "'" + path + "' does not contain a valid URL; set it to a URL such as " +
+                             "https://dashboard.example.org/pki/ca.crl or to none, or delete the file"};
     }
   }
   if (url.empty()) url = made_up(options);

@@ -27,7 +27,7 @@ std::string line(const std::string& name, const std::string& value) {
 Result<> make_directories(const std::string& path) {
   std::error_code error;
   std::filesystem::create_directories(path, error);
-  if (error) return Error::failed("'" + path + "' can't be made: " + error.message());
+  if (error) return Error::failed("cannot create directory '" + path + "': " + error.message());
   return {};
 }
 
@@ -45,7 +45,7 @@ Result<> give_to_service(const std::string& path) {
   const passwd* user = getpwnam(kServiceUser);
   if (user == nullptr) return {};
   if (lchown(path.c_str(), user->pw_uid, user->pw_gid) == 0) return {};
-  return Error::failed("'" + path + "' can't be given to user " + kServiceUser + ": " +
+  return Error::failed("cannot change the owner of '" + path + "' to " + kServiceUser + ": " +
                        std::generic_category().message(errno));
 }
 
@@ -60,7 +60,7 @@ Result<> give_with_parent(const std::string& directory) {
        at.increment(error))
     failed = lchown(at->path().c_str(), above.st_uid, above.st_gid);
   if (failed == 0 && !error) return {};
-  return Error::failed("'" + path + "' can't be given to the user who has the directory above: " +
+  return Error::failed("cannot change the owner of '" + path + "' to match its parent directory: " +
                        (error ? error : std::error_code(errno, std::generic_category())).message());
 }
 
@@ -138,10 +138,9 @@ Result<> make_first_data_directory(const NodePlace& place) {
   const std::string directory = place.data_directory();
   TRY(make_directories(directory));
   if (!data_in(directory).empty()) {
-    return Error::failed(
-        "'" + directory +
-        "' is not empty, so this machine has a node's data; join that node's cluster with a token, or "
-        "move the directory away first");
+    return Error::failed("'" + directory +
+                         "' already contains node data; join that node's cluster with a token, or move the "
+                         "directory aside first");
   }
   TRY(write_first_node_note(directory));
   for (const std::string& path : {place.data, directory, first_node_note(directory)})
@@ -154,8 +153,7 @@ Result<> clear_joining_data_directory(const NodePlace& place) {
   if (!data_in(directory).empty()) {
     return Error::failed(
         "'" + directory +
-        "' is not empty, so this machine has a node's data, of this cluster or another; move the "
-        "directory away first");
+        "' already contains node data from this or another cluster; move the directory aside first");
   }
   if (!has_first_node_note(directory)) return {};
   return remove_first_node_note(directory);

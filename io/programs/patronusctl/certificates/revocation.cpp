@@ -15,7 +15,7 @@
 namespace patronus::ctl {
 namespace {
 
-constexpr const char* kNoList = "OpenSSL made no list: ";
+constexpr const char* kNoList = "OpenSSL failed to create the revocation list: ";
 constexpr size_t kSerialDigits = 32;  // of certificates from tls issue
 
 // The current list. If there is none, an empty one with number 0.
@@ -23,8 +23,8 @@ tls::RevocationInfo current_list(const tls::Authority& authority, const std::str
   const std::string path = below(directory, kListFile);
   if (!is_there(path)) {
     print_warning("'" + path +
-                  "' is not there, so one is begun that revokes nothing; if nodes still have it, copy " +
-                  "it from there first");
+                  "' does not exist, so a new, empty revocation list is used; if a node still has the file, "
+                  "copy it from there first");
     tls::RevocationInfo none;
     none.number = 0;
     return none;
@@ -33,11 +33,12 @@ tls::RevocationInfo current_list(const tls::Authority& authority, const std::str
   const X509_CRL* list = lists.front().get();
   // Otherwise this would sign entries that were added to the file by others.
   if (!tls::is_list_of(authority.certificate.get(), list)) {
-    throw Stop{kError,
-               "'" + path + "' is not signed by the authority in '" + directory + "'; put its own list back"};
+    throw Stop{kError, "'" + path + "' is not signed by the CA in '" + directory +
+                           "'; restore that CA's revocation list"};
   }
   tls::RevocationInfo info = tls::describe(list);
-  if (!info.number) throw Stop{kError, "'" + path + "' has no number, or one that can't be counted on from"};
+  if (!info.number)
+    throw Stop{kError, "'" + path + "' has no CRL number, or its number cannot be incremented"};
   return info;
 }
 
@@ -64,13 +65,12 @@ Target target_in(const std::string& path, const Authorities& authorities) {
   X509* certificate = read.get();
   if (!signed_by(authorities.root, certificate) &&
       !(authorities.for_nodes && signed_by(*authorities.for_nodes, certificate))) {
-    throw Stop{kError, "'" + path + "' is a certificate of another authority, which alone can revoke it"};
+    throw Stop{kError, "'" + path + "' was issued by a different CA and can only be revoked by that CA"};
   }
   const tls::CertificateInfo info = tls::describe(certificate);
   if (info.is_authority) {
-    throw Stop{kError, "'" + path +
-                           "' is the authority itself, which can't revoke itself; make a new one with " +
-                           "patronusctl tls init and give all nodes certificates of it"};
+    throw Stop{kError, "'" + path + "' is a CA certificate and cannot be revoked; create a new CA with " +
+                           "patronusctl tls init and reissue all node certificates"};
   }
   return Target{info.serial, (info.node.empty() ? info.subject : tls::owner_of(info.node)) + ", valid from " +
                                  rfc3339_seconds(info.not_before) + " to " + rfc3339_seconds(info.not_after)};
@@ -98,9 +98,10 @@ Target target_of(const ListOptions& options, const Authorities& authorities) {
   }
   if (const std::optional<std::string> serial = serial_from(what))
     return Target{*serial, "serial " + *serial};
-  throw Stop{kError, "'" + what + "' is no certificate: there is neither '" + below(options.directory, what) +
-                         ".crt' nor .pem, and it is no serial of " + std::to_string(kSerialDigits) +
-                         " hexadecimal digits; name a node, a host, a file as ./FILE, or a serial"};
+  throw Stop{kError, "certificate '" + what + "' not found: there is no '" + below(options.directory, what) +
+                         ".crt' or .pem file, and it is not a serial number of " +
+                         std::to_string(kSerialDigits) +
+                         " hexadecimal digits; specify a node, a host, a file (./FILE) or a serial number"};
 }
 
 int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& info,
@@ -114,10 +115,9 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   request.next_update = tls::not_after(authorities.root.certificate.get());
   if (options.days > 0) request.next_update = std::min(request.next_update, now() + options.days * kDay);
   if (request.next_update <= now()) {
-    throw Stop{kError,
-               "the authority in '" + options.directory + "' expired on " +
-                   rfc3339_seconds(request.next_update) +
-                   "; make a new one with patronusctl tls init and give all nodes certificates of it"};
+    throw Stop{kError, "the CA in '" + options.directory + "' expired on " +
+                           rfc3339_seconds(request.next_update) +
+                           "; create a new CA with patronusctl tls init and reissue all node certificates"};
   }
   request.revoked = info.revoked;
   std::string pem;
@@ -128,10 +128,10 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
   }
   const std::string path = below(options.directory, kListFile);
   or_stop(write_file(path, pem, kPublic, IfThere::kReplace));
-  report(
-      {{path, "list " + std::to_string(request.number) + ", until " + rfc3339_seconds(request.next_update) +
-                  ", " + what + "; copy it to every node (PATRONUS_TLS_CRL), and renew the recovery kit"}},
-      format);
+  report({{path, "revocation list " + std::to_string(request.number) + ", valid until " +
+                     rfc3339_seconds(request.next_update) + ", " + what +
+                     "; copy it to every node (PATRONUS_TLS_CRL) and update the recovery kit"}},
+         format);
   return kOk;
 }
 
@@ -139,7 +139,7 @@ int sign_and_write(const Authorities& authorities, const tls::RevocationInfo& in
 Authorities open_authorities(const ListOptions& options) {
   if (options.days < 0 || options.days > 36'500)
     throw Stop{kUsage, "--days " + std::to_string(options.days) +
-                           " is out of range; use 1 to 36500, or leave it out"};
+                           " is out of range; use 1 to 36500, or omit the option"};
   return {open_authority(options.directory), open_node_authority(options.directory)};
 }
 
@@ -158,13 +158,13 @@ int revoke_certificate(const ListOptions& options, Format format) {
   for (const tls::RevokedCertificate& one : info.revoked) {
     if (one.serial != target.serial) continue;
     report({{below(options.directory, kListFile),
-             "unchanged: " + target.text + " was revoked on " + rfc3339_seconds(one.at) + " already"}},
+             "unchanged: " + target.text + " was already revoked on " + rfc3339_seconds(one.at)}},
            format);
     return kOk;
   }
   if (info.revoked.size() >= limits::kTlsRevokedMax) {
-    throw Stop{kError, "the list is full, with " + std::to_string(limits::kTlsRevokedMax) +
-                           " certificates; make a new authority with patronusctl tls init"};
+    throw Stop{kError, "the revocation list is full (" + std::to_string(limits::kTlsRevokedMax) +
+                           " certificates); create a new CA with patronusctl tls init"};
   }
   info.revoked.push_back({target.serial, now()});
   return sign_and_write(authorities, info, options, "revokes " + target.text, format);
@@ -173,7 +173,8 @@ int revoke_certificate(const ListOptions& options, Format format) {
 int renew_list(const ListOptions& options, Format format) {
   const Authorities authorities = open_authorities(options);
   const tls::RevocationInfo info = current_list(authorities.root, options.directory);
-  return sign_and_write(authorities, info, options, "revokes " + std::to_string(info.revoked.size()), format);
+  return sign_and_write(authorities, info, options,
+                        "revoked certificates: " + std::to_string(info.revoked.size()), format);
 }
 
 }  // namespace patronus::ctl

@@ -31,7 +31,7 @@ int check_certificate(int accepted, X509_STORE_CTX* store) {
 Result<RevokedNodes> read_revoked_nodes(const std::string& file, const std::string& ca) {
   if (ca.empty()) {
     if (file.empty()) return RevokedNodes();
-    return Error::invalid("--crl needs --ca, the authority that signed it");
+    return Error::invalid("--crl requires --ca with the CA that signed the list");
   }
   std::string path = file;
   if (path.empty()) {

@@ -96,8 +96,8 @@ Rows rows_of(const ShownCertificate& one) {
           {"issuer", info.issuer},
           {"serial", info.serial},
           {"key", info.key},
-          {"authority", info.is_authority ? "yes" : "no"},
-          {"revocation", shown(info.crl_url)},
+          {"CA", info.is_authority ? "yes" : "no"},
+          {"CRL URL", shown(info.crl_url)},
           {"not before", rfc3339_seconds(info.not_before)},
           {"not after", rfc3339_seconds(info.not_after)},
           {"days left", std::to_string(one.remaining.days)},
@@ -107,10 +107,10 @@ Rows rows_of(const ShownCertificate& one) {
 Rows rows_of(const ShownList& one) {
   const tls::RevocationInfo& info = one.info;
   Rows rows{{"file", one.file},
-            {"revokes for", info.issuer},
+            {"issuer", info.issuer},
             {"number", info.number ? std::to_string(*info.number) : "-"},
             {"signed on", rfc3339_seconds(info.this_update)},
-            {"next due", rfc3339_seconds(info.next_update)},
+            {"next update", rfc3339_seconds(info.next_update)},
             {"days left", std::to_string(one.remaining.days)},
             {"status", one.remaining.status},
             {"revoked", std::to_string(info.revoked.size())}};

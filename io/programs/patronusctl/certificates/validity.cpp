@@ -14,7 +14,8 @@ constexpr int64_t kDaysMax = 36'500;
 int64_t read_time(const std::string& text, const std::string& option, int64_t otherwise) {
   if (text.empty()) return otherwise;
   if (const std::optional<int64_t> time = parse_time(text)) return *time / 1000;
-  throw Stop{kUsage, option + " '" + text + "' is not a time; use for example 2027-01-31T12:00:00Z"};
+  throw Stop{kUsage,
+             "invalid " + option + " '" + text + "': expected a timestamp such as 2027-01-31T12:00:00Z"};
 }
 
 }  // namespace
@@ -29,7 +30,8 @@ tls::Validity validity_of(const Lifetime& lifetime, int64_t now) {
   validity.not_before = read_time(lifetime.not_before, "--not-before",
                                   std::min(now - tls::kBackdatedSeconds, validity.not_after - kDay));
   if (validity.not_before >= validity.not_after)
-    throw Stop{kUsage, "the certificate would end before it begins; look at --not-before and --not-after"};
+    throw Stop{kUsage,
+               "the certificate would expire before it becomes valid; check --not-before and --not-after"};
   return validity;
 }
 

@@ -30,7 +30,7 @@ std::string api_endpoint() {
   // NOLINTEND(concurrency-mt-unsafe)
   if (host == nullptr || port == nullptr)
     throw Stop{kUsage,
-               "this command runs in a Job of the Helm chart; outside a pod, use keys.sh and update.sh"};
+               "this command is meant for the Helm chart's Jobs; outside a pod, use keys.sh and update.sh"};
   const bool is_v6 = std::string_view(host).find(':') != std::string_view::npos;
   return std::string("https://") + (is_v6 ? "[" : "") + host + (is_v6 ? "]:" : ":") + port;
 }
@@ -50,11 +50,10 @@ std::string text_at(const picojson::value& object, Path path) {
 }
 
 std::string refusal_in(const HttpReply& reply) {
-  if (reply.status == 0) return "the API server of Kubernetes is unreachable: " + reply.error;
+  if (reply.status == 0) return "the Kubernetes API server is unreachable: " + reply.error;
   const std::string message = text_at(json_of(reply), {"message"});
-  return message.empty()
-             ? "the API server of Kubernetes responded with status " + std::to_string(reply.status)
-             : message;
+  return message.empty() ? "the Kubernetes API server responded with status " + std::to_string(reply.status)
+                         : message;
 }
 
 Api::Api()

@@ -61,7 +61,7 @@ void store_secret(Api& api, const Connection& connection, const std::string& nam
   for (const auto& [file, content] : files) out.field(file, json::base64_encode(content));
   out.finish();
   api.change(before ? "PATCH" : "POST", kSecrets, before ? name : "", body);
-  tell_progress(connection, (before ? "Updated the Secret " : "Created the Secret ") + name);
+  tell_progress(connection, (before ? "Updated Secret " : "Created Secret ") + name);
 }
 
 bool has_volumes(Api& api, const Release& release) {
@@ -104,13 +104,11 @@ ProvisionOptions wanted_certificates(const Api& api, const Release& release, con
 
 void create_authority(Api& api, const Connection& connection, const Release& release) {
   if (has_volumes(api, release)) {
-    throw Stop{
-        kConflict,
-        "volumes of " + release.name +
-            " exist, but not its Secrets, and new keys would lock the nodes "
-            "out of their data. Restore the Secrets with keys.sh from your directory of keys, or delete the "
-            "PersistentVolumeClaims data-" +
-            release.name + "-* to begin a new cluster"};
+    throw Stop{kConflict, "volumes for " + release.name +
+                              " exist, but its Secrets are missing, and new keys would lock the nodes out of "
+                              "their data. Restore the Secrets from your key directory with keys.sh, or "
+                              "delete the PersistentVolumeClaims data-" +
+                              release.name + "-* to start a new cluster"};
   }
   const Scratch scratch;
   provide_authority(scratch.path(), "");
@@ -131,13 +129,13 @@ int64_t provide_keys(Api& api, const Connection& connection, const Release& rele
   if (authority.empty()) {
     if (!keys || !trusted)
       throw Stop{kConflict, "only one of the Secrets " + release.name + "-keys and " + release.name +
-                                "-authority exists; run keys.sh with your directory of keys"};
-    tell_progress(connection, "The Secrets were made outside the chart, and stay as they are");
+                                "-authority exists; run keys.sh with your key directory"};
+    tell_progress(connection, "The Secrets were created outside the chart and were left unchanged");
     return days_left_in(files_in(keys));
   }
   if (trusted && files_in(trusted)[kCertificateFile] != authority[kCertificateFile])
-    throw Stop{kConflict, "the Secret " + release.name + "-ca has another CA than " + release.name +
-                              "-authority, so nothing was changed; delete the wrong one"};
+    throw Stop{kConflict, "the CA in Secret " + release.name + "-ca differs from the one in " + release.name +
+                              "-authority, so nothing was changed; delete the incorrect Secret"};
   // Each run would make certificates that are due again, and replace all pods.
   if (const int64_t days = days_left_in({{kCertificateFile, authority[kCertificateFile]}});
       days <= kRenewDays && keys)

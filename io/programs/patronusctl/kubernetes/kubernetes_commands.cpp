@@ -23,9 +23,9 @@ void refuse_second_cluster(Api& api, const Release& release) {
   const std::optional<picojson::value> former =
       release.former_name.empty() ? std::nullopt : api.find(kStatefulSets, release.former_name);
   if (former && text_at(*former, {"metadata", "labels", "app.kubernetes.io/name"}) == "patronus") {
-    throw Stop{kConflict, "this release has the cluster " + release.former_name +
-                              ", which would be replaced by an empty one called " + release.name +
-                              "; set the value fullnameOverride to " + release.former_name};
+    throw Stop{kConflict, "this release already has a cluster named " + release.former_name +
+                              ", which would be replaced by an empty cluster named " + release.name +
+                              "; set fullnameOverride to " + release.former_name};
   }
 }
 
@@ -48,8 +48,8 @@ int update_release(const Connection& connection, const Release& release) {
     update_pods(api, connection, release, false);
   else
     tell_progress(connection,
-                  "No pod is replaced, since an earlier chart has installed this cluster. Run update.sh, or "
-                  "set jobs.replacePods=always");
+                  "No pods were replaced because this cluster was installed by an older chart. Run update.sh "
+                  "or set jobs.replacePods=always");
   return kOk;
 }
 
@@ -61,9 +61,9 @@ int renew_release(const Connection& connection, const Release& release) {
   const std::string expiry =
       days < 0 ? "certificates have expired" : "certificates expire in " + std::to_string(days) + " days";
   if (days < kExpiryWarningDays)
-    throw Stop{
-        kDegraded,
-        "the " + expiry + (has_authority ? ", with their CA" : "; renew them with keys.sh and update.sh")};
+    throw Stop{kDegraded,
+               "the " + expiry +
+                   (has_authority ? ", along with their CA" : "; renew them with keys.sh and update.sh")};
   tell_progress(connection, "The " + expiry);
   return kOk;
 }
@@ -81,33 +81,34 @@ void tell_progress(const Connection& connection, const std::string& line) {
 
 void add_kubernetes_commands(const Verb& top) {
   const Verb group =
-      top.group("kubernetes", "What the Jobs of the Helm chart run. These commands work only in a pod.");
+      top.group("kubernetes", "Run the Helm chart's Jobs. These commands only work inside a pod.");
   auto& release = top.keep<kubernetes::Release>();
-  const Option name{"NAME", release.name, "the name of the StatefulSet"};
+  const Option name{"NAME", release.name, "StatefulSet name"};
   const Option names =
-      Option("--name", release.names, "another name or address for the certificates; may be repeated")
+      Option("--name", release.names, "additional name or address for the certificates; may be repeated")
           .repeated();
-  const Option timeout = Option("--give-up-after", release.timeout_seconds, "seconds without progress")
-                             .range(1U, 86'400)
-                             .with_default();
+  const Option timeout =
+      Option("--give-up-after", release.timeout_seconds, "give up after this many seconds without progress")
+          .range(1U, 86'400)
+          .with_default();
   group.add("keys",
-            "Creates the Secrets of a new cluster, unless Secrets or volumes exist. If the Secret NAME-ca "
-            "exists, renews the "
-            "certificates that expire within 90 days.",
+            "Create the Secrets for a new cluster, unless Secrets or volumes already exist. If the Secret "
+            "NAME-ca exists, renew certificates that expire within 90 days.",
             {kubernetes::prepare_release, release},
             {name,
              names,
-             {"--former-name", release.former_name, "fail if a StatefulSet of Patronus has this name"}});
+             {"--former-name", release.former_name, "fail if a Patronus StatefulSet with this name exists"}});
   group.add("update",
-            "Replaces the outdated pods one at a time, only while writes continue, and waits until all are "
-            "ready. Exit code 3 if it gives up.",
+            "Replace outdated pods one at a time without interrupting writes, and wait until all are ready. "
+            "Exit code 3 on timeout.",
             {kubernetes::update_release, release},
             {name,
              timeout,
-             {"--always", release.is_opted_in, "also in a cluster that an earlier chart has installed"}});
+             {"--always", release.is_opted_in,
+              "replace pods even if the cluster was installed by an older chart"}});
   group.add("renew",
-            "Renews the certificates like keys, and then replaces the pods. Exit code 3 if it can't renew "
-            "them, and they expire within 30 days.",
+            "Renew certificates as the keys command does, then replace the pods. Exit code 3 if they expire "
+            "within 30 days and cannot be renewed.",
             {kubernetes::renew_release, release}, {name, names, timeout});
 }
 

@@ -10,8 +10,7 @@ namespace {
 // The status knows what Kubernetes doesn't, such as a member without a pod. The leader comes last.
 NextStep safe_eviction(const std::vector<Pod>& due, const std::optional<contract::ClusterStatus>& status) {
   if (!status)
-    return {.text =
-                "no ready pod gives the cluster's status, so it is unknown whether writes would continue"};
+    return {.text = "cannot confirm that writes would continue: no ready pod reports the cluster status"};
   const auto stops_writes = [&](const Pod& pod) {
     const contract::NodeView* member = status->node(pod.name);
     return member == nullptr ? !status->healthy : member->if_lost == contract::IfLost::kStops;
@@ -20,8 +19,8 @@ NextStep safe_eviction(const std::vector<Pod>& due, const std::optional<contract
     return std::pair(pod.name == status->leader, stops_writes(pod));
   });
   if (stops_writes(chosen))
-    return {.text = "writes would stop without " + chosen.name + "; see why: kubectl exec " + chosen.name +
-                    " -- patronusctl doctor"};
+    return {.text = "writes would stop without " + chosen.name + "; for details, run kubectl exec " +
+                    chosen.name + " -- patronusctl doctor"};
   return {chosen, std::string(chosen.name == status->leader ? "the leader" : "not the leader") +
                       "; writes continue without it"};
 }
@@ -53,7 +52,7 @@ NextStep next_step(const std::vector<Pod>& pods, bool are_available,
   if (const std::vector<Pod> due = outdated(PodState::kNotReady); !due.empty())
     return safe_eviction(due, status());
   if (std::string unready = unready_pods(pods); !unready.empty()) return {.text = std::move(unready)};
-  if (!are_available) return {.text = "a new pod must stay ready for a few seconds"};
+  if (!are_available) return {.text = "a new pod must remain ready for a few seconds"};
   const std::vector<Pod> due = outdated(PodState::kReady);
   return due.empty() ? NextStep{} : safe_eviction(due, status());
 }

@@ -24,7 +24,8 @@ constexpr std::chrono::seconds kUpdatePoll{2};
 picojson::value required_object(Api& api, Kind kind, const std::string& name) {
   std::optional<picojson::value> found = api.find(kind, name);
   if (!found)
-    throw Stop{kError, "the namespace " + api.own_namespace() + " has no " + kind.plural + "/" + name};
+    throw Stop{kError,
+               std::string(kind.plural) + "/" + name + " not found in namespace " + api.own_namespace()};
   return std::move(*found);
 }
 
@@ -90,7 +91,8 @@ std::string evict(Api& api, const Pod& pod) {
   out.end().begin_object("deleteOptions").begin_object("preconditions").field("uid", pod.uid).finish();
   const HttpReply reply = api.attempt("POST", kPods, pod.name + "/eviction", body);
   if (reply.status == 429)
-    return "the disruption budget keeps " + pod.name + ", since another pod is stopping or not ready";
+    return "the disruption budget blocks the eviction of " + pod.name +
+           " because another pod is stopping or not ready";
   return reply.status / 100 == 2 ? "" : refusal_in(reply);
 }
 
@@ -132,8 +134,8 @@ bool needs_new_keys(Api& api, const Release& release, const std::string& changed
   }
   if (has_old_keys && has_other_image)
     throw Stop{kDegraded,
-               "the pods need their renewed certificates, but an upgrade is unfinished; finish it with "
-               "update.sh, or roll it back"};
+               "the pods need their renewed certificates, but an upgrade is still in progress; finish it "
+               "with update.sh or roll it back"};
   return has_old_keys;
 }
 
@@ -142,7 +144,7 @@ NextStep look_at_pods(Api& api, const Connection& connection, const Release& rel
   // Without a budget, evictions would check nothing.
   required_object(api, kBudgets, release.name);
   if (text_at(set, {"status", "observedGeneration"}) != text_at(set, {"metadata", "generation"}))
-    return {.text = "Kubernetes has not processed the last change of the StatefulSet yet"};
+    return {.text = "Kubernetes has not yet processed the latest change to the StatefulSet"};
   std::vector<Pod> pods;
   for (const std::string& name : pod_names(set)) {
     const std::optional<picojson::value> pod = api.find(kPods, name);
@@ -175,7 +177,7 @@ void update_pods(Api& api, const Connection& connection, const Release& release,
     if (std::chrono::steady_clock::now() >= deadline) {
       throw Stop{kDegraded, "gave up after " + std::to_string(release.timeout_seconds) +
                                 " s without progress: " + reason +
-                                "\nRemove the cause and repeat the upgrade, or undo it with helm rollback"};
+                                "\nFix the problem and retry the upgrade, or undo it with helm rollback"};
     }
   }
 }

@@ -59,8 +59,8 @@ const contract::SharedSetting& shared_setting(const std::string& typed) {
     if (row.name == name) return row;
   }
   if (std::ranges::count(settings(), setting_variable(name), &Setting::variable) > 0)
-    throw Stop{kUsage, setting_variable(name) + " is set on each node, not for the cluster"};
-  throw Stop{kUsage, "the cluster has no setting '" + typed + "'; it has " + names_with_commas()};
+    throw Stop{kUsage, setting_variable(name) + " is a per-node setting, not a cluster setting"};
+  throw Stop{kUsage, "unknown cluster setting '" + typed + "': expected one of " + names_with_commas()};
 }
 
 // The value that applies, which may be the default; empty if there is none.
@@ -91,10 +91,10 @@ int print_settings(const Cluster& cluster, const Answer<ClusterConfig>& config,
   Table rows;
   for (const std::string& name : names) {
     rows.push_back({name,
-                    for_people(name, value_in(*config, name)) + (config->value(name) ? "" : " (the default)"),
+                    for_people(name, value_in(*config, name)) + (config->value(name) ? "" : " (default)"),
                     shown(overrides_of(*config, name))});
   }
-  print_table({"SETTING", "VALUE", "NODES WITH ANOTHER VALUE"}, rows);
+  print_table({"SETTING", "VALUE", "NODE OVERRIDES"}, rows);
   return kOk;
 }
 
@@ -125,8 +125,9 @@ int print_changed(const Cluster& cluster, const Answer<ClusterConfig>& config,
   flush_output();
   for (const std::string& name : names) {
     if (!overrides_of(*config, name).empty())
-      print_warning(setting_variable(name) + " is set on some nodes, and wins there; remove it there for " +
-                    name + " to apply");
+      print_warning(setting_variable(name) +
+                    " is set on some nodes and takes precedence; remove it from them for " + name +
+                    " to apply");
   }
   return kOk;
 }
@@ -141,7 +142,7 @@ Steps losses_by_settings(Cluster& cluster, const ClusterConfig& before, const Wa
   const std::vector<std::string> roles = list_items(ascii_lower(value_in(after, kFactorRolesSetting)));
   for (const std::string& role : list_items(value_in(before, kFactorRolesSetting))) {
     if (std::ranges::count(roles, role) == 0)
-      steps.push_back("let users with the role " + role + " do without a second factor");
+      steps.push_back("stop requiring a second factor for users with the role " + role);
   }
   return steps;
 }
@@ -161,7 +162,7 @@ int change_settings(Cluster& cluster, const WantedSettings& values) {
 std::optional<std::string> typed_value(const contract::SharedSetting& row, const std::string& text) {
   if (text.empty() && !row.may_be_empty)
     throw Stop{kUsage, "the value of " + row.name +
-                           " is empty; for its default, use patronusctl config unset " + row.name};
+                           " is empty; to restore the default, run patronusctl config unset " + row.name};
   if (row.name != kQuotaSetting) return text;
   const picojson::value bytes = size_given(row.name, text);
   return bytes.is<picojson::null>() ? std::nullopt : std::optional(bytes.to_str());
@@ -171,8 +172,10 @@ int set_settings(Cluster& cluster, const SettingsGiven& given) {
   std::vector<std::string> words{given.name, given.value};
   words.insert(words.end(), given.more.begin(), given.more.end());
   if (words.size() % 2 != 0)
-    throw Stop{kUsage, "'" + words.back() +
-                           "' has no value; give pairs of NAME VALUE, and a list as one word with commas"};
+    throw Stop{
+        kUsage,
+        "'" + words.back() +
+            "' has no value; specify NAME VALUE pairs, and write lists as a single comma-separated argument"};
   WantedSettings values;
   for (size_t i = 0; i < words.size(); i += 2) {
     const contract::SharedSetting& row = shared_setting(words[i]);
@@ -197,14 +200,15 @@ int show_settings_history(Cluster& cluster) {
   Table rows;
   for (const contract::ConfigVersion& change : history->changes) {
     const std::string version =
-        shown(change.version) + (change.rolled_back_to ? " (as " + shown(change.rolled_back_to) + ")" : "");
+        shown(change.version) +
+        (change.rolled_back_to ? " (rollback to " + shown(change.rolled_back_to) + ")" : "");
     for (const SettingEdit& edit : change.edits) {
       rows.push_back({version, shown(change.time), change.user_name.empty() ? change.user : change.user_name,
                       edit.name, edited_value(edit.name, edit.before), edited_value(edit.name, edit.after)});
     }
   }
   if (rows.empty() || cluster.format() == Format::kJson)
-    return tell(cluster, history, "no setting of the cluster has been changed");
+    return tell(cluster, history, "no cluster settings have been changed");
   print_table({"VERSION", "TIME", "BY", "SETTING", "BEFORE", "AFTER"}, rows);
   return kOk;
 }
@@ -223,13 +227,13 @@ WantedSettings values_at(Cluster& cluster, uint64_t version) {
 int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
   const ClusterConfig before = *call(cluster, to(contract::kGetConfig));
   if (before.version == 0)
-    throw Stop{kError, "no setting of the cluster has been changed, so there is nothing to undo"};
+    throw Stop{kError, "no cluster settings have been changed, so there is nothing to roll back"};
   const uint64_t version = given.version.value_or(before.version - 1);
   const WantedSettings values = values_at(cluster, version);
   const Steps losses = losses_by_settings(cluster, before, values);
   if (given.dry_run) {
-    std::string plan = "give the cluster the settings of version " + shown(version) +
-                       " instead of those of " + shown(before.version);
+    std::string plan = "roll back the cluster settings to version " + shown(version) + " from version " +
+                       shown(before.version);
     for (const auto& [name, value] : values)
       plan += "; " + name + " from " + for_people(name, value_in(before, name)) + " to " +
               edited_value(name, value);
@@ -243,7 +247,7 @@ int roll_back_settings(Cluster& cluster, const SettingsGiven& given) {
   std::set<std::string> names = shared_names();
   std::erase_if(names, [&](const std::string& name) { return before.value(name) == after->value(name); });
   if (!names.empty()) return print_changed(cluster, after, names);
-  return tell(cluster, after, "the settings are those of version " + shown(version) + " already");
+  return tell(cluster, after, "the settings already match version " + shown(version));
 }
 
 }  // namespace
@@ -253,26 +257,25 @@ void add_cluster_config_commands(const Verb& top) {
   const Verb config = top.group("config");
   const std::string names = names_with_commas();
   const Option name("NAME", given.name, names);
-  config.add("get", "The cluster's settings. With a NAME only its value, for scripts.", {get_settings, given},
-             {name.required(false)});
+  config.add("get", "Show the cluster settings. With NAME, print only that value, for use in scripts.",
+             {get_settings, given}, {name.required(false)});
   config.add("set",
-             "Changes settings on all nodes while they run. A node's own setting overrides the cluster's "
-             "value on that node. A higher quota is refused unless every node has enough memory.",
+             "Change settings on all nodes without a restart. A node's local setting overrides the cluster "
+             "value. A quota increase is rejected unless every node has enough memory.",
              {set_settings, given},
              {name,
               {"VALUE", given.value,
-               "in the same form as for the node's PATRONUS_ variable; for quota_bytes, 16MiB to 8GiB"},
-              Option("MORE", given.more, "further pairs of NAME and VALUE; all are changed together, or none")
+               "same format as the corresponding PATRONUS_ variable; for quota_bytes, 16MiB to 8GiB"},
+              Option("MORE", given.more, "additional NAME VALUE pairs; all changes are applied atomically")
                   .required(false)});
-  config.add("unset", "Resets settings of the cluster to their defaults.", {unset_settings, given},
-             {name, Option("MORE", given.more, "further names").required(false)});
-  config.add("history", "The latest changes of the cluster's settings.", show_settings_history);
-  config.add(
-      "rollback", "Gives the cluster the settings that it had after an earlier change.",
-      {roll_back_settings, given},
-      {Option("VERSION", given.version, "from config history; 0: nothing is set [the one before the last]")
-           .required(false),
-       {"--dry-run", given.dry_run, "show what would be done, and change nothing"}});
+  config.add("unset", "Reset cluster settings to their defaults.", {unset_settings, given},
+             {name, Option("MORE", given.more, "additional setting names").required(false)});
+  config.add("history", "List recent changes to the cluster settings.", show_settings_history);
+  config.add("rollback", "Roll back the cluster settings to an earlier version.", {roll_back_settings, given},
+             {Option("VERSION", given.version,
+                     "version from config history; 0 resets all settings [the previous version]")
+                  .required(false),
+              {"--dry-run", given.dry_run, "show what would be done without making changes"}});
   add_secret_commands(top);
 }
 

@@ -43,7 +43,7 @@ int validate_settings(const Connection& connection, const std::string& file) {
   for (const std::string& error : read.errors) print_error(error);
   for (const std::string& warning : read.warnings) print_warning(warning);
   print_rows(values);
-  if (is_valid) print_line("the settings of node " + read.config.node_id + " are valid");
+  if (is_valid) print_line("the settings for node " + read.config.node_id + " are valid");
   return is_valid ? kOk : kError;
 }
 
@@ -51,16 +51,15 @@ int validate_settings(const Connection& connection, const std::string& file) {
 
 void add_config_commands(const Verb& top) {
   auto& file = top.keep<std::string>();
-  const Verb config = top.group("config", "The settings of the cluster, and of a node.");
-  config.add(
-      "validate",
-      "Checks a node's settings as patronusd does when it starts, with the certificates and secrets "
-      "that they name. Prints them as they are understood, and starts nothing. Run it as the node's "
-      "user, who must be able to read those files. Exit code 1 if a node would not start.",
-      {validate_settings, file},
-      {Option("FILE", file,
-              "a file of lines PATRONUS_X=value, such as /etc/patronus/patronusd.conf [the environment]")
-           .required(false)});
+  const Verb config = top.group("config", "Manage cluster settings and validate node settings.");
+  config.add("validate",
+             "Validate a node's settings as patronusd does at startup, including the certificates and "
+             "secrets they refer to. Prints the parsed values without starting the node. Run it as the "
+             "node's user, who must be able to read those files. Exit code 1 if the node would not start.",
+             {validate_settings, file},
+             {Option("FILE", file,
+                     "file of PATRONUS_X=value lines, such as /etc/patronus/patronusd.conf [the environment]")
+                  .required(false)});
 }
 
 }  // namespace patronus::ctl

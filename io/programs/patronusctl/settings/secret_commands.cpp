@@ -62,24 +62,26 @@ int print_secrets(const Cluster& cluster, const Answer<SecretStatus>& status) {
     for (std::string& secret : secrets) secret += " (" + standing_of(*status, secret) + ")";
     rows.push_back({node.id, secrets.empty() ? "not reported" : shown(secrets)});
   }
-  print_table({"NODE", "FINGERPRINTS OF ITS SECRETS"}, rows);
+  print_table({"NODE", "SECRET FINGERPRINTS"}, rows);
   if (status->sites_with_old_keys != 0)
-    print_line("sites with a probe key of an earlier secret: " + shown(status->sites_with_old_keys) +
-               "; such a key works until you replace it");
+    print_line("sites with a probe key derived from an older secret: " + shown(status->sites_with_old_keys) +
+               "; these keys remain valid until you replace them");
   for (const contract::ArchivedSecret& span : status->archived) {
-    print_line("keep the secret " + span.fingerprint + " to restore the archive at " + span.target +
-               " from " + shown(span.from) + " until " +
-               (span.until.unix_ms != 0 ? shown(span.until) : "its next base, which is under way"));
+    print_line(
+        "keep secret " + span.fingerprint + " to restore the archive at " + span.target + " from " +
+        shown(span.from) + " until " +
+        (span.until.unix_ms != 0 ? shown(span.until) : "its next base snapshot, which is in progress"));
   }
   if (!status->previous.empty()) {
     print_line(
-        "the previous secret is still accepted; once the users have been active: patronusctl secret retire");
+        "the previous secret is still accepted; once users have refreshed their sessions, run patronusctl "
+        "secret retire");
   } else if (!secrets_in(*status, "new").empty()) {
-    print_line("once every node has the new secret: patronusctl secret switch");
+    print_line("once every node has the new secret, run patronusctl secret switch");
   } else if (!secrets_in(*status, "retired").empty()) {
     print_line(
-        "delete the retired secret from the nodes' files; keep a copy for the backups from before the "
-        "switch");
+        "delete the retired secret from the nodes' secret files, but keep a copy to restore backups taken "
+        "before the switch");
   }
   return kOk;
 }
@@ -103,20 +105,19 @@ int switch_to_new_secret(Cluster& cluster, const SecretGiven& given) {
   if (wanted.empty()) {
     const std::set<std::string> names = secrets_in(*call(cluster, to(contract::kGetSecrets)), "new");
     if (names.size() != 1)
-      throw Stop{kConflict,
-                 names.empty()
-                     ? "no node has a new secret; append the line that patronusctl secret new prints to "
-                       "the cluster-secret file of every node, and reload them"
-                     : "the nodes have different new secrets; patronusctl secret status shows them. Give "
-                       "all nodes the same one, or name its fingerprint"};
+      throw Stop{kConflict, names.empty()
+                                ? "no node has a new secret; append the output of patronusctl secret new to "
+                                  "the cluster-secret file on every node, then reload the nodes"
+                                : "the nodes have different new secrets; see patronusctl secret status. Use "
+                                  "the same secret on all nodes, or specify its fingerprint"};
     wanted = *names.begin();
   }
   const int code = post_patiently(cluster, to(contract::kSwitchSecret).with({wanted}).repeatable());
   const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
   if (!kit->targets.empty() && kit->made_at.unix_ms == 0)
     print_warning(
-        "from now on, only the NEW secret restores the backups; keep it outside the cluster: patronusctl "
-        "backup kit FILE");
+        "from now on, backups can only be restored with the NEW secret; store it outside the cluster: "
+        "patronusctl backup kit FILE");
   warn_of_outdated_kit(cluster);
   return code;
 }
@@ -127,10 +128,10 @@ int retire_previous_secret(Cluster& cluster, const SecretGiven& given) {
     print_warning("there is no previous secret to retire");
     return print_secrets(cluster, status);
   }
-  std::string step = "retire the secret " + status->previous +
-                     ", which ends the sessions that were not refreshed since the switch";
+  std::string step = "retire secret " + status->previous +
+                     ", which revokes sessions that have not been refreshed since the switch";
   for (const contract::NodeSecrets& node : status->nodes) {
-    if (!node.secrets) step += "; node " + node.id + " is down, and can return only with the new secret";
+    if (!node.secrets) step += "; node " + node.id + " is down and can only rejoin with the new secret";
   }
   warn_of_outdated_kit(cluster);
   if (given.dry_run) return print_plan(cluster, step);
@@ -141,40 +142,40 @@ int retire_previous_secret(Cluster& cluster, const SecretGiven& given) {
 int rotate_key(Cluster& cluster) {
   call(cluster, to(contract::kRotateSigningKeys).once());
   return print_done(cluster, "rotated",
-                    "access tokens are signed with a new key from now on; those signed before stay valid "
-                    "until they expire");
+                    "rotated the signing key; existing access tokens remain valid until they expire");
 }
 
 }  // namespace
 
 void add_key_commands(const Verb& top) {
-  const Verb key = top.group("key", "The key that signs access tokens; for administrators.");
+  const Verb key = top.group("key", "Manage the signing key for access tokens (administrators only).");
   key.add("rotate",
-          "Signs new access tokens with a new key. Those signed with the old one stay valid until they "
-          "expire, so nobody is logged out.",
+          "Rotate the signing key. Existing access tokens remain valid until they expire, so no users are "
+          "logged out.",
           rotate_key);
 }
 
 void add_secret_commands(const Verb& top) {
   auto& given = top.keep<SecretGiven>();
-  const Verb secret = top.group(
-      "secret",
-      "Replaces the cluster secret while the cluster serves: add a new one on every node, switch, retire.");
-  secret.add(
-      "new",
-      "Prints a new secret. Append it as a line to the cluster-secret file of every node, and reload them.",
-      {print_new_secret, given});
-  secret.add("status", "Which secrets the nodes have, and the next step.", show_secrets);
+  const Verb secret = top.group("secret",
+                                "Rotate the cluster secret without downtime: add a new secret on every node, "
+                                "switch to it, then retire the old one.");
+  secret.add("new",
+             "Generate and print a new secret. Append it as a new line to the cluster-secret file on every "
+             "node, then reload the nodes.",
+             {print_new_secret, given});
+  secret.add("status", "Show each node's secret fingerprints and the next step.", show_secrets);
   secret.add(
       "switch",
-      "Switches the cluster to the new secret. The old secret is still accepted, so nobody is logged out.",
+      "Switch the cluster to the new secret. The old secret is still accepted, so no users are logged out.",
       {switch_to_new_secret, given},
-      {Option("FINGERPRINT", given.fingerprint, "from secret status [the only new one]").required(false)});
+      {Option("FINGERPRINT", given.fingerprint, "fingerprint from secret status [the only new secret]")
+           .required(false)});
   secret.add("retire",
-             "Stops accepting the previous secret. Users who have not been active since the "
-             "switch must log in again; tokens and probe keys keep working.",
+             "Stop accepting the previous secret. Users who have not been active since the switch must log "
+             "in again; tokens and probe keys keep working.",
              {retire_previous_secret, given},
-             {{"--dry-run", given.dry_run, "show what would be done, and change nothing"}});
+             {{"--dry-run", given.dry_run, "show what would be done without making changes"}});
 }
 
 }  // namespace patronus::ctl
