@@ -38,17 +38,17 @@ void print_user_access(const contract::UserAccessReport& report) {
   const contract::User& user = report.user;
   print_rows({{"user", user.email},
               {"username", shown(user.username)},
-              {"role", user.role + (user.disabled ? ", but disabled" : "")},
+              {"role", user.role + (user.disabled ? " (disabled)" : "")},
               {"groups", shown(user.groups)}});
   Table items;
   for (const contract::AccessItem& item : report.items) {
     items.push_back({shown(item.application), item.access, resources_text(item), through_text(item),
                      shown(item.last_used_at)});
   }
-  print_section({"APPLICATION", "MAY", "WHAT", "THROUGH", "LAST USED"}, items);
+  print_section({"APPLICATION", "ACCESS", "RESOURCES", "VIA", "LAST USED"}, items);
   if (items.empty()) {
     print_line("");
-    print_line("This user can reach nothing that needs a login.");
+    print_line("This user has no access to any protected resource.");
   }
   Table personal;
   for (const contract::PersonalToken& one : report.personal_tokens)
@@ -80,10 +80,10 @@ int show_application_access(Cluster& cluster, const std::string& name) {
     const std::string kind = item.holder_kind == "token"            ? "API token "
                              : item.holder_kind == "personal_token" ? "personal token "
                                                                     : "";
-    return Rows{{"WHO", item.holder.empty() ? item.holder_kind : kind + item.holder},
-                {"MAY", item.access},
-                {"WHAT", resources_text(item)},
-                {"THROUGH", through_text(item)},
+    return Rows{{"PRINCIPAL", item.holder.empty() ? item.holder_kind : kind + item.holder},
+                {"ACCESS", item.access},
+                {"RESOURCES", resources_text(item)},
+                {"VIA", through_text(item)},
                 {"LAST USED", shown(item.last_used_at)}};
   });
 }

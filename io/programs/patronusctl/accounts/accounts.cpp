@@ -23,7 +23,7 @@ std::string user_id(Cluster& cluster, const std::string& user) {
     if (one.email == normal || (similar.empty() && normal_email(one.email) == normal)) similar = one.id;
   }
   if (!similar.empty()) return similar;
-  throw Stop{kError, "there is no user " + user + "; patronusctl user list shows all"};
+  throw Stop{kError, "user " + user + " not found; see patronusctl user list"};
 }
 
 std::string token_id(Cluster& cluster, const std::string& token) {
@@ -34,8 +34,8 @@ std::string token_id(Cluster& cluster, const std::string& token) {
   }
   if (ids.size() == 1) return ids.front();
   // Don't repeat the argument: it may be the token's secret.
-  throw Stop{kError, ids.empty() ? "no token has this name or id; patronusctl token list shows all"
-                                 : "several tokens have this name; give one of their ids: " + shown(ids)};
+  throw Stop{kError, ids.empty() ? "no token found with that name or ID; see patronusctl token list"
+                                 : "multiple tokens have that name; specify one by ID: " + shown(ids)};
 }
 
 }  // namespace patronus::ctl

@@ -61,8 +61,8 @@ int show_record(Cluster& cluster, const AuditGiven& given) {
                                 .query("limit", "1")
                                 .query("cursor", shown(given.revision + 1)));
   if (page->items.empty() || page->items.front().revision.value != given.revision)
-    throw Stop{kError, "there is no audit record of revision " + shown(given.revision) +
-                           "; patronusctl audit list shows the latest"};
+    throw Stop{kError, "no audit record found for revision " + shown(given.revision) +
+                           "; for recent records, run patronusctl audit list"};
   const contract::AuditRecord& record = page->items.front();
   page.body = contract::from_json<contract::List<contract::Json>>(page.body).items.front().text;
   return tell_rows(cluster, page,
@@ -78,14 +78,14 @@ int show_record(Cluster& cluster, const AuditGiven& given) {
 
 void add_audit_commands(const Verb& top) {
   auto& given = top.keep<AuditGiven>();
-  const Verb audit = top.group("audit", "The audit log: who changed what, and when. For administrators.");
-  audit.add("list", "Lists the audit records, the latest first.", {list_records, given},
-            {{"--user", given.user, "only what this user did, by email address or id"},
-             {"--action", given.action, "only this action, such as site.create"},
-             Option("--limit", given.limit, "the largest number of records to list")
+  const Verb audit = top.group("audit", "View the audit log (administrators only).");
+  audit.add("list", "List audit records, newest first.", {list_records, given},
+            {{"--user", given.user, "filter by user (email address or ID)"},
+             {"--action", given.action, "filter by action, such as site.create"},
+             Option("--limit", given.limit, "maximum number of records to list")
                  .range(size_t{1}, limits::kAuditKept + limits::kAuditLoginsKept)
                  .with_default()});
-  audit.add("show", "Shows one audit record.", {show_record, given},
+  audit.add("show", "Show an audit record.", {show_record, given},
             {{"REVISION", given.revision, "the record's revision, from audit list"}});
 }
 

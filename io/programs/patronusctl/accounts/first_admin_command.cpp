@@ -44,15 +44,17 @@ std::string token_of(Cluster& cluster, const FirstAdmin& admin) {
   if (!admin.token.empty()) return admin.token;
   if (admin.secret_file.empty() && !has_cluster_secret())
     throw Stop{kUsage,
-               "can't read a cluster secret on this machine; on a node's machine run this as root, or else "
-               "give --cluster-secret-file, or --setup-token with the token from a node's log"};
+               "cannot read the cluster secret on this machine; run this command as root on a node, or pass "
+               "--cluster-secret-file, or --setup-token with the token from a node's log"};
   const std::string secret = read_cluster_secret(admin.secret_file);
   const auto reply = founded(cluster);
   if (reply.status != 200)
-    throw Stop{kError, reply.error.empty() ? "the cluster's status is not known" : reply.error};
+    throw Stop{kError, reply.error.empty() ? "could not determine the cluster status" : reply.error};
   const std::optional<ClusterId> id = backup::parse_cluster_id(reply->cluster_id);
   if (!id)
-    throw Stop{kNoQuorum, "there is no cluster yet; systemctl status patronusd says what the node waits for"};
+    throw Stop{kNoQuorum,
+               "the cluster has not formed yet; to see what the node is waiting for, run systemctl status "
+               "patronusd"};
   auth::OpensslCrypto crypto(secret);
   std::string bytes;
   Writer out(bytes);
@@ -63,7 +65,7 @@ std::string token_of(Cluster& cluster, const FirstAdmin& admin) {
 int make_first_admin(Cluster& cluster, const FirstAdmin& admin) {
   auto request = to(contract::kInitAdmin).without_token();
   request.headers = {"Authorization: Setup " + token_of(cluster, admin)};
-  const std::string password = read_new_password("new password of " + admin.email);
+  const std::string password = read_new_password("new password for " + admin.email);
   call(cluster, request.with({admin.email, admin.name.empty() ? admin.email : admin.name, password}));
   return log_in(cluster, admin.email, password);
 }
@@ -73,15 +75,15 @@ int make_first_admin(Cluster& cluster, const FirstAdmin& admin) {
 void add_first_admin_command(const Verb& top) {
   auto& given = top.keep<FirstAdmin>();
   top.add("init-admin",
-          "Creates the first administrator of a new cluster and logs in. On a node's machine, only the email "
-          "address is needed. The password is read from PATRONUS_PASSWORD, or you are asked for it.",
+          "Create the first administrator of a new cluster and log in. On a node, only the email address is "
+          "required. Prompts for the password unless PATRONUS_PASSWORD is set.",
           {make_first_admin, given},
           {Option("--email", given.email, "the administrator's email address").required(),
            {"--name", given.name, "the administrator's name [the email address]"},
            {"--setup-token", given.token,
-            "the setup token from a node's log; needed if this machine doesn't have the cluster secret"},
+            "the setup token from a node's log; required if this machine doesn't have the cluster secret"},
            {"--cluster-secret-file", given.secret_file,
-            "a file with the cluster secret [PATRONUS_CLUSTER_SECRET, or that of this machine's node]"}});
+            "file containing the cluster secret [PATRONUS_CLUSTER_SECRET, or the local node's secret]"}});
 }
 
 }  // namespace patronus::ctl

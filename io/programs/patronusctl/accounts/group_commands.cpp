@@ -52,8 +52,8 @@ int change_group(Cluster& cluster, const GroupGiven& given, bool adds) {
     const std::vector<std::string> present = group.users;
     for (size_t i = 0; i < ids.size(); ++i) {
       if (!adds && std::ranges::count(present, ids[i]) == 0)
-        throw Stop{kError,
-                   "user " + given.users[i] + " is not in the group " + given.name + "; nothing was changed"};
+        throw Stop{kError, "user " + given.users[i] + " is not a member of group " + given.name +
+                               "; nothing was changed"};
       if (adds && std::ranges::count(group.users, ids[i]) == 0) group.users.push_back(ids[i]);
       if (!adds) std::erase(group.users, ids[i]);
     }
@@ -70,13 +70,14 @@ int remove_from_group(Cluster& cluster, const GroupGiven& given) {
 
 int delete_group(Cluster& cluster, const GroupGiven& given) {
   const auto group = call(cluster, to(contract::kGetGroup, given.name));
-  const std::string step = "delete the group " + given.name + ", which has " + users_text(*group);
+  const std::string step = "delete group " + given.name + " (" + users_text(*group) + ")";
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kUsage;
   call(cluster, to(contract::kDeleteGroup, given.name).once());
-  return print_done(cluster, "deleted",
-                    "group " + given.name +
-                        " is deleted; grants that name it stay, and count for a new group of this name");
+  return print_done(
+      cluster, "deleted",
+      "deleted group " + given.name +
+          "; grants that refer to it remain and will apply to any new group with the same name");
 }
 
 }  // namespace
@@ -84,15 +85,16 @@ int delete_group(Cluster& cluster, const GroupGiven& given) {
 void add_group_commands(const Verb& top) {
   auto& given = top.keep<GroupGiven>();
   const Option name("GROUP", given.name);
-  const Option users("USER", given.users, "email addresses or ids");
-  const Verb group = top.group("group", "Sets of users, for grants and applications; for administrators.");
-  group.add("list", "All groups.", list_groups);
-  group.add("show", "The users of a group.", {show_group, given}, {name});
-  group.add("add", "Adds users to a group, and creates it if necessary.", {add_to_group, given},
+  const Option users("USER", given.users, "email addresses or IDs");
+  const Verb group =
+      top.group("group", "Manage user groups for grants and applications (administrators only).");
+  group.add("list", "List all groups.", list_groups);
+  group.add("show", "List the members of a group.", {show_group, given}, {name});
+  group.add("add", "Add users to a group, creating it if necessary.", {add_to_group, given},
             {name, users.required(false)});
-  group.add("remove", "Takes users out of a group.", {remove_from_group, given}, {name, users});
-  group.add("delete", "Deletes a group, but not its users.", {delete_group, given},
-            {name, {"--dry-run", given.dry_run, "says what would be deleted"}});
+  group.add("remove", "Remove users from a group.", {remove_from_group, given}, {name, users});
+  group.add("delete", "Delete a group without deleting its users.", {delete_group, given},
+            {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

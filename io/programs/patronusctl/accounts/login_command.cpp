@@ -28,21 +28,21 @@ int keep_session(Cluster& cluster, const Answer<contract::Tokens>& reply) {
       .field("email", email)
       .field("session_id", reply->session_id)
       .finish();
-  tell(cluster, kept, "logged in as " + email + "; the session is kept in " + session_path());
+  tell(cluster, kept, "logged in as " + email + "; session saved to " + session_path());
   if (reply->user.lacks_factor)
-    print_warning("your role needs a second factor; add one at the dashboard, and then log in again");
+    print_warning("your role requires a second factor; add one in the dashboard, then log in again");
   return kOk;
 }
 
 int log_in_by_browser(Cluster& cluster) {
   const auto begun = attempt(cluster, to(contract::kBeginDeviceLogin).without_token().repeatable());
   if (begun.status == 404 || begun.status == 409)
-    throw Stop{kUsage, "this cluster's version has no login by browser; use login --email ADDRESS"};
+    throw Stop{kUsage, "this cluster version does not support browser login; use login --email ADDRESS"};
   if (begun.status != 201) return explain(begun);
   const std::string url = begun->url.empty() ? cluster.endpoints().front() + "/#/device" : begun->url;
-  print_error("open " + url + " in a browser, and enter the code " + begun->code);
+  print_error("open " + url + " in a browser and enter the code " + begun->code);
   if (begun->url.empty())
-    print_error("if browsers find the dashboard at another address, open /#/device there");
+    print_error("if the dashboard is served at a different address, open /#/device at that address");
   const auto finish = to(contract::kLogInDevice).with({begun->secret}).without_token().repeatable();
   const auto end = std::chrono::steady_clock::now() + std::chrono::seconds(begun->expires_in);
   while (true) {
@@ -66,15 +66,15 @@ struct LoginGiven {
 
 int log_in_as(Cluster& cluster, const LoginGiven& given) {
   if (!given.email) return log_in_by_browser(cluster);
-  const std::string password = read_password("password of " + *given.email);
+  const std::string password = read_password("password for " + *given.email);
   const auto reply = send_password(cluster, {*given.email, password, given.code});
   if (problem_of(reply).code != "second_factor_required") return keep_session(cluster, reply);
   const std::optional<std::string> code =
-      read_at_terminal("code of your app, a recovery code, or nothing to confirm in a browser");
+      read_at_terminal("authenticator or recovery code (leave empty to confirm in a browser)");
   if (!code)
     throw Stop{
         kNotAllowed,
-        "this account has a second factor; add --code CODE, or leave out --email to confirm in a browser"};
+        "this account requires a second factor; add --code CODE, or omit --email to confirm in a browser"};
   if (code->empty()) return log_in_by_browser(cluster);
   return keep_session(cluster, send_password(cluster, {*given.email, password, *code}));
 }
@@ -88,13 +88,13 @@ int log_in(Cluster& cluster, const std::string& email, const std::string& passwo
 void add_login_command(const Verb& top) {
   auto& given = top.keep<LoginGiven>();
   top.add("login",
-          "Logs in, and saves the session for later commands. Prints a code that you confirm in a browser, "
-          "so single sign-on and passkeys work too.",
+          "Log in and save the session for later commands. Prints a code to confirm in a browser, which also "
+          "supports single sign-on and passkeys.",
           {log_in_as, given},
           {{"--email", given.email,
-            "log in without a browser; the password is read from PATRONUS_PASSWORD, or you are asked for it"},
+            "log in without a browser; prompts for the password unless PATRONUS_PASSWORD is set"},
            Option("--code", given.code,
-                  "a code from your authenticator app, or a recovery code [asked for if needed]")
+                  "a code from your authenticator app, or a recovery code [prompt if required]")
                .needs("--email")});
 }
 

@@ -32,8 +32,8 @@ int add_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
   tell(cluster, made, made->token);
   if (cluster.format() == Format::kJson) return kOk;
   flush_output();
-  print_error("this is the only time that the token is shown; use it as your password at " +
-              shown(made->applications) + " until " + shown(made->expires_at));
+  print_error("this token will not be shown again; use it as your password for " + shown(made->applications) +
+              " until " + shown(made->expires_at));
   return kOk;
 }
 
@@ -55,13 +55,13 @@ int revoke_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
     }
     // Don't repeat the argument: it may be the token's secret.
     if (ids.empty())
-      throw Stop{kError, "you have no token with this name; patronusctl personal-token list shows yours"};
+      throw Stop{kError, "you have no token with that name; see patronusctl personal-token list"};
     if (ids.size() > 1)
-      throw Stop{kError, "several tokens have this name; give one of their ids: " + shown(ids)};
+      throw Stop{kError, "multiple tokens have that name; specify one by ID: " + shown(ids)};
   }
   const std::string& id = ids.empty() ? given.token : ids.front();
   call(cluster, to(contract::kRevokePersonalToken, id));
-  return print_done(cluster, "revoked", "revoked the personal token " + given.token);
+  return print_done(cluster, "revoked", "revoked personal token " + given.token);
 }
 
 }  // namespace
@@ -69,20 +69,20 @@ int revoke_personal_token(Cluster& cluster, const PersonalTokenGiven& given) {
 void add_personal_token_commands(const Verb& top) {
   auto& given = top.keep<PersonalTokenGiven>();
   const Verb token =
-      top.group("personal-token", "Your tokens for git and other clients of web applications.");
-  token.add(
-      "add",
-      "Creates a token that acts as you at the given applications. It needs a login of the last ten minutes.",
-      {add_personal_token, given},
-      {{"NAME", given.wanted.name, "a name that says what the token is for"},
-       Option("--app", given.wanted.applications, "an application's name or host; may be repeated")
-           .required()
-           .repeated()
-           .with_commas(),
-       Option("--expires", given.expires, "how long the token works").with_default()});
-  token.add("list", "Lists your personal tokens.", list_personal_tokens);
-  token.add("revoke", "Revokes a personal token. An administrator can revoke anybody's, by its id.",
-            {revoke_personal_token, given}, {{"TOKEN", given.token, "its name or id"}});
+      top.group("personal-token", "Manage your personal tokens for git and other web application clients.");
+  token.add("add",
+            "Create a token that authenticates as you to the given applications. You must have logged in "
+            "within the last ten minutes.",
+            {add_personal_token, given},
+            {{"NAME", given.wanted.name, "a descriptive name for the token"},
+             Option("--app", given.wanted.applications, "application name or host; may be repeated")
+                 .required()
+                 .repeated()
+                 .with_commas(),
+             Option("--expires", given.expires, "token lifetime").with_default()});
+  token.add("list", "List your personal tokens.", list_personal_tokens);
+  token.add("revoke", "Revoke a personal token. Administrators can revoke any user's token by ID.",
+            {revoke_personal_token, given}, {{"TOKEN", given.token, "token name or ID"}});
 }
 
 }  // namespace patronus::ctl

@@ -30,18 +30,21 @@ int recover_user(Cluster& cluster, const RecoverUserGiven& given) {
                        auth::user_recovery_token(status->cluster_id, *request.body, crypto)};
     const HttpReply reply = cluster.ask(request);
     if (reply.status == 401)
-      throw Stop{kNotAllowed, "the nodes refuse this cluster secret; use the one that they run with"};
+      throw Stop{kNotAllowed, "the nodes rejected this cluster secret; use the secret they are running with"};
     return Answer<contract::User>(successful(reply));
   };
   const auto user = ask({given.email});
   if (user->mod_revision == Index{})
-    throw Stop{kError, "the node's answer has no mod_revision; use the patronusctl of the nodes' version"};
-  const std::string password = read_new_password("new password of " + given.email);
+    throw Stop{
+        kError,
+        "the node's response is missing mod_revision; use a patronusctl version that matches the nodes"};
+  const std::string password = read_new_password("new password for " + given.email);
   tell(cluster, ask({given.email, password, user->mod_revision}),
-       "user " + user->email + ", who is " + user->role + ", has a new password" +
-           (user->factors.empty() ? "" : " and no second factor") + "; all their sessions have ended");
+       "reset the password for " + user->email + " (" + user->role + ")" +
+           (user->factors.empty() ? "" : " and removed their second factors") +
+           "; revoked all their sessions");
   if (cluster.format() != Format::kJson)
-    print_line("patronusctl login --email " + shell_quoted(user->email) + " starts a new one");
+    print_line("to log in, run patronusctl login --email " + shell_quoted(user->email));
   return kOk;
 }
 
@@ -51,14 +54,13 @@ void add_recover_user_command(const Verb& top) {
   auto& given = top.keep<RecoverUserGiven>();
   top.group("user").add(
       "recover",
-      "Use this if no administrator can log in. Sets a new password for a user and removes their second "
-      "factors. It needs the cluster secret instead of a login. The password is read from PATRONUS_PASSWORD, "
-      "or you are asked for it.",
+      "Reset a user's password and remove their second factors when no administrator can log in. Requires "
+      "the cluster secret instead of a login. Prompts for the password unless PATRONUS_PASSWORD is set.",
       {recover_user, given},
       {{"EMAIL", given.email, "the user's email address"},
        {"--cluster-secret-file", given.secret_file,
-        "the file that patronusctl tls init creates [PATRONUS_CLUSTER_SECRET, or that of this machine's "
-        "node]"}});
+        "secret file created by patronusctl tls init [PATRONUS_CLUSTER_SECRET, or the local node's "
+        "secret]"}});
 }
 
 }  // namespace patronus::ctl

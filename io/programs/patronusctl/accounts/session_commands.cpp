@@ -5,6 +5,7 @@
 
 #include "io/contract/accounts/sessions.h"
 #include "io/programs/patronusctl/accounts/accounts.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/client/verbs.h"
 
@@ -13,13 +14,13 @@ namespace patronus::ctl {
 namespace {
 
 int log_out(Cluster& cluster) {
-  if (!cluster.session()) return print_done(cluster, "logged_out", "nobody is logged in");
+  if (!cluster.session()) return print_done(cluster, "logged_out", "not logged in");
   auto question = to(contract::kLogOut).repeatable();
   question.headers = {"Cookie: patronus_refresh=" + cluster.session()->refresh_token};
   const HttpReply reply = cluster.ask(question);
   if (reply.status != 204 && reply.status != 401) {
     const int code = explain(reply);
-    print_warning("the session is kept here; try again, or end it with session revoke elsewhere");
+    print_warning("the local session was kept; try again, or run session revoke from another machine");
     return code;
   }
   forget_session();
@@ -39,23 +40,24 @@ int list_sessions(Cluster& cluster, const SessionGiven& given) {
   if (cluster.format() == Format::kJson) return tell(cluster, sessions, "");
   Table rows;
   for (const contract::Session& one : sessions->items)
-    rows.push_back({one.id, one.current ? "this one" : "", shown(one.created_at), shown(one.last_seen),
+    rows.push_back({one.id, one.current ? "current" : "", shown(one.created_at), shown(one.last_seen),
                     one.address, one.user_agent});
-  print_table({"SESSION", "", "BEGAN", "LAST SEEN", "ADDRESS", "AGENT"}, rows);
+  print_table({"SESSION", "", "CREATED", "LAST SEEN", "ADDRESS", "AGENT"}, rows);
   return kOk;
 }
 
 int revoke_session(Cluster& cluster, const SessionGiven& given) {
   if (int{!given.id.empty()} + int{given.others} + int{!given.user.empty()} != 1)
-    throw Stop{kUsage, "session revoke takes a session's id, --others or --user; see session list"};
+    throw Stop{kUsage,
+               "session revoke requires exactly one of a session ID, --others or --user; see session list"};
   if (!given.id.empty()) {
     call(cluster, to(contract::kEndSession, given.id).repeatable());
-    return print_done(cluster, "ended", "session " + given.id + " ended");
+    return print_done(cluster, "ended", "revoked session " + given.id);
   }
   auto request = given.others ? to(contract::kEndOtherSessions).query("others", "1")
                               : to(contract::kEndUserSessions, user_id(cluster, given.user));
   const auto done = call(cluster, request.repeatable());
-  return tell(cluster, done, shown(done->sessions_ended) + " sessions ended");
+  return tell(cluster, done, "revoked " + counted(done->sessions_ended, "session"));
 }
 
 }  // namespace
@@ -63,17 +65,16 @@ int revoke_session(Cluster& cluster, const SessionGiven& given) {
 void add_session_commands(const Verb& top) {
   auto& given = top.keep<SessionGiven>();
   add_login_command(top);
-  top.add("logout", "Ends your session, and deletes it from this machine.", log_out);
-  const Verb session = top.group("session", "Login sessions: list them, or end them.");
-  session.add("list", "Lists your sessions. Administrators can list those of any user.",
-              {list_sessions, given},
-              {{"--user", given.user, "the email address, or the id from user list"}});
+  top.add("logout", "Log out and delete the session from this machine.", log_out);
+  const Verb session = top.group("session", "List and revoke login sessions.");
+  session.add("list", "List your sessions. Administrators can list any user's sessions.",
+              {list_sessions, given}, {{"--user", given.user, "email address, or ID from user list"}});
   session.add(
-      "revoke", "Ends one of your sessions. Administrators can end any user's session.",
+      "revoke", "Revoke one of your sessions. Administrators can revoke any user's session.",
       {revoke_session, given},
-      {Option("SESSION", given.id, "its id, from session list").required(false),
-       {"--others", given.others, "end all your sessions except the current session"},
-       {"--user", given.user, "end all sessions of this user: the email address, or the id from user list"}});
+      {Option("SESSION", given.id, "session ID, from session list").required(false),
+       {"--others", given.others, "revoke all your sessions except the current one"},
+       {"--user", given.user, "revoke all of this user's sessions (email address, or ID from user list)"}});
 }
 
 }  // namespace patronus::ctl

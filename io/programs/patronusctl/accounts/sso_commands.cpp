@@ -42,28 +42,32 @@ struct SsoOption {
 };
 constexpr SsoOption kSsoOptions[] = {
     {"--issuer", &SsoChange::issuer, "the provider's URL, such as https://accounts.google.com"},
-    {"--client-id", &SsoChange::client_id, "of the application that you have registered there"},
+    {"--client-id", &SsoChange::client_id, "client ID of the application registered with the provider"},
     {"--client-secret-file", &SsoChange::client_secret,
-     "file of the client's secret [PATRONUS_CLIENT_SECRET, or typed]"},
-    {"--admin-group", &SsoChange::admin_groups, "its users are administrators; may be repeated"},
-    {"--operator-group", &SsoChange::operator_groups, "the same for operators"},
-    {"--viewer-group", &SsoChange::viewer_groups, "the same for viewers"},
-    {"--member-group", &SsoChange::member_groups, "the same for members"},
+     "file containing the client secret [PATRONUS_CLIENT_SECRET, or prompt]"},
+    {"--admin-group", &SsoChange::admin_groups, "provider group that grants the admin role; may be repeated"},
+    {"--operator-group", &SsoChange::operator_groups, "provider group that grants the operator role"},
+    {"--viewer-group", &SsoChange::viewer_groups, "provider group that grants the viewer role"},
+    {"--member-group", &SsoChange::member_groups, "provider group that grants the member role"},
     {"--copy-group", &SsoChange::copied_groups,
-     "GROUP or GROUP=NAME: keep this group here, for grants and applications; may be repeated"},
-    {"--email-claim", &SsoChange::email_claim, "the claim that has the address, such as upn [email]"},
-    {"--groups-claim", &SsoChange::groups_claim, "the claim that has the groups [groups]"},
-    {"--domain", &SsoChange::domains, "admit accounts that are verified for it; may be repeated"},
-    {"--admit-all", &SsoChange::admit_all, "admit everybody who has an account at the provider"},
-    {"--default-role", &SsoChange::default_role, "the first role of a user whom no group gives one [member]"},
+     "GROUP or GROUP=NAME: sync this provider group for use in grants and applications; may be repeated"},
+    {"--email-claim", &SsoChange::email_claim, "claim containing the email address, such as upn [email]"},
+    {"--groups-claim", &SsoChange::groups_claim, "claim containing the user's groups [groups]"},
+    {"--domain", &SsoChange::domains, "allow accounts verified for this domain; may be repeated"},
+    {"--admit-all", &SsoChange::admit_all, "allow anyone who has an account with the provider"},
+    {"--default-role", &SsoChange::default_role,
+     "initial role for users whose groups grant no role [member]"},
     {"--accept-unverified-email", &SsoChange::accept_unverified_email,
-     "although the provider says that it has not verified it"},
-    {"--max-age", &SsoChange::max_age_seconds, "then a session needs the provider again [12h]"},
-    {"--name", &SsoChange::name, "on the login page [the issuer's host]"},
-    {"--scopes", &SsoChange::scopes, "[openid email profile, and groups if needed and offered]"},
-    {"--secret-in-body", &SsoChange::secret_in_body, "send it as client_secret_post"},
-    {"--provider-ca", &SsoChange::ca, "file of the provider's private authority [the system's]"},
-    {"--proxy", &SsoChange::proxy, "URL of the proxy to the provider [https_proxy of each node]"}};
+     "accept email addresses that the provider reports as unverified"},
+    {"--max-age", &SsoChange::max_age_seconds,
+     "maximum session age before reauthenticating with the provider [12h]"},
+    {"--name", &SsoChange::name, "provider name shown on the login page [the issuer's host]"},
+    {"--scopes", &SsoChange::scopes,
+     "scopes to request [openid email profile, and groups if needed and offered]"},
+    {"--secret-in-body", &SsoChange::secret_in_body,
+     "send the client secret in the request body (client_secret_post)"},
+    {"--provider-ca", &SsoChange::ca, "certificate file of the provider's private CA [system CAs]"},
+    {"--proxy", &SsoChange::proxy, "proxy URL for requests to the provider [each node's https_proxy]"}};
 
 struct SsoGiven {
   struct Value {
@@ -104,7 +108,9 @@ int print_sso(const Cluster& cluster, const Answer<contract::SsoSettings>& setti
   tell_rows(cluster, settings, rows);
   flush_output();
   if (cluster.format() != Format::kJson && settings->redirect_uri.empty())
-    print_warning("nobody can log in until you name the dashboard with sso set --public-url https://HOST");
+    print_warning(
+        "single sign-on is unavailable until you set the dashboard URL with sso set --public-url "
+        "https://HOST");
   return kOk;
 }
 
@@ -117,7 +123,7 @@ void take_sso_option(SsoChange& change, const SsoOption& option, const SsoGiven:
   if (option.is(&SsoChange::max_age_seconds)) {
     const int64_t seconds = in_ms(parse_duration(*value.text).value_or(Duration{0})) / 1000;
     if (seconds < limits::kProviderSessionSecondsMin || seconds > limits::kProviderSessionSecondsMax)
-      throw Stop{kUsage, "--max-age takes a duration from 2m to 30d, such as 8h"};
+      throw Stop{kUsage, "--max-age must be a duration between 2m and 30d, such as 8h"};
     change.max_age_seconds = seconds;
     return;
   }
@@ -136,10 +142,10 @@ void ask_for_client_secret(SsoChange& change) {
   const bool has_variable = variable != nullptr && *variable != '\0';
   if (!has_variable && !change.client_id && !change.issuer) return;
   const std::optional<std::string> secret =
-      has_variable ? variable : read_at_terminal("the client's secret, or nothing if it has none");
+      has_variable ? variable : read_at_terminal("client secret (leave empty for none)");
   if (!secret)
     throw Stop{kUsage,
-               "there is no terminal to type the client's secret at; use --client-secret-file or "
+               "cannot prompt for the client secret without a terminal; use --client-secret-file or "
                "--no-client-secret"};
   change.client_secret = *secret;
 }
@@ -173,7 +179,7 @@ bool may_change_issuer(Cluster& cluster, const SsoChange& change) {
       rules += (rules.empty() ? "" : "; ") + name_of_setting(option) + " " + text;
   }
   return rules.empty() ||
-         may_go_on(cluster, "admit the accounts of " + **change.issuer + " by the rules that were made for " +
+         may_go_on(cluster, "allow accounts from " + **change.issuer + " under the rules configured for " +
                                 shown(present->issuer) + " (" + rules + ")");
 }
 
@@ -189,7 +195,7 @@ bool may_stop_copying(Cluster& cluster, const SsoChange& change) {
   if (!change.copied_groups) return true;
   std::vector<std::string> left = groups_copied_by(*attempt(cluster, to(contract::kGetSso)));
   for (const std::string& kept : groups_copied_by(change)) std::erase(left, kept);
-  return left.empty() || may_go_on(cluster, "take the provider's users out of these groups: " + shown(left));
+  return left.empty() || may_go_on(cluster, "remove the provider's users from these groups: " + shown(left));
 }
 
 int set_sso(Cluster& cluster, const SsoGiven& given) {
@@ -198,7 +204,7 @@ int set_sso(Cluster& cluster, const SsoGiven& given) {
   for (const SsoOption& option : kSsoOptions) take_sso_option(change, option, given.values.at(option.flag));
   if (!change.client_secret) ask_for_client_secret(change);
   const bool changes = contract::to_json(change) != "{}";
-  if (!changes && given.public_url.empty()) throw Stop{kUsage, "say what to set; see sso set --help"};
+  if (!changes && given.public_url.empty()) throw Stop{kUsage, "no settings specified; see sso set --help"};
   if (change.issuer && !may_change_issuer(cluster, change)) return kUsage;
   if (!may_stop_copying(cluster, change)) return kUsage;
   if (changes) change_sso(cluster, change);
@@ -228,7 +234,7 @@ int test_sso(Cluster& cluster) {
     if (node.healthy) {
       nodes.push_back(node.id);
     } else {
-      print_warning("node " + node.id + " is down, and not tested");
+      print_warning("skipped node " + node.id + " because it is down");
     }
   }
   if (nodes.empty()) nodes.emplace_back();
@@ -259,19 +265,21 @@ int test_sso(Cluster& cluster) {
 }
 
 int remove_sso(Cluster& cluster) {
-  if (!may_go_on(cluster, "remove the provider, so that its users can't log in again")) return kUsage;
+  if (!may_go_on(cluster, "remove the provider and prevent its users from logging in again")) return kUsage;
   call(cluster, to(contract::kRemoveSso).repeatable());
   return print_done(cluster, "deleted",
-                    "no provider is set; its users stay, and their sessions last until their maximum age");
+                    "removed the provider; its users are kept, and their sessions remain valid until they "
+                    "reach the maximum age");
 }
 
 }  // namespace
 
 void add_sso_commands(const Verb& top) {
   auto& given = top.keep<SsoGiven>();
-  const Verb sso = top.group("sso", "Single sign-on with an OpenID Connect provider; for administrators.");
+  const Verb sso =
+      top.group("sso", "Configure single sign-on with an OpenID Connect provider (administrators only).");
   const Verb set =
-      sso.add("set", "Sets the provider, or changes the settings that are given.", {set_sso, given});
+      sso.add("set", "Configure the provider, or update the specified settings.", {set_sso, given});
   std::string names;
   for (const SsoOption& one : kSsoOptions) {
     names += (names.empty() ? "" : " ") + name_of_setting(one);
@@ -280,13 +288,13 @@ void add_sso_commands(const Verb& top) {
               : std::holds_alternative<SsoListMember>(one.member) ? Option(one.flag, value.list, one.help)
                                                                   : Option(one.flag, value.text, one.help)});
   }
-  set.with({{"--no-client-secret", given.has_no_secret, "for a public client"},
-            {"--public-url", given.public_url, "where browsers find the dashboard; sets public_url"}});
-  sso.add("unset", "Resets settings to their defaults.", {unset_sso, given},
-          {Option("NAME", given.unset, "as in sso show").one_of(names).unlisted()});
-  sso.add("show", "The settings, and the addresses to register at the provider.", show_sso);
-  sso.add("test", "Tries the provider from each node, and says what is wrong.", test_sso);
-  sso.add("remove", "Removes the provider.", remove_sso);
+  set.with({{"--no-client-secret", given.has_no_secret, "use no client secret (for a public client)"},
+            {"--public-url", given.public_url, "public URL of the dashboard; sets public_url"}});
+  sso.add("unset", "Reset settings to their defaults.", {unset_sso, given},
+          {Option("NAME", given.unset, "setting name, as listed by sso show").one_of(names).unlisted()});
+  sso.add("show", "Show the settings and the URIs to register with the provider.", show_sso);
+  sso.add("test", "Test the provider from each node and report any problems.", test_sso);
+  sso.add("remove", "Remove the provider.", remove_sso);
 }
 
 }  // namespace patronus::ctl

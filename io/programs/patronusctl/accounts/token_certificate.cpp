@@ -26,7 +26,7 @@ contract::Token find_token(Cluster& cluster, const std::string& id) {
   for (const contract::Token& token : items_of(cluster, to(contract::kListTokens))) {
     if (token.id == id) return token;
   }
-  throw Stop{kError, "there is no such token; patronusctl token list shows them"};
+  throw Stop{kError, "token not found; see patronusctl token list"};
 }
 
 Result<> write_client_files(const ClientFiles& files, const tls::KeyAndCertificate& made) {
@@ -48,7 +48,8 @@ ClientFiles unused_files(const std::string& out, std::string name) {
   std::ranges::replace_if(name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-'; }, '_');
   const std::string& path = out.empty() ? name : out;
   for (const std::string& file : {path + ".key", path + ".crt"}) {
-    if (is_there(file)) throw Stop{kError, file + " exists; remove it, or choose another name with --out"};
+    if (is_there(file))
+      throw Stop{kError, file + " already exists; remove it or choose another name with --out"};
   }
   return {path + ".crt", path + ".key"};
 }
@@ -70,7 +71,7 @@ int make_token_certificate(Cluster& cluster, const std::string& token, const std
   const contract::Token found = find_token(cluster, id);
   const int64_t expires_ms = found.expires_at.unix_ms;
   if (expires_ms != 0 && expires_ms <= wall_now_ms())
-    throw Stop{kError, "the token has expired; patronusctl token add makes another"};
+    throw Stop{kError, "the token has expired; create a new one with patronusctl token add"};
   const ClientFiles files = unused_files(out, found.name);
   certify(cluster, id, expires_ms, files);
   HttpReply done;
@@ -80,11 +81,11 @@ int make_token_certificate(Cluster& cluster, const std::string& token, const std
       .field("certificate", files.certificate)
       .field("key", files.key)
       .finish();
-  return tell_rows(
-      cluster, done,
-      {{"certificate", files.certificate},
-       {"key", files.key},
-       {"stands for", "the token " + found.name + " (" + id + "); it stops working when that token does"}});
+  return tell_rows(cluster, done,
+                   {{"certificate", files.certificate},
+                    {"key", files.key},
+                    {"identity", "token " + found.name + " (" + id +
+                                     "); the certificate is valid only as long as the token is"}});
 }
 
 }  // namespace patronus::ctl

@@ -40,8 +40,8 @@ void make_private(Cluster& cluster, const contract::NewToken& token, const std::
     for (const std::string& name : names) update(cluster, to(contract::kPutNamespace, name), change);
   } catch (const Stop& stop) {
     const bool is_revoked = attempt(cluster, to(contract::kRevokeToken, id).repeatable()).status == 204;
-    throw Stop{stop.code, "not all namespaces could be made private, so the token is not shown; " +
-                              (is_revoked ? "it is revoked" : "run patronusctl token revoke " + id)};
+    throw Stop{stop.code, "could not make all namespaces private, so the token is not shown; " +
+                              (is_revoked ? "it has been revoked" : "run patronusctl token revoke " + id)};
   }
 }
 
@@ -52,7 +52,7 @@ void warn_of_used_databases(Cluster& cluster, const std::string& name, const Lis
     const std::string ns = redis_database(name, number);
     const auto space = attempt(cluster, to(contract::kGetNamespace, ns));
     if (space->settings.is_private || space->usage.keys != 0)
-      print_warning("the namespace " + ns + " exists already, and is this token's Redis database " +
+      print_warning("namespace " + ns + " already exists and will be used as this token's Redis database " +
                     std::to_string(number));
   }
 }
@@ -62,7 +62,7 @@ int add_token(Cluster& cluster, const TokenGiven& given) {
   const std::string& redis = wanted.redis_namespace;
   const bool is_limited = !wanted.namespaces.empty() || !redis.empty() || !wanted.etcd_namespace.empty();
   if (given.is_private && !is_limited)
-    throw Stop{kUsage, "--private needs namespaces to make private; add --namespace, --redis or --etcd"};
+    throw Stop{kUsage, "--private requires at least one namespace; add --namespace, --redis or --etcd"};
   const ListedTokens others =
       redis.empty() ? ListedTokens() : items_of(cluster, to(contract::kListTokens), OnFailure::kSilence);
   if (!given.hosts.empty()) wanted.hosts = given.hosts;
@@ -73,24 +73,22 @@ int add_token(Cluster& cluster, const TokenGiven& given) {
   const auto made = call(cluster, to(contract::kCreateToken).with(wanted));
   if (!redis.empty()) warn_of_used_databases(cluster, redis, others);
   if (wanted.role == "member" && !is_limited && !made->hosts)
-    print_warning("this token passes the login of every application; replace it once all nodes are upgraded");
+    print_warning("this token grants access to every application; replace it once all nodes are upgraded");
   if (given.is_private) make_private(cluster, wanted, made->id);
   // Standard output has the token alone, for T=$(patronusctl token add ...).
   tell(cluster, made, made->token);
   if (cluster.format() == Format::kJson) return kOk;
   flush_output();
-  print_error("this is the only time that the token is shown; its id is " + made->id);
+  print_error("this token will not be shown again; its ID is " + made->id);
   return kOk;
 }
 
 std::string scope_text(const contract::Token& token) {
   std::vector<std::string> names = token.namespaces;
-  if (!token.redis_namespace.empty()) names.push_back(token.redis_namespace + " (its Redis databases)");
-  if (!token.etcd_namespace.empty()) names.push_back(token.etcd_namespace + " (its etcd keys)");
-  const std::string scope = token.role == "member" ? "by grants"
-                            : names.empty()        ? "everything"
-                                                   : shown(names);
-  return scope + (token.hosts && !token.hosts->empty() ? "; passes at " + shown(token.hosts) : "");
+  if (!token.redis_namespace.empty()) names.push_back(token.redis_namespace + " (Redis databases)");
+  if (!token.etcd_namespace.empty()) names.push_back(token.etcd_namespace + " (etcd keys)");
+  const std::string scope = token.role == "member" ? "as granted" : names.empty() ? "all" : shown(names);
+  return scope + (token.hosts && !token.hosts->empty() ? "; hosts: " + shown(token.hosts) : "");
 }
 
 int list_tokens(Cluster& cluster) {
@@ -112,8 +110,8 @@ void warn_of_lost_name(const std::string& name, const ListedTokens& tokens) {
     const std::string other = shown(one.redis_namespace);
     for (int64_t number = 1; number < limits::kRedisDatabases; ++number) {
       if (redis_database(name, number) != other && redis_database(other, number) != name) continue;
-      return print_warning("without this token, no other can get the name " + name +
-                           ", which overlaps with " + other + "; add its successor first");
+      return print_warning("once this token is revoked, no new token can use the name " + name +
+                           ", which overlaps with " + other + "; create its replacement first");
     }
   }
 }
@@ -124,11 +122,11 @@ int revoke_token(Cluster& cluster, const TokenGiven& given) {
     if (token.id != given.id) continue;
     warn_of_lost_name(token.redis_namespace, tokens);
     const std::string used =
-        token.last_used_at.unix_ms == 0 ? "" : ", which was last used at " + shown(token.last_used_at);
-    if (!may_go_on(cluster, "revoke the token " + token.name + used)) return kUsage;
+        token.last_used_at.unix_ms == 0 ? "" : " (last used at " + shown(token.last_used_at) + ")";
+    if (!may_go_on(cluster, "revoke token " + token.name + used)) return kUsage;
   }
   call(cluster, to(contract::kRevokeToken, given.id).repeatable());
-  return print_done(cluster, "revoked", "token " + given.id + " is revoked");
+  return print_done(cluster, "revoked", "revoked token " + given.id);
 }
 
 int certify_token(Cluster& cluster, const TokenGiven& given) {
@@ -141,40 +139,39 @@ void add_token_commands(const Verb& top) {
   auto& given = top.keep<TokenGiven>();
   contract::NewToken& wanted = given.wanted;
   const Options new_token{
-      {"NAME", wanted.name, "a name that says what the token is for"},
+      {"NAME", wanted.name, "a descriptive name for the token"},
       Option("--role", wanted.role, "member, viewer, operator or admin")
           .one_of(contract::kRole.choices)
           .with_default(),
       Option("--namespace", wanted.namespaces,
-             "permits only keys in this namespace; may be repeated [everything that the role may do]")
+             "restrict the token to keys in this namespace; may be repeated [everything the role allows]")
           .repeated(),
       Option("--host", given.hosts,
-             "the token may open the web application at this host; may be repeated [no host for the role "
-             "member, otherwise all hosts]"),
+             "allow access to the web application at this host; may be repeated [none for the member role, "
+             "otherwise all hosts]"),
       Option("--redis", wanted.redis_namespace,
-             "gives the token 16 Redis databases of its own: the namespaces NAME and NAME-1 to NAME-15. The "
-             "token may use only these and those of --namespace")
+             "give the token its own 16 Redis databases: namespaces NAME and NAME-1 to NAME-15. The token is "
+             "restricted to these and any given with --namespace")
           .type_name("NAME"),
       Option("--etcd", wanted.etcd_namespace,
-             "gives the token this namespace for etcd's API instead of the shared namespace. The token may "
-             "use only the namespaces that it names")
+             "use this namespace for the etcd API instead of the shared one. The token is restricted to the "
+             "specified namespaces")
           .type_name("NAME"),
-      {"--private", given.is_private, "makes all these namespaces private"},
+      {"--private", given.is_private, "make all these namespaces private"},
       {"--expires", wanted.expires_at,
        "a date or time such as 2030-01-31 or 2030-01-31T12:00:00Z, or a duration such as 90d [never]"}};
-  const Verb token = top.group("token", "Tokens with which programs log in; for administrators.");
-  token.add("list", "All tokens, without their secrets.", list_tokens);
-  token.add("add", "Creates a token and prints it.", {add_token, given}, new_token);
-  token.add("create", "The same as add.", {add_token, given}, new_token);
-  token.add("revoke", "Revokes a token on every node.", {revoke_token, given},
-            {{"ID", given.id, "from token list"}});
-  token.add(
-      "certificate",
-      "Creates a client certificate that etcd's gRPC clients can use instead of the token. It is valid only "
-      "while the token is. Its private key never leaves this machine.",
-      {certify_token, given},
-      {{"NAME", given.id, "the token's name or id"},
-       Option("--out", given.out, "writes PATH.crt and PATH.key [the token's name]").type_name("PATH")});
+  const Verb token = top.group("token", "Manage API tokens (administrators only).");
+  token.add("list", "List all tokens. Secrets are not shown.", list_tokens);
+  token.add("add", "Create a token and print it.", {add_token, given}, new_token);
+  token.add("create", "Alias for add.", {add_token, given}, new_token);
+  token.add("revoke", "Revoke a token on every node.", {revoke_token, given},
+            {{"ID", given.id, "token ID, from token list"}});
+  token.add("certificate",
+            "Create a client certificate that etcd gRPC clients can use instead of the token. It is valid "
+            "only as long as the token is. The private key never leaves this machine.",
+            {certify_token, given},
+            {{"NAME", given.id, "token name or ID"},
+             Option("--out", given.out, "write PATH.crt and PATH.key [the token's name]").type_name("PATH")});
 }
 
 }  // namespace patronus::ctl

@@ -35,7 +35,7 @@ std::string state_of_user(const contract::User& user) {
 
 std::string login_of_user(const contract::User& user) {
   if (!user.provider.empty()) return "provider";
-  if (user.lacks_factor) return "password, lacks a factor";
+  if (user.lacks_factor) return "password, second factor missing";
   return user.factors.empty() ? "password" : "password, " + shown(user.factors);
 }
 
@@ -53,21 +53,21 @@ int list_users(Cluster& cluster) {
 }
 
 int add_user(Cluster& cluster, const UserGiven& given) {
-  const std::string password = read_new_password("password of the new user " + given.user);
+  const std::string password = read_new_password("password for new user " + given.user);
   const auto user =
       call(cluster, to(contract::kCreateUser)
                         .with({given.user, given.name_or_email(), given.role, password, given.username}));
   return tell(cluster, user,
-              "user " + given.user + " is " + given.role + ", with the id " + user->id +
-                  (user->username.empty() ? "" : " and the username " + user->username));
+              "created user " + given.user + " with role " + given.role + ", ID " + user->id +
+                  (user->username.empty() ? "" : " and username " + user->username));
 }
 
 // A new password doesn't lock out somebody who has added a passkey.
 void warn_of_factors(const contract::User& user) {
   if (user.factors.empty()) return;
   flush_output();
-  print_warning("the user keeps the factors " + shown(user.factors) +
-                "; if somebody else may have had the account, also run user reset-factors");
+  print_warning("the user's second factors remain active: " + shown(user.factors) +
+                "; if the account may have been compromised, also run user reset-factors");
 }
 
 int64_t seconds_of_link(const std::string& expires) {
@@ -76,21 +76,24 @@ int64_t seconds_of_link(const std::string& expires) {
   const Duration life = has_unit ? parse_duration(expires).value_or(Duration{0}) : Duration{0};
   const int64_t seconds = in_ms(life) / 1000;
   if (seconds < 1 || seconds > limits::kInvitationSecondsMax)
-    throw Stop{kUsage, "--expires takes a duration of up to 30d, such as 12h or 7d"};
+    throw Stop{kUsage, "--expires must be a duration of up to 30d, such as 12h or 7d"};
   return seconds;
 }
 
 // Prints only the link to standard output.
 int print_link(const Cluster& cluster, const Answer<contract::UserInvitation>& made) {
   if (made.status != 201)
-    throw Stop{explain(made),
-               problem_of(made).code == "email_taken" ? "user reset gives that user a new link" : ""};
+    throw Stop{explain(made), problem_of(made).code == "email_taken"
+                                  ? "to create a new link for that user, run user reset"
+                                  : ""};
   const bool has_url = !made->url.empty();
   tell(cluster, made, has_url ? made->url : cluster.endpoints().front() + "/#/invitation/" + made->token);
   if (cluster.format() == Format::kJson) return kOk;
   flush_output();
-  print_error("send this link to " + made->user.email + "; it works once, until " + shown(made->expires_at));
-  if (!has_url) print_error("if browsers use another address, name it with config set public_url");
+  print_error("send this link to " + made->user.email + "; it can be used once and expires at " +
+              shown(made->expires_at));
+  if (!has_url)
+    print_error("if the dashboard is served at a different address, set it with config set public_url");
   warn_of_factors(made->user);
   return kOk;
 }
@@ -103,7 +106,7 @@ int invite_user(Cluster& cluster, const UserGiven& given) {
 
 int reset_user(Cluster& cluster, const UserGiven& given) {
   auto request = to(contract::kInviteAgain, user_id(cluster, given.user));
-  if (!may_go_on(cluster, "withdraw the password and end the sessions of " + given.user)) return kUsage;
+  if (!may_go_on(cluster, "invalidate the password and revoke all sessions for " + given.user)) return kUsage;
   return print_link(cluster, attempt(cluster, request.with({seconds_of_link(given.expires)})));
 }
 
@@ -118,30 +121,30 @@ int change_user(Cluster& cluster, const UserGiven& given, const contract::UserCh
 }
 
 int set_password(Cluster& cluster, const UserGiven& given) {
-  const std::string password = read_new_password("new password of " + given.user);
+  const std::string password = read_new_password("new password for " + given.user);
   return change_user(cluster, given, {.password = password},
-                     "has a new password; all their sessions have ended");
+                     "has a new password; all their sessions were revoked");
 }
 
 int set_role(Cluster& cluster, const UserGiven& given) {
-  return change_user(cluster, given, {.role = given.role}, "is " + given.role + " now");
+  return change_user(cluster, given, {.role = given.role}, "now has the " + given.role + " role");
 }
 
 int set_username(Cluster& cluster, const UserGiven& given) {
   if (given.username.empty()) throw Stop{kUsage, "the username must not be empty"};
   return change_user(
       cluster, given, {.username = given.username},
-      "has the username " + given.username + "; rename their accounts in your applications too");
+      "now has the username " + given.username + "; rename their accounts in your applications too");
 }
 
 int show_access(Cluster& cluster, const UserGiven& given) { return show_user_access(cluster, given.user); }
 
 int disable_user(Cluster& cluster, const UserGiven& given) {
-  return change_user(cluster, given, {.disabled = true}, "is disabled, and all their sessions have ended");
+  return change_user(cluster, given, {.disabled = true}, "was disabled, and all their sessions were revoked");
 }
 
 int enable_user(Cluster& cluster, const UserGiven& given) {
-  return change_user(cluster, given, {.disabled = false}, "may log in again");
+  return change_user(cluster, given, {.disabled = false}, "was enabled and can log in again");
 }
 
 struct RemovedUser {
@@ -173,27 +176,28 @@ int remove_user(Cluster& cluster, const UserGiven& given) {
     tokens.push_back(one.name + " (" + one.id + ")");
   const bool revokes = given.revokes_tokens && !tokens.empty();
   if (!may_go_on(cluster, "delete user " + given.user +
-                              (revokes ? ", and revoke the API tokens " + shown(tokens) : "")))
+                              (revokes ? " and revoke the API tokens " + shown(tokens) : "")))
     return kUsage;
   HttpReply reply = call(
       cluster,
       to(contract::kDeleteUser, id).query("revoke_tokens", given.revokes_tokens ? "1" : "").repeatable());
   reply.body = contract::to_json(removed);
-  tell(cluster, reply, "user " + given.user + " is gone, and all their sessions");
+  tell(cluster, reply, "deleted user " + given.user + " and revoked all their sessions");
   flush_output();
-  if (revokes) print_error("revoked the API tokens that they had created: " + shown(tokens));
+  if (revokes) print_error("revoked the API tokens created by this user: " + shown(tokens));
   if (!revokes && !tokens.empty()) {
-    print_warning("the API tokens that they have created still work: " + shown(tokens) +
-                  "; replace those whose secret they may know, with app rotate or token revoke");
+    print_warning("the API tokens created by this user are still valid: " + shown(tokens) +
+                  "; if the user may know a token's secret, replace it with app rotate or token revoke");
   }
   return kOk;
 }
 
 int reset_factors(Cluster& cluster, const UserGiven& given) {
   const std::string id = user_id(cluster, given.user);
-  if (!may_go_on(cluster, "remove the second factors and end the sessions of " + given.user)) return kUsage;
+  if (!may_go_on(cluster, "remove the second factors and revoke all sessions for " + given.user))
+    return kUsage;
   const auto user = call(cluster, to(contract::kRemoveFactors, id));
-  return tell(cluster, user, "user " + user->email + " has no second factor; all their sessions have ended");
+  return tell(cluster, user, "removed the second factors and revoked all sessions for " + user->email);
 }
 
 }  // namespace
@@ -206,43 +210,44 @@ void add_user_commands(const Verb& top) {
   const Options new_user{
       {"EMAIL", given.user},
       {"--name", given.name, "the user's name [the email address]"},
-      {"--username", given.username, "the name that applications get [derived from the email address]"},
+      {"--username", given.username, "username passed to applications [derived from the email address]"},
       role("--role").with_default()};
-  const Option who("USER", given.user, "the email address, or the id from user list");
-  const Option expires = Option("--expires", given.expires, "how long the link works").with_default();
-  const Verb user = top.group("user", "User accounts; for administrators.");
-  user.add("list", "All users.", list_users);
-  user.add("add", "Creates a user. The password is read from PATRONUS_PASSWORD, or you are asked for it.",
+  const Option who("USER", given.user, "email address, or ID from user list");
+  const Option expires = Option("--expires", given.expires, "link lifetime").with_default();
+  const Verb user = top.group("user", "Manage user accounts (administrators only).");
+  user.add("list", "List all users.", list_users);
+  user.add("add", "Create a user. Prompts for the password unless PATRONUS_PASSWORD is set.",
            {add_user, given}, new_user);
-  user.add("invite", "Creates a user, and prints a link with which they choose a password.",
+  user.add("invite", "Create a user and print an invitation link for setting a password.",
            {invite_user, given}, new_user)
       .with({expires});
-  user.add("reset", "Replaces a user's password or link by a new link, and ends their sessions.",
+  user.add("reset",
+           "Replace a user's password or invitation link with a new link, and revoke their sessions.",
            {reset_user, given}, {who, expires});
   user.add("reset-factors",
-           "Removes a user's passkeys, authenticator app and recovery codes, and ends their sessions.",
+           "Remove a user's passkeys, authenticator app and recovery codes, and revoke their sessions.",
            {reset_factors, given}, {who});
   user.add("password",
-           "Sets a user's password and ends their sessions. The password is read from PATRONUS_PASSWORD, or "
-           "you are asked for it.",
+           "Set a user's password and revoke their sessions. Prompts for the password unless "
+           "PATRONUS_PASSWORD is set.",
            {set_password, given}, {who});
-  user.add("role", "Gives a user another role, at once and in all sessions.", {set_role, given},
+  user.add("role", "Change a user's role. Takes effect immediately in all sessions.", {set_role, given},
            {who, role("ROLE")});
   user.add("username",
-           "Changes the name by which applications know a user. Nobody else can get the earlier one.",
+           "Change the username passed to applications. The old username cannot be assigned to another user.",
            {set_username, given}, {who, {"USERNAME", given.username}});
-  user.add("access", "Shows what a user can reach, through which role or group, and the user's tokens.",
+  user.add("access", "Show a user's permissions, the roles or groups that grant them, and the user's tokens.",
            {show_access, given}, {who});
-  user.add("disable", "Ends a user's sessions and personal tokens, and refuses new logins.",
+  user.add("disable", "Block a user from logging in, and revoke their sessions and personal tokens.",
            {disable_user, given}, {who});
-  user.add("enable", "Lets a disabled user log in again.", {enable_user, given}, {who});
+  user.add("enable", "Re-enable a disabled user.", {enable_user, given}, {who});
   user.add("remove",
-           "Deletes a user, and ends their sessions, personal tokens and invitations. It lists the API "
-           "tokens that they have created.",
+           "Delete a user and revoke their sessions, personal tokens and invitations. Lists the API tokens "
+           "they created.",
            {remove_user, given},
            {who,
             {"--revoke-tokens", given.revokes_tokens,
-             "also revoke those API tokens, including those of applications that they have added"}});
+             "also revoke those API tokens, including tokens for applications the user added"}});
 }
 
 }  // namespace patronus::ctl

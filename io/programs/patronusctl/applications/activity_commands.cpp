@@ -41,7 +41,7 @@ std::string seconds_text(uint64_t seconds) { return spell_duration(std::chrono::
 
 void warn_of_missing_nodes(const contract::Gathered& body) {
   if (body.missing_nodes.empty()) return;
-  print_warning("these nodes did not respond, so their part is missing: " + shown(body.missing_nodes));
+  print_warning("results are incomplete because these nodes did not respond: " + shown(body.missing_nodes));
 }
 
 void print_top(const contract::ActivitySummary& summary, size_t rows_max) {
@@ -56,13 +56,13 @@ void print_top(const contract::ActivitySummary& summary, size_t rows_max) {
                     shown(one.connections)});
   }
   if (rows.empty()) {
-    print_line("no application has had a request or a connection in the last minute");
+    print_line("no application requests or connections in the last minute");
   } else {
-    print_table({"NAME", "WORK", "REQ/S", "ERRORS", "P99", "SLOW", "LARGEST", "HITS", "EVICTED", "CONNS"},
+    print_table({"NAME", "LOAD", "REQ/S", "ERRORS", "P99", "SLOW", "LARGEST", "HITS", "EVICTED", "CONNS"},
                 rows);
   }
   if (rows.size() < summary.items.size())
-    print_line("and " + shown(summary.items.size() - rows.size()) + " more; --once shows all");
+    print_line("and " + shown(summary.items.size() - rows.size()) + " more; use --once to show all");
   flush_output();
   warn_of_missing_nodes(summary);
 }
@@ -85,7 +85,8 @@ int show_top(Cluster& cluster, const ActivityGiven& given) {
   }
   for (; is_output_open(); summary = call(cluster, to(contract::kGetActivity))) {
     print_bytes("\033[H\033[2J");  // clears the screen
-    print_line("The last minute at " + counted(summary->nodes.size(), "node") + ". Ctrl-C ends this.\n");
+    print_line("Activity in the last minute on " + counted(summary->nodes.size(), "node") +
+               ". Press Ctrl-C to exit.\n");
     print_top(*summary, rows_of_screen());
     std::this_thread::sleep_for(kTopInterval);
   }
@@ -108,7 +109,7 @@ int show_clients(Cluster& cluster, const ActivityGiven& given) {
   if (!rows.empty())
     print_table({"NODE", "PROTOCOL", "ADDRESS", "NAME", "AGE", "IDLE", "REQUESTS", "LAST"}, rows);
   if (rows.size() < clients->total)
-    print_line("and " + shown(clients->total - rows.size()) + " younger ones; --limit shows up to 1000");
+    print_line("and " + shown(clients->total - rows.size()) + " newer; use --limit to show up to 1000");
   warn_of_missing_nodes(*clients);
   return kOk;
 }
@@ -133,9 +134,9 @@ int show_slow_commands(Cluster& cluster, const ActivityGiven& given) {
                     one.client_name.empty() ? shown(one.address) : one.client_name, slow_command_text(one)});
   }
   if (rows.empty()) {
-    print_line(given.name + " has had no slow command");
+    print_line("no slow commands recorded for " + given.name);
   } else {
-    print_table({"TIME", "WORK", "SIZE", "CLIENT", "COMMAND"}, rows);
+    print_table({"TIME", "LOAD", "SIZE", "CLIENT", "COMMAND"}, rows);
   }
   warn_of_missing_nodes(*slow);
   return kOk;
@@ -146,12 +147,15 @@ int show_slow_commands(Cluster& cluster, const ActivityGiven& given) {
 void add_app_activity_commands(const Verb& app) {
   auto& given = app.keep<ActivityGiven>();
   const Option name("NAME", given.name);
-  app.add("top", "What each application has done in the last minute. On a terminal it is refreshed.",
-          {show_top, given}, {{"--once", given.is_once, "prints all applications once"}});
-  app.add("clients", "The connections of an application to all nodes, the oldest first.",
+  app.add("top", "Show each application's activity in the last minute. Refreshes continuously in a terminal.",
+          {show_top, given}, {{"--once", given.is_once, "print all applications once and exit"}});
+  app.add("clients", "List an application's connections across all nodes, oldest first.",
           {show_clients, given},
-          {name, Option("--limit", given.limit, "how many are listed").range(1U, 1'000).with_default()});
-  app.add("slow", "An application's latest commands that took 10 ms of work or 256 KiB.",
+          {name, Option("--limit", given.limit, "maximum number of connections to list")
+                     .range(1U, 1'000)
+                     .with_default()});
+  app.add("slow",
+          "List an application's recent commands that reached 10 ms of processing time or 256 KiB of data.",
           {show_slow_commands, given}, {name});
 }
 

@@ -82,7 +82,7 @@ void take_options(const AppGiven& given, contract::ApplicationSettings& settings
               &settings);
   if (!given.hosts.empty()) take_hosts(given.hosts, settings.hosts);
   if (settings.hosts.empty() && (!given.groups.empty() || !given.upstreams.empty()))
-    throw Stop{kUsage, "--group and --upstream are for the hosts of a web application; add --host"};
+    throw Stop{kUsage, "--group and --upstream apply only to web applications; add --host"};
   for (contract::LoginHost& one : settings.hosts) {
     if (!given.upstreams.empty()) one.upstreams = unless_none(given.upstreams);
     if (!given.groups.empty()) take_groups(given.groups, one.rules);
@@ -92,16 +92,17 @@ void take_options(const AppGiven& given, contract::ApplicationSettings& settings
 void warn_of_missing_groups(Cluster& cluster, const AppGiven& given) {
   for (const std::string& group : unless_none(given.groups)) {
     if (cluster.ask(to(contract::kGetGroup, group)).status == 404)
-      print_warning("there is no group " + group + " yet; patronusctl group add " + group +
-                    " USER creates it");
+      print_warning("group " + group + " does not exist yet; create it with patronusctl group add " + group +
+                    " USER");
   }
 }
 
 void warn_of_large_quota(Cluster& cluster, std::optional<uint64_t> quota) {
   const std::optional<uint64_t> of_cluster = quota ? status_of(cluster)->state_quota_bytes : std::nullopt;
   if (!of_cluster || *quota <= *of_cluster) return;
-  print_warning("the whole cluster has a quota of only " + shown_size(of_cluster) +
-                ", so this application can fill it; raise it with patronusctl config set quota_bytes SIZE");
+  print_warning(
+      "the cluster-wide quota is only " + shown_size(of_cluster) +
+      ", so this application could exhaust it; raise it with patronusctl config set quota_bytes SIZE");
 }
 
 int add_application(Cluster& cluster, const AppGiven& given) {
@@ -110,7 +111,7 @@ int add_application(Cluster& cluster, const AppGiven& given) {
   wanted.take_over = given.takes_over;
   take_options(given, wanted);
   if (!given.out.empty() && !wanted.etcd)
-    throw Stop{kUsage, "--out names a certificate for etcd's API; add --etcd"};
+    throw Stop{kUsage, "--out writes a client certificate for the etcd API; add --etcd"};
   std::optional<ClientFiles> files;
   if (!given.preset.empty() || !given.out.empty()) files = unused_files(given.out, wanted.name);
   const auto token = call(cluster, to(contract::kAddApplication).with(wanted));
@@ -131,17 +132,16 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
   }
   const bool has_changed = before.quota_bytes != after.quota_bytes || before.eviction != after.eviction;
   if (has_changed && quota && before.usage.counted_bytes > *quota) {
-    steps.push_back((evicts ? "delete keys until the " : "refuse new keys until the ") +
-                    shown_size(before.usage.counted_bytes) + " of " + before.name + " fit into " +
-                    shown_size(quota));
+    steps.push_back((evicts ? "evict keys until " : "reject new keys until ") + before.name +
+                    " shrinks from " + shown_size(before.usage.counted_bytes) + " to " + shown_size(quota));
   }
   if (before.history_bytes != after.history_bytes && before.usage.keys > 0 &&
       after.history_bytes.value_or(limits::kChangeLogBytesMax) <
           before.history_bytes.value_or(limits::kChangeLogBytesMax))
-    steps.push_back("shorten the histories of " + before.name + ", which ends watches that lag");
+    steps.push_back("shorten the history of " + before.name + ", which cancels lagging watches");
   for (const contract::LoginHost& one : before.hosts) {
     if (std::ranges::count(after.hosts, one.host, &contract::LoginHost::host) == 0)
-      steps.push_back("stop serving " + one.host + ", and delete its login rules");
+      steps.push_back("stop serving " + one.host + " and delete its login rules");
   }
   return steps;
 }
@@ -149,7 +149,7 @@ Steps losses_of_application(Cluster& cluster, const contract::Application& befor
 int set_application(Cluster& cluster, const AppGiven& given) {
   if (given.fields.given().empty() && !given.is_cache && given.preset.empty() && given.hosts.empty() &&
       given.groups.empty() && given.upstreams.empty())
-    throw Stop{kUsage, "say what to set, such as --quota 1GiB; patronusctl app set --help lists the options"};
+    throw Stop{kUsage, "specify a setting, such as --quota 1GiB; see patronusctl app set --help"};
   bool needs_token = false;
   const auto application =
       update(cluster, to(contract::kPutApplication, given.name), [&](contract::Application& one) {
@@ -161,12 +161,13 @@ int set_application(Cluster& cluster, const AppGiven& given) {
       });
   tell(cluster, application,
        "application " + given.name + ": quota " + application_quota_text(*application) + ", eviction " +
-           std::string(eviction_text(application->eviction)) + "; patronusctl app show " + given.name +
-           " has the rest");
+           std::string(eviction_text(application->eviction)) + "; for details, run patronusctl app show " +
+           given.name);
   print_warnings_of(*application);
   if (needs_token)
-    print_warning("its token doesn't permit the new protocol; patronusctl app rotate " + given.name +
-                  " makes one that does");
+    print_warning(
+        "the current token does not allow the new protocol; create a new token with patronusctl app rotate " +
+        given.name);
   if (!given.hosts.empty()) prepare_login_page(cluster);
   warn_of_missing_groups(cluster, given);
   if (given.fields.given().contains("quota_bytes")) warn_of_large_quota(cluster, application->quota_bytes);
@@ -176,13 +177,14 @@ int set_application(Cluster& cluster, const AppGiven& given) {
 int rotate_application(Cluster& cluster, const AppGiven& given) {
   const std::optional<Duration> overlap = parse_duration(given.overlap);
   if (!overlap)
-    throw Stop{kUsage, "--overlap '" + given.overlap + "' is no duration; use for example 10m, 7d or 0"};
+    throw Stop{kUsage, "invalid --overlap '" + given.overlap + "': expected a duration such as 10m, 7d or 0"};
   const auto application = call(cluster, to(contract::kGetApplication, given.name));
   const auto tokens = application->tokens.value_or(std::vector<contract::ListedToken>());
   std::optional<ClientFiles> files;
   if (!given.out.empty() || std::ranges::any_of(tokens, [](const auto& one) { return one.certificates > 0; }))
     files = unused_files(given.out, given.name);
-  if (*overlap == Duration() && !may_go_on(cluster, "end the token of " + given.name + " at once"))
+  if (*overlap == Duration() &&
+      !may_go_on(cluster, "revoke the current token for " + given.name + " immediately"))
     return kUsage;
   const int64_t seconds = (in_ms(*overlap) + 999) / 1000;
   const auto token = call(cluster, to(contract::kRotateApplication, given.name).with({seconds}));
@@ -196,14 +198,13 @@ int adopt_application(Cluster& cluster, const AppGiven& given) {
   Steps steps;
   for (const contract::OwnedNamespace& one : before->usage.namespaces) {
     if (!one.has_settings && !one.is_private)
-      steps.push_back("make the namespace " + one.name +
-                      " private, so that viewers and operators can't use it");
+      steps.push_back("make namespace " + one.name + " private, so that viewers and operators can't use it");
   }
   if (!may_take_steps(cluster, steps)) return kUsage;
   const auto application = call(cluster, to(contract::kAdoptApplication, given.name).repeatable());
   tell(cluster, application,
-       given.name + " is an application, with " + counted(application->usage.keys, "key") +
-           "; its tokens and the settings of its namespaces are unchanged");
+       "adopted application " + given.name + " with " + counted(application->usage.keys, "key") +
+           "; its tokens and namespace settings are unchanged");
   print_warnings_of(*application);
   return kOk;
 }
@@ -218,9 +219,9 @@ int remove_application(Cluster& cluster, const AppGiven& given) {
   std::vector<std::string> hosts;
   for (const contract::LoginHost& one : application->hosts) hosts.push_back(one.host);
   const auto besides = [&](const std::string& keys) {
-    return "the application " + given.name + " with " + keys +
+    return "application " + given.name + " with " + keys +
            (namespaces.empty() ? "" : " (in " + shown(namespaces) + ")") +
-           (hosts.empty() ? "" : ", the login rules of " + shown(hosts)) + " and " +
+           (hosts.empty() ? "" : ", the login rules for " + shown(hosts)) + " and " +
            counted(tokens.size(), "token") + (tokens.empty() ? "" : " (" + shown(tokens) + ")");
   };
   // The node refuses an application that is not adopted, and says why.
@@ -241,24 +242,23 @@ int remove_application(Cluster& cluster, const AppGiven& given) {
 void add_setting_options(const Verb& verb, AppGiven& given) {
   given.fields.add_to(verb, contract::table_of<contract::ApplicationSettings>());
   verb.with(
-      {{"--cache", given.is_cache, "for a cache: the same as --eviction oldest --history 0"},
+      {{"--cache", given.is_cache, "configure as a cache; equivalent to --eviction oldest --history 0"},
        Option("--preset", given.preset,
-              "kubernetes: etcd's API without eviction, and a history of 256MiB for the five minutes that "
-              "the API server keeps")
+              "kubernetes: etcd API, no eviction, and 256MiB of history to cover the five minutes that the "
+              "API server retains")
            .one_of("kubernetes")
            .excludes("--cache"),
        Option("--host", given.hosts,
-              "the host name of a web application whose users log in through Patronus; may be repeated, and "
-              "replaces the list")
+              "hostname of a web application whose users log in through Patronus; may be repeated; replaces "
+              "the current list")
            .repeated()
            .with_commas(),
        Option("--group", given.groups,
-              "only users of this group may open it; may be repeated [everybody with an account]")
+              "restrict access to members of this group; may be repeated [all users]")
            .repeated()
            .with_commas(),
        Option("--upstream", given.upstreams,
-              "the host:port of one of its servers, or https://host:port, for the shipped HAProxy; may be "
-              "repeated")
+              "upstream server for the bundled HAProxy, as host:port or https://host:port; may be repeated")
            .repeated()
            .with_commas()});
 }
@@ -266,42 +266,42 @@ void add_setting_options(const Verb& verb, AppGiven& given) {
 }  // namespace
 
 void add_app_commands(const Verb& top) {
-  const Verb app = top.group("app", "Applications: add one, limit it, and see what it does.");
+  const Verb app = top.group("app", "Add applications, set their limits and monitor their activity.");
   auto& added = top.keep<AppGiven>();
-  const Verb add = app.add(
-      "add", "Adds an application, and prints what it needs to connect.", {add_application, added},
-      {{"NAME", added.name, "the application's name, which is also its user name in Redis and etcd"}});
+  const Verb add =
+      app.add("add", "Add an application and print its connection details.", {add_application, added},
+              {{"NAME", added.name, "application name, also used as its Redis and etcd username"}});
   add_setting_options(add, added);
-  add.with({Option("--out", added.out,
-                   "writes a client certificate to PATH.crt and PATH.key [with --preset: NAME]")
-                .type_name("PATH"),
-            {"--take-over", added.takes_over,
-             "accept namespaces that have keys already, such as after a restore"}});
+  add.with(
+      {Option("--out", added.out, "write a client certificate to PATH.crt and PATH.key [with --preset: NAME]")
+           .type_name("PATH"),
+       {"--take-over", added.takes_over,
+        "take over namespaces that already contain keys, for example after a restore"}});
   add_app_view_commands(app);
   add_app_activity_commands(app);
   auto& given = top.keep<AppGiven>();
   const Option name("NAME", given.name);
-  add_setting_options(
-      app.add("set",
-              "Changes the settings that are given, and keeps the others. The value none removes a setting.",
-              {set_application, given}, {name}),
-      given);
+  add_setting_options(app.add("set",
+                              "Update the specified settings and leave the rest unchanged. Use the value "
+                              "none to clear a setting.",
+                              {set_application, given}, {name}),
+                      given);
   add_rule_commands(app);
-  app.add("rotate", "Creates a new token. The old token stays valid for the time of --overlap.",
+  app.add("rotate", "Create a new token. The old token remains valid for the --overlap period.",
           {rotate_application, given},
           {name,
            Option("--overlap", given.overlap,
-                  "how long the old token stays valid, such as 10m or 7d; 0 ends it at once")
+                  "how long the old token stays valid, such as 10m or 7d; 0 revokes it immediately")
                .with_default(),
            Option("--out", given.out,
-                  "writes a client certificate to PATH.crt and PATH.key [if the former token has one: NAME]")
+                  "write a client certificate to PATH.crt and PATH.key [if the old token has one: NAME]")
                .type_name("PATH")});
   app.add("adopt",
-          "Turns the existing tokens with this Redis name or etcd namespace into an application. The keys "
-          "stay where they are.",
+          "Convert the existing tokens with this Redis name or etcd namespace into an application. No keys "
+          "are moved.",
           {adopt_application, given}, {name});
-  app.add("remove", "Deletes an application with its keys, tokens and login rules.",
-          {remove_application, given}, {name, {"--dry-run", given.dry_run, "says what would be deleted"}});
+  app.add("remove", "Delete an application and its keys, tokens and login rules.",
+          {remove_application, given}, {name, {"--dry-run", given.dry_run, "show what would be deleted"}});
 }
 
 }  // namespace patronus::ctl

@@ -68,7 +68,7 @@ std::string usual_redis_url(Cluster& cluster) {
 
 void note_state(const std::string& protocol, const contract::AccessPoint& point, Credentials& out) {
   if (!point.on && !point.how_to_turn_on.empty())
-    out.warnings.push_back("the port for " + protocol + " is off, so its clients can't connect yet. " +
+    out.warnings.push_back("the " + protocol + " port is disabled, so clients can't connect yet. " +
                            point.how_to_turn_on);
   if (!point.advice.empty()) out.warnings.push_back(point.advice);
 }
@@ -95,14 +95,14 @@ int add_certificate(Cluster& cluster, const ClientFiles& files, Credentials& out
     certify(cluster, out.token_id, 0, files);
   } catch (const Stop& stop) {
     if (!stop.message.empty()) print_error(stop.message);
-    out.warnings.push_back("there is no certificate yet; make it with patronusctl token certificate " +
+    out.warnings.push_back("no certificate was created; create one with patronusctl token certificate " +
                            out.token_id);
     return stop.code;
   }
   out.certificate = absolute_path(files.certificate);
   out.key = absolute_path(files.key);
   if (out.etcd_endpoints.front().starts_with("http://"))
-    out.warnings.emplace_back("this cluster has no TLS, so a client can't show it a certificate");
+    out.warnings.emplace_back("TLS is disabled on this cluster, so clients cannot present a certificate");
   out.kube_apiserver_flags = {"--etcd-servers=" + with_commas(out.etcd_endpoints),
                               "--etcd-certfile=" + out.certificate, "--etcd-keyfile=" + out.key};
   if (!out.ca.empty()) out.kube_apiserver_flags.push_back("--etcd-cafile=" + out.ca);
@@ -127,9 +127,9 @@ Rows rows_of(const Credentials& all) {
     flags += (flags.empty() ? "" : " ") + shell_quoted(flag);
   if (!flags.empty()) rows.emplace_back("kube-apiserver", flags);
   rows.emplace_back("token", all.token);
-  if (!all.ca.empty()) rows.emplace_back("authority's certificate", all.ca);
+  if (!all.ca.empty()) rows.emplace_back("CA certificate", all.ca);
   for (const contract::Token& one : all.replaced)
-    rows.emplace_back("former token", one.id + " ends at " + shown(one.expires_at));
+    rows.emplace_back("old token", one.id + " expires at " + shown(one.expires_at));
   return rows;
 }
 
@@ -142,20 +142,20 @@ int print_credentials(Cluster& cluster, const contract::ApplicationSettings& app
   if (application.redis || application.etcd) {
     const auto points = attempt(cluster, to(contract::kGetAccessPoints));
     if (!is_success(points))
-      all.warnings.emplace_back("the cluster did not say where its ports are, so these are the usual ones");
+      all.warnings.emplace_back("the cluster did not report its ports; showing the default ports");
     if (application.redis) add_redis(cluster, points->redis, all);
     if (application.etcd) add_etcd(cluster, points->etcd, all);
   }
   for (const contract::LoginHost& one : application.hosts) all.urls.push_back("https://" + one.host + "/");
   for (const std::string& ns : token.lost_grants) {
-    all.warnings.push_back("the former token has a grant in the namespace " + ns +
-                           "; give the new one its own: " + "patronusctl namespace grant " + ns +
+    all.warnings.push_back("the old token has a grant on namespace " + ns +
+                           "; to give the new token access, run " + "patronusctl namespace grant " + ns +
                            " --token " + token.token_id);
   }
   const int code = files ? add_certificate(cluster, *files, all) : kOk;
   cluster.format() == Format::kJson ? print_line(contract::to_json(all)) : print_rows(rows_of(all));
   flush_output();
-  if (cluster.format() != Format::kJson) print_error("this is the only time that the token is shown");
+  if (cluster.format() != Format::kJson) print_error("this token will not be shown again");
   for (const std::string& warning : all.warnings) print_warning(warning);
   return code;
 }

@@ -54,7 +54,7 @@ std::string stored_path(const RuleGiven& given) {
 // The host that --host names, or all.
 std::vector<contract::LoginHost*> chosen_hosts(contract::Application& application, const RuleGiven& given) {
   if (application.hosts.empty()) {
-    throw Stop{kError, "application " + given.name + " has no host; give it one with app set " + given.name +
+    throw Stop{kError, "application " + given.name + " has no hosts; add one with app set " + given.name +
                            " --host HOST"};
   }
   std::string wanted = given.host;
@@ -67,7 +67,7 @@ std::vector<contract::LoginHost*> chosen_hosts(contract::Application& applicatio
     all += (all.empty() ? "" : ", ") + one.host;
   }
   if (chosen.empty())
-    throw Stop{kError, "application " + given.name + " has no host " + wanted + ", only " + all};
+    throw Stop{kError, "application " + given.name + " has no host " + wanted + "; available hosts: " + all};
   return chosen;
 }
 
@@ -117,8 +117,8 @@ int add_rule(Cluster& cluster, const RuleGiven& given) {
   const auto changed = update(cluster, to(contract::kPutApplication, given.name), change);
   for (const std::string& group : rule.groups) {
     if (attempt(cluster, to(contract::kGetGroup, group)).status == 404)
-      print_warning("there is no group " + group + " yet; patronusctl group add " + group +
-                    " USER creates it");
+      print_warning("group " + group + " does not exist yet; create it with patronusctl group add " + group +
+                    " USER");
   }
   const int code = print_rules(cluster, *changed, given);
   print_warnings_of(*changed);
@@ -131,15 +131,13 @@ int remove_rule(Cluster& cluster, const RuleGiven& given) {
     size_t removed = 0;
     for (contract::LoginHost* host : chosen_hosts(application, given))
       removed += std::erase_if(host->rules, [&](const contract::LoginRule& one) { return one.path == path; });
-    if (removed == 0)
-      throw Stop{kError,
-                 "there is no rule for " + path + "; app rule list " + given.name + " shows the rules"};
+    if (removed == 0) throw Stop{kError, "no rule found for " + path + "; see app rule list " + given.name};
   };
   if (!given.dry_run)
     return print_rules(cluster, *update(cluster, to(contract::kPutApplication, given.name), change), given);
   contract::Application application = *call(cluster, to(contract::kGetApplication, given.name));
   change(application);
-  return print_plan(cluster, "remove the rule for " + path + " of the application " + given.name);
+  return print_plan(cluster, "remove the rule for " + path + " from application " + given.name);
 }
 
 }  // namespace
@@ -152,56 +150,52 @@ void prepare_login_page(Cluster& cluster) {
   config.set("public_url", endpoint);
   if (endpoint.starts_with("https://") &&
       is_success(attempt(cluster, to(contract::kChangeConfig).with(config).repeatable()))) {
-    print_error(
-        "users log in at " + endpoint +
-        "; if browsers find the dashboard at another address, name it with config set public_url URL");
+    print_error("users log in at " + endpoint +
+                "; if the dashboard is served at a different address, set it with config set public_url URL");
   } else {
-    print_warning(
-        "nobody can log in yet; say where browsers find the dashboard with config set public_url URL");
+    print_warning("users cannot log in yet; set the dashboard URL with config set public_url URL");
   }
 }
 
 void add_rule_commands(const Verb& app) {
   auto& given = app.keep<RuleGiven>();
-  const Option name("NAME", given.name, "the application");
-  const Option host("--host", given.host, "only this host of the application; without it, all");
+  const Option name("NAME", given.name, "application name");
+  const Option host("--host", given.host, "limit the command to this host [all of the application's hosts]");
   const Option path =
-      Option("--path", given.rule.path, "such as /admin, which also stands for all paths below it")
-          .required();
-  const Verb rule = app.group("rule", "Who may open which paths of a web application.");
+      Option("--path", given.rule.path, "path such as /admin; also matches all paths below it").required();
+  const Verb rule = app.group("rule", "Manage path-based access rules for a web application.");
   rule.add("list",
-           "The rules of an application. For each request, the matching rules with the longest path decide.",
+           "List an application's rules. For each request, the matching rules with the longest path apply.",
            {list_rules, given}, {name, host});
   rule.add(
       "add",
-      "Adds a rule, and replaces the rules for the same path. It takes effect at once, and overrides "
-      "rules for shorter paths.",
+      "Add a rule, replacing any rules for the same path. It takes effect immediately and overrides rules "
+      "for shorter paths.",
       {add_rule, given},
       {name,
        host,
        path,
-       Option("--role", given.rule.role, "the lowest role that may open it")
+       Option("--role", given.rule.role, "minimum role required for access")
            .one_of("member viewer operator admin")
            .in_any_case(),
-       Option("--group", given.rule.groups, "users need one of these groups; may be repeated")
+       Option("--group", given.rule.groups, "require membership of one of these groups; may be repeated")
            .repeated()
            .with_commas(),
-       Option("--public", given.rule.is_public, "anybody may open the path, without a login")
+       Option("--public", given.rule.is_public, "allow access to the path without logging in")
            .excludes("--role --group"),
-       Option("--method", given.methods,
-              "only requests with one of these methods pass, such as GET; may be repeated")
+       Option("--method", given.methods, "allow only these HTTP methods, such as GET; may be repeated")
            .repeated()
            .with_commas(),
        Option("--network", given.networks,
-              "only clients in one of these networks pass, such as 10.0.0.0/8; may be repeated")
+              "allow only clients in these networks, such as 10.0.0.0/8; may be repeated")
            .repeated()
            .with_commas(),
-       Option("--second-factor", given.needs_factor, "the user must have logged in with a second factor")
+       Option("--second-factor", given.needs_factor, "require login with a second factor")
            .excludes("--public"),
        {"--also", given.keeps_others, "keep the path's other rules; a request must satisfy one of them"}});
-  rule.add("remove", "Removes the rules for a path. It then follows the rules for the next shorter path.",
+  rule.add("remove", "Remove the rules for a path. The rules for the next shorter path then apply.",
            {remove_rule, given},
-           {name, host, path, {"--dry-run", given.dry_run, "says what would be removed"}});
+           {name, host, path, {"--dry-run", given.dry_run, "show what would be removed"}});
 }
 
 }  // namespace patronus::ctl

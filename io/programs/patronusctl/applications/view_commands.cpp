@@ -38,9 +38,9 @@ std::string uses_text(const contract::Application& application) {
 
 void warn_of_incomplete_figures(const HttpReply& reply, const contract::Gathered& gathered) {
   flush_output();
-  if (!is_success(reply)) print_warning("the nodes did not report what applications do");
+  if (!is_success(reply)) print_warning("the nodes did not report application activity");
   if (!gathered.missing_nodes.empty())
-    print_warning("the figures lack the nodes " + shown(gathered.missing_nodes));
+    print_warning("statistics are missing for these nodes: " + shown(gathered.missing_nodes));
 }
 
 int list_applications(Cluster& cluster) {
@@ -87,7 +87,7 @@ void add_login_rows(const contract::Application& application, Rows& rows) {
       const std::string who = rule.is_public ? "public"
                               : rule.groups.empty()
                                   ? "role " + rule.role
-                                  : "role " + rule.role + ", and any group of " + shown(rule.groups);
+                                  : "role " + rule.role + ", and one of the groups " + shown(rule.groups);
       rows.emplace_back("  rule", rule.path + ": " + who + (conditions.empty() ? "" : ", " + conditions));
     }
   }
@@ -97,7 +97,8 @@ void add_activity_rows(const contract::ApplicationActivity& activity, Rows& rows
   const contract::ActivityFigures& recent = activity.recent;
   rows.emplace_back("last " + shown(activity.window_seconds) + " s",
                     counted(recent.requests, "request") + ", " + counted(recent.errors, "error") + ", " +
-                        shown(recent.slow) + " slow, " + one_decimal(recent.work_percent) + " % of all work");
+                        shown(recent.slow) + " slow, " + one_decimal(recent.work_percent) +
+                        " % of total load");
   if (recent.latency_p50_ms && recent.latency_p99_ms) {
     rows.emplace_back("latency", "median " + one_decimal(*recent.latency_p50_ms) + " ms, 99th percentile " +
                                      one_decimal(*recent.latency_p99_ms) + " ms");
@@ -139,9 +140,9 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
             {"eviction", std::string(eviction_text(application->eviction))},
             {"history", shown_size(application->history_bytes, "shared")}};
   if (application->connections_max)
-    rows.emplace_back("connections", "at most " + shown(application->connections_max) + " at each node");
+    rows.emplace_back("connections", "at most " + shown(application->connections_max) + " per node");
   if (application->work_percent)
-    rows.emplace_back("work", "at most " + shown(application->work_percent) + " % of each node's time");
+    rows.emplace_back("load", "at most " + shown(application->work_percent) + " % of each node's time");
   if (application->script_seconds)
     rows.emplace_back("scripts", "at most " + shown(application->script_seconds) + " s each");
   add_namespace_rows(*application, rows);
@@ -151,8 +152,8 @@ int show_application(Cluster& cluster, const AppNameGiven& given) {
     rows.emplace_back(
         "token",
         one.name + " (" + one.id + "), " + one.role +
-            (one.expires_at.unix_ms == 0 ? "" : ", ends at " + shown(one.expires_at)) +
-            (one.last_used_at.unix_ms == 0 ? ", not used yet" : ", last used at " + shown(one.last_used_at)));
+            (one.expires_at.unix_ms == 0 ? "" : ", expires at " + shown(one.expires_at)) +
+            (one.last_used_at.unix_ms == 0 ? ", never used" : ", last used at " + shown(one.last_used_at)));
   }
   if (is_success(activity)) add_activity_rows(*activity, rows);
   add_key_rows("large key", survey->largest, rows);
@@ -176,19 +177,20 @@ void print_warnings_of(const contract::Application& application) {
 
 std::string application_quota_text(const contract::Application& application) {
   const bool is_implied = !application.quota_bytes && application.usage.limit_bytes;
-  return shown_size(application.usage.limit_bytes, "none") + (is_implied ? ", half of the cluster's" : "");
+  return shown_size(application.usage.limit_bytes, "none") +
+         (is_implied ? ", half of the cluster quota" : "");
 }
 
 void add_app_view_commands(const Verb& app) {
   auto& given = app.keep<AppNameGiven>();
-  app.add("list", "All applications, with their size and their requests in the last minute.",
+  app.add("list", "List all applications with their size and request rate over the last minute.",
           list_applications);
-  app.add("show", "The settings of an application, its keys and tokens, and what it does.",
-          {show_application, given}, {{"NAME", given.name}});
-  app.add(
-      "access",
-      "The users and tokens that can reach an application, through which role or group, and their last use.",
-      {show_who_has_access, given}, {{"NAME", given.name}});
+  app.add("show", "Show an application's settings, keys, tokens and activity.", {show_application, given},
+          {{"NAME", given.name}});
+  app.add("access",
+          "List the users and tokens with access to an application, the role or group that grants it, and "
+          "when it was last used.",
+          {show_who_has_access, given}, {{"NAME", given.name}});
 }
 
 }  // namespace patronus::ctl
