@@ -50,7 +50,7 @@ std::string await_archives(Cluster& cluster, const contract::NodeView& node,
   while (true) {
     const Answer<contract::BackupStatus> status(
         cluster.ask_about(node.id, node.address, to(contract::kGetBackupStatus)));
-    if (!is_success(status)) return "it does not respond";
+    if (!is_success(status)) return "not responding";
     std::string lacks;
     for (const contract::StoredTargetView& target : stored.targets) {
       const auto found = std::ranges::find(status->archives, target.url, &contract::ArchiveStatus::url);
@@ -59,8 +59,9 @@ std::string await_archives(Cluster& cluster, const contract::NodeView& node,
     }
     if (lacks.empty()) return "";
     if (std::chrono::steady_clock::now() > until)
-      return "it sees no base at " + lacks + " yet; a large state takes a while";
-    if (timer.is_due()) print_warning("node " + node.id + " waits for the first base at " + lacks);
+      return "no base snapshot found at " + lacks + " yet; uploading a large state may take a while";
+    if (timer.is_due())
+      print_warning("node " + node.id + " is waiting for the first base snapshot at " + lacks);
     std::this_thread::sleep_for(kArchivePoll);
   }
 }
@@ -84,8 +85,8 @@ std::string url_to_send(backup::Target target, const std::optional<std::string>&
   std::string url = target.url();
   if (!retention) return url;
   if (retention->find_first_not_of("0123456789.") == std::string::npos) {
-    print_warning("retention=" + *retention + " has no unit, so it means " +
-                  spell_duration(target.retention) + "; for days, write retention=" + *retention + "d");
+    print_warning("retention=" + *retention + " has no unit and is interpreted as " +
+                  spell_duration(target.retention) + "; for days, use retention=" + *retention + "d");
   }
   if (backup::parameter_in(url, "retention")) return url;
   return url + (url.find('?') == std::string::npos ? "?" : "&") +
@@ -110,17 +111,19 @@ contract::WantedTargets wanted_targets(Cluster& cluster, const SetGiven& given) 
     if (keys.secret.empty() && !given.uses_role) {
       keys = backup::credentials_in_environment(target.kind);
       if (!keys.secret.empty() && !kinds_with_shared_keys.insert(target.kind).second)
-        print_warning(target.name + " gets the same keys as an earlier target; for keys of its own, set " +
+        print_warning(target.name +
+                      " uses the same access keys as an earlier target; to use separate keys, set " +
                       variable + "ACCESS_KEY_ID and " + variable + "SECRET_ACCESS_KEY");
     }
     const bool lacks_keys = keys.secret.empty() && !given.uses_role;
     const bool keeps_keys = lacks_keys && can_keep && former->has_credentials;
     if (target.kind == backup::TargetKind::kFile) {
       print_warning(target.path +
-                    " is a path on the nodes; it must lead to the same storage on all, outside their disks");
+                    " is a path on the nodes; it must point to the same shared storage on every node, not to "
+                    "a local disk");
     } else if (lacks_keys && !keeps_keys) {
-      print_warning("this environment has no lasting keys for " + target.name +
-                    ", so each node uses its own environment or its machine's role; see backup set --help");
+      print_warning("no long-term access keys are set for " + target.name +
+                    ", so each node will use its own environment or machine role; see backup set --help");
     }
     const std::optional<std::string> retention =
         backup::parameter_in(typed[body.targets.size()], "retention");
@@ -147,21 +150,22 @@ int set_targets(Cluster& cluster, const SetGiven& given) {
   }
   warn_of_outdated_kit(cluster);
   if (cluster.format() == Format::kJson) return tell(cluster, stored, "");
-  print_line(is_seen ? "The cluster archives every change, and all nodes see the archive."
-                     : "The targets are set. patronusctl backup status shows when the archive is complete.");
+  print_line(
+      is_seen ? "Continuous archiving is enabled, and all nodes can access the archive."
+              : "Saved the targets. To check when the archive is complete, run patronusctl backup status.");
   for (const contract::StoredTargetView& target : stored->targets) {
-    print_line("  " + target.url + " keeps " +
+    print_line("  " + target.url + " with a retention of " +
                spell_duration(or_stop(backup::parse_target(target.url)).retention));
   }
   const Answer<contract::KitStatus> kit = attempt(cluster, to(contract::kGetKit));
   if (kit->made_at.unix_ms != 0) return kOk;
   print_line("");
-  print_line("When all nodes are lost, a restore of cluster " + stored->cluster_id +
-             " needs the targets, their keys and the cluster secret.");
+  print_line("If all nodes are lost, restoring cluster " + stored->cluster_id +
+             " requires the targets, their access keys and the cluster secret.");
   print_line(
       is_success(kit)
-          ? "Put all of that into one file, and keep it outside the cluster: patronusctl backup kit FILE"
-          : "Keep those outside the cluster, with the directory of the certificate authority.");
+          ? "Save these in a recovery kit and store it outside the cluster: patronusctl backup kit FILE"
+          : "Store these outside the cluster, together with the CA directory.");
   return kOk;
 }
 
@@ -169,13 +173,12 @@ int unset_targets(Cluster& cluster) {
   const Answer<contract::StoredTargets> before = call(cluster, to(contract::kGetBackupTargets));
   if (before->targets.empty())
     return tell(cluster, before,
-                "no target is stored; those of PATRONUS_BACKUP_TARGETS are settings of each node");
+                "no targets are stored; targets in PATRONUS_BACKUP_TARGETS are configured on each node");
   if (!may_go_on(cluster, "stop archiving to " + before->targets.front().url +
                               (before->targets.size() > 1 ? " and the other stored targets" : "")))
     return kUsage;
-  return tell(
-      cluster, call(cluster, to(contract::kUnsetBackupTargets).repeatable()),
-      "the cluster has stopped archiving to its stored targets; what is there stays until you delete it");
+  return tell(cluster, call(cluster, to(contract::kUnsetBackupTargets).repeatable()),
+              "stopped archiving to the stored targets; existing backups remain until you delete them");
 }
 
 // A time, or how long ago.
@@ -184,8 +187,8 @@ std::string read_moment(const std::string& text, const std::string& option) {
   if (const std::optional<int64_t> time = parse_time(text)) return rfc3339(*time);
   if (const std::optional<Duration> ago = parse_duration(text))
     return rfc3339(std::max<int64_t>(0, wall_now_ms() - in_ms(*ago)));
-  throw Stop{kUsage,
-             option + " " + text + " is no time; use 2026-03-01T12:00:00Z, or 30m for half an hour ago"};
+  throw Stop{kUsage, "invalid " + option + " '" + text +
+                         "': expected a time such as 2026-03-01T12:00:00Z, or 30m for half an hour ago"};
 }
 
 int list_archived_changes(Cluster& cluster, const LogGiven& given) {
@@ -220,7 +223,8 @@ contract::ReplayStatus replay_on_node(Cluster& cluster, const std::string& targe
     if (is_silent && now - heard < kReplaySilencePatience) continue;
     if (!is_silent && !is_success(status)) throw Stop{explain(status)};
     if (status->request != begun.request)
-      throw Stop{kError, "nothing was restored: node " + begun.node + " has stopped its replay; try again"};
+      throw Stop{kError,
+                 "nothing was restored: node " + begun.node + " stopped replaying the archive; try again"};
     if (status->state == "failed") throw Stop{kError, "nothing was restored: " + status->error};
     if (status->state == "done") return *status;
     heard = now;
@@ -231,8 +235,7 @@ contract::ReplayStatus replay_on_node(Cluster& cluster, const std::string& targe
 
 int resume_archives(Cluster& cluster) {
   call(cluster, to(contract::kResumeBackup).repeatable());
-  return print_done(cluster, "resumed",
-                    "the alarms have ended, and the cluster continues its archives as they are");
+  return print_done(cluster, "resumed", "cleared the alarms; archiving continues with the existing archives");
 }
 
 }  // namespace
@@ -260,38 +263,38 @@ int restore_archive_into_cluster(Cluster& cluster, const SourceGiven& source, co
 
 void add_archive_commands(const Verb& backup) {
   auto& set = backup.keep<SetGiven>();
-  backup.add(
-      "set",
-      "Turns on continuous, encrypted backups to these targets, after testing them. They replace the earlier "
-      "targets. The cluster also stores, encrypted, the access keys from these environment variables: "
-      "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; PATRONUS_GCS_ACCESS_KEY_ID "
-      "and PATRONUS_GCS_SECRET_ACCESS_KEY; or, for the target with name=NAME alone, "
-      "PATRONUS_BACKUP_NAME_ACCESS_KEY_ID and PATRONUS_BACKUP_NAME_SECRET_ACCESS_KEY. A target that is "
-      "stored already keeps its keys and its retention, unless new ones are given. A shorter retention "
-      "deletes after an hour, or at once with --yes.",
-      {set_targets, set},
-      {{"TARGET", set.targets,
-        "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or gcs://bucket/prefix; "
-        "retention=24h is how far back it can be restored"},
-       {"--machine-role", set.uses_role,
-        "stores no access keys: each node uses its environment or its machine's role"}});
-  backup.add("unset", "Stops archiving to the targets of backup set. Nothing is deleted there.",
+  backup.add("set",
+             "Test these targets and enable continuous, encrypted backups to them, replacing any previous "
+             "targets. The cluster also encrypts and stores the access keys from these environment "
+             "variables: AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; LITESTREAM_AZURE_ACCOUNT_KEY; "
+             "PATRONUS_GCS_ACCESS_KEY_ID and PATRONUS_GCS_SECRET_ACCESS_KEY; or, for only the target with "
+             "name=NAME, PATRONUS_BACKUP_NAME_ACCESS_KEY_ID and PATRONUS_BACKUP_NAME_SECRET_ACCESS_KEY. An "
+             "existing target keeps its keys and retention unless you specify new ones. If you shorten the "
+             "retention, older backups are deleted after an hour, or immediately with --yes.",
+             {set_targets, set},
+             {{"TARGET", set.targets,
+               "file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix or "
+               "gcs://bucket/prefix; retention=24h sets how far back you can restore"},
+              {"--machine-role", set.uses_role,
+               "do not store access keys; each node uses its own environment or machine role"}});
+  backup.add("unset",
+             "Stop archiving to the targets configured with backup set. Existing backups are not deleted.",
              unset_targets);
   backup.add("resume",
-             "Ends the alarms about the archives, and accepts them as they are. If a copy of this cluster "
-             "has written there, stop that first: this cluster takes the archive over.",
+             "Clear the archive alarms and accept the archives as they are. If a copy of this cluster has "
+             "been writing to them, stop it first, because this cluster takes over the archive.",
              resume_archives);
   auto& log = backup.keep<LogGiven>();
-  backup.add("log",
-             "Lists the archived changes by time, caller and namespace. To undo one, restore to the revision "
-             "before it.",
-             {list_archived_changes, log},
-             {{"--namespace", log.ns, "only changes of this namespace"},
-              {"--since", log.since,
-               "a time such as 2026-03-01T12:00:00Z, or how long ago, such as 2h; default: 10m"},
-              {"--until", log.until, "a time, as for --since; default: the end of the archive"},
-              {"--target", log.target,
-               "the target's name; default: the working target that reaches furthest back"}});
+  backup.add(
+      "log",
+      "List archived changes by time, caller and namespace. To undo a change, restore to the revision before "
+      "it.",
+      {list_archived_changes, log},
+      {{"--namespace", log.ns, "filter by namespace"},
+       {"--since", log.since,
+        "start time, such as 2026-03-01T12:00:00Z, or 2h for two hours ago; default: 10m"},
+       {"--until", log.until, "end time, in the same format as --since; default: the end of the archive"},
+       {"--target", log.target, "target name; default: the working target with the longest history"}});
 }
 
 }  // namespace patronus::ctl

@@ -28,16 +28,15 @@ recovery::Secrets read_archive_secrets(const std::string& file) {
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   const char* of_node = std::getenv(backup::kRestoreSecretsVariable);
   if (of_node == nullptr && file.empty() && !has_cluster_secret())
-    throw Stop{
-        kUsage,
-        "the archive is encrypted with the cluster secret; name its file with --cluster-secret-file, or "
-        "set PATRONUS_CLUSTER_SECRET"};
+    throw Stop{kUsage,
+               "the archive is encrypted with the cluster secret; specify the secret file with "
+               "--cluster-secret-file, or set PATRONUS_CLUSTER_SECRET"};
   return of_node != nullptr ? parse_cluster_secrets(of_node) : read_cluster_secrets(file);
 }
 
 std::unique_ptr<backup::Objects> open_patiently(const backup::Target& target,
                                                 const backup::Credentials& keys) {
-  const auto tell = [](const std::string& error) { print_warning(error + "; trying again"); };
+  const auto tell = [](const std::string& error) { print_warning(error + "; retrying"); };
   return backup::open_objects(target, {.credentials = keys, .outlasts_outages = true, .on_repeat = tell});
 }
 
@@ -52,13 +51,13 @@ archive::ReplayHooks printing_hooks(ProgressTimer& timer) {
 }  // namespace
 
 Option cluster_option(SourceGiven& given) {
-  return {"--cluster", given.cluster, "the cluster's id; needed where several have backups at --from"};
+  return {"--cluster", given.cluster, "cluster ID; required if multiple clusters have backups at --from"};
 }
 
 Option secret_file_option(SourceGiven& given) {
   return {"--cluster-secret-file", given.secret_file,
-          "decrypts the archive at --from; it may have a line for each secret that the cluster has had "
-          "[PATRONUS_CLUSTER_SECRET, or that of this machine's node]"};
+          "secret file for decrypting the archive at --from; may list current and previous secrets, one per "
+          "line [PATRONUS_CLUSTER_SECRET, or the local node's secret]"};
 }
 
 ClusterId read_cluster_id(const std::string& text) {
@@ -74,12 +73,14 @@ backup::Source read_source(const SourceGiven& given) {
 }
 
 archive::Point read_point(const std::string& at, std::optional<uint64_t> revision) {
-  if (revision == 0U) throw Stop{kUsage, "--revision 0 is no revision; patronusctl backup log lists them"};
+  if (revision == 0U)
+    throw Stop{kUsage, "invalid --revision 0; to list revisions, run patronusctl backup log"};
   if (revision) return {.revision = Index{*revision}};
   if (at == "latest") return {};
   const std::optional<int64_t> at_ms = parse_time(at);
   if (!at_ms)
-    throw Stop{kUsage, "--at " + at + " is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z"};
+    throw Stop{kUsage,
+               "invalid --at '" + at + "': expected latest or an RFC 3339 time such as 2026-03-01T12:00:00Z"};
   return {.at_ms = at_ms};
 }
 
@@ -89,7 +90,7 @@ ArchiveSource::ArchiveSource(const backup::Source& source, SourceAccess access, 
       objects_(open_patiently(target_, access_.credentials)) {
   if (!objects_)
     throw Stop{kUsage,
-               "an archive at Google Cloud needs an HMAC key in PATRONUS_GCS_ACCESS_KEY_ID and "
+               "an archive on Google Cloud Storage requires an HMAC key in PATRONUS_GCS_ACCESS_KEY_ID and "
                "PATRONUS_GCS_SECRET_ACCESS_KEY"};
   read_ahead_ = std::make_unique<archive::ReadAhead>(
       *objects_, [target = target_, keys = access_.credentials] { return open_patiently(target, keys); });
@@ -102,7 +103,7 @@ ClusterId ArchiveSource::find_cluster(const ClusterId& running) {
     if (const std::optional<ClusterId> id = backup::parse_cluster_id(folder)) there.push_back(*id);
   }
   if (std::ranges::count(there, running) > 0) return running;
-  if (there.empty()) throw Stop{kError, "no cluster has a backup at " + target_.url()};
+  if (there.empty()) throw Stop{kError, "no backups found at " + target_.url()};
   if (there.size() == 1) return there.front();
   std::string names;
   for (const ClusterId& id : there) {
@@ -112,8 +113,8 @@ ClusterId ArchiveSource::find_cluster(const ClusterId& running) {
     names +=
         (names.empty() ? "" : ", ") + id.hex() + (head.base ? " (until " + rfc3339(head.wall_ms) + ")" : "");
   }
-  throw Stop{kError,
-             "several clusters have backups at " + target_.url() + "; say which: --cluster ID, of " + names};
+  throw Stop{kError, "multiple clusters have backups at " + target_.url() +
+                         "; select one with --cluster ID: " + names};
 }
 
 bool ArchiveSource::is_best_for(const archive::Point& point) {
@@ -162,7 +163,7 @@ Result<ReplayedState> ArchiveSource::replay(const archive::Point& point,
   std::optional<recovery::AccessRows> access;
   hooks.finish = [&](const Store& store) { access.emplace(store); };
   const archive::Replayed replayed = TRY(archive::replay(archive, point, hooks, write));
-  if (!access) return Error::corrupt("the archive has no state");
+  if (!access) return Error::corrupt("the archive contains no state");
   return ReplayedState{replayed, std::move(*access)};
 }
 
@@ -175,7 +176,7 @@ ReplayedState ArchiveSource::replay_to(const std::string& file, const archive::P
   uint64_t written = 0;
   ProgressTimer timer;
   Result<ReplayedState> replayed = replay(point, [&](std::string_view bytes) {
-    if (timer.is_due()) print_warning("has written " + rounded_size(written) + " of the snapshot");
+    if (timer.is_due()) print_warning("wrote " + rounded_size(written) + " of the snapshot");
     return out.write_at(std::exchange(written, written + bytes.size()), bytes);
   });
   Result<> done = out.sync_data();
@@ -186,20 +187,20 @@ ReplayedState ArchiveSource::replay_to(const std::string& file, const archive::P
   if (replayed->is_last && point.at_ms > replayed->wall_ms) {
     print_warning("the archive ends at " + rfc3339(replayed->wall_ms) + ", before " +
                   rfc3339(point.at_ms.value_or(0)) +
-                  ", so this is its latest state; any later change is missing");
+                  ", so its latest state was used; any later changes are missing");
   }
   return *std::move(replayed);
 }
 
 void ArchiveSource::warn_of_later_changes(const ReplayedState& state) {
   const Result<std::vector<recovery::Generation>> all = generations();
-  if (!all.ok()) print_warning("it is not known whether the target has a later cluster: " + all.message());
+  if (!all.ok()) print_warning("could not check the target for a newer cluster: " + all.message());
   for (const recovery::Generation& one : all.ok() ? *all : std::vector<recovery::Generation>()) {
     const bool descends = std::ranges::count(one.ancestors, cluster_) > 0;
     if (!descends && (one.is_readable || one.from_ms < state.wall_ms)) continue;
-    print_warning("the target has a LATER cluster, which " +
-                  std::string(descends ? "was restored from this one" : "has another secret") + ": " +
-                  one.text() + ". For its data, restore with --cluster " + one.id.hex());
+    print_warning("the target contains a NEWER cluster, which " +
+                  std::string(descends ? "was restored from this one" : "uses a different secret") + ": " +
+                  one.text() + ". To restore that cluster, use --cluster " + one.id.hex());
   }
   if (state.is_last) return;
   const Result<ReplayedState> latest = replay_to_end();
@@ -208,11 +209,12 @@ void ArchiveSource::warn_of_later_changes(const ReplayedState& state) {
                                               recovery::CredentialPolicy::kKeep)
                   : latest.error();
   if (!kept.ok())
-    return print_warning("later revocations are undone, and can't be listed: " + kept.message());
+    return print_warning("later revocations are undone by this restore and could not be listed: " +
+                         kept.message());
   if (kept->revocations.empty()) return;
   print_warning(
-      "this state is from before the following revocations, so those credentials work again; setup --restore "
-      "would apply them");
+      "this state predates the following revocations, so these credentials are valid again; setup --restore "
+      "would reapply the revocations");
   for (const std::string& line : kept->revocations) print_warning("  " + line);
 }
 

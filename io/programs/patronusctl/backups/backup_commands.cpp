@@ -49,7 +49,7 @@ std::vector<contract::NodeView> nodes_of(Cluster& cluster, const std::string& on
   std::vector<contract::NodeView> nodes = call(cluster, to(contract::kListNodes))->nodes;
   std::erase_if(nodes, [&](const contract::NodeView& node) { return !only.empty() && node.id != only; });
   if (nodes.empty())
-    throw Stop{kUsage, only.empty() ? "the cluster has no nodes" : "there is no node " + only};
+    throw Stop{kUsage, only.empty() ? "the cluster has no nodes" : "node " + only + " not found"};
   return nodes;
 }
 
@@ -71,9 +71,9 @@ bool add_archive_rows(const std::string& node, const contract::BackupStatus& sta
   bool is_well = true;
   for (const contract::ArchiveStatus& one : status.archives) {
     std::string remark = one.verified || one.uploads ? outcome_of(one.verified) : "";
-    if (!one.revision) remark = "no base yet";
+    if (!one.revision) remark = "no base snapshot yet";
     if (one.last_gap_before.unix_ms != 0)
-      remark += (remark.empty() ? "" : "; ") + ("a gap ends at " + shown(one.last_gap_before));
+      remark += (remark.empty() ? "" : "; ") + ("last gap ended at " + shown(one.last_gap_before));
     if (!one.problem.empty() || !one.advice.empty()) remark = one.problem + one.advice;
     if (!one.alarm.empty())
       remark =
@@ -112,7 +112,7 @@ struct TargetSummary {
   void add(const contract::ArchiveStatus& one) {
     notes.insert(one.warnings.begin(), one.warnings.end());
     if (!one.alarm.empty())
-      notes.insert("when you have dealt with the cause, end the alarm: patronusctl backup resume");
+      notes.insert("after fixing the cause, clear the alarm: patronusctl backup resume");
     if (!one.cost) return;
     contract::ArchiveCost& sum = cost ? *cost : cost.emplace();
     sum = {sum.writes + one.cost->writes, sum.lists + one.cost->lists, sum.reads + one.cost->reads,
@@ -122,7 +122,7 @@ struct TargetSummary {
   void print(const std::string& name) const {
     if (cost || !notes.empty()) print_line("");
     if (cost) {
-      print_line(name + ", per month at the rate of the last " +
+      print_line(name + ", monthly estimate based on the last " +
                  spell_duration(std::chrono::seconds(cost->measured_seconds)) + ": " + shown(cost->writes) +
                  " writes, " + shown(cost->lists) + " lists, " + shown(cost->reads) + " reads, " +
                  rounded_size(cost->bytes) + " uploaded");
@@ -200,7 +200,7 @@ class Asking {
       if (cluster_.format() == Format::kJson) print_line(json_of(reply).serialize());
       return kOk;
     }
-    print_error("node " + node_.id + " has not done it yet" + problem);
+    print_error("node " + node_.id + " has not completed the request yet" + problem);
     return kError;
   }
   const contract::BackupStatus& body() const { return body_; }
@@ -242,8 +242,8 @@ int back_up_now(Cluster& cluster, const BackupGiven& given) {
     if (!is_well) worst = kError;
     if (cluster.format() != Format::kJson) {
       print_line(asking.node() + ": " +
-                 (is_well ? "every target has all that was written before " + shown(done.covered)
-                          : "NOT DONE: " + done.problem));
+                 (is_well ? "all targets are up to date as of " + shown(done.covered)
+                          : "INCOMPLETE: " + done.problem));
     }
   }
   return worst;
@@ -293,22 +293,23 @@ int verify(const Connection& connection, const BackupGiven& given) {
 void add_backup_commands(const Verb& top) {
   auto& given = top.keep<BackupGiven>();
   const Verb backup = top.group(
-      "backup", "Backups: the encrypted archive of every change, and Litestream's copies of the database.");
+      "backup",
+      "Manage backups: the encrypted archive of all changes and the Litestream copies of the database.");
   add_archive_commands(backup);
-  backup.add("status",
-             "For each node and target: what can be restored, and how far behind it is. Exit code 3 if "
-             "something is wrong.",
-             {status, given}, {{"--node", given.node, "only this node"}});
-  backup.add("now", "Waits until every backup target has all writes that were made so far.",
-             {back_up_now, given}, {{"--node", given.node, "only the backups of this node"}});
+  backup.add(
+      "status",
+      "Show the restorable range and lag for each node and target. Exits with code 3 if there is a problem.",
+      {status, given}, {{"--node", given.node, "show only this node"}});
+  backup.add("now", "Wait until all writes so far have reached every backup target.", {back_up_now, given},
+             {{"--node", given.node, "limit the command to this node's backups"}});
   backup.add("verify",
-             "Checks that the backups can be restored. Each node replays the archive and compares the "
-             "hashes, and restores and checks its copies of the database. With --from or --db, the check "
-             "runs on this machine instead.",
+             "Check that the backups can be restored. Each node replays the archive and compares the hashes, "
+             "and restores and checks its copies of the database. With --from or --db, the check runs on "
+             "this machine instead.",
              {verify, given},
-             {{"--node", given.node, "only the backups of this node"},
-              {"--db", given.database_here, "check the copies of the database at this path, on this machine"},
-              Option("--from", given.source.from, "check the archive at this target, on this machine")
+             {{"--node", given.node, "limit the command to this node's backups"},
+              {"--db", given.database_here, "locally check the backups of the database at this path"},
+              Option("--from", given.source.from, "locally check the archive at this target")
                   .excludes("--node --db"),
               cluster_option(given.source),
               secret_file_option(given.source),

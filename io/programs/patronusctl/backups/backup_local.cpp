@@ -58,7 +58,7 @@ Duration read_interval(const std::string& text, const std::string& name, Zero ze
   const std::optional<Duration> read = parse_duration(text);
   if (read && (*read >= std::chrono::seconds(1) || (read->count() == 0 && zero == Zero::kMeansNever)))
     return *read;
-  throw Stop{kUsage, name + " " + text + " is no time, or less than 1s; use for example 1h"};
+  throw Stop{kUsage, "invalid " + name + " '" + text + "': expected a duration of 1s or more, such as 1h"};
 }
 
 std::vector<backup::Target> read_targets(const LocalBackup& given) {
@@ -71,8 +71,8 @@ int run_beside(const Connection&, const RunGiven& given) {
   options.state_interval = read_interval(given.state_interval, "--state-interval", Zero::kRefused);
   options.verify_interval = read_interval(given.verify_interval, "--verify-interval", Zero::kMeansNever);
   if (parse_switch(given.database) == false && !holds_data(given.database))
-    throw Stop{kUsage, "PATRONUS_DB_PATH is " + given.database +
-                           ", but backups are made from the database; turn it on"};
+    throw Stop{kUsage,
+               "PATRONUS_DB_PATH is " + given.database + ", but backups require the database; enable it"};
   options.database = database_of(given);
   options.data_directory = given.data_directory;
   options.litestream = given.litestream;
@@ -122,7 +122,7 @@ int verify_copies(const Connection& connection, const LocalBackup& given) {
 }
 
 Option state_interval_option(LocalBackup& given) {
-  return Option("--state-interval", given.state_interval, "the time between two copies of the whole state")
+  return Option("--state-interval", given.state_interval, "interval between full state backups")
       .env("PATRONUS_BACKUP_STATE_INTERVAL")
       .with_default();
 }
@@ -130,9 +130,10 @@ Option state_interval_option(LocalBackup& given) {
 int render(const Connection&, const RenderGiven& given) {
   const std::vector<backup::Target> targets = read_targets(given);
   if (!given.cluster.empty() && !backup::parse_cluster_id(given.cluster))
-    throw Stop{kUsage, "--cluster-id " + given.cluster + " is no cluster's id; patronusctl status shows it"};
+    throw Stop{kUsage, "invalid --cluster-id '" + given.cluster +
+                           "'; to find the cluster ID, run patronusctl status"};
   if (!given.node.empty() && !is_node_id(given.node))
-    throw Stop{kUsage, "--node-id " + given.node + " is no node's id"};
+    throw Stop{kUsage, "--node-id " + given.node + " is not a valid node ID"};
   backup::LitestreamConfig config;
   config.database = database_of(given);
   config.path = (given.cluster.empty() ? "${PATRONUS_CLUSTER_ID}" : given.cluster) + "/" +
@@ -148,13 +149,13 @@ int render(const Connection&, const RenderGiven& given) {
 Option targets_option(LocalBackup& given) {
   return Option(
              "--targets", given.targets,
-             "the backup targets: file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix, "
-             "gcs://bucket/prefix; separate several with commas or spaces [PATRONUS_BACKUP_TARGETS]")
+             "backup targets: file:///path, s3://bucket/prefix?region=…, abs://account@container/prefix, "
+             "gcs://bucket/prefix; separate multiple targets with commas or spaces [PATRONUS_BACKUP_TARGETS]")
       .env("PATRONUS_BACKUP_TARGETS");
 }
 Option database_option(LocalBackup& given) {
   return Option("--db", given.database,
-                "the node's database [PATRONUS_DB_PATH, else dashboard.db in or beside --data-dir]")
+                "the node's database [PATRONUS_DB_PATH, or dashboard.db in or next to --data-dir]")
       .env("PATRONUS_DB_PATH");
 }
 Option data_directory_option(LocalBackup& given) {
@@ -163,8 +164,8 @@ Option data_directory_option(LocalBackup& given) {
       .with_default();
 }
 Option litestream_option(LocalBackup& given) {
-  static const std::string kHelp =
-      "the Litestream program, version " + std::string(backup::kLitestreamVersion) + " [PATRONUS_LITESTREAM]";
+  static const std::string kHelp = "path to the Litestream executable, version " +
+                                   std::string(backup::kLitestreamVersion) + " [PATRONUS_LITESTREAM]";
   return Option("--litestream", given.litestream, kHelp).env("PATRONUS_LITESTREAM").with_default();
 }
 
@@ -210,40 +211,39 @@ void add_local_backup_commands(const Verb& backup) {
   auto& given = backup.keep<RunGiven>();
   backup.add(
       "run",
-      "Runs Litestream beside a node, as a service. It waits until the node has joined its cluster. It also "
-      "uploads copies of the whole state, verifies the copies, and reports the results to the node.",
+      "Run Litestream as a service alongside a node, once the node has joined its cluster. Also uploads full "
+      "state backups, verifies the backups and reports the results to the node.",
       {run_beside, given},
       {targets_option(given), database_option(given), data_directory_option(given), litestream_option(given),
-       Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics")
+       Option("--metrics-addr", given.metrics_addr, "listen address for Litestream metrics")
            .env("PATRONUS_BACKUP_METRICS_ADDR")
            .with_default(),
        state_interval_option(given),
-       Option("--state-kept", given.states_kept,
-              "how many hourly copies of the state are kept at each target")
+       Option("--state-kept", given.states_kept, "number of hourly state backups to keep at each target")
            .env("PATRONUS_BACKUP_STATE_KEPT")
            .range(size_t{1}, limits::kBackupStatesKeptMax)
            .with_default(),
        Option("--verify-interval", given.verify_interval,
-              "the time between two verifications of the copies; 0: never")
+              "interval between backup verifications; 0 disables them")
            .env("PATRONUS_BACKUP_VERIFY_INTERVAL")
            .with_default()});
 
   auto& putting = backup.keep<PutGiven>();
   backup
-      .add("put-state", "Puts the state of the node at every target; run does this.", {put_state, putting},
+      .add("put-state", "Upload the node's state to every target (used by backup run).", {put_state, putting},
            {targets_option(putting),
             database_option(putting),
             data_directory_option(putting),
-            Option("--keep", putting.states_kept, "how many stay")
+            Option("--keep", putting.states_kept, "number of backups to keep")
                 .range(size_t{1}, limits::kBackupStatesKeptMax),
-            {"--recent", putting.is_recent, "it is not one of those that are kept for long"},
-            {"--from-revision", putting.from, "it must hold this entry"},
-            {"--known-keys", putting.known_keys, "hash of the keys that need no copy"}})
+            {"--recent", putting.is_recent, "exclude this backup from long-term retention"},
+            {"--from-revision", putting.from, "revision that the backup must include"},
+            {"--known-keys", putting.known_keys, "hash of the keys that are already backed up"}})
       .hide();
 
   auto& verifying = backup.keep<LocalBackup>();
   backup
-      .add("verify-copies", "Verifies the copies of the node at every target; run does this.",
+      .add("verify-copies", "Verify the node's backups at every target (used by backup run).",
            {verify_copies, verifying},
            {targets_option(verifying), database_option(verifying), data_directory_option(verifying),
             state_interval_option(verifying), litestream_option(verifying)})
@@ -255,19 +255,20 @@ void add_local_backup_commands(const Verb& backup) {
 void add_render_command(const Verb& top) {
   auto& given = top.keep<RenderGiven>();
   const Verb render_verb =
-      top.group("render", "Prints configuration files for HAProxy, Prometheus and Litestream.");
+      top.group("render", "Print configuration files for HAProxy, Prometheus and Litestream.");
   render_verb.add(
       "litestream",
-      "The configuration of Litestream " + std::string(backup::kLitestreamVersion) +
-          " for one node. You need it only if you run Litestream without backup run. Without --cluster-id or "
-          "--node-id, Litestream reads them from PATRONUS_CLUSTER_ID and PATRONUS_NODE_ID.",
+      "Print the Litestream " + std::string(backup::kLitestreamVersion) +
+          " configuration for a node. Only needed if you run Litestream without backup run. Without "
+          "--cluster-id or --node-id, Litestream reads the IDs from PATRONUS_CLUSTER_ID and "
+          "PATRONUS_NODE_ID.",
       {render, given},
       {targets_option(given),
        database_option(given),
        data_directory_option(given),
-       {"--cluster-id", given.cluster, "the cluster's id; patronusctl status shows it"},
-       {"--node-id", given.node, "the node's id"},
-       Option("--metrics-addr", given.metrics_addr, "where Litestream serves its metrics").with_default()});
+       {"--cluster-id", given.cluster, "cluster ID, as shown by patronusctl status"},
+       {"--node-id", given.node, "node ID"},
+       Option("--metrics-addr", given.metrics_addr, "listen address for Litestream metrics").with_default()});
 }
 
 }  // namespace patronus::ctl

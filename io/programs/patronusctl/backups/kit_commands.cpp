@@ -42,9 +42,9 @@ contract::KitContent content_of_kit(const recovery::Kit& kit) {
 int unpack_kit(const KitGiven& given, Format format) {
   const recovery::Kit kit = read_kit(given.file);
   unpack_authority(given.unpacked, kit.authority, {kit.secrets.back()});
-  Rows files{{below(given.unpacked, kSecretFile), "the cluster secret that was active"}};
+  Rows files{{below(given.unpacked, kSecretFile), "cluster secret active when the kit was created"}};
   for (const recovery::KitFile& file : kit.authority)
-    files.emplace_back(below(given.unpacked, file.name), "of the certificate authority");
+    files.emplace_back(below(given.unpacked, file.name), "certificate authority file");
   const auto write = [&](const char* name, const std::string& content, const char* what) {
     files.emplace_back(below(given.unpacked, name), what);
     or_stop(write_file(files.back().first, content, kPrivate, IfThere::kRefuse));
@@ -60,7 +60,7 @@ int unpack_kit(const KitGiven& given, Format format) {
     if (!one.credentials.secret.empty())
       variables += prefix + "SECRET_ACCESS_KEY=" + shell_quoted(one.credentials.secret) + "\n";
   }
-  write("targets.sh", variables, "the targets and their keys, for a shell");
+  write("targets.sh", variables, "targets and access keys, as shell variables");
   report(files, format);
   return kOk;
 }
@@ -73,18 +73,18 @@ void check_earlier_kit(Cluster& cluster, const KitGiven& given, const contract::
     return name == known.active || name == known.previous || std::ranges::count(known.retired, name) > 0;
   };
   if (earlier.cluster != needs.cluster_id && std::ranges::none_of(content_of_kit(earlier).secrets, is_known))
-    throw Stop{kConflict, "'" + given.file + "' is the kit of another cluster, " + earlier.cluster +
-                              "; name another file"};
+    throw Stop{kConflict, "'" + given.file + "' is the recovery kit for a different cluster (" +
+                              earlier.cluster + "); specify another file"};
 }
 
 int make_kit(const Connection& connection, const KitGiven& given) {
   if (!given.unpacked.empty()) return unpack_kit(given, connection.format);
-  if (given.file == "-") throw Stop{kUsage, "name a file for the kit"};
+  if (given.file == "-") throw Stop{kUsage, "specify a file name for the recovery kit"};
   Cluster cluster(connection);
   or_stop(cluster.usable(), "", kUsage);
   const contract::KitStatus needs = *call(cluster, to(contract::kGetKit));
   if (needs.targets.empty())
-    throw Stop{kConflict, "the cluster has no backups yet; turn them on with patronusctl backup set TARGET"};
+    throw Stop{kConflict, "the cluster has no backups yet; enable them with patronusctl backup set TARGET"};
   KitSources sources{given.authority, given.secret_file, {}};
   std::string passphrase;
   // mktemp leaves an empty file.
@@ -99,8 +99,7 @@ int make_kit(const Connection& connection, const KitGiven& given) {
   write_kit(given.file, kit, given.is_plain ? "" : passphrase);
   const auto recorded = attempt(cluster, to(contract::kRecordKit).with(content_of_kit(kit)).once());
   if (!is_success(recorded)) {
-    print_warning("'" + given.file +
-                  "' is written, but the cluster has not recorded it; repeat this command");
+    print_warning("wrote '" + given.file + "', but the cluster did not record it; run this command again");
     return explain(recorded);
   }
   if (cluster.format() == Format::kJson) return tell(cluster, recorded, "");
@@ -164,7 +163,7 @@ void drill_target(const recovery::Kit& kit, const recovery::KitTarget& target, c
       or_stop(check_snapshot(transfer_paths(directory).arrived, [&](const Store& store) {
         secrets = recovery::secrets_for(store, kit.secrets);
       }));
-  (void)or_stop(std::move(secrets), "no node could start with this kit: ");
+  (void)or_stop(std::move(secrets), "nodes would fail to start with this recovery kit: ");
   result.keys = read.keys;
   result.users = read.users;
   if (read.keys != written.keys || read.users != written.users)
@@ -184,7 +183,7 @@ void print_drill(const DrillResult& one) {
               {"cluster", one.cluster_id},
               {"restored", "revision " + shown(one.revision) + " (keys: " + shown(one.keys) +
                                ", users: " + shown(one.users) + ") in " + spelled(one.restore_ms)},
-              {"age of the data", spelled(one.age_ms) + ": the last archived change was at " + shown(one.at)},
+              {"data age", spelled(one.age_ms) + ": the last archived change was at " + shown(one.at)},
               {"result", (one.ok ? "ok, " : "FAILED: ") + one.detail}});
 }
 
@@ -238,28 +237,27 @@ void add_kit_commands(const Verb& backup) {
   auto& given = backup.keep<KitGiven>();
   backup.add(
       "kit",
-      "Writes the recovery kit: the one file that restores the cluster when all nodes are lost. It has the "
-      "targets and their keys, the cluster secrets and the certificate authority. Run it as root on a node. "
-      "The passphrase is typed, or taken from PATRONUS_KIT_PASSPHRASE.",
+      "Write the recovery kit, a single file for restoring the cluster if all nodes are lost. It contains "
+      "the targets and their access keys, the cluster secrets and the certificate authority. Run this "
+      "command as root on a node. Prompts for the passphrase unless PATRONUS_KIT_PASSPHRASE is set.",
       {make_kit, given},
-      {{"FILE", given.file,
-        "an earlier kit in this file is renewed, and keeps its secrets and its passphrase"},
-       {"--no-passphrase", given.is_plain, "don't encrypt the kit, for a store that encrypts it"},
-       {"--authority", given.authority, "the directory of the certificate authority [~/patronus-authority]"},
+      {{"FILE", given.file, "output file; an existing kit is renewed and keeps its secrets and passphrase"},
+       {"--no-passphrase", given.is_plain,
+        "do not encrypt the kit; use this if you keep it in encrypted storage"},
+       {"--authority", given.authority, "certificate authority directory [~/patronus-authority]"},
        {"--cluster-secret-file", given.secret_file,
-        "has cluster secrets, a line for each [PATRONUS_CLUSTER_SECRET, or those of this machine's node]"},
-       Option("--unpack", given.unpacked,
-              "don't write a kit, but copy the content of FILE into this directory")
+        "file containing cluster secrets, one per line [PATRONUS_CLUSTER_SECRET, or the local node's "
+        "secrets]"},
+       Option("--unpack", given.unpacked, "extract FILE into this directory instead of writing a kit")
            .excludes("--no-passphrase --authority --cluster-secret-file")});
-  backup.add(
-      "drill",
-      "Restores the cluster from a recovery kit into a temporary directory, reads everything back, and "
-      "reports the duration and the age of the data. It starts no node, and only reads the targets. Exit "
-      "code 3 if the kit works, but is outdated.",
-      {drill, given},
-      {{"KIT", given.file, "the file that backup kit has written"},
-       {"--target", given.target, "only the target with this name"},
-       {"--cluster", given.cluster, "the cluster's id, if the kit's cluster was restored more than once"}});
+  backup.add("drill",
+             "Restore the cluster from a recovery kit into a temporary directory, read everything back, and "
+             "report the restore time and data age. Does not start a node or write to the targets. Exits "
+             "with code 3 if the kit works but is outdated.",
+             {drill, given},
+             {{"KIT", given.file, "recovery kit file created by backup kit"},
+              {"--target", given.target, "test only the target with this name"},
+              {"--cluster", given.cluster, "cluster ID, if the kit's cluster was restored more than once"}});
 }
 
 }  // namespace patronus::ctl

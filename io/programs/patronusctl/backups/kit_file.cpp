@@ -25,8 +25,10 @@ std::string ask_for_passphrase(const std::string& prompt, const std::string& alt
   if (std::string given = passphrase_in_environment(); !given.empty()) return given;
   std::optional<std::string> typed = read_at_terminal(prompt);
   if (!typed)
-    throw Stop{kUsage, "there is no terminal to ask for the kit's passphrase; set PATRONUS_KIT_PASSPHRASE" +
-                           alternative};
+    throw Stop{
+        kUsage,
+        "cannot prompt for the recovery kit passphrase without a terminal; set PATRONUS_KIT_PASSPHRASE" +
+            alternative};
   return std::move(*typed);
 }
 
@@ -36,24 +38,24 @@ recovery::Kit read_kit(const std::string& path, std::string* passphrase) {
   const std::string text = content_of(read_input(path, recovery::kKitBytesMax), "", kUsage);
   std::string typed;
   Result<recovery::Kit> kit =
-      recovery::parse_kit(text, [&] { return typed = ask_for_passphrase("passphrase of " + path); });
+      recovery::parse_kit(text, [&] { return typed = ask_for_passphrase("passphrase for " + path); });
   if (passphrase != nullptr) *passphrase = typed;
   return or_stop(std::move(kit), "'" + path + "' ");
 }
 
 std::string read_new_passphrase() {
-  std::string first = ask_for_passphrase("new passphrase for the kit", ", or add --no-passphrase");
+  std::string first = ask_for_passphrase("new passphrase for the recovery kit", ", or add --no-passphrase");
   if (trimmed(first).size() < kKitPassphraseBytesMin)
-    throw Stop{kUsage, "the passphrase needs at least " + std::to_string(kKitPassphraseBytesMin) +
+    throw Stop{kUsage, "the passphrase must be at least " + std::to_string(kKitPassphraseBytesMin) +
                            " characters; no kit was written"};
-  if (first != ask_for_passphrase("the same again"))
-    throw Stop{kUsage, "the two passphrases differ; no kit was written"};
+  if (first != ask_for_passphrase("confirm passphrase"))
+    throw Stop{kUsage, "the passphrases do not match; no kit was written"};
   return first;
 }
 
 void write_kit(const std::string& path, const recovery::Kit& kit, const std::string& passphrase) {
-  const std::string text = or_stop(recovery::kit_text(kit, passphrase), "the kit ");
-  (void)or_stop(recovery::parse_kit(text, [&] { return passphrase; }), "the new kit ");
+  const std::string text = or_stop(recovery::kit_text(kit, passphrase), "the recovery kit ");
+  (void)or_stop(recovery::parse_kit(text, [&] { return passphrase; }), "the new recovery kit ");
   or_stop(write_file(path, text, kPrivate, IfThere::kReplace));
 }
 

@@ -41,8 +41,7 @@ std::vector<KitFile> gather_authority(const Cluster& cluster, const contract::Ki
   const std::vector<KitFile> of_node = authority_files_in(NodePlace().tls(""));
   std::string root = json::base64url_decode(needs.authority).value_or("");
   if (!sources.authority.empty() && (root_of(named).empty() || (!root.empty() && root_of(named) != root)))
-    throw Stop{kUsage,
-               "--authority '" + sources.authority + "' is not the directory of this cluster's authority"};
+    throw Stop{kUsage, "--authority '" + sources.authority + "' is not this cluster's CA directory"};
   if (root.empty()) root = root_of(named);
   if (root.empty()) root = root_of({{kCertificateFile, read_small_file(cluster.ca()).content}});
   std::vector<KitFile> all;
@@ -82,14 +81,14 @@ recovery::Secrets gather_secrets(const contract::KitStatus& needs, const KitSour
     if (found != all.end()) {
       std::rotate(found, found + 1, all.end());
     } else if (*name == needs.secrets.front()) {
-      throw Stop{kUsage,
-                 "the active cluster secret " + *name +
-                     " is not on this machine; run this as root on a node, or add --cluster-secret-file"};
+      throw Stop{
+          kUsage,
+          "the active cluster secret " + *name +
+              " is not on this machine; run this command as root on a node, or add --cluster-secret-file"};
     } else {
-      print_warning(
-          "the earlier cluster secret " + *name +
-          " is not on this machine, so this kit can't restore the times that secret status shows for it. "
-          "To add it, write over the earlier kit, or use --cluster-secret-file");
+      print_warning("the previous cluster secret " + *name +
+                    " is not on this machine, so this kit cannot restore the period that secret status lists "
+                    "for it. To include it, overwrite the previous kit or use --cluster-secret-file");
     }
   }
   if (all.size() > contract::kKitSecretsMax) all.erase(all.begin(), all.end() - contract::kKitSecretsMax);
@@ -122,7 +121,7 @@ class TargetKeys {
     if (!is_stored) load_backup_settings();
     const std::pair<const char*, std::function<backup::Credentials()>> places[] = {
         {"the environment", [&] { return backup::own_credentials(target); }},
-        {"the earlier kit", [&] { return in_earlier_kit(target, needed); }},
+        {"the previous kit", [&] { return in_earlier_kit(target, needed); }},
         {"the environment", [&] { return backup::credentials_in_environment(target.kind); }},
         {"the cluster", [&] { return is_stored ? in_cluster(target) : backup::Credentials{}; }}};
     std::string failure;
@@ -131,34 +130,35 @@ class TargetKeys {
       if (keys.secret.empty()) continue;
       failure = why_unreadable(target, keys);
       if (!failure.empty()) continue;
-      notes.emplace_back("target", needed.url + ", with the key " + (keys.key.empty() ? "" : keys.key + " ") +
-                                       "from " + place);
+      notes.emplace_back("target", needed.url + ", with access key " +
+                                       (keys.key.empty() ? "" : keys.key + " ") + "from " + place);
       return {needed.url, keys, needed.credentials_id};
     }
     const bool is_file = target.kind == backup::TargetKind::kFile;
     if (failure.empty() && !is_stored) {
       if (const std::string untested = why_unreadable(target, {}); !untested.empty())
-        print_warning("this machine can't test " + target.name +
-                      ", so run a drill on one that can: " + untested);
-      notes.emplace_back("target",
-                         needed.url + (is_file ? "" : ", without keys: a restore uses its machine's role"));
+        print_warning("cannot test " + target.name +
+                      " from this machine; run a drill on a machine with access: " + untested);
+      notes.emplace_back(
+          "target",
+          needed.url + (is_file ? "" : ", without access keys: a restore will use the machine role"));
       return {needed.url};
     }
-    throw Stop{kError, "no kit was written, since this machine can't read " + needed.url + ": " +
-                           (failure.empty() ? "it has no keys" : failure) +
-                           ". Keys that can read it go into " + backup::variable_of(target) +
+    throw Stop{kError, "no recovery kit was written because this machine cannot read " + needed.url + ": " +
+                           (failure.empty() ? "no access keys found" : failure) +
+                           ". Provide keys with read access in " + backup::variable_of(target) +
                            "ACCESS_KEY_ID and " + backup::variable_of(target) + "SECRET_ACCESS_KEY"};
   }
 
  private:
   std::string why_unreadable(const backup::Target& target, const backup::Credentials& keys) const {
     const std::unique_ptr<backup::Objects> objects = backup::open_objects(target, {keys});
-    if (!objects) return "it needs an HMAC key";
+    if (!objects) return "an HMAC key is required";
     archive::Archive archive(*objects, backup::parse_cluster_id(kit_.cluster).value_or(ClusterId{}),
                              recovery::archive_keys(kit_.secrets));
     const Result<std::vector<archive::BaseName>> bases = archive.bases();
     if (!bases.ok()) return bases.message();
-    if (bases->empty()) return "it has no archive of this cluster yet; see patronusctl backup status";
+    if (bases->empty()) return "no archive exists for this cluster yet; see patronusctl backup status";
     // Keys that can list may still be unable to read.
     const Result<archive::Manifest> manifest = archive.load(bases->back());
     return manifest.ok() || !archive.was_unreachable() ? "" : manifest.message();
@@ -210,13 +210,14 @@ recovery::Kit gather_kit(Cluster& cluster, const contract::KitStatus& needs, con
   std::ranges::transform(kit.secrets, names.begin(), &recovery::fingerprint_of);
   notes.emplace_back("secrets", shown(names) + " (active)");
   const bool has_key = !kit.file(kKeyFile).empty();
-  notes.emplace_back("authority", has_key                 ? "complete, with its key"
-                                  : kit.authority.empty() ? "none: a restore creates a new one"
-                                                          : "without its key");
+  notes.emplace_back("authority", has_key                 ? "complete, including the private key"
+                                  : kit.authority.empty() ? "none: a restore will create a new CA"
+                                                          : "private key missing");
   if (!has_key && !kit.authority.empty())
     print_warning(
-        "the kit lacks the key of the certificate authority. It can restore the cluster, but not revoke "
-        "certificates with tls revoke; to add the key, name its directory with --authority");
+        "the recovery kit does not include the CA private key. It can restore the cluster, but cannot be "
+        "used to revoke certificates with tls revoke; to include the key, specify the CA directory with "
+        "--authority");
   return kit;
 }
 

@@ -27,7 +27,9 @@ std::vector<recovery::KitTarget> targets_of(const recovery::Kit& kit, const std:
     names.push_back(or_stop(backup::parse_target(one.url)).name);
     if (name.empty() || names.back() == name) chosen.push_back(one);
   }
-  if (chosen.empty()) throw Stop{kUsage, "the kit has no target " + name + "; it has " + shown(names)};
+  if (chosen.empty())
+    throw Stop{kUsage,
+               "the recovery kit has no target named " + name + "; available targets: " + shown(names)};
   return chosen;
 }
 
@@ -37,7 +39,7 @@ Recovery::Recovery(const recovery::Kit& kit, const recovery::KitTarget& target, 
   if (!cluster.empty()) {
     source_.choose(read_cluster_id(cluster));
     const std::optional<recovery::Generation> named = or_stop(source_.generation(), place);
-    if (!named) throw Stop{kError, place + "cluster " + cluster + " has no archive there"};
+    if (!named) throw Stop{kError, place + "no archive found for cluster " + cluster};
     line_ = {*named};
     return;
   }
@@ -64,7 +66,7 @@ Recovery::State Recovery::replay(const archive::Point& point, const std::string&
   if (state.at.is_last && chosen == line_.rbegin()) return state;
   source_.choose(line_.back().id);
   state.latest =
-      or_stop(source_.replay_to_end(), "nothing was restored, since the later revocations can't be read: ");
+      or_stop(source_.replay_to_end(), "nothing was restored because later revocations could not be read: ");
   return state;
 }
 

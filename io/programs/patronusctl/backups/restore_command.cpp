@@ -14,6 +14,7 @@
 #include "io/base/json/writer.h"
 #include "io/contract/backups/snapshots.h"
 #include "io/contract/cluster/nodes.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/calls.h"
@@ -56,7 +57,7 @@ class Restoring {
     look_ahead();
     if (given_.dry_run) return kOk;
     if (!given_.yes && ::isatty(STDIN_FILENO) == 0)
-      throw Stop{kUsage, "there is no terminal to ask for confirmation; add --yes to restore"};
+      throw Stop{kUsage, "cannot prompt for confirmation without a terminal; add --yes to restore"};
     if (!given_.yes && !person_agrees("restore")) return kUsage;
     const HttpReply begun = ask(post(false));
     if (begun.status != 202) return explain(begun);
@@ -71,11 +72,11 @@ class Restoring {
   void check_selection() {
     const SelectionGiven& selection = given_.selection;
     if (selection.as && !selection.app && selection.namespaces.size() != 1)
-      throw Stop{kUsage, "--as needs exactly one --namespace, or --app"};
+      throw Stop{kUsage, "--as requires exactly one --namespace, or --app"};
     if (selection.is_given() && cluster_version() < protocol::kPartialRestores)
-      throw Stop{kError, "a restore of some namespaces needs cluster version " +
+      throw Stop{kError, "restoring individual namespaces requires cluster version " +
                              std::to_string(protocol::kPartialRestores) +
-                             "; finish the upgrade of all nodes first"};
+                             "; finish upgrading all nodes first"};
   }
 
   // Returns the snapshot's id.
@@ -109,8 +110,9 @@ class Restoring {
     if (!answer.left_out_text.empty()) return print_line(answer.left_out_text);
     if (content_.left_out.all() > 0) print_line(content_.left_out.text());
     if (content_.leased > 0 && !answer.keys_left_out)
-      print_line("keys with a lease return only if it still lives; the snapshot has " +
-                 std::to_string(content_.leased));
+      print_line(
+          "leased keys are restored only if their lease is still active; leased keys in the snapshot: " +
+          std::to_string(content_.leased));
   }
 
   void tell_without_node() const {
@@ -123,12 +125,13 @@ class Restoring {
       out.field("keys_left_out", content_.left_out.all()).finish();
       return print_line(text);
     }
-    print_line("would bring snapshot " + id_ + " to node " + node_ + ", and make the cluster's keys the " +
-               std::to_string(content_.keys) + " of revision " +
-               std::to_string(content_.snapshot.index.value) + ", its sites and policies the " +
-               std::to_string(content_.sites) + " and " + std::to_string(content_.policies) +
-               " of then; others are deleted");
-    print_line(given_.keep_sessions ? "sessions stay" : "all sessions end except yours");
+    print_line("would upload snapshot " + id_ + " to node " + node_ + " and restore " +
+               counted(content_.keys, "key") + " from revision " +
+               std::to_string(content_.snapshot.index.value) + " (sites: " + std::to_string(content_.sites) +
+               ", policies: " + std::to_string(content_.policies) +
+               "); all other keys, sites and policies would be deleted");
+    print_line(given_.keep_sessions ? "sessions would be kept"
+                                    : "all sessions except yours would be revoked");
     tell_left_out();
   }
 
@@ -143,7 +146,7 @@ class Restoring {
       const ssize_t n = ::pread(file.fd(), part.data(), part.size(), static_cast<off_t>(at));
       if (n <= 0)
         throw Stop{kError, n < 0 ? file_error("read", given_.file).message
-                                 : given_.file + " changed while it was read"};
+                                 : given_.file + " changed while it was being read"};
       part.resize(static_cast<size_t>(n));
       Question question = to(contract::kUploadSnapshot, id_).query("offset", std::to_string(at)).repeatable();
       question.content_type = "application/octet-stream";
@@ -162,7 +165,7 @@ class Restoring {
       } else {
         std::this_thread::sleep_for(500ms);
       }
-      tell("brought " + std::to_string(at) + " of " + std::to_string(all) + " bytes to node " + node_);
+      tell("uploaded " + std::to_string(at) + " of " + std::to_string(all) + " bytes to node " + node_);
     }
   }
 
@@ -172,17 +175,17 @@ class Restoring {
     if (reply.status != 200) throw Stop{explain(reply)};
     const auto body = contract::from_json<contract::RestorePlan>(reply.body);
     if (body.returning_sites > 0) {
-      print_warning(
-          "deleted sites return, and their probe keys work again: " + shown(body.returning_site_names) +
-          (body.returning_sites > body.returning_site_names.size() ? " and others" : "") +
-          "; to replace a key, update its site with the next key_generation");
+      print_warning("deleted sites will be restored, and their probe keys will be valid again: " +
+                    shown(body.returning_site_names) +
+                    (body.returning_sites > body.returning_site_names.size() ? " and others" : "") +
+                    "; to replace a key, update its site with the next key_generation");
     }
     if (!for_people()) {
       if (given_.dry_run) print_line(reply.body);
       return;
     }
     print_line("snapshot " + id_ + " of cluster " + body.cluster_id + ", taken at " + shown(body.taken_at) +
-               (body.same_cluster ? "" : ": another cluster than this"));
+               (body.same_cluster ? "" : " (from a different cluster)"));
     body.namespaces ? tell_selection(body) : tell_everything(body);
     // A status has the same fields for this, and tells whether the node has sent them.
     tell_left_out(contract::from_json<contract::RestoreStatus>(reply.body));
@@ -190,34 +193,35 @@ class Restoring {
 
   void tell_selection(const contract::RestorePlan& body) const {
     print_line((given_.dry_run ? "would" : "will") +
-               std::string(" replace the keys of these namespaces by those of revision ") +
-               shown(body.revision) + "; what they have now is lost, in one step on every node");
+               std::string(" replace the keys in these namespaces with those from revision ") +
+               shown(body.revision) + ", atomically on every node, discarding their current contents");
     Table rows;
     bool has_copy = false;
     for (const contract::ReplacedNamespace& one : *body.namespaces) {
       if (one.keys + one.keys_now > 0) rows.push_back({one.as, shown(one.keys_now), one.ns, shown(one.keys)});
       has_copy = has_copy || one.as != one.ns;
     }
-    print_table({"NAMESPACE", "KEYS NOW", "FROM", "KEYS THEN"}, rows);
+    print_table({"NAMESPACE", "CURRENT KEYS", "FROM", "RESTORED KEYS"}, rows);
     if (const size_t empty = body.namespaces->size() - rows.size(); empty > 0)
-      print_line("the application's other " + std::to_string(empty) +
-                 " namespaces are empty now, and will be so afterwards");
-    print_line(has_copy ? "a copy that has no settings gets those of its original, with their grants, and is "
-                          "never more open"
-                        : "a namespace that has no settings gets those of the snapshot, with their grants");
-    print_line("other namespaces, sites, policies and sessions stay as they are");
+      print_line("the application has " + counted(empty, "other empty namespace") +
+                 ", which will remain empty");
+    print_line(has_copy ? "a copy without settings inherits the settings and grants of its original, and "
+                          "never allows broader access"
+                        : "namespaces without settings inherit the settings and grants from the snapshot");
+    print_line("other namespaces, sites, policies and sessions are not affected");
   }
 
   void tell_everything(const contract::RestorePlan& body) const {
     print_line((given_.dry_run ? "would replace" : "will replace") + std::string(" the cluster's ") +
-               shown(body.keys_now) + " keys by the " + shown(body.keys) + " keys of revision " +
-               shown(body.revision) + "; what was written since is lost, in one step on every node");
-    print_line("so " + shown(body.sites) + " sites and " + shown(body.policies) +
-               " policies take the place of " + shown(body.sites_now) + " and " + shown(body.policies_now));
-    print_line(shown(body.sessions_end) +
-               " sessions end; users, passwords, roles, keys that sign and nodes stay as they are now");
+               counted(body.keys_now, "key") + " with " + counted(body.keys, "key") + " from revision " +
+               shown(body.revision) + ", atomically on every node, discarding all later writes");
+    print_line("sites: " + shown(body.sites_now) + " now, " + shown(body.sites) +
+               " after the restore; policies: " + shown(body.policies_now) + " now, " + shown(body.policies) +
+               " after the restore");
+    print_line(counted(body.sessions_end, "session") + (given_.dry_run ? " would" : " will") +
+               " be revoked; users, passwords, roles, signing keys and nodes are not affected");
     if (body.restores_settings)
-      print_line("a namespace that has no settings gets those of the snapshot, with their grants");
+      print_line("namespaces without settings inherit the settings and grants from the snapshot");
   }
 
   int wait() {
@@ -238,18 +242,17 @@ class Restoring {
       if (state == "done") return report(reply, body);
       if (state == "failed") {
         if (!for_people()) print_line(reply.body);
-        throw Stop{kError, "the cluster is as it was: " + shown(body.error)};
+        throw Stop{kError, "the restore failed and the cluster is unchanged: " + shown(body.error)};
       }
       const bool goes_on = is_of_it && body.driven_here.value_or(false);
       if (goes_on) {
         heard = now;
         tell(state + ": " + shown(body.rows_done) + " of " + shown(body.rows_total) + " rows");
       } else if (now - heard > kSilencePatience)
-        throw Stop{kError,
-                   "node " + node_ +
-                       ", which restores, does not answer; what is staged is dropped and the cluster stays "
-                       "as it is, "
-                       "unless it was done already: see GET /api/v1/snapshots/restore of another node"};
+        throw Stop{kError, "node " + node_ +
+                               " stopped responding during the restore; unless the restore had already "
+                               "completed, the staged data is discarded and the cluster is unchanged. Check "
+                               "GET /api/v1/snapshots/restore on another node"};
     }
   }
 
@@ -257,9 +260,9 @@ class Restoring {
     if (!for_people()) return ctl::tell(cluster_, reply, "");
     const bool is_whole = !given_.selection.is_given();
     print_line("restored at revision " + shown(body.revision) + ": " + shown(body.keys_put) +
-               (is_whole ? " keys, sites and policies put, " : " keys put, ") + shown(body.keys_deleted) +
-               " deleted, " + shown(body.keys_unchanged) + " as they were" +
-               (is_whole ? "; " + shown(body.sessions_ended) + " sessions ended" : ""));
+               (is_whole ? " keys, sites and policies written, " : " keys written, ") +
+               shown(body.keys_deleted) + " deleted, " + shown(body.keys_unchanged) + " unchanged" +
+               (is_whole ? "; sessions revoked: " + shown(body.sessions_ended) : ""));
     tell_left_out(body);
     print_stake(cluster_, "after");
     return kOk;
@@ -281,16 +284,17 @@ class Restoring {
 }  // namespace
 
 void add_selection_options(const Verb& verb, SelectionGiven& given) {
-  verb.with({Option("--namespace", given.namespaces, "only the keys of this namespace; may be repeated")
-                 .repeated()
-                 .needs("--into-cluster"),
-             Option("--app", given.app,
-                    "only the keys of this application: its 16 Redis databases, and its etcd namespace")
-                 .needs("--into-cluster")
-                 .excludes("--namespace"),
-             Option("--as", given.as,
-                    "restores the namespace or application under this name, and leaves the original alone")
-                 .needs("--into-cluster")});
+  verb.with(
+      {Option("--namespace", given.namespaces, "restore only the keys in this namespace; may be repeated")
+           .repeated()
+           .needs("--into-cluster"),
+       Option("--app", given.app,
+              "restore only this application's keys: its 16 Redis databases and its etcd namespace")
+           .needs("--into-cluster")
+           .excludes("--namespace"),
+       Option("--as", given.as,
+              "restore the namespace or application under this name, leaving the original unchanged")
+           .needs("--into-cluster")});
 }
 
 int restore_into_cluster(Cluster& cluster, const RestoreIntoCluster& given) {

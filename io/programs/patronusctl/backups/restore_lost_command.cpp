@@ -66,20 +66,20 @@ void print_restored(Format format, const backup::RestoredLost& restored, const C
     print_line(text);
     return;
   }
-  print_rows({{"cluster", restored.lost.hex() + ", which is lost"},
+  print_rows({{"cluster", restored.lost.hex() + " (lost)"},
               {restored.node.empty() ? "archive" : "database",
-               (restored.node.empty() ? "" : "of node " + restored.node + ", ") + "revision " +
-                   std::to_string(restored.index.value) + ", of " + rfc3339(restored.wall_ms)},
+               (restored.node.empty() ? "" : "from node " + restored.node + ", ") + "revision " +
+                   std::to_string(restored.index.value) + ", dated " + rfc3339(restored.wall_ms)},
               {"keys", restored.state ? std::to_string(summary.keys) + ", as of revision " +
-                                            std::to_string(restored.state->value) + ", of " +
+                                            std::to_string(restored.state->value) + ", dated " +
                                             rfc3339(restored.keys_ms.value_or(0))
-                                      : "none: there is no copy of the state"},
+                                      : "none: no state backup found"},
               {"users", std::to_string(summary.users)},
               {"sites", std::to_string(summary.sites)},
               {"policies", std::to_string(summary.policies)}});
-  print_line("start patronusd with PATRONUS_DATA_DIR=" + directory + ": it founds cluster " + cluster.hex() +
-             " alone; start the other nodes with empty data directories, and they join");
-  print_line("nobody is logged in there; users and their passwords are as they were");
+  print_line("start patronusd with PATRONUS_DATA_DIR=" + directory + " as the first node of new cluster " +
+             cluster.hex() + ", then start the other nodes with empty data directories so that they join");
+  print_line("all users must log in again; accounts and passwords are preserved");
 }
 
 // The nodes to ask whether their cluster still runs.
@@ -97,14 +97,14 @@ backup::MemberSearch read_others(const RestoreLostGiven& given) {
 }
 
 std::string not_lost(const backup::FoundMember& member) {
-  return "nothing is restored, since cluster " + member.cluster.hex() + " is not lost: node " + member.node +
-         " at " + member.address + " belongs to it";
+  return "nothing was restored because cluster " + member.cluster.hex() + " is still running: node " +
+         member.node + " at " + member.address + " is a member";
 }
 
 std::string unclear(const std::string& doubt) {
   return doubt +
-         ", so its cluster may still run, and nothing is restored. If it is lost, stop it, remove it from "
-         "PATRONUS_PEERS, or use patronusctl backup restore";
+         ", so its cluster may still be running; nothing was restored. If the cluster is lost, stop that "
+         "node, remove it from PATRONUS_PEERS, or use patronusctl backup restore";
 }
 
 // Makes the node begin empty and join that cluster, and no other.
@@ -136,10 +136,10 @@ bool join_instead(const RestoreLostGiven& given, const ClusterId& lost, backup::
   const bool was_interrupted = claim && was_restoring(given.data_directory, claim->cluster);
   if (claim && !was_interrupted && (member == nullptr || member->cluster == claim->cluster)) {
     or_stop(wait_for_cluster(given.data_directory, claim->cluster));
-    print_warning("this was restored before, by node " + claim->node + " as cluster " + claim->cluster.hex() +
-                  "; this node begins empty and joins that one. If that cluster is lost too, delete " +
-                  backup::claim_path(lost, given.at) +
-                  " at the target and this data directory, and start the node again");
+    print_warning(
+        "this backup was already restored by node " + claim->node + " as cluster " + claim->cluster.hex() +
+        "; this node will start empty and join that cluster. If that cluster is lost too, delete " +
+        backup::claim_path(lost, given.at) + " at the target and this data directory, then restart the node");
     return true;
   }
   if (was_interrupted) cluster = claim->cluster;
@@ -148,10 +148,9 @@ bool join_instead(const RestoreLostGiven& given, const ClusterId& lost, backup::
   // The claimed cluster was never bootstrapped. With the claim, a later restore would wait for it.
   if (was_interrupted) or_stop(backup::remove_claim(objects, lost, given.at));
   or_stop(wait_for_cluster(given.data_directory, member->cluster));
-  print_warning(
-      not_lost(*member) +
-      "; this node begins empty and joins that cluster. To restore in spite of it, stop all its nodes, "
-      "delete this data directory, and start this node again");
+  print_warning(not_lost(*member) +
+                "; this node will start empty and join that cluster. To restore anyway, stop all of its "
+                "nodes, delete this data directory and restart this node");
   return true;
 }
 
@@ -178,9 +177,9 @@ int restore_to_file(const RestoreLostGiven& given, Format format) {
   source.warn_of_later_changes(replayed);
   const std::string at = rfc3339(replayed.wall_ms);
   if (format != Format::kJson) {
-    print_line(given.snapshot + " has the state of revision " +
-               std::to_string(replayed.snapshot.index.value) + ", of " + at +
-               "; it is not encrypted, so keep it secret");
+    print_line("wrote " + given.snapshot + " with the state at revision " +
+               std::to_string(replayed.snapshot.index.value) + ", dated " + at +
+               "; the file is not encrypted, so store it securely");
     return kOk;
   }
   std::string text;
@@ -197,10 +196,10 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   const archive::Point point = read_point(given.at, given.revision);
   wanted.at_ms = point.at_ms;
   for (const std::string& node : given.nodes) {
-    if (!is_node_id(node)) throw Stop{kUsage, "--node " + node + " is no node's id"};
+    if (!is_node_id(node)) throw Stop{kUsage, "--node " + node + " is not a valid node ID"};
   }
   if (!given.founder.empty() && !is_node_id(given.founder))
-    throw Stop{kUsage, "--node-id " + given.founder + " is no node's id"};
+    throw Stop{kUsage, "--node-id " + given.founder + " is not a valid node ID"};
   // A node's own restore may be interrupted and repeated; what is left of it must not add up.
   const Scratch scratch = given.once ? Scratch::beside(given.data_directory, "restore") : Scratch();
   wanted.nodes = given.nodes;
@@ -219,9 +218,8 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
   if (given.once) {
     if (!objects || !wanted.source.cluster)
       throw Stop{kError,
-                 "a node restores by itself from file, S3 and Azure targets, and from GCS with an HMAC key, "
-                 "named with the cluster: "
-                 "<target>/<cluster id>; use patronusctl backup restore"};
+                 "automatic restore requires a file, S3 or Azure target, or GCS with an HMAC key, in the "
+                 "form <target>/<cluster id>; otherwise use patronusctl backup restore"};
     others = read_others(given);
     if (join_instead(given, *wanted.source.cluster, *objects, others, scratch.path(), wanted.cluster))
       return kOk;
@@ -230,7 +228,8 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
       // After a power failure, nodes with intact disks may have started meanwhile.
       const backup::FoundMembers found = backup::find_members(others);
       if (!found.members.empty())
-        return Error::failed(not_lost(found.members.front()) + "; this node joins it at its next start");
+        return Error::failed(not_lost(found.members.front()) +
+                             "; this node will join the cluster when it next starts");
       if (!found.doubt.empty()) return Error::temporary(unclear(found.doubt));
       has_claimed = true;
       return backup::write_claim(*objects, *wanted.source.cluster, given.at, {wanted.cluster, given.founder},
@@ -255,8 +254,9 @@ int restore_lost(const RestoreLostGiven& given, Format format) {
 int restore_backup(const Connection& connection, const RestoreLostGiven& given) {
   if (!given.into_cluster) {
     if (given.source.from.empty())
-      throw Stop{kUsage,
-                 "--from is required, unless --into-cluster restores from the running cluster's archive"};
+      throw Stop{
+          kUsage,
+          "--from is required unless you use --into-cluster to restore from the running cluster's archive"};
     return given.snapshot.empty() ? restore_lost(given, connection.format)
                                   : restore_to_file(given, connection.format);
   }
@@ -274,49 +274,50 @@ void add_restore_lost_command(const Verb& backup) {
   auto& given = backup.keep<RestoreLostGiven>();
   const Verb verb = backup.add(
       "restore",
-      "Restores the archive as of a time or a revision. With --into-cluster, it replaces the keys of the "
-      "running cluster, or of some namespaces. Without it, use this after all nodes are lost: an empty data "
-      "directory becomes the first node of a new cluster. That needs Litestream if the target has no "
+      "Restore the archive to a point in time or a revision. With --into-cluster, replace the keys of the "
+      "running cluster or of selected namespaces. Otherwise, recover from the loss of all nodes: an empty "
+      "data directory becomes the first node of a new cluster. This requires Litestream if the target has no "
       "archive.",
       {restore_backup, given},
       {{"--from", given.source.from, "the backup target to restore from, or <target>/<cluster id>"},
        cluster_option(given.source).needs("--from"),
        secret_file_option(given.source).needs("--from"),
-       Option("--at", given.at, "as of this time: RFC 3339, such as 2026-03-01T12:00:00Z; or latest")
+       Option("--at", given.at, "restore to this time: RFC 3339, such as 2026-03-01T12:00:00Z, or latest")
            .with_default(),
-       Option("--revision", given.revision, "as of this revision; backup log lists them").excludes("--at"),
+       Option("--revision", given.revision, "restore to this revision, as listed by backup log")
+           .excludes("--at"),
        {"--into-cluster", given.into_cluster,
-        "restore into the running cluster; without --from, from its own archive"},
+        "restore into the running cluster; uses the cluster's own archive unless --from is given"},
        Option("--target", given.target,
-              "the name of the cluster's target to restore from; default: the working target that reaches "
-              "furthest back")
+              "name of the target to restore from; default: the working target with the longest history")
            .needs("--into-cluster")
            .excludes("--from"),
-       Option("--dry-run", given.restore.dry_run, "show what would be done, and change nothing")
+       Option("--dry-run", given.restore.dry_run, "show what would be done without making changes")
            .needs("--into-cluster"),
-       Option("--keep-sessions", given.restore.keep_sessions, "users stay logged in").needs("--into-cluster"),
-       Option("--other-cluster", given.restore.other_cluster, "accept an archive of another cluster")
+       Option("--keep-sessions", given.restore.keep_sessions, "keep users logged in").needs("--into-cluster"),
+       Option("--other-cluster", given.restore.other_cluster, "accept an archive from a different cluster")
            .needs("--into-cluster"),
-       Option("--snapshot", given.snapshot, "only writes the state to this snapshot file")
+       Option("--snapshot", given.snapshot, "only write the state to this snapshot file")
            .excludes("--into-cluster"),
        Option("--node", given.nodes,
-              "uses this node's copy of the database instead of the archive; may be repeated. Needed with "
-              "GCS without an HMAC key")
+              "use this node's database backup instead of the archive; may be repeated. Required for GCS "
+              "without an HMAC key")
            .repeated(),
        data_directory_option(given),
        Option("--node-id", given.founder,
-              "the id of the node that will use the data directory [PATRONUS_NODE_ID]")
+              "ID of the node that will use the data directory [PATRONUS_NODE_ID]")
            .env("PATRONUS_NODE_ID"),
        litestream_option(given),
        // patronusd uses this flag for PATRONUS_RESTORE.
-       Option("--once", given.once, "not if it was done before: then the node joins what came of it")
+       Option("--once", given.once, "if this backup was already restored, join the resulting cluster instead")
            .under(""),
-       Option("--peer", given.peers, "with --once: not if the node at this address is in a cluster")
+       Option("--peer", given.peers,
+              "with --once: skip the restore if the node at this address belongs to a cluster")
            .repeated()
            .under(""),
-       Option("--peer-cert", given.peer_certificate, "as PATRONUS_PEER_CERT").under(""),
-       Option("--peer-key", given.peer_key, "as PATRONUS_PEER_KEY").under(""),
-       Option("--peer-ca", given.peer_authority, "as PATRONUS_PEER_CA").under("")});
+       Option("--peer-cert", given.peer_certificate, "same as PATRONUS_PEER_CERT").under(""),
+       Option("--peer-key", given.peer_key, "same as PATRONUS_PEER_KEY").under(""),
+       Option("--peer-ca", given.peer_authority, "same as PATRONUS_PEER_CA").under("")});
   add_selection_options(verb, given.restore.selection);
 }
 

@@ -72,10 +72,10 @@ void fetch(Cluster& cluster, const std::string& node, const std::string& address
     const HttpReply part = successful(cluster.ask_about(
         node, address, to(contract::kReadSnapshot, id).query("offset", std::to_string(at))));
     if (part.body.empty() || part.body.size() > bytes - at)
-      throw Stop{kError, "the node gave a part of the snapshot that can't be one"};
+      throw Stop{kError, "the node returned an invalid snapshot chunk"};
     or_stop(file.write_at(at, part.body));
     at += part.body.size();
-    if (progress.is_due()) print_warning("fetched " + shown(at) + " of " + shown(bytes) + " bytes");
+    if (progress.is_due()) print_warning("downloaded " + shown(at) + " of " + shown(bytes) + " bytes");
   }
   or_stop(file.sync_data());
 }
@@ -83,7 +83,7 @@ void fetch(Cluster& cluster, const std::string& node, const std::string& address
 // By way of a file, so that nothing is written unless the snapshot is whole and sound.
 int save_to_output(Cluster& cluster) {
   if (::isatty(STDOUT_FILENO) == 1)
-    throw Stop{kUsage, "a snapshot is binary data; redirect the output, or name a file"};
+    throw Stop{kUsage, "cannot write a binary snapshot to a terminal; redirect the output or specify a file"};
   const Scratch scratch;
   const std::string path = scratch.path() + "/snapshot";
   download_snapshot(cluster, path);
@@ -93,7 +93,7 @@ int save_to_output(Cluster& cluster) {
 
 int save(Cluster& cluster, const SnapshotGiven& given) {
   if (given.file == kStandardStream) return save_to_output(cluster);
-  if (is_there(given.file)) throw Stop{kUsage, given.file + " is there already; name another file"};
+  if (is_there(given.file)) throw Stop{kUsage, given.file + " already exists; specify another file"};
   const std::string unfinished = given.file + ".part";
   try {
     const SnapshotSummary saved = download_snapshot(cluster, unfinished);
@@ -115,7 +115,7 @@ int with_file(SnapshotGiven given, const std::function<int(const SnapshotGiven&)
   given.file = scratch.path() + "/standard-input";
   std::ofstream copy(given.file, std::ios::binary);
   if ((copy << std::cin.rdbuf()).flush()) return act(given);
-  throw Stop{kError, "the standard input is empty, or can't be copied to " + scratch.path()};
+  throw Stop{kError, "standard input is empty or could not be copied to " + scratch.path()};
 }
 
 int list_snapshots(Cluster& cluster) {
@@ -124,8 +124,8 @@ int list_snapshots(Cluster& cluster) {
   Table rows;
   for (const contract::KeptSnapshot& one : reply->items)
     rows.push_back({one.id, shown(one.revision), shown(one.bytes), rfc3339(one.made_ms)});
-  print_line("kept by node " + std::string(reply.header("x-patronus-node")));
-  print_table({"SNAPSHOT", "REVISION", "BYTES", "MADE"}, rows);
+  print_line("snapshots on node " + std::string(reply.header("x-patronus-node")));
+  print_table({"SNAPSHOT", "REVISION", "BYTES", "CREATED"}, rows);
   return kOk;
 }
 
@@ -146,21 +146,20 @@ int restore(Format format, const SnapshotGiven& given) {
   const SnapshotSummary summary = or_stop(restore_snapshot(options));
   or_stop(give_with_parent(given.directory));
   print_summary(format, summary, given.name);
-  print_warning("credentials that were revoked after " + rfc3339(summary.wall_ms) +
-                " work again in the restored cluster; revoke them once more");
+  print_warning("credentials revoked after " + rfc3339(summary.wall_ms) +
+                " are valid in the restored cluster; revoke them again");
   if (format == Format::kJson) return kOk;
-  print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory + ": it founds cluster " +
-             options.cluster.hex() +
-             " alone; start the other nodes with empty data directories, and they join");
-  if (!given.keep_sessions)
-    print_line("nobody is logged in there; users and their passwords are as they were");
+  print_line("start patronusd with PATRONUS_DATA_DIR=" + given.directory +
+             " as the first node of new cluster " + options.cluster.hex() +
+             ", then start the other nodes with empty data directories so that they join");
+  if (!given.keep_sessions) print_line("all users must log in again; accounts and passwords are preserved");
   return kOk;
 }
 
 int restore_anywhere(const Connection& connection, const SnapshotGiven& given) {
   if (!given.into_cluster) {
     if (given.directory.empty())
-      throw Stop{kUsage, "say where to restore: --into-cluster, or --data-dir DIRECTORY"};
+      throw Stop{kUsage, "specify where to restore: --into-cluster or --data-dir DIRECTORY"};
     return with_file(given, [&](const SnapshotGiven& read) { return restore(connection.format, read); });
   }
   Cluster cluster(connection);
@@ -187,30 +186,29 @@ SnapshotSummary download_snapshot(Cluster& cluster, const std::string& path, con
 void add_snapshot_commands(const Verb& top) {
   auto& given = top.keep<SnapshotGiven>();
   const Verb snapshot =
-      top.group("snapshot", "Saves the cluster's whole state to a file, or restores it from that file.");
+      top.group("snapshot", "Save the full cluster state to a file, or restore it from one.");
   snapshot.add("save",
-               "Saves a snapshot of all acknowledged writes to a file, and checks that it can be restored.",
-               {save, given}, {{"FILE", given.file, "where to write it; - for standard output"}});
-  snapshot.add("list", "Lists the snapshots that are kept on the responding node.", list_snapshots);
-  snapshot.add("status", "Checks a snapshot file, and shows what it contains.", {show_snapshot, given},
-               {{"FILE", given.file, "the snapshot; - for standard input"}});
-  const Verb restore_verb =
-      snapshot.add("restore",
-                   "Restores a snapshot. With --into-cluster, it replaces the keys of the running cluster, "
-                   "or of some namespaces, in one step. With --data-dir, an empty data directory becomes the "
-                   "first node of a new cluster.",
-                   {restore_anywhere, given},
-                   {{"FILE", given.file, "the snapshot; - for standard input"},
-                    {"--into-cluster", given.into_cluster, "restore into the running cluster"},
-                    Option("--data-dir", given.directory, "the node's PATRONUS_DATA_DIR, which must be empty")
-                        .excludes("--into-cluster"),
-                    Option("--other-cluster", given.other_cluster, "accept a snapshot of another cluster")
-                        .needs("--into-cluster"),
-                    Option("--dry-run", given.dry_run, "show what would be done, and change nothing")
-                        .needs("--into-cluster"),
-                    {"--keep-sessions", given.keep_sessions,
-                     "users stay logged in; with --data-dir, this also brings back sessions that were ended "
-                     "after the snapshot"}});
+               "Save a snapshot of all acknowledged writes to a file and check that it can be restored.",
+               {save, given}, {{"FILE", given.file, "output file; - for standard output"}});
+  snapshot.add("list", "List the snapshots stored on the responding node.", list_snapshots);
+  snapshot.add("status", "Check a snapshot file and summarise its contents.", {show_snapshot, given},
+               {{"FILE", given.file, "snapshot file; - for standard input"}});
+  const Verb restore_verb = snapshot.add(
+      "restore",
+      "Restore a snapshot. With --into-cluster, atomically replace the keys of the running cluster or of "
+      "selected namespaces. With --data-dir, an empty data directory becomes the first node of a new "
+      "cluster.",
+      {restore_anywhere, given},
+      {{"FILE", given.file, "snapshot file; - for standard input"},
+       {"--into-cluster", given.into_cluster, "restore into the running cluster"},
+       Option("--data-dir", given.directory, "the node's PATRONUS_DATA_DIR, which must be empty")
+           .excludes("--into-cluster"),
+       Option("--other-cluster", given.other_cluster, "accept a snapshot from a different cluster")
+           .needs("--into-cluster"),
+       Option("--dry-run", given.dry_run, "show what would be done without making changes")
+           .needs("--into-cluster"),
+       {"--keep-sessions", given.keep_sessions,
+        "keep users logged in; with --data-dir, this also restores sessions that ended after the snapshot"}});
   add_selection_options(restore_verb, given.selection);
 }
 
