@@ -99,7 +99,7 @@ Survey survey_sides(Side& source, Side& destination, const MoveOptions& options,
   for (const uint64_t lease : leases) {
     if (const std::optional<int64_t> seconds = source.lease_seconds(lease))
       survey.lease_seconds.push_back(*seconds);
-    progress.tell(report.keys, "checked; leases follow");
+    progress.tell(report.keys, "checked; now checking leases");
   }
   source.for_each_key(options.prefix, Side::Read::kNames, [&](MovedKey&& key) {
     survey.has_writers = survey.has_writers || key.mod_revision > source.snapshot_revision();
@@ -118,33 +118,33 @@ void judge_survey(const Survey& survey, const Side& source, const MoveOptions& o
   for (const auto& [reason, keys] : survey.not_copied)
     report.problem("not_copied", keys.text() + " can't be copied: " + reason);
   const std::string conflicts =
-      "the destination has " + survey.conflicts.text() + " with another value or lease";
+      "the destination has " + survey.conflicts.text() + " with a different value or lease";
   if (survey.conflicts.count > 0 && options.replaces)
     report.warning("exists", conflicts + ", which the copy will overwrite");
   if (survey.conflicts.count > 0 && !options.replaces)
-    report.problem("exists", conflicts + "; --replace overwrites them");
+    report.problem("exists", conflicts + "; use --replace to overwrite");
   if (report.keys == 0 && options.mirrors && survey.extra.count > 0) {
     report.problem("mirror", empty_source_text(source, options, survey.extra.count));
   } else if (report.keys == 0) {
     report.warning("source_empty", options.prefix.empty() ? "the source has no keys"
                                                           : "the source has no keys with this prefix");
   } else if (survey.extra.count > 0) {
-    report.warning("extra",
-                   "only the destination has " + survey.extra.text() +
-                       (options.mirrors ? ", which --mirror will delete" : "; --mirror deletes them"));
+    report.warning("extra", "found " + survey.extra.text() + " only at the destination" +
+                                (options.mirrors ? ", which --mirror will delete"
+                                                 : "; use --mirror to delete extra keys"));
   }
   if (survey.has_writers)
-    report.warning("writers", "clients are writing to " + source.name() + "; stop them before the copy");
+    report.warning("writers", "clients are writing to " + source.name() + "; stop them before copying");
   const auto short_leases =
       static_cast<size_t>(std::ranges::count_if(survey.lease_seconds, [&](int64_t seconds) {
         return std::cmp_less_equal(seconds, report.estimated_seconds);
       }));
   if (short_leases > 0) {
-    report.warning("leases",
-                   counted(short_leases, "lease") + " may end with their keys before the copy is finished");
+    report.warning("leases", counted(short_leases, "lease") +
+                                 " may expire before the copy finishes, deleting any attached keys");
   } else if (!survey.lease_seconds.empty()) {
     report.ok("leases", counted(survey.lease_seconds.size(), "lease") +
-                            " will be copied; clients must renew the first within " +
+                            " will be copied; clients must start renewing within " +
                             counted(static_cast<uint64_t>(std::ranges::min(survey.lease_seconds)), "second"));
   }
 }
@@ -152,17 +152,17 @@ void judge_survey(const Survey& survey, const Side& source, const MoveOptions& o
 void judge_version(Cluster& cluster, CheckReport& report) {
   const std::optional<uint64_t> version = status_of(cluster)->cluster_version;
   if (!version) {
-    report.warning(
-        "revisions_unknown",
-        "the cluster's version can't be read with this login; below version 4, all clients need a restart");
+    report.warning("revisions_unknown",
+                   "cannot read the cluster version with these credentials; below version 4, all clients "
+                   "must be restarted");
   } else if (*version >= protocol::kEtcdImports) {
     report.ok("revisions",
-              "revisions will exceed etcd's, so clients that resume a watch will list the keys again");
+              "revisions will be higher than etcd's, so clients that resume a watch will relist their keys");
   } else {
     report.warning(
         "revisions",
-        "until the cluster's upgrade is finished, all clients need a restart after the import, and only "
-        "the login that imports a lease can renew it; see patronusctl upgrade status");
+        "until the cluster upgrade is complete, all clients must be restarted after the import, and only the "
+        "identity that imported a lease can renew it; see patronusctl upgrade status");
   }
 }
 
@@ -176,7 +176,7 @@ void judge_capacity(const EtcdStatus& status, uint64_t added_bytes, CheckReport&
                             " free";
   if (added_bytes <= free_bytes) return report.ok("quota", facts);
   report.add(is_known ? CheckFinding::Level::kProblem : CheckFinding::Level::kWarning, "quota",
-             facts + "; check its --quota-backend-bytes");
+             facts + "; check etcd's --quota-backend-bytes");
 }
 
 }  // namespace
@@ -210,17 +210,17 @@ CheckReport check_export(Cluster& cluster, const MoveTarget& target, EtcdSide& e
   if (const std::optional<EtcdStatus> status = etcd.status()) {
     judge_capacity(*status, survey.written_bytes, report);
   } else {
-    report.warning("quota_unknown", "etcd's size can't be read with this login");
+    report.warning("quota_unknown", "cannot read the etcd database size with these credentials");
   }
   if (survey.large.count > 0)
     report.warning("large_values", "etcd accepts " + survey.large.text() +
-                                       " only with a --max-request-bytes above its default of 1.5 MiB");
+                                       " only if --max-request-bytes is raised above its default of 1.5 MiB");
   if (survey.expiring.count > 0)
-    report.ok("expiry",
-              survey.expiring.text() + " with a time to live will get a lease that ends at the same time");
-  report.warning(
-      "revisions",
-      "etcd has other revisions, so clients that watch keys or hold locks need a restart after the export");
+    report.ok("expiry", survey.expiring.text() +
+                            " with a TTL will be attached to a lease that expires at the same time");
+  report.warning("revisions",
+                 "revisions will differ in etcd, so clients that watch keys or hold locks must be restarted "
+                 "after the export");
   return report;
 }
 

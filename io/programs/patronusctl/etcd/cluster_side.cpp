@@ -82,13 +82,13 @@ MovedKey ClusterSide::key_of(const contract::KeyItem& item, Read read) {
                .ttl_seconds = item.lease_text().empty() ? item.seconds_left() : 0};
   if (item.type.empty() || read == Read::kNames) return key;
   if (item.type != "string") {
-    key.error = "it is a Redis " + item.type + ", which etcd can't store; use patronusctl redis export";
+    key.error = "etcd cannot store a Redis " + item.type + "; use patronusctl redis export";
   } else if (item.size > kExportedValueBytesMax) {
-    key.error = "its value has more than 10 MiB, which is too large for etcd";
+    key.error = "the value exceeds 10 MiB, which is too large for etcd";
   } else {
     // A list lacks the bytes of a long string. If the key has changed since, the comparison reports that.
     const auto whole = attempt(cluster_, to_key_named(contract::kGetKey, ns_, key.key).query("meta", "1"));
-    if (whole.status == 404) key.error = "it was deleted while it was read";
+    if (whole.status == 404) key.error = "deleted while being read";
     if (whole.status != 404 && !is_success(whole)) throw Stop{explain(whole)};
     key.value = whole->value.bytes();
   }
@@ -112,7 +112,7 @@ uint64_t ClusterSide::snapshot_revision() const {
 
 std::optional<std::string> ClusterSide::check_key(const MovedKey& key) const {
   if (key.value.size() > limits::kWideValueBytesMax)
-    return "its value has more than " + std::to_string(limits::kWideValueBytesMax) + " bytes";
+    return "the value exceeds " + std::to_string(limits::kWideValueBytesMax) + " bytes";
   return new_key_fault(key.key);
 }
 
@@ -140,7 +140,7 @@ void ClusterSide::grant_as_caller(const MovedLease& lease) {
     throw Stop{explain(reply)};
   } else if (reply.status != 200) {
     throw Stop{reply.status == 403 ? kNotAllowed : kError,
-               "a lease can't be copied: " + text_of(json_of(reply), "message")};
+               "could not copy a lease: " + text_of(json_of(reply), "message")};
   }
 }
 

@@ -34,7 +34,7 @@ Contents read_contents(Side& side, const std::string& prefix) {
   side.for_each_key(prefix, Side::Read::kContents, [&](MovedKey&& key) {
     const Content content(key);
     all.emplace_hint(all.end(), std::move(key.key), content);
-    progress.tell(all.size(), "read for the comparison");
+    progress.tell(all.size(), "read for comparison");
   });
   return all;
 }
@@ -49,8 +49,8 @@ bool is_candidate(const MovedKey& key) {
 
 std::string empty_source_text(const Side& source, const MoveOptions& options, size_t destination_keys) {
   return "the source has no keys" + std::string(options.prefix.empty() ? "" : " with this prefix") +
-         ", so --mirror refuses to delete the destination's " + counted(destination_keys, "key") +
-         "; check that you have named the right keys in " + source.name();
+         ", so --mirror will not delete the destination's " + counted(destination_keys, "key") +
+         "; check that you selected the correct keys in " + source.name();
 }
 
 }  // namespace patronus::ctl::etcd_move

@@ -62,11 +62,11 @@ class Copier {
   void copy_other_leases() {
     const std::optional<std::vector<uint64_t>> all = source_.leases();
     if (!all)
-      return print_warning("the leases in " + source_.name() +
-                           " can't be listed, so those without keys are left out");
+      return print_warning("cannot list the leases in " + source_.name() +
+                           "; skipping leases that have no keys");
     for (const uint64_t lease : *all) {
       copy_lease(lease);
-      progress_.tell(seen_.size(), "copied; leases follow");
+      progress_.tell(seen_.size(), "copied; now copying leases");
     }
     write_waiting();
   }
@@ -81,7 +81,8 @@ class Copier {
     const auto there = present.find(key.key);
     const bool is_unchanged = there != present.end() && there->second.is_copy_of(content);
     if (there != present.end() && !is_unchanged && !options_.replaces)
-      return add_difference(Difference::Kind::kExists, key.key, "it exists with another value or lease");
+      return add_difference(Difference::Kind::kExists, key.key,
+                            "already exists with a different value or lease");
     if (key.lease != 0 && !copy_lease(key.lease)) {
       ++report_.expired;
       return;
@@ -133,13 +134,13 @@ class Copier {
       progress_.tell(++count, "checked for changes");
       if (key.mod_revision > report_.revision)
         add_difference(Difference::Kind::kChanged, key.key,
-                       "it was written in " + source_.name() + " during the copy");
+                       "modified in " + source_.name() + " during the copy");
       seen_[key.key].is_still_there = true;
     });
     for (const auto& [key, seen] : seen_) {
       if (!seen.is_still_there && !seen.may_end)
         add_difference(Difference::Kind::kChanged, key,
-                       "it was deleted in " + source_.name() + " during the copy");
+                       "deleted from " + source_.name() + " during the copy");
     }
     return report_.differences.size() == earlier;
   }
@@ -147,13 +148,12 @@ class Copier {
   void judge_missing(const std::string& key, const Content& content) {
     const bool has_lease_ended = content.lease != 0 && !destination_.lease_seconds(content.lease);
     if (has_lease_ended && source_.lease_seconds(content.lease)) {
-      add_difference(
-          Difference::Kind::kChanged, key,
-          "its lease has ended in " + destination_.name() + ", but was renewed in " + source_.name());
+      add_difference(Difference::Kind::kChanged, key,
+                     "the lease expired in " + destination_.name() + " but was renewed in " + source_.name());
     } else if (has_lease_ended || content.expiry <= std::chrono::steady_clock::now()) {
       ++report_.expired;
     } else {
-      add_difference(Difference::Kind::kDiffers, key, "it is missing in " + destination_.name());
+      add_difference(Difference::Kind::kDiffers, key, "missing from " + destination_.name());
     }
   }
 
@@ -167,7 +167,7 @@ class Copier {
       } else if (there->second.is_copy_of(content)) {
         ++report_.verified;
       } else {
-        add_difference(Difference::Kind::kDiffers, key, "it differs in " + destination_.name());
+        add_difference(Difference::Kind::kDiffers, key, "differs in " + destination_.name());
       }
     }
     std::vector<std::string> extra;
@@ -195,11 +195,11 @@ class Copier {
         progress_.tell(report_.deleted += count, "deleted");
       }
     } else if (options_.mirrors && !extra.empty()) {
-      print_warning("--mirror has deleted nothing, because the source has changed during the copy");
+      print_warning("--mirror did not delete any keys because the source changed during the copy");
     }
     report_.others = extra.size();
     for (const std::string& key : extra)
-      add_difference(Difference::Kind::kExtra, key, "only " + destination_.name() + " has it");
+      add_difference(Difference::Kind::kExtra, key, "exists only in " + destination_.name());
   }
 
   Side& source_;

@@ -45,11 +45,10 @@ struct MoveArguments {
 RawConnection::Options read_endpoint(const MoveArguments& given, Duration timeout) {
   const Url url(ascii_lower(trimmed(std::string_view(given.endpoint).substr(0, given.endpoint.find(',')))));
   const bool has_files = !(given.tls.ca + given.tls.certificate).empty();
-  if (url.scheme == "http" && has_files)
-    throw Stop{kUsage, "certificates need an endpoint that begins with https://"};
+  if (url.scheme == "http" && has_files) throw Stop{kUsage, "TLS certificates require an https:// endpoint"};
   const std::optional<Address> address = url.bare_address(2379);
   if (!address || (!url.scheme.empty() && url.scheme != "http" && url.scheme != "https"))
-    throw Stop{kUsage, "ENDPOINT is an address such as 10.0.0.1:2379 or https://etcd1:2379"};
+    throw Stop{kUsage, "invalid ENDPOINT: expected an address such as 10.0.0.1:2379 or https://etcd1:2379"};
   return {"etcd at " + address->text(),
           address->text(),
           url.scheme == "https" || has_files,
@@ -78,7 +77,7 @@ std::string connected_clients(Cluster& cluster, const std::string& ns) {
     if (client.protocol == "etcd") hosts.insert(client.address.substr(0, client.address.rfind(':')));
   }
   return hosts.empty() ? ""
-                       : "the clients that are still connected to the cluster, from " +
+                       : "the clients still connected to the cluster from " +
                              shown(std::vector(hosts.begin(), hosts.end()));
 }
 
@@ -87,15 +86,15 @@ std::vector<std::string> clients_to_restart(const CopyReport& report, bool are_c
   std::vector<std::string> clients;
   if (!are_compacted) {
     clients.emplace_back(
-        "every client that watches keys or remembers a revision; it would miss changes without an error");
+        "all clients that watch keys or track revisions; otherwise they will silently miss changes");
     if (report.has_kubernetes)
       clients.emplace_back(
           "Kubernetes: first the API servers, then the controller managers, schedulers, kubelets and all "
           "other controllers");
   }
   if (report.candidates > 0) {
-    clients.push_back("clients that hold or wait for a lock or an election (" +
-                      counted(report.candidates, "key") + "); they recognize their key by its revision");
+    clients.push_back("clients that hold or are waiting for a lock, or take part in an election (" +
+                      counted(report.candidates, "key") + "); they identify their keys by revision");
   }
   return clients;
 }
@@ -106,24 +105,23 @@ void print_report(const CopyReport& report, const MoveOptions& options) {
   // An interrupted copy has compared only a part.
   const bool is_unknown = !report.is_finished && report.differences.empty();
   print_line("keys: " + std::to_string(report.copied) + " copied, " + std::to_string(report.unchanged) +
-             " there already, " + (options.mirrors ? std::to_string(report.deleted) + " deleted, " : "") +
-             std::to_string(report.expired) + " expired meanwhile, " + std::to_string(report.verified) +
+             " already present, " + (options.mirrors ? std::to_string(report.deleted) + " deleted, " : "") +
+             std::to_string(report.expired) + " expired during the copy, " + std::to_string(report.verified) +
              " verified; leases: " + std::to_string(report.leases) +
              "; differences: " + (is_unknown ? "unknown" : std::to_string(report.differences.size())));
 }
 
 void warn_of_unfinished_upgrade(const ClusterSide& ours, const CopyReport& report) {
   print_warning(
-      "the cluster's upgrade is not finished, so its revisions were not raised above etcd's; restart all "
-      "clients, or run "
-      "patronusctl upgrade finish and import again");
+      "the cluster upgrade is not complete, so its revisions were not raised above etcd's; restart all "
+      "clients, or run patronusctl upgrade finish and import again");
   if (report.leases > 0)
     print_warning(
         "until then, an application can renew the leases only if its token was in PATRONUS_TOKEN for this "
         "import");
   if (ours.foreign_leases() > 0) {
-    print_warning("another application uses the ids of " + counted(ours.foreign_leases(), "lease") +
-                  ", so this one can't renew them; after the upgrade, import again with --replace");
+    print_warning("another application uses the IDs of " + counted(ours.foreign_leases(), "lease") +
+                  ", so this application cannot renew them; after the upgrade, import again with --replace");
   }
 }
 
@@ -149,12 +147,12 @@ int copy_and_report(Cluster& cluster, const RawConnection::Options& address, con
   cluster.format() == Format::kJson ? print_line(contract::to_json(report))
                                     : print_report(report, given.options);
   flush_output();
-  if (stop) throw Stop{stop->code, "the copy is not finished; the same command continues with the rest"};
+  if (stop) throw Stop{stop->code, "the copy did not finish; run the same command again to resume"};
   if (imports) warn_if_open(cluster, {ns});
   if (imports && !ours.has_raised_revisions()) warn_of_unfinished_upgrade(ours, report);
   judge_differences(
       report.differences,
-      std::string(imports ? "etcd" : "the namespace") + " has changed during the copy; stop its clients",
+      std::string(imports ? "etcd" : "the namespace") + " changed during the copy; stop its clients",
       given.target.app || given.options.mirrors);
   return kOk;
 }
@@ -162,8 +160,8 @@ int copy_and_report(Cluster& cluster, const RawConnection::Options& address, con
 int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArguments& typed) {
   if (typed.follows) {
     throw Stop{kUsage,
-               "--follow is only for Redis; stop the etcd clients that write, and copy without it. --check "
-               "estimates how long that takes"};
+               "--follow is supported only for Redis; stop all etcd writers and copy without it. Use --check "
+               "to estimate how long the copy will take"};
   }
   MoveArguments given = typed;
   given.options.replaces = given.options.replaces || given.options.mirrors;
@@ -185,34 +183,31 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
 }  // namespace etcd_move
 
 void add_etcd_commands(const Verb& top) {
-  const Verb group = top.group("etcd", "Moves keys between a running etcd and the cluster.");
+  const Verb group = top.group("etcd", "Migrate keys between a running etcd and the cluster.");
   for (const bool imports : {true, false}) {
     auto& given = top.keep<etcd_move::MoveArguments>();
     given.target.imports = imports;
-    group.add(
-        imports ? "import" : "export",
-        std::string(imports ? "Copies the keys and leases of an etcd into the cluster"
-                            : "Copies the keys and leases of a namespace to an etcd") +
-            ", then compares both sides. Stop the clients that write first. Exit code 1 if something can't "
-            "be "
-            "copied, 6 if keys exist with other values or the source has changed. With --app, also 6 if the "
-            "destination has keys that the source lacks.",
-        {etcd_move::move_etcd_keys, given},
-        {{"ENDPOINT", given.endpoint, "the address of etcd: host:2379, or https://host:2379 for TLS"},
-         Option("--app", given.target.app, "the application whose etcd keys are copied").type_name("NAME"),
-         {"--namespace", given.target.ns, "instead of --app: the namespace in the cluster [etcd]"},
-         {"--prefix", given.options.prefix, "only the keys that begin with it, and their leases"},
-         {"--check", given.checks,
-          "changes nothing; reports what won't work, and how long the copy will take"},
-         {"--replace", given.options.replaces, "overwrites keys that exist at the destination"},
-         {"--mirror", given.options.mirrors,
-          "like --replace, and deletes keys that only the destination has"},
-         Option("--follow", given.follows).under(""),
-         {"--etcd-user", given.user, "NAME:PASSWORD; the password may also be in ETCDCTL_PASSWORD"},
-         {"--etcd-ca", given.tls.ca, "the CA file that verifies etcd's certificate [the system's CAs]"},
-         {"--etcd-cert", given.tls.certificate, "file of a client certificate, if etcd asks for one"},
-         Option("--etcd-key", given.tls.key, "file of the client certificate's private key")
-             .needs("--etcd-cert")});
+    group.add(imports ? "import" : "export",
+              std::string(imports ? "Copy keys and leases from an etcd server into the cluster"
+                                  : "Copy a namespace's keys and leases to an etcd server") +
+                  ", then compare both sides. Stop all writers first. Exits with code 1 if anything cannot "
+                  "be copied, or 6 if keys already exist with different values or the source changed. With "
+                  "--app, also exits with 6 if the destination has extra keys.",
+              {etcd_move::move_etcd_keys, given},
+              {{"ENDPOINT", given.endpoint, "etcd address: host:2379, or https://host:2379 for TLS"},
+               Option("--app", given.target.app, "copy this application's etcd keys").type_name("NAME"),
+               {"--namespace", given.target.ns, "cluster namespace to use instead of --app [etcd]"},
+               {"--prefix", given.options.prefix, "copy only keys with this prefix and their leases"},
+               {"--check", given.checks, "report problems and estimate the copy time without making changes"},
+               {"--replace", given.options.replaces, "overwrite keys that already exist at the destination"},
+               {"--mirror", given.options.mirrors,
+                "like --replace, but also delete keys that exist only at the destination"},
+               Option("--follow", given.follows).under(""),
+               {"--etcd-user", given.user, "NAME:PASSWORD; the password can also be set in ETCDCTL_PASSWORD"},
+               {"--etcd-ca", given.tls.ca, "CA file for verifying the etcd server certificate [system CAs]"},
+               {"--etcd-cert", given.tls.certificate, "client certificate file, if etcd requires one"},
+               Option("--etcd-key", given.tls.key, "private key file for the client certificate")
+                   .needs("--etcd-cert")});
   }
 }
 

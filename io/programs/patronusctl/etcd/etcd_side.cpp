@@ -24,7 +24,7 @@ constexpr std::string_view kTooManyOperations = "too many operations in txn requ
 
 grpc::Fields fields_of(std::string_view message) {
   std::optional<grpc::Fields> fields = grpc::Fields::parse(message, SIZE_MAX);
-  if (!fields) throw Stop{kError, "the answer is no message of etcd"};
+  if (!fields) throw Stop{kError, "the response is not a valid etcd message"};
   return std::move(*fields);
 }
 
@@ -66,11 +66,11 @@ std::variant<std::string, grpc::Status> EtcdSide::try_call(std::string_view meth
          connection_.send(client_.take_output())) {
       std::string bytes;
       connection_.receive(bytes);
-      if (!client_.feed(bytes)) throw Stop{kError, name_ + " doesn't speak gRPC"};
+      if (!client_.feed(bytes)) throw Stop{kError, name_ + " did not return a valid gRPC response"};
     }
   } catch (Stop& stop) {
     if (!has_answered_)
-      stop.message += has_tls_ ? "; check the port, and whether it needs --etcd-cert"
+      stop.message += has_tls_ ? "; check the port and whether the server requires --etcd-cert"
                                : "; check the port, and use https:// for TLS";
     throw;
   }
@@ -89,17 +89,17 @@ std::string EtcdSide::call(std::string_view method, const std::string& request) 
 }
 
 void EtcdSide::refuse(const grpc::Status& status) const {
-  const std::string said = name_ + " says: " + status.text;
+  const std::string said = name_ + " returned an error: " + status.text;
   if (status.text.ends_with("user name is empty"))
-    throw Stop{kNotAllowed, name_ + " needs a login; give --etcd-user NAME:PASSWORD"};
+    throw Stop{kNotAllowed, name_ + " requires authentication; use --etcd-user NAME:PASSWORD"};
   if (status.code == grpc::Code::kPermissionDenied)
     throw Stop{kNotAllowed,
-               said + "; log in as a user who has access to all keys, or name some with --prefix"};
+               said + "; log in as a user with access to all keys, or select a subset with --prefix"};
   if (status.text.find("authentication failed") != std::string::npos) throw Stop{kNotAllowed, said};
   if (status.text.ends_with("compacted"))
-    throw Stop{kConflict, said + "; stop its clients, and run this again"};
+    throw Stop{kConflict, said + "; stop the etcd clients and try again"};
   if (status.text.ends_with("database space exceeded"))
-    throw Stop{kError, said + "; raise its --quota-backend-bytes, then run etcdctl alarm disarm"};
+    throw Stop{kError, said + "; raise etcd's --quota-backend-bytes, then run etcdctl alarm disarm"};
   throw Stop{kError, said};
 }
 
@@ -132,7 +132,7 @@ void EtcdSide::for_each_key(const std::string& prefix, Read read, const Visit& v
     const std::vector<grpc::Fields> keys = items_of(page, 2);
     // Otherwise --mirror would delete the keys that the response lacks. The count includes later pages.
     if (revision == 0 || (page.integer(3) != 0 ? keys.empty() : keys.size() != page.integer(4)))
-      throw Stop{kError, name_ + " has sent an incomplete list of keys"};
+      throw Stop{kError, name_ + " returned an incomplete key list"};
     for (const grpc::Fields& key : keys)
       visit({std::string(key.bytes(1)), std::string(key.bytes(5)), key.integer(2), key.integer(3),
              key.integer(6)});
@@ -209,7 +209,7 @@ std::optional<WriteRefusal> EtcdSide::write(std::span<const MovedKey> keys) {
   if (status->text.ends_with("requested lease not found")) return WriteRefusal{true};
   if (status->text.ends_with("request is too large") ||
       status->text.find("larger than max") != std::string::npos)
-    return WriteRefusal{false, "it is too large for etcd; raise etcd's --max-request-bytes"};
+    return WriteRefusal{false, "too large for etcd; raise etcd's --max-request-bytes"};
   if (status->text.ends_with(kTooManyOperations)) return WriteRefusal{false, status->text};
   refuse(*status);
 }

@@ -39,17 +39,18 @@ int print_collection(Cluster& cluster, const Question& question, const HttpReply
   bool has_changed = false;
   for (contract::WholeKey page = whole;;) {
     if (!page.elements || !*page.elements || page.type != whole.type)
-      throw Stop{kConflict, "the " + whole.type + " has changed, and its earlier elements aren't kept"};
+      throw Stop{kConflict,
+                 "the " + whole.type + " has changed, and its previous elements are no longer available"};
     has_changed = has_changed || page.mod_revision != whole.mod_revision;
     for (contract::CollectionElement& element : **page.elements) elements.push_back(std::move(element));
     if (!page.cursor || !*page.cursor) break;
     Request<contract::WholeKey, contract::Nothing> next{question};
     page = *call(cluster, next.query("limit", "1000").query("cursor", **page.cursor));
   }
-  if (has_changed) print_warning("it has changed while it was read, so elements may be missing or repeated");
+  if (has_changed)
+    print_warning("the collection changed while it was being read, so elements may be missing or repeated");
   if (std::ranges::any_of(elements, [](const auto& one) { return one.truncated_from.has_value(); }))
-    print_warning(
-        "only the beginning of elements above 1.5 MiB is shown; a Redis client can read them whole");
+    print_warning("elements larger than 1.5 MiB are truncated; use a Redis client to read them in full");
   whole.elements = std::move(elements);
   whole.cursor.reset();
   cluster.format() == Format::kJson ? print_line(contract::to_json(whole))

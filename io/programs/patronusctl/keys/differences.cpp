@@ -37,8 +37,8 @@ void print_differences(const std::vector<Difference>& differences) {
   }
   for (const auto& [reason, count] : repeated)
     print_line(for_terminal(counted(count, "more key") + ": " + std::string(reason)));
-  if (others > 0) print_line(counted(others, "more key") + " with other reasons");
-  if (others > 0 || !repeated.empty()) print_line("-o json lists all differences");
+  if (others > 0) print_line(counted(others, "more key") + " with other differences");
+  if (others > 0 || !repeated.empty()) print_line("use -o json to list all differences");
 }
 
 void judge_differences(const std::vector<Difference>& differences, const std::string& if_changed,
@@ -49,11 +49,12 @@ void judge_differences(const std::vector<Difference>& differences, const std::st
   const size_t extra = count(Difference::Kind::kExtra);
   if (extra > 0) {
     print_warning("the destination has " + counted(extra, "key") +
-                  " that the source lacks, such as keys that were deleted since an earlier copy; --mirror "
-                  "deletes them");
+                  " not present in the source, possibly deleted there since an earlier copy; use --mirror to "
+                  "delete extra keys");
   }
-  if (count(Difference::Kind::kExists) > 0) print_error("existing keys were kept; --replace overwrites them");
-  if (count(Difference::Kind::kChanged) > 0) print_error(if_changed + ", then run this again with --replace");
+  if (count(Difference::Kind::kExists) > 0)
+    print_error("existing keys were kept; use --replace to overwrite them");
+  if (count(Difference::Kind::kChanged) > 0) print_error(if_changed + ", then try again with --replace");
   if (count(Difference::Kind::kNotCopied) + count(Difference::Kind::kDiffers) > 0)
     throw Stop{kError, "the copy is incomplete"};
   if (differences.size() > (refuses_extra ? 0 : extra)) throw Stop{kConflict};

@@ -16,8 +16,8 @@ void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
     const auto page = attempt(cluster, request.query("cursor", cursor));
     if (page.status == 410) {
       throw Stop{kConflict,
-                 "the keys changed faster than the namespace's history reaches; give it a longer one with "
-                 "patronusctl namespace set, or pause its writers"};
+                 "the namespace history is too short for the current write rate; increase it with "
+                 "patronusctl namespace set, or pause writes"};
     }
     if (page.status != 200) throw Stop{explain(page)};
     for (const contract::KeyItem& item : page->items) take(item);

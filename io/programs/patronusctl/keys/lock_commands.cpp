@@ -200,7 +200,7 @@ int run_locked(const Connection& connection, const HeldLock& lock, const LockGiv
   const milliseconds limit = milliseconds(ttl) * 9 / 10;
   constexpr int kLost = W_EXITCODE(kConflict, 0);
   if (LockClock::now() >= lock.since + patience) {
-    print_error("the lock " + g.name + " was got too late to rely on it; the command is not run");
+    print_error("lock " + g.name + " was acquired too close to its expiry; the command was not run");
     return kLost;
   }
   LockedProcess process(g.command, front);
@@ -221,8 +221,8 @@ int run_locked(const Connection& connection, const HeldLock& lock, const LockGiv
   }
   // In a thread, since nobody may be reading standard error.
   std::thread notice([&] {
-    print_error("the lock " + g.name + (keeper.is_lost() ? " was lost" : " can't be renewed") +
-                "; ending the command");
+    print_error("lock " + g.name + (keeper.is_lost() ? " was lost" : " could not be renewed") +
+                "; terminating the command");
   });
   const auto left = std::chrono::floor<milliseconds>(keeper.renewed() + limit - LockClock::now());
   (void)process.wait(std::clamp(left, milliseconds(0), limit - patience));
@@ -239,15 +239,15 @@ void give_up(const Connection& connection, const HeldLock& lock, const LockGiven
   latest.end_by(std::chrono::steady_clock::now() + kReleaseMax);
   const HttpReply reply = end_lease(latest, lock.lease);
   if (reply.status != 204 && reply.status != 404)
-    print_warning("the lock " + g.name + " could not be released; it is free when its lease ends, within " +
-                  g.ttl);
+    print_warning("could not release lock " + g.name +
+                  "; it will be released when its lease expires, within " + g.ttl);
 }
 
 Duration duration_of(const std::string& option, const std::string& text, Duration min) {
   const std::optional<Duration> duration = parse_duration(text);
   if (duration && *duration >= min) return *duration;
-  throw Stop{kUsage, option + " '" + text + "' is no time of at least " + format_duration(min) +
-                         ", such as 30s or 10m"};
+  throw Stop{kUsage, "invalid " + option + " '" + text + "': expected a duration of at least " +
+                         format_duration(min) + ", such as 30s or 10m"};
 }
 
 int run_with_lock(Cluster& cluster, const Connection& connection, const LockGiven& g) {
@@ -272,7 +272,7 @@ int run_with_lock(Cluster& cluster, const Connection& connection, const LockGive
 
 int release_lock(Cluster& cluster, const LockGiven& g) {
   call(cluster, to_lock(contract::kReleaseLock, g.name).query("fencing_token", g.token));
-  return print_done(cluster, "released", g.name + " is released");
+  return print_done(cluster, "released", "released lock " + g.name);
 }
 
 int list_locks(Cluster& cluster, const LockGiven& g) {
@@ -287,24 +287,24 @@ int list_locks(Cluster& cluster, const LockGiven& g) {
 
 void add_lock_commands(const Verb& top) {
   auto& given = top.keep<LockGiven>();
-  const Verb lock = top.group("lock", "Locks: only one client at a time can hold each.");
-  const Option name("NAME", given.name, "the lock's name, or NAMESPACE/NAME [namespace: locks]");
-  lock.add(
-      "run",
-      "Runs a command while it holds a lock, so that it runs on one machine only. Returns the command's exit "
-      "code. If the lock is lost, it ends the command and returns 6.",
-      {run_with_lock, given},
-      {name,
-       {"COMMAND", given.command, "the program and its arguments, after --"},
-       Option("--ttl", given.ttl, "how long the lock stays held if this machine fails; at least 5s")
-           .with_default(),
-       {"--wait", given.wait,
-        "how long to wait while another client holds the lock; 0: fail at once [no limit]"}});
-  lock.add("list", "The locks of a namespace that are held, and how many clients wait.", {list_locks, given},
-           {Option("NAMESPACE", given.ns, "where the locks are [locks]").required(false)});
+  const Verb lock = top.group("lock", "Manage distributed locks, which only one client can hold at a time.");
+  const Option name("NAME", given.name, "lock name, or NAMESPACE/NAME [namespace: locks]");
+  lock.add("run",
+           "Run a command while holding a lock, so that it runs on only one machine at a time. Returns the "
+           "command's exit code. If the lock is lost, terminates the command and exits with code 6.",
+           {run_with_lock, given},
+           {name,
+            {"COMMAND", given.command, "the program and its arguments, after --"},
+            Option("--ttl", given.ttl, "how long the lock remains held if this machine fails; at least 5s")
+                .with_default(),
+            {"--wait", given.wait,
+             "how long to wait while another client holds the lock; 0 fails immediately [no limit]"}});
+  lock.add("list", "List the locks held in a namespace and the number of waiting clients.",
+           {list_locks, given},
+           {Option("NAMESPACE", given.ns, "namespace containing the locks [locks]").required(false)});
   lock.add(
       "release",
-      "Takes a lock away from its holder. From then on, the holder's writes that name the lock are refused.",
+      "Forcibly release a lock. Further writes that the previous holder makes under this lock are rejected.",
       {release_lock, given}, {name, {"TOKEN", given.token, "the lock's fencing token, from lock list"}});
 }
 

@@ -28,9 +28,9 @@ struct NamespaceGiven {
 };
 
 std::string quota_text(const contract::Namespace& space) {
-  if (space.shares_quota) return "that of the application " + space.application;
+  if (space.shares_quota) return "shared with application " + space.application;
   return shown_size(space.settings.quota_bytes,
-                    space.settings.eviction == Eviction::kNone ? "none" : "half of the cluster's");
+                    space.settings.eviction == Eviction::kNone ? "none" : "half of the cluster quota");
 }
 
 std::string keys_text(uint64_t number) { return shown(number) + (number == 1 ? " key" : " keys"); }
@@ -64,7 +64,7 @@ void add_grant_rows(Cluster& cluster, const std::vector<contract::Grant>& grants
   for (const contract::Grant& grant : grants) {
     const std::string id = grant.user + grant.token;
     const std::string name = names.contains(id) ? names[id] + " (" + id + ")" : grant.group + id;
-    rows.emplace_back("may " + grant.access, grantee_of(grant, name));
+    rows.emplace_back(grant.access + " access", grantee_of(grant, name));
   }
 }
 
@@ -84,14 +84,15 @@ int show_namespace(Cluster& cluster, const NamespaceGiven& given) {
   add_field_rows(rows, contract::table_of<contract::Namespace>(), json_of(space));
   if (space->grants) add_grant_rows(cluster, *space->grants, rows);
   for (const contract::Token& token : tokens_that_name(cluster, given.name))
-    rows.emplace_back("named by", "token " + token.name + " (" + token.id + "), " + token.role);
+    rows.emplace_back("assigned to", "token " + token.name + " (" + token.id + "), " + token.role);
   return tell_rows(cluster, space, rows);
 }
 
 int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
   const picojson::object fields = given.fields.given();
   if (fields.empty() && given.preset.empty() && !given.is_public)
-    throw Stop{kUsage, "say what to set: --private, --public, --quota, --history, --eviction or --preset"};
+    throw Stop{kUsage,
+               "specify at least one of --private, --public, --quota, --history, --eviction or --preset"};
   const auto change = [&](contract::Namespace& space) {
     const contract::Namespace before = space;
     if (!given.preset.empty()) {
@@ -116,12 +117,14 @@ int set_namespaces(Cluster& cluster, const NamespaceGiven& given) {
 
 // Gives the grantee this access, or removes its grant if that is empty.
 void change_grant(const contract::Grant& grant, const std::string& grantee, contract::Namespace& space) {
-  if (!space.grants) throw Stop{kNotAllowed, "only administrators may change grants"};
+  if (!space.grants) throw Stop{kNotAllowed, "only administrators can change grants"};
   auto at = std::ranges::find_if(*space.grants, [&](const contract::Grant& one) {
     return one.group == grant.group && one.user == grant.user && one.token == grant.token;
   });
   if (at == space.grants->end() && grant.access.empty())
-    throw Stop{kError, grantee + " has no grant in this namespace; patronusctl namespace show lists them"};
+    throw Stop{
+        kError,
+        grantee + " has no grant in this namespace; to list the grants, run patronusctl namespace show"};
   if (at != space.grants->end()) at = space.grants->erase(at);
   if (!grant.access.empty()) space.grants->insert(at, grant);
 }
@@ -129,29 +132,29 @@ void change_grant(const contract::Grant& grant, const std::string& grantee, cont
 int update_grant(Cluster& cluster, const NamespaceGiven& given) {
   contract::Grant grant = given.grant;
   const std::string typed = grant.group + grant.user + grant.token;
-  if (typed.empty()) throw Stop{kUsage, "say whom it concerns: --group, --user or --token"};
+  if (typed.empty()) throw Stop{kUsage, "specify a grantee with --group, --user or --token"};
   const std::string grantee = grantee_of(grant, typed);
   if (!grant.user.empty()) grant.user = user_id(cluster, typed);
   if (!grant.token.empty()) grant.token = token_id(cluster, typed);
   if (!grant.token.empty() && grant.access != "write") {
     for (const contract::Token& token : tokens_that_name(cluster, given.name)) {
       if (token.id == grant.token)
-        print_warning(grantee + " names this namespace, and keeps the rights of its role " + token.role +
-                      " there");
+        print_warning(grantee + " is scoped to this namespace, so it keeps the permissions of its " +
+                      token.role + " role");
     }
   }
   const auto space = update(cluster, to(contract::kPutNamespace, given.name),
                             [&](contract::Namespace& one) { change_grant(grant, grantee, one); });
-  const char* may = grant.access == "read" ? " may read" : " may read and write";
+  const char* may = grant.access == "read" ? " now has read access to" : " now has read and write access to";
   tell(cluster, space,
-       grantee + (grant.access.empty() ? " has no grant in" : may) + " the namespace " + given.name);
+       grantee + (grant.access.empty() ? " no longer has a grant on" : may) + " namespace " + given.name);
   if (cluster.format() == Format::kJson) return kOk;
   flush_output();
   if (!space->settings.is_private)
-    print_warning("the namespace is not private, so all viewers and operators may read it too");
+    print_warning("the namespace is not private, so all viewers and operators can also read it");
   if (!grant.access.empty() && !grant.group.empty() &&
       cluster.ask(to(contract::kGetGroup, typed)).status == 404)
-    print_warning("there is no such group yet; patronusctl group add " + typed + " USER creates it");
+    print_warning("the group does not exist yet; create it with patronusctl group add " + typed + " USER");
   return kOk;
 }
 
@@ -165,10 +168,9 @@ int revoke_access(Cluster& cluster, const NamespaceGiven& given) {
 void confirm_deletion(Cluster& cluster, const NamespaceGiven& given, bool with_settings) {
   const auto space = call(cluster, to(contract::kGetNamespace, given.name));
   std::string step = "delete " + keys_text(space->usage.keys) +
-                     (with_settings ? " and all settings and grants" : "") + " of the namespace " +
-                     given.name;
+                     (with_settings ? " and all settings and grants" : "") + " from namespace " + given.name;
   if (with_settings && space->settings.is_private && space->application.empty())
-    step += ", so that all viewers can read what is written there afterwards";
+    step += ", making any keys written there later readable by all viewers";
   if (given.dry_run) throw Stop{print_plan(cluster, step)};
   if (!may_go_on(cluster, step)) throw Stop{kUsage};
 }
@@ -176,53 +178,55 @@ void confirm_deletion(Cluster& cluster, const NamespaceGiven& given, bool with_s
 int clear_namespace(Cluster& cluster, const NamespaceGiven& given) {
   confirm_deletion(cluster, given, false);
   const auto done = call(cluster, to(contract::kClearNamespace, given.name).once());
-  return tell(cluster, done, keys_text(done->deleted) + " deleted at revision " + shown(done->revision));
+  return tell(cluster, done,
+              "deleted " + keys_text(done->deleted) + " (revision " + shown(done->revision) + ")");
 }
 
 int remove_namespace(Cluster& cluster, const NamespaceGiven& given) {
   confirm_deletion(cluster, given, true);
   call(cluster, to(contract::kDeleteNamespace, given.name).once());
-  return print_done(cluster, "deleted",
-                    "the keys, settings and grants of the namespace " + given.name + " are deleted");
+  return print_done(cluster, "deleted", "deleted all keys, settings and grants in namespace " + given.name);
 }
 
 }  // namespace
 
 void add_namespace_commands(const Verb& top) {
   auto& given = top.keep<NamespaceGiven>();
-  const Verb space = top.group("namespace", "Namespaces: who may use them, and their quotas.");
+  const Verb space = top.group("namespace", "Manage namespace access and quotas.");
   const Option name("NAMESPACE", given.name);
-  const Option dry_run("--dry-run", given.dry_run, "says what would be deleted");
+  const Option dry_run("--dry-run", given.dry_run, "show what would be deleted");
   const Options grantee{
       name,
-      {"--group", given.grant.group, "a group's name"},
-      Option("--user", given.grant.user, "a user's email address or id").excludes("--group"),
+      {"--group", given.grant.group, "group name"},
+      Option("--user", given.grant.user, "user's email address or ID").excludes("--group"),
       Option("--token", given.grant.token,
-             "a token's name or id; your own token goes before the word namespace")
+             "token name or ID; to authenticate with your own token, put --token before the word namespace")
           .excludes("--group --user")};
 
-  space.add("list", "The namespaces that have keys or settings, and that you may read.", list_namespaces);
-  space.add("show", "The settings and usage of a namespace; for administrators also its grants.",
+  space.add("list", "List the namespaces you can read that have keys or settings.", list_namespaces);
+  space.add("show", "Show a namespace's settings and usage. Administrators also see its grants.",
             {show_namespace, given}, {name});
-  const Verb set = space.add("set", "Changes the settings that are given, and keeps the others.",
+  const Verb set = space.add("set", "Update the specified settings and leave the rest unchanged.",
                              {set_namespaces, given}, {{"NAMESPACE", given.names, "one or more namespaces"}});
   given.fields.add_to(set, contract::table_of<contract::Namespace>());
-  set.with({Option("--public", given.is_public, "not private: viewers may read it, and operators write it")
-                .excludes("--private"),
-            Option("--preset", given.preset,
-                   "kubernetes: private, no eviction, and a history of 256MiB for the five minutes that the "
-                   "API server keeps; other options override it")
-                .one_of("kubernetes")});
+  set.with(
+      {Option("--public", given.is_public, "make the namespace readable by viewers and writable by operators")
+           .excludes("--private"),
+       Option("--preset", given.preset,
+              "kubernetes: private, no eviction, and 256MiB of history to cover the five minutes that the "
+              "API server retains; other options override it")
+           .one_of("kubernetes")});
   space
-      .add("grant", "Lets a group, user or token use a namespace, whatever its role.", {update_grant, given},
-           grantee)
-      .with({Option("--access", given.grant.access, "read, or write, which includes read")
+      .add("grant", "Grant a group, user or token access to a namespace, regardless of role.",
+           {update_grant, given}, grantee)
+      .with({Option("--access", given.grant.access, "access level; write includes read")
                  .one_of("read write")
                  .with_default()});
-  space.add("revoke", "Revokes a grant.", {revoke_access, given}, grantee);
-  space.add("clear", "Deletes all keys of a namespace at once. Its settings and locks stay.",
+  space.add("revoke", "Revoke a grant.", {revoke_access, given}, grantee);
+  space.add("clear", "Delete all keys in a namespace at once, keeping its settings and locks.",
             {clear_namespace, given}, {name, dry_run});
-  space.add("remove", "Deletes the keys, settings and grants of a namespace. It is not private afterwards.",
+  space.add("remove",
+            "Delete a namespace's keys, settings and grants. The namespace will no longer be private.",
             {remove_namespace, given}, {name, dry_run});
 }
 

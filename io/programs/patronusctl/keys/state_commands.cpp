@@ -59,7 +59,7 @@ std::string shown_collection(const contract::KeyContent& item) {
 
 std::string shown_value(const contract::KeyContent& item) {
   if (!item.type.empty()) return "(" + shown_collection(item) + ")";
-  return item.value.text.value_or("(not text; -o json has it in base64)");
+  return item.value.text.value_or("(binary data; use -o json for base64)");
 }
 
 int get_key(Cluster& cluster, const KeyGiven& g) {
@@ -79,29 +79,30 @@ std::string read_value(const KeyGiven& g) {
 
 int put_key(Cluster& cluster, const KeyGiven& g) {
   if (!g.value && g.file.empty())
-    throw Stop{kUsage, "state put takes a VALUE or --file; an empty value is ''"};
+    throw Stop{kUsage, "state put requires a VALUE or --file; use '' for an empty value"};
   auto request = with_conditions(g, to_key(contract::kPutKey, g));
   if (!g.ttl.empty()) {
     const std::optional<Duration> ttl = parse_duration(g.ttl);
     if (!ttl || *ttl < std::chrono::seconds(1))
-      throw Stop{kUsage, "--ttl '" + g.ttl + "' is no time of at least a second, such as 30s or 10m"};
+      throw Stop{kUsage,
+                 "invalid --ttl '" + g.ttl + "': expected a duration of 1s or more, such as 30s or 10m"};
     request.query("ttl_seconds", shown(std::chrono::ceil<std::chrono::seconds>(*ttl).count()));
   }
   request.body = read_value(g);
   request.content_type = g.content_type;
   const auto written = call(cluster, request);
   return tell(cluster, written,
-              g.key + (written.status == 201 ? " made" : " replaced") + " at revision " +
-                  shown(written->mod_revision));
+              (written.status == 201 ? "created " : "updated ") + g.key + " (revision " +
+                  shown(written->mod_revision) + ")");
 }
 
 int delete_key(Cluster& cluster, const KeyGiven& g) {
   if (g.dry_run) {
     const auto there = call(cluster, to_key(contract::kGetKey, g).query("meta", "1"));
-    return print_plan(cluster, "delete " + g.key + " of revision " + shown(there->mod_revision));
+    return print_plan(cluster, "delete " + g.key + " (revision " + shown(there->mod_revision) + ")");
   }
   call(cluster, with_conditions(g, to_key(contract::kDeleteKey, g)));
-  return print_done(cluster, "deleted", g.key + " deleted");
+  return print_done(cluster, "deleted", "deleted " + g.key);
 }
 
 int list_keys(Cluster& cluster, const KeyGiven& g) {
@@ -123,7 +124,7 @@ std::string outcome_of(const contract::BatchResult& result) {
 }
 
 int run_batch(Cluster& cluster, const KeyGiven& g) {
-  if (!g.value && g.file.empty()) throw Stop{kUsage, "state batch takes a BATCH or --file"};
+  if (!g.value && g.file.empty()) throw Stop{kUsage, "state batch requires a BATCH or --file"};
   auto request = to(contract::kRunBatch, g.ns).once();
   request.body = plain_text(read_value(g));
   const auto batch = call(cluster, request);
@@ -131,8 +132,9 @@ int run_batch(Cluster& cluster, const KeyGiven& g) {
   for (const contract::BatchResult& result : batch->results)
     rows.push_back({result.op, result.key.shown(), outcome_of(result)});
   if (cluster.format() == Format::kTable) print_table({"OPERATION", "KEY", "RESULT"}, rows);
-  const std::string done = batch->succeeded ? "done" : "a comparison does not hold, so \"else\" was done";
-  return tell(cluster, batch, done + " at revision " + shown(batch->revision));
+  const std::string done =
+      batch->succeeded ? "applied the batch" : "a comparison failed; applied the \"else\" branch";
+  return tell(cluster, batch, done + " (revision " + shown(batch->revision) + ")");
 }
 
 void print_event(Format format, uint64_t revision, const WatchEvent& event) {
@@ -179,47 +181,46 @@ int watch_keys(Cluster& cluster, const KeyGiven& g) {
 
 void add_state_commands(const Verb& top) {
   auto& given = top.keep<KeyGiven>();
-  const Verb state = top.group("state", "Keys and their values.");
+  const Verb state = top.group("state", "Read, write and watch keys.");
   const Option ns("NAMESPACE", given.ns);
   const Option key("KEY", given.key);
   const Option stale(
       "--stale", given.stale,
-      "read the responding node's own copy, which may be out of date; works without a majority");
+      "read the responding node's local copy, which may be out of date; works without a quorum");
   const Option age("--max-staleness", given.max_staleness,
-                   "like --stale, but at most this much out of date: 2s, 500ms");
-  const Option file("--file", given.file, "read it from this file; - for standard input");
-  const Option match("--if-match", given.if_match, "only if the key's revision is still this one");
-  const Option prefix("--prefix", given.prefix, "only keys that begin with this prefix");
+                   "like --stale, but with a maximum staleness, such as 2s or 500ms");
+  const Option file("--file", given.file, "read the input from this file; - for standard input");
+  const Option match("--if-match", given.if_match, "proceed only if the key is still at this revision");
+  const Option prefix("--prefix", given.prefix, "filter by key prefix");
 
   state.add("get",
-            "Prints a value as it is, or the elements of a collection; with -o json its revisions too.",
+            "Print a raw value or the elements of a collection. With -o json, also print its revisions.",
             {get_key, given},
-            {ns, key, stale, age, {"--revision", given.revision, "the value as it was at this revision"}});
+            {ns, key, stale, age, {"--revision", given.revision, "read the value as of this revision"}});
   state.add(
-      "put", "Writes a value.", {put_key, given},
-      {ns, key, Option("VALUE", given.value, "the value itself").required(false), file.excludes("VALUE"),
-       Option("--type", given.content_type, "its content type").with_default(), match,
-       Option("--new", given.is_new, "only if the key does not exist").excludes("--if-match"),
-       Option("--ttl", given.ttl, "deletes the key after this time, unless it is written again: 30s, 10m")});
-  state.add("delete", "Deletes a key.", {delete_key, given},
-            {ns, key, match, {"--dry-run", given.dry_run, "says what would be deleted"}});
+      "put", "Write a value.", {put_key, given},
+      {ns, key, Option("VALUE", given.value, "the value to write").required(false), file.excludes("VALUE"),
+       Option("--type", given.content_type, "content type of the value").with_default(), match,
+       Option("--new", given.is_new, "write only if the key does not exist").excludes("--if-match"),
+       Option("--ttl", given.ttl,
+              "expire the key after this duration unless it is rewritten, such as 30s or 10m")});
+  state.add("delete", "Delete a key.", {delete_key, given},
+            {ns, key, match, {"--dry-run", given.dry_run, "show what would be deleted"}});
   state.add("batch",
-            "Compares keys, then does all operations or none. "
-            "Exit code 6 if a comparison does not hold and there is no \"else\".\n\n"
+            "Compare keys, then apply all operations atomically. "
+            "Exits with code 6 if a comparison fails and there is no \"else\".\n\n"
             "  {\"compare\": [{\"key\": \"a\", \"target\": \"exists\",\n"
             "                \"op\": \"=\", \"value\": false}],\n"
             "   \"then\": [{\"op\": \"put\", \"key\": \"a\",\n"
             "             \"value\": \"1\"}]}",
             {run_batch, given},
-            {ns, Option("BATCH", given.value, "the batch as JSON, such as above").required(false),
+            {ns, Option("BATCH", given.value, "the batch as JSON, as in the example above").required(false),
              file.excludes("BATCH")});
-  state.add(
-      "list", "The keys of a namespace, in order.", {list_keys, given},
-      {ns, prefix, stale, age, {"--revision", given.revision, "the keys as they were at this revision"}});
-  state.add("watch", "Prints each change of a namespace's keys until it is interrupted.", {watch_keys, given},
+  state.add("list", "List the keys in a namespace in sorted order.", {list_keys, given},
+            {ns, prefix, stale, age, {"--revision", given.revision, "list the keys as of this revision"}});
+  state.add("watch", "Print changes to the keys in a namespace until interrupted.", {watch_keys, given},
             {ns, prefix,
-             Option("--from-revision", given.from_revision,
-                    "the first revision to print; otherwise the next change")});
+             Option("--from-revision", given.from_revision, "first revision to print [the next change]")});
 }
 
 }  // namespace patronus::ctl

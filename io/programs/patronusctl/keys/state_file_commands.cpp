@@ -21,6 +21,7 @@
 #include "io/base/json/writer.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/client/verbs.h"
@@ -77,21 +78,20 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
     if (item.seconds_left() != 0) out.field("ttl_seconds", item.seconds_left());
     out.finish();
   });
-  if (leased > 0)
-    print_warning("keys that are left out, since they end with a lease: " + std::to_string(leased));
+  if (leased > 0) print_warning("skipped " + counted(leased, "leased key"));
   if (collections > 0) {
-    print_warning("keys that are left out, since they are Redis collections: " + std::to_string(collections) +
-                  "; a snapshot has them, and patronusctl redis export copies them");
+    print_warning("skipped " + counted(collections, "Redis collection") +
+                  "; to include such keys, use a snapshot or patronusctl redis export");
   }
   if (long_strings > 0) {
-    print_warning(
-        "Redis strings that are left out, since they have more than 1.5 MiB or changed meanwhile: " +
-        std::to_string(long_strings) + "; a snapshot has them, and patronusctl redis export copies them");
+    print_warning("skipped " + counted(long_strings, "Redis string") +
+                  " that exceeded 1.5 MiB or changed during the export; to include such keys, use a snapshot "
+                  "or patronusctl redis export");
   }
   if (std::error_code ignored;
       count == 0 && std::filesystem::is_regular_file(given.file, ignored) &&
-      !may_go_on(cluster, "replace " + given.file + " by an empty export, since the namespace " + given.ns +
-                              " has no keys for it"))
+      !may_go_on(cluster, "replace " + given.file + " with an empty export, because namespace " + given.ns +
+                              " has no exportable keys"))
     return kUsage;
   const std::string text =
       R"({"namespace":")" + given.ns + R"(","revision":)" + revision + R"(,"items":[)" + items + "\n]}\n";
@@ -100,7 +100,7 @@ int export_keys(Cluster& cluster, const StateFileGiven& given) {
   } else {
     or_stop(write_file(given.file, text, kPrivate, IfThere::kReplace));
     print_done(cluster, "exported",
-               "wrote " + given.file + "; keys: " + std::to_string(count) + ", at revision " + revision);
+               "exported " + counted(count, "key") + " to " + given.file + " (revision " + revision + ")");
   }
   return kOk;
 }
@@ -111,7 +111,8 @@ std::string bytes_in(json::Fields& in, const std::string& name, size_t bytes_max
   std::optional<std::string> bytes =
       json::base64_decode(in.required_string(name + "_base64", {.bytes_max = 2 * bytes_max}));
   if (!bytes || bytes->size() > bytes_max)
-    in.error(name + "_base64", "must be base64 of at most " + std::to_string(bytes_max) + " bytes");
+    in.error(name + "_base64",
+             "must be valid base64 that decodes to at most " + std::to_string(bytes_max) + " bytes");
   return std::move(bytes).value_or("");
 }
 
@@ -132,8 +133,8 @@ FileKeys keys_of_file(const std::string& path) {
   const std::string text = content_of(read_input(path, limits::kStateFileBytesMax));
   const auto parsed = json::parse(plain_text(text), {.bytes_max = SIZE_MAX, .members_max = SIZE_MAX});
   if (const auto* error = std::get_if<json::Error>(&parsed))
-    throw Stop{kError, path + " is no whole JSON file: " + error->reason + " at byte " +
-                           std::to_string(error->offset)};
+    throw Stop{kError,
+               path + " is not valid JSON: " + error->reason + " at byte " + std::to_string(error->offset)};
   FileKeys keys;
   json::Fields in(std::get<picojson::value>(parsed));
   for (const char* ignored : {"namespace", "revision"}) (void)in.optional_value(ignored);
@@ -143,13 +144,13 @@ FileKeys keys_of_file(const std::string& path) {
     if (in.errors().size() > known) return;
     if (const auto fault = new_key_fault(name)) item.error("key", *fault);
     if (!http::parse_media_type(key.content_type))
-      item.error("content_type", "is no media type such as text/plain");
-    if (!keys.emplace(name, std::move(key)).second) item.error("key", "is there twice");
+      item.error("content_type", "must be a media type such as text/plain");
+    if (!keys.emplace(name, std::move(key)).second) item.error("key", "is a duplicate");
   });
   if (in.finish()) return keys;
   for (size_t i = 0; i < std::min(in.errors().size(), kErrorsShown); ++i)
     print_error(in.errors()[i].field + " " + in.errors()[i].reason);
-  throw Stop{kError, "nothing was imported; errors in the file: " + std::to_string(in.errors().size())};
+  throw Stop{kError, "nothing was imported; the file contains " + counted(in.errors().size(), "error")};
 }
 
 // Writes as many keys from `next` on as fit into one batch.
@@ -174,7 +175,7 @@ void write_keys(Cluster& cluster, const std::string& ns, const FileKeys& keys) {
     const HttpReply reply = cluster.ask(to(contract::kRunBatch, ns).with(batch).repeatable());
     if (reply.status != 200)
       throw Stop{explain(reply), shown(written) + " of " + shown(keys.size()) +
-                                     " keys were written; the same command continues with the rest"};
+                                     " keys were written; run the same command again to resume"};
     progress.tell(written += batch.then.size(), "written");
   }
 }
@@ -195,8 +196,7 @@ int import_keys(Cluster& cluster, const StateFileGiven& given) {
     if (!is_equal) ++changed;
   });
   if (!given.dry_run && changed > 0 &&
-      !may_go_on(cluster,
-                 "replace " + std::to_string(changed) + " of the values in the namespace " + given.ns))
+      !may_go_on(cluster, "overwrite " + counted(changed, "value") + " in namespace " + given.ns))
     return kUsage;
   if (!given.dry_run) write_keys(cluster, given.ns, keys);
   std::string text;
@@ -218,16 +218,17 @@ void add_state_file_commands(const Verb& top) {
   auto& given = top.keep<StateFileGiven>();
   const Verb state = top.group("state");
   state.add("export",
-            "Writes the keys of a namespace to a JSON file, as they were at one revision. Keys with a lease, "
-            "Redis collections and strings above 1.5 MiB are left out.",
-            {export_keys, given}, {{"NAMESPACE", given.ns}, {"FILE", given.file, "- for standard output"}});
+            "Export the keys in a namespace to a JSON file, as of a single revision. Leased keys, Redis "
+            "collections and strings larger than 1.5 MiB are skipped.",
+            {export_keys, given},
+            {{"NAMESPACE", given.ns}, {"FILE", given.file, "output file; - for standard output"}});
   state.add("import",
-            "Writes the keys of such a file to a namespace. Equal keys and other keys stay. "
-            "The whole file is checked first, and then written in batches.",
+            "Import keys from an exported file into a namespace. Identical keys and keys not in the file are "
+            "left unchanged. The whole file is validated first, then written in batches.",
             {import_keys, given},
             {{"NAMESPACE", given.ns},
-             {"FILE", given.file, "- for standard input"},
-             {"--dry-run", given.dry_run, "says how many keys would change"}});
+             {"FILE", given.file, "input file; - for standard input"},
+             {"--dry-run", given.dry_run, "show how many keys would change"}});
 }
 
 }  // namespace patronus::ctl

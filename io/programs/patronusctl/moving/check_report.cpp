@@ -23,11 +23,11 @@ int print_check(const CheckReport& report, Format format) {
     constexpr std::array<const char*, 3> kLabels{"ok       ", "warning  ", "problem  "};
     for (const CheckFinding& finding : report.findings)
       print_line(kLabels.at(static_cast<size_t>(finding.level)) + for_terminal(finding.message));
-    print_line(kLabels.front() + counted(report.keys, "key") + " with " + rounded_size(report.bytes) +
+    print_line(kLabels.front() + counted(report.keys, "key") + " totalling " + rounded_size(report.bytes) +
                "; the copy will take about " +
                spell_duration(std::chrono::seconds(std::max<uint64_t>(report.estimated_seconds, 1))));
     flush_output();
-    print_error("the check found " + counted(problems, "problem") + ", and changed nothing");
+    print_error("the check found " + counted(problems, "problem") + "; no changes were made");
   }
   return problems > 0 ? kError : kOk;
 }

@@ -24,7 +24,7 @@ struct QuotaUse {
 void judge_quota(const std::string& owner, const QuotaUse& quota, CheckReport& report) {
   const uint64_t free_bytes = quota.limit_bytes - std::min(quota.limit_bytes, quota.used_bytes);
   const uint64_t total_bytes = quota.used_bytes + quota.added_bytes;
-  const std::string facts = "the import adds " + rounded_size(quota.added_bytes) + ", and the quota of " +
+  const std::string facts = "the import adds " + rounded_size(quota.added_bytes) + ", and the quota for " +
                             owner + " has " + rounded_size(free_bytes) + " free";
   // Half as much again leaves space for growth.
   const std::string remedy = "; raise it with patronusctl " + quota.raising_command + " " +
@@ -32,7 +32,7 @@ void judge_quota(const std::string& owner, const QuotaUse& quota, CheckReport& r
   if (quota.added_bytes > free_bytes) {
     report.problem("quota", facts + (quota.evicts ? ", so keys would be evicted" : "") + remedy);
   } else if (total_bytes > quota.limit_bytes - quota.limit_bytes / 10) {
-    report.warning("quota", facts + ", so less than a tenth will be left" + remedy);
+    report.warning("quota", facts + ", so less than 10% will remain" + remedy);
   } else {
     report.ok("quota", facts);
   }
@@ -42,7 +42,7 @@ void judge_quota(const std::string& owner, const QuotaUse& quota, CheckReport& r
 
 void check_quotas(Cluster& cluster, MovedProtocol protocol, const AddedBytes& added, CheckReport& report) {
   const auto unknown = [&](const std::string& owner) {
-    report.warning("quota_unknown", "the quota of " + owner + " can't be read with this login");
+    report.warning("quota_unknown", "cannot read the quota for " + owner + " with these credentials");
   };
   const auto status = status_of(cluster);
   const std::optional<uint64_t> cluster_quota = status->state_quota_bytes;
@@ -51,7 +51,7 @@ void check_quotas(Cluster& cluster, MovedProtocol protocol, const AddedBytes& ad
   for (const auto& [ns, bytes] : added) {
     all_bytes += bytes;
     const auto space = attempt(cluster, to(contract::kGetNamespace, ns));
-    std::string owner = "the namespace " + ns;
+    std::string owner = "namespace " + ns;
     QuotaUse quota{0, space->usage.bytes, space->settings.eviction != Eviction::kNone,
                    "namespace set " + ns + " --quota"};
     std::optional<uint64_t> limit = space->settings.quota_bytes;
@@ -59,7 +59,7 @@ void check_quotas(Cluster& cluster, MovedProtocol protocol, const AddedBytes& ad
       unknown(owner);
     } else if (space->shares_quota) {
       const auto application = attempt(cluster, to(contract::kGetApplication, space->application));
-      owner = "the application " + space->application;
+      owner = "application " + space->application;
       if (!is_success(application)) unknown(owner);
       limit = application->usage.limit_bytes;
       quota.used_bytes = application->usage.counted_bytes;

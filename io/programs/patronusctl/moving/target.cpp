@@ -35,7 +35,7 @@ std::string namespace_of_clients(const contract::Application& application, Moved
 MoveTarget target_read_by(const std::string& application, const std::string& ns, MovedProtocol protocol) {
   return {ns,
           {CheckFinding::Level::kOk, "namespace",
-           "the " + protocol_name(protocol) + " clients of " + application + " read the namespace " + ns}};
+           "the " + protocol_name(protocol) + " namespace for " + application + " is " + ns}};
 }
 
 std::string other_namespace_text(const contract::Application& application, const std::string& ns,
@@ -43,17 +43,16 @@ std::string other_namespace_text(const contract::Application& application, const
   const std::string name = protocol_name(protocol);
   const std::string own = namespace_of_clients(application, protocol);
   if (own.empty()) {
-    return "the application " + application.name + " has no " + name + " clients; patronusctl app set " +
-           application.name + " --" + ascii_lower(name) + " permits them";
+    return name + " is not enabled for application " + application.name +
+           "; enable it with patronusctl app set " + application.name + " --" + ascii_lower(name);
   }
-  return "the " + name + " clients of " + application.name + " read the namespace " + own + ", not " + ns +
-         "; use --app " + application.name + " without --namespace";
+  return name + " clients of " + application.name + " use namespace " + own + ", not " + ns + "; use --app " +
+         application.name + " without --namespace";
 }
 
 MoveTarget target_of_application(Cluster& cluster, const TargetOptions& options) {
   const std::string name(trimmed(*options.app));
-  if (name.empty())
-    throw Stop{kUsage, "--app needs the name of an application; patronusctl app list shows them"};
+  if (name.empty()) throw Stop{kUsage, "--app requires an application name; see patronusctl app list"};
   const auto application = call(cluster, to(contract::kGetApplication, name));
   const std::string own = namespace_of_clients(*application, options.protocol);
   if (own.empty() || options.ns.value_or(own) != own)
@@ -94,18 +93,18 @@ MoveTarget target_of_namespace(Cluster& cluster, const std::string& ns, const Ta
     candidates.emplace_back("...");
   }
   const std::string advice =
-      candidates.empty() ? "" : "; --app NAME selects an application (" + shown(candidates) + ")";
+      candidates.empty() ? "" : "; use --app NAME to select an application (" + shown(candidates) + ")";
   const bool is_shared = ns == shared_namespace(protocol);
   // An import creates the shared namespace, which is right for a cluster without applications.
   const bool may_be_new = is_shared && options.imports && candidates.empty();
   if (!may_be_new && is_unused_namespace(cluster, ns, protocol)) {
-    return warn("namespace_missing", "the namespace " + ns + " doesn't exist" +
-                                         (options.imports ? " yet, and no application reads it" : "") +
+    return warn("namespace_missing", "namespace " + ns + " does not exist" +
+                                         (options.imports ? " yet, and no application uses it" : "") +
                                          advice);
   }
-  if (is_shared) return target_read_by("tokens without an application", ns, protocol);
+  if (is_shared) return target_read_by("tokens that belong to no application", ns, protocol);
   return warn("namespace_unread",
-              "no application's " + protocol_name(protocol) + " clients read the namespace " + ns + advice);
+              "no application uses " + ns + " as its " + protocol_name(protocol) + " namespace" + advice);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ namespace patronus::ctl::moving {
 namespace {
 
 std::string too_large_text(std::string_view what, size_t bytes, size_t bytes_max) {
-  return std::string(what) + " has " + std::to_string(bytes) + " bytes, and the limit is " +
+  return std::string(what) + " is " + std::to_string(bytes) + " bytes, but the limit is " +
          std::to_string(bytes_max);
 }
 
@@ -64,12 +64,11 @@ class HistoryFeed : public ChangeFeed {
  private:
   [[nodiscard]] std::string gap_text(int64_t database, const std::string& error) const {
     const std::string ns = redis_database(application_, database);
-    if (!error.starts_with("COMPACTED"))
-      return "the changes of the namespace " + ns + " can't be read: " + error;
-    return "the namespace " + ns +
-           " was emptied or restored, or its history is too short for its writes (patronusctl namespace "
-           "set " +
-           ns + " --history SIZE enlarges it)";
+    if (!error.starts_with("COMPACTED")) return "cannot read changes in namespace " + ns + ": " + error;
+    return "namespace " + ns +
+           " was cleared or restored, or its history is too short for the write rate (increase it with "
+           "patronusctl namespace set " +
+           ns + " --history SIZE)";
   }
 
   Read read_;
@@ -82,7 +81,7 @@ class ClusterSide : public Side {
   ClusterSide(Cluster& cluster, std::string application, bool is_source)
       : cluster_(cluster), application_(std::move(application)), is_source_(is_source), ns_(application_) {}
 
-  std::string name() const override { return "the namespace " + application_; }
+  std::string name() const override { return "namespace " + application_; }
 
   Result<std::vector<int64_t>> databases() override {
     std::vector<int64_t> found;
@@ -99,7 +98,7 @@ class ClusterSide : public Side {
       }
     }
     if (!closed.empty() && is_source_)
-      print_warning("you may not read these namespaces, so they are left out: " + closed);
+      print_warning("skipping namespaces that you do not have permission to read: " + closed);
     return found;
   }
 
@@ -107,7 +106,7 @@ class ClusterSide : public Side {
 
   Result<> select(int64_t database) override {
     if (database >= limits::kRedisDatabases)
-      return Error::invalid("an application has the databases 0 to " +
+      return Error::invalid("applications are limited to databases 0 to " +
                             std::to_string(limits::kRedisDatabases - 1));
     ns_ = redis_database(application_, database);
     const std::optional<std::string> fault = namespace_fault(ns_);
@@ -120,8 +119,8 @@ class ClusterSide : public Side {
   std::unique_ptr<ChangeFeed> changes(std::optional<int64_t> database) override {
     const std::string ns = redis_database(application_, database.value_or(0));
     if (attempt(cluster_, to(contract::kGetNamespace, ns))->settings.history_bytes == 0U) {
-      throw Stop{kError, "--follow needs a history of the namespace " + ns +
-                             "; turn it on with patronusctl namespace set " + ns + " --history 16MiB"};
+      throw Stop{kError, "--follow requires history for namespace " + ns +
+                             "; enable it with patronusctl namespace set " + ns + " --history 16MiB"};
     }
     const auto read_first_database = [this](const Commands& commands) {
       std::string selected = std::exchange(ns_, application_);
@@ -169,12 +168,13 @@ class ClusterSide : public Side {
 
   // At least one.
   static Replies replies_in(const HttpReply& reply) {
-    if (reply.status == 404) throw Stop{kError, "the node is too old for this; upgrade the cluster first"};
+    if (reply.status == 404)
+      throw Stop{kError, "the node is too old for this operation; upgrade the cluster first"};
     // As from a node whose release lacks the command.
     if (reply.status == 422 && problem_of(reply).code == "invalid_command")
-      return {{Reply::Kind::kError, "ERR the node doesn't accept this command; upgrade the cluster first"}};
+      return {{Reply::Kind::kError, "ERR the node does not support this command; upgrade the cluster first"}};
     if (reply.status != 200) throw Stop{explain(reply), ""};
-    ReplyReader reader([](std::string&) { throw Stop{kError, "the node's answer is incomplete"}; },
+    ReplyReader reader([](std::string&) { throw Stop{kError, "incomplete response from the node"}; },
                        reply.body);
     Replies replies;
     do {
@@ -194,7 +194,7 @@ class ClusterSide : public Side {
     if (!version_) version_ = status_of(cluster_)->cluster_version;
     // The status may not tell this user the version.
     if (version_.value_or(protocol::kNewest) < protocol::kLongWrites)
-      return refuse(limits::kWideValueBytesMax, " until all nodes of the cluster are upgraded");
+      return refuse(limits::kWideValueBytesMax, " until all nodes are upgraded");
     const HttpReply reply = post(std::move(body), true);
     if (reply.status == 413) return {Reply::Kind::kError, problem_of(reply).detail};
     return std::move(replies_in(reply).front());

@@ -76,16 +76,15 @@ void check_command_usage(std::string_view statistics, protocol::Version cluster_
       by_code[code].push_back(name + " (" + counted(static_cast<uint64_t>(calls), "call") + ")");
   }
   const std::map<std::string, std::string> explanations{
-      {"functions", "functions, which Patronus doesn't have; it runs Lua scripts with EVAL"},
-      {"geo", "geo commands, which Patronus doesn't have"},
-      {"commands", "commands that Patronus doesn't have"},
-      {"cluster_version", "commands that the cluster has only after all its nodes are upgraded"}};
+      {"functions", "functions, which Patronus does not support (use Lua scripts with EVAL instead)"},
+      {"geo", "geo commands, which Patronus does not support"},
+      {"commands", "commands that Patronus does not support"},
+      {"cluster_version", "commands that are available only after all nodes are upgraded"}};
   for (const auto& [code, names] : by_code)
     report.problem(code, "the source's clients use " + explanations.at(code) + ": " + shown(names));
   if (by_code.empty()) {
-    report.ok("commands",
-              "none of the " + counted(used, "command") +
-                  " in the source's statistics prevents the move; they begin at its last restart");
+    report.ok("commands", "checked " + counted(used, "command") +
+                              " used since the source last restarted; none prevents the migration");
   }
 }
 

@@ -52,8 +52,7 @@ Comparison different(Difference::Kind kind, std::string reason) {
 Comparison compare_vanished_key(const CopyRecord& record) {
   if (is_due(record.last_expiry)) return {Comparison::Outcome::kExpired};
   if (record.state == CopyRecord::State::kAbsent) return {};
-  return different(Difference::Kind::kChanged,
-                   "it was deleted at the source, and is still at the destination");
+  return different(Difference::Kind::kChanged, "deleted at the source but still present at the destination");
 }
 
 Comparison compare_key(const Reading& source, const Reading& copy, const CopyRecord& record,
@@ -73,19 +72,20 @@ Comparison compare_key(const Reading& source, const Reading& copy, const CopyRec
   if (!destination.has_field_expiry && is_readable &&
       (had_expiring_fields || (has_content && !source.field_expiries.empty())))
     return different(Kind::kNotCopied,
-                     "some of its fields expire, but not in its copy: the destination lacks HPEXPIRE");
+                     "field TTLs were not copied because the destination does not support HPEXPIRE");
   const std::string what = has_content ? "expiry" : "value";
   if (record.state == State::kTaken && copy.exists)
-    return different(Kind::kExists, "the destination has it with another " + what);
+    return different(Kind::kExists, "already exists at the destination with a different " + what);
   if (record.state == State::kAbsent)
-    return different(Kind::kChanged, "it was written at the source during the copy");
+    return different(Kind::kChanged, "written at the source during the copy");
   if (record.state == State::kStored &&
       (record.digest != source.digest() || !is_same_expiry(record.expiry, source.expiry) ||
        !is_same_expiry(record.first_expiry, source.first_expiry())))
-    return different(Kind::kChanged, "it has changed at the source since it was copied");
-  return different(Kind::kDiffers, !copy.fault.empty() ? "the copy can't be read: " + copy.fault
-                                   : copy.exists       ? "the copy has another " + what
-                                                       : "the copy is gone; the destination may evict keys");
+    return different(Kind::kChanged, "changed at the source after it was copied");
+  return different(Kind::kDiffers, !copy.fault.empty() ? "cannot read the copy: " + copy.fault
+                                   : copy.exists
+                                       ? "the copy has a different " + what
+                                       : "the copy is missing; the destination may be evicting keys");
 }
 
 bool is_as_recorded(const Reading& copy, const CopyRecord& record, const DestinationLimits& destination) {

@@ -44,7 +44,7 @@ std::vector<int64_t> Copier::find_databases() {
   const Result<std::vector<int64_t>> at_destination = context_.to.databases();
   if (!at_destination.ok()) {
     if (options_.mirrors || options_.follows) throw Stop{kError, at_destination.message()};
-    warn_once("only the source's databases are compared, since " + at_destination.message());
+    warn_once("comparing only the source's databases: " + at_destination.message());
     return added;
   }
   for (const int64_t number : *at_destination) {
@@ -53,7 +53,7 @@ std::vector<int64_t> Copier::find_databases() {
       add(number);
     } else {
       warn_once("the destination has keys in database " + std::to_string(number) +
-                ", which can't be read at the source; they stay, and are not compared");
+                ", which cannot be read at the source; these keys are kept and not compared");
     }
   }
   return added;
@@ -68,10 +68,10 @@ int64_t Copier::key_count(Side& side) {
 std::optional<std::string> Copier::mirror_refusal(int64_t source_keys) {
   Side& source = context_.from;
   if (source_keys == 0)
-    return source.name() + " has no keys; if that is right, empty the destination yourself";
+    return source.name() + " has no keys; if this is intended, clear the destination manually";
   if (key_count(source) * 2 < source_keys) return source.name() + " has just lost most of its keys";
   if (info_line(source.read_one({"INFO", "replication"}).text, "master_link_status:") == "down")
-    return source.name() + " is a replica without a connection to its primary";
+    return source.name() + " is a replica that is disconnected from its primary";
   return std::nullopt;
 }
 
@@ -84,11 +84,11 @@ void Copier::delete_extra_keys() {
   for (auto& [number, database] : databases_) count += (extra[number] = database.find_extra_keys()).size();
   if (count == 0) return;
   if (const std::optional<std::string> refusal = mirror_refusal(source_keys))
-    throw Stop{kError, "--mirror has deleted nothing, since " + *refusal};
+    throw Stop{kError, "--mirror did not delete any keys because " + *refusal};
   const int64_t present = key_count(context_.to);
   if (std::cmp_greater(2 * count, present) && options_.confirm &&
       !options_.confirm("delete " + std::to_string(count) + " of the " +
-                        counted(static_cast<uint64_t>(present), "key") + " of " + context_.to.name()))
+                        counted(static_cast<uint64_t>(present), "key") + " in " + context_.to.name()))
     throw Stop{kUsage};
   for (auto& [number, database] : databases_) database.delete_missing(extra[number]);
 }

@@ -64,7 +64,7 @@ void DatabaseCopy::check_sides() {
   if (!context_.check_sides) return;
   context_.check_sides();
   context_.checked_ms = steady_ms();
-  if (!select()) throw Stop{kError, "database " + std::to_string(database_) + " can't be selected any more"};
+  if (!select()) throw Stop{kError, "database " + std::to_string(database_) + " can no longer be selected"};
 }
 
 void DatabaseCopy::check_sides_if_due() {
@@ -78,11 +78,10 @@ DestinationLimits DatabaseCopy::destination_limits() {
 void DatabaseCopy::copy_all() {
   if (!select()) return;
   if (!context_.from.has_field_expiry() && has_expiring_fields(context_.from, database_)) {
-    database_differences_.push_back(
-        {Difference::Kind::kNotCopied,
-         database_,
-         {},
-         "some fields of hashes expire, but their copies don't: HPTTL is refused"});
+    database_differences_.push_back({Difference::Kind::kNotCopied,
+                                     database_,
+                                     {},
+                                     "hash field TTLs were not copied because the source rejected HPTTL"});
   }
   CopyProgress progress("copying", database_, context_.from.key_count());
   context_.from.scan_keys([&](KeyNames& keys) {
@@ -214,7 +213,7 @@ void DatabaseCopy::take_comparison(const std::string& key, const Comparison& com
 KeyNames DatabaseCopy::find_extra_keys() {
   KeyNames extra;
   if (!select()) return extra;
-  CopyProgress progress("listing the destination's", database_, context_.to.key_count());
+  CopyProgress progress("scanning destination", database_, context_.to.key_count());
   context_.to.scan_keys([&](KeyNames& keys) {
     progress.add(keys.size(), 0);
     std::erase_if(keys, [&](const std::string& key) {
@@ -232,7 +231,7 @@ KeyNames DatabaseCopy::find_extra_keys() {
 void DatabaseCopy::note_extra_keys() {
   // The user of an export needs no right to list the keys.
   if (const Reply listed = context_.to.read_one({"SCAN", "0", "COUNT", "1"}); listed.is_error())
-    return print_warning("keys that only the destination has can't be listed: " + listed.text);
+    return print_warning("cannot check the destination for extra keys: " + listed.text);
   KeyNames extra = find_extra_keys();
   std::erase_if(extra, [&](const std::string& key) {
     return key.starts_with(kDraftPrefix) || differences_.contains(key);
@@ -241,7 +240,7 @@ void DatabaseCopy::note_extra_keys() {
   const auto stays = [](int64_t ttl_ms) { return ttl_ms == -1 || ttl_ms > limits::kMoveExpiryToleranceMs; };
   for_each_batch(extra, [&](KeySpan batch) {
     for (const std::string& key : keys_where(context_.to, "PTTL", batch, stays)) {
-      note(Difference::Kind::kExtra, key, "only the destination has it");
+      note(Difference::Kind::kExtra, key, "exists only at the destination");
       if (context_.check_sides) outdated_.insert(key);
     }
   });
@@ -263,7 +262,7 @@ void DatabaseCopy::delete_missing(KeySpan keys) {
     for (size_t i = 0; i < missing.size(); ++i) {
       if (replies[i].is_error()) {
         keys_[missing[i]].record.state = CopyRecord::State::kFailed;
-        note(Difference::Kind::kNotCopied, missing[i], "it can't be deleted: " + replies[i].text);
+        note(Difference::Kind::kNotCopied, missing[i], "could not be deleted: " + replies[i].text);
       } else if (!missing[i].starts_with(kDraftPrefix)) {
         ++deleted_;
       }
@@ -355,7 +354,7 @@ std::optional<std::string> DatabaseCopy::verify_outdated() {
     for (const std::string& key : batch) {
       const auto found = differences_.find(key);
       if (found == differences_.end() || found->second.kind == Difference::Kind::kNotCopied) continue;
-      note(Difference::Kind::kChanged, key, "it was written at the source during the cut-over");
+      note(Difference::Kind::kChanged, key, "written at the source during the cutover");
       outdated_.insert(key);
       changed = key;
     }

@@ -57,7 +57,7 @@ class Follower {
       if (updated == 0 || steady_ms() - reported_ms < limits::kFollowProgressMs) continue;
       reported_ms = steady_ms();
       print_error("following: updated " + counted(std::exchange(updated, 0), "key") + "; " +
-                  std::to_string(outdated_count()) + " waiting");
+                  std::to_string(outdated_count()) + " pending");
     }
   }
 
@@ -94,9 +94,10 @@ class Follower {
     const int64_t count = copier_.key_count(context_.to);
     if (count == 0) return;
     if (!copier_.options().mirrors) {
-      throw Stop{kConflict, "--follow needs an empty destination, but " + context_.to.name() + " has " +
-                                counted(static_cast<uint64_t>(count), "key") +
-                                "; add --mirror to replace them, and --check to see what that deletes"};
+      throw Stop{kConflict,
+                 "--follow requires an empty destination, but " + context_.to.name() + " has " +
+                     counted(static_cast<uint64_t>(count), "key") +
+                     "; add --mirror to replace its contents, and --check to preview the deletions"};
     }
     // After a cut-over, the same command would overwrite what the application has written since.
     watch_until(began_ms + limits::kFollowDestinationQuietMs);
@@ -162,8 +163,8 @@ class Follower {
   }
 
   [[noreturn]] void refuse_foreign_write(const std::string& place) const {
-    throw Stop{kConflict,
-               "another client writes to " + context_.to.name() + ", or it evicts keys (" + place + ")"};
+    throw Stop{kConflict, "another client is writing to " + context_.to.name() +
+                              ", or keys are being evicted (" + place + ")"};
   }
 
   [[nodiscard]] size_t outdated_count() const {
@@ -179,11 +180,12 @@ class Follower {
                   [](const Difference& found) { return found.kind != Difference::Kind::kNotCopied; });
     if (failures.empty()) return;
     const Difference& first = failures.front();
-    print_warning(
-        "the cut-over will be incomplete: " + counted(failures.size(), "key") + " can't be copied, such as " +
-        (first.key.text || first.key.base64 ? first.shown_key()
-                                            : "database " + std::to_string(first.database.value_or(0))) +
-        ": " + first.reason);
+    print_warning("the cutover will be incomplete: " + counted(failures.size(), "key") +
+                  " cannot be copied, for example " +
+                  (first.key.text || first.key.base64
+                       ? first.shown_key()
+                       : "database " + std::to_string(first.database.value_or(0))) +
+                  ": " + first.reason);
   }
 
   Copier& copier_;
@@ -202,13 +204,12 @@ FollowTimes follow(Copier& copier, const CutoverRequests& requests) {
   follower.copy_everything();
   const int64_t copy_ms = steady_ms() - began_ms;
   while (true) {
-    print_error("ready for the cut-over: stop the programs that write to the source, then " +
-                requests.prompt());
+    print_error("ready for cutover: stop all clients that write to the source, then " + requests.prompt());
     const CutoverRequests::Kind request = follower.follow_until(requests);
     const int64_t requested_ms = steady_ms();
     const std::optional<std::string> changed = follower.cut_over();
     if (!changed) return {copy_ms, steady_ms() - requested_ms};
-    const std::string reason = "no cut-over: a client still writes to the source (" + *changed + ")";
+    const std::string reason = "cutover aborted: a client is still writing to the source (" + *changed + ")";
     // A script waits for the exit code, whereas a person can try again without another full copy.
     if (request == CutoverRequests::Kind::kSignal) throw Stop{kConflict, reason};
     print_warning(reason);

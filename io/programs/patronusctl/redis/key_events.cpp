@@ -28,7 +28,7 @@ KeyEventsPlan plan_key_events(Side& from, Side& to, bool replaces) {
   const std::string setting = kKeyEventsSetting;
   const std::optional<std::string> wanted = key_events_of(from);
   if (!wanted) {
-    return {.warning = setting + " can't be read from " + from.name() +
+    return {.warning = "cannot read " + setting + " from " + from.name() +
                        "; if the application needs keyspace notifications, set it at the destination"};
   }
   if (wanted->empty()) return {};
@@ -38,13 +38,13 @@ KeyEventsPlan plan_key_events(Side& from, Side& to, bool replaces) {
   std::string dropped;
   for (const char letter : *wanted)
     (kCommonLetters.find(letter) == std::string_view::npos ? dropped : plan.letters) += letter;
-  if (!dropped.empty()) plan.warning = "the classes '" + dropped + "' of " + setting + " can't be copied";
+  if (!dropped.empty()) plan.warning = "cannot copy the " + setting + " classes '" + dropped + "'";
   const std::string present = key_events_of(to).value_or("");
   if (std::set(present.begin(), present.end()) == std::set(plan.letters.begin(), plan.letters.end()))
     return {.warning = plan.warning};
   if (present.empty() || replaces) return plan;
-  return {.warning = setting + " is '" + *wanted + "' at the source, but stays '" + present +
-                     "' at the destination; --replace copies it"};
+  return {.warning = setting + " is '" + *wanted + "' at the source but remains '" + present +
+                     "' at the destination; use --replace to copy it"};
 }
 
 }  // namespace
@@ -63,7 +63,7 @@ void copy_key_events(Side& from, Side& to, bool replaces) {
   if (plan.letters.empty()) return;
   const Reply reply = to.can_read(0)
                           ? to.write_idempotent({{"CONFIG", "SET", kKeyEventsSetting, plan.letters}}).front()
-                          : Reply{Reply::Kind::kError, "this needs the right to database 0"};
+                          : Reply{Reply::Kind::kError, "access to database 0 is required"};
   const std::string change = std::string(kKeyEventsSetting) + " to '" + plan.letters + "' in " + to.name();
   reply.is_error() ? print_warning("could not set " + change + ": " + reply.text)
                    : print_error("set " + change);

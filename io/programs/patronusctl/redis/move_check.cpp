@@ -29,18 +29,19 @@ void check_server_version(Side& server, CheckReport& report) {
   const std::string info = info_of(server, "server");
   const std::string valkey = info_line(info, "valkey_version:");
   const std::string redis = info_line(info, "redis_version:");
-  if (redis.empty()) return report.warning("server", server.name() + " doesn't tell its version");
+  if (redis.empty()) return report.warning("server", server.name() + " does not report its version");
   const std::string facts = server.name() + " is " + (valkey.empty() ? "Redis " + redis : "Valkey " + valkey);
   const int64_t major = number_after(redis, "");
   if (major >= 6 && major <= 8) return report.ok("server", facts);
-  report.warning("server", facts + ", but this check knows only Redis 6 to 8 and Valkey");
+  report.warning("server", facts + ", but this check supports only Redis 6 to 8 and Valkey");
 }
 
 void check_source_features(Cluster& cluster, const MoveTarget& target, Side& server, CheckReport& report) {
   const std::string statistics = info_of(server, "commandstats");
   if (info_lines(statistics, "cmdstat_").empty()) {
-    report.warning("commands_unknown",
-                   server.name() + " has no INFO commandstats, so its clients' commands are unknown");
+    report.warning(
+        "commands_unknown",
+        server.name() + " does not report INFO commandstats, so command compatibility cannot be checked");
   } else {
     check_command_usage(
         statistics,
@@ -53,14 +54,14 @@ void check_source_features(Cluster& cluster, const MoveTarget& target, Side& ser
   for (const Reply& library : functions.items) libraries.push_back(library.field("library_name").text);
   if (!libraries.empty())
     report.warning("function_libraries",
-                   "the source's libraries of functions are not copied: " + shown(libraries));
+                   "the source's function libraries will not be copied: " + shown(libraries));
   const std::string memory = info_of(server, "memory");
   const std::string policy = info_line(memory, "maxmemory_policy:");
   const auto space = attempt(cluster, to(contract::kGetNamespace, target.ns));
   if (number_after(memory, "\nmaxmemory:") > 0 && policy != "noeviction" && is_success(space) &&
       space->settings.eviction == Eviction::kNone) {
-    report.warning("eviction", "the source evicts keys (" + policy + "), but the namespace " + target.ns +
-                                   " refuses writes when it is full; for a cache, run patronusctl " +
+    report.warning("eviction", "the source evicts keys (" + policy + "), but namespace " + target.ns +
+                                   " rejects writes when full; for a cache, run patronusctl " +
                                    (space->application.empty() ? "namespace set " + target.ns
                                                                : "app set " + space->application) +
                                    " --eviction " + (policy.starts_with("volatile") ? "expiring" : "oldest"));
@@ -70,13 +71,15 @@ void check_source_features(Cluster& cluster, const MoveTarget& target, Side& ser
 // Redis needs about as many bytes for a key as Patronus counts, or fewer.
 void check_server_memory(Side& server, uint64_t added_bytes, CheckReport& report) {
   const std::string memory = info_of(server, "memory");
-  if (memory.empty()) return report.warning("quota_unknown", server.name() + " doesn't tell its maxmemory");
+  if (memory.empty())
+    return report.warning("quota_unknown", server.name() + " does not report its maxmemory setting");
   const int64_t limit = number_after(memory, "\nmaxmemory:");
-  if (limit == 0) return report.ok("quota", server.name() + " has no maxmemory");
+  if (limit == 0) return report.ok("quota", server.name() + " has no maxmemory limit");
   const auto free_bytes =
       static_cast<uint64_t>(std::max<int64_t>(limit - number_after(memory, "\nused_memory:"), 0));
-  const std::string facts = "the export adds up to about " + rounded_size(added_bytes) +
-                            ", and the maxmemory of " + server.name() + " leaves " + rounded_size(free_bytes);
+  const std::string facts = "the export adds at most about " + rounded_size(added_bytes) + ", and " +
+                            server.name() + " has " + rounded_size(free_bytes) +
+                            " free before reaching maxmemory";
   added_bytes > free_bytes ? report.problem("quota", facts) : report.ok("quota", facts);
 }
 
@@ -89,19 +92,18 @@ void check_keys(const SourceSurvey& survey, Copier& copier, CheckReport& report)
   for (const Difference& refused : copier.report().differences)
     report.problem("database", "database " + shown(refused.database) + " can't be copied: " + refused.reason);
   if (survey.of_modules.count > 0)
-    report.problem("module_types",
-                   tally_text(survey.of_modules, "a module's type prevents the copy of ", ""));
+    report.problem("module_types", tally_text(survey.of_modules, "cannot copy ", " with a module data type"));
   if (survey.refused.count > 0)
     report.problem("key_limits", tally_text(survey.refused, "the destination can't store ", ""));
   if (survey.unreadable.count > 0)
-    report.problem("unreadable", tally_text(survey.unreadable, "the source refuses to return ", ""));
+    report.problem("unreadable", tally_text(survey.unreadable, "the source refused to return ", ""));
   if (survey.with_field_expiry.count > 0 && !copier.context().to.has_field_expiry()) {
-    report.problem("field_expiry",
-                   tally_text(survey.with_field_expiry, "the destination lacks HPEXPIRE, so the fields of ",
-                              " would never expire"));
+    report.problem("field_expiry", tally_text(survey.with_field_expiry,
+                                              "the destination does not support HPEXPIRE, so the fields of ",
+                                              " would never expire"));
   }
   if (survey.shortened.count > 0)
-    report.warning("long_ttl", tally_text(survey.shortened, "the time to live of ", " becomes ten years"));
+    report.warning("long_ttl", tally_text(survey.shortened, "the TTL of ", " will be capped at ten years"));
   if (survey.keys == 0) {
     report.warning("source_empty", copier.context().from.name() + " has no keys");
   } else if (report.findings.size() == findings) {
@@ -114,27 +116,28 @@ void check_destination_keys(const SourceSurvey& survey, Copier& copier, CheckRep
   if (survey.existing.count + survey.extra.count == 0)
     return report.ok("destination", "the destination is empty");
   if (options.follows && !options.mirrors)
-    return report.problem("destination", "--follow needs an empty destination, or --mirror");
+    return report.problem("destination", "--follow requires an empty destination or --mirror");
   if (survey.existing.count > 0) {
-    report.warning("exists", copier.context().replaces
-                                 ? tally_text(survey.existing, "the copy will overwrite ", "")
-                                 : tally_text(survey.existing,
-                                              "without --replace, the destination keeps its value of ", ""));
+    report.warning("exists",
+                   copier.context().replaces
+                       ? tally_text(survey.existing, "the copy will overwrite ", "")
+                       : tally_text(survey.existing,
+                                    "without --replace, the destination keeps its existing value for ", ""));
   }
   if (survey.extra.count == 0) return;
   if (!options.mirrors)
     return report.warning("extra", tally_text(survey.extra, "without --mirror, the destination keeps ",
-                                              " that the source lacks"));
+                                              " not present in the source"));
   if (const std::optional<std::string> refusal = copier.mirror_refusal(static_cast<int64_t>(survey.keys)))
-    return report.problem("mirror", "--mirror will refuse to delete, since " + *refusal);
-  report.warning("extra", tally_text(survey.extra, "--mirror will delete ", " that the source lacks"));
+    return report.problem("mirror", "--mirror will not delete any keys because " + *refusal);
+  report.warning("extra", tally_text(survey.extra, "--mirror will delete ", " not present in the source"));
 }
 
 void check_following(Copier& copier, CheckReport& report) {
   try {
     for (Side* side : {&copier.context().from, &copier.context().to})
       (void)side->changes(copier.options().database);
-    report.ok("follow", "both sides report their changes, as --follow needs");
+    report.ok("follow", "both sides support the change tracking required by --follow");
   } catch (const Stop& refusal) {
     if (refusal.message.empty()) throw;
     report.problem("follow", refusal.message);

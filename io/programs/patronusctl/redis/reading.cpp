@@ -70,7 +70,7 @@ std::vector<Reading> Reading::look_up(Side& side, std::span<const std::string> k
     if (name.is_error() || ttl.is_error()) {
       one.fault = name.is_error() ? name.text : ttl.text;
     } else if (!known) {
-      one.fault = "its type " + name.text + " belongs to a module";
+      one.fault = "unsupported module type " + name.text;
       one.is_of_module = true;
     } else {
       one.type = *known;

@@ -10,6 +10,7 @@
 #include "core/base/result.h"
 #include "core/state/accounts/api_token.h"
 #include "io/contract/keys/namespaces.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -45,20 +46,20 @@ std::string seconds_text(int64_t ms) {
 void print_report(const CopyReport& report, const MoveGiven& given) {
   print_differences(report.differences);
   if (report.copy_ms && report.cutover_ms)
-    print_line("the copy took " + seconds_text(*report.copy_ms) + ", and the cut-over " +
+    print_line("the copy took " + seconds_text(*report.copy_ms) + " and the cutover took " +
                seconds_text(*report.cutover_ms));
   const std::string deleted = given.mirrors || given.follows ? shown(report.deleted) + " deleted, " : "";
   // An interrupted copy has compared only a part.
   const bool is_unknown = !report.is_finished && report.differences.empty();
-  print_line("keys: " + shown(report.copied) + " copied, " + shown(report.unchanged) + " there already, " +
-             deleted + shown(report.expired) + " expired meanwhile, " + shown(report.verified) +
+  print_line("keys: " + shown(report.copied) + " copied, " + shown(report.unchanged) + " already present, " +
+             deleted + shown(report.expired) + " expired during the copy, " + shown(report.verified) +
              " verified; differences: " + (is_unknown ? "unknown" : shown(report.differences.size())));
 }
 
 RedisUrl checked_url(const MoveGiven& given) {
   RedisUrl url = or_stop(parse_redis_url(given.url), "", kUsage);
   if (!url.has_tls && !(given.tls.ca + given.tls.certificate).empty())
-    throw Stop{kUsage, "certificates need a URL that begins with rediss://"};
+    throw Stop{kUsage, "TLS certificates require a rediss:// URL"};
   // NOLINTNEXTLINE(concurrency-mt-unsafe): no thread changes the environment
   if (const char* password = std::getenv("REDISCLI_AUTH"); password != nullptr && url.password.empty())
     url.password = password;
@@ -69,7 +70,7 @@ RedisUrl checked_url(const MoveGiven& given) {
 void refuse_mirror_of_other_keys(Cluster& cluster, const MoveTarget& target) {
   const std::string owner = attempt(cluster, to(contract::kGetNamespace, target.ns))->application;
   if (owner.empty() || !target.is_doubtful()) return;
-  throw Stop{kError, "--mirror would delete the keys of a namespace that belongs to " + owner + ", and " +
+  throw Stop{kError, "--mirror would delete keys in a namespace that belongs to " + owner + ", and " +
                          target.finding.message};
 }
 
@@ -81,14 +82,14 @@ void judge_move(Cluster& cluster, const MoveGiven& given, const MoveTarget& targ
     databases.push_back(redis_database(target.ns, number));
   warn_if_open(cluster, databases);
   if (report.shortened > 0)
-    print_warning("keys whose time to live was shortened to ten years: " + std::to_string(report.shortened));
+    print_warning("capped the TTL of " + counted(static_cast<uint64_t>(report.shortened), "key") +
+                  " at ten years");
   if (std::ranges::any_of(report.differences,
                           [](const Difference& found) { return found.reason.starts_with("OOM"); }))
-    print_error("the destination is full; --check tells how much space the keys need");
+    print_error("the destination is full; use --check to see how much space the keys need");
   const bool is_strict = given.target.app || given.mirrors || given.follows;
-  judge_differences(report.differences, "the source has changed during the copy; stop its writers",
-                    is_strict);
-  if (given.follows) print_error("cut over; start the programs with the destination's address");
+  judge_differences(report.differences, "the source changed during the copy; stop all writers", is_strict);
+  if (given.follows) print_error("cutover complete; point your clients at the destination and start them");
 }
 
 int copy_and_report(Cluster& cluster, const MoveGiven& given, const MoveTarget& target, Copier& copier,
@@ -118,9 +119,9 @@ int copy_and_report(Cluster& cluster, const MoveGiven& given, const MoveTarget& 
   flush_output();
   if (stop && given.follows)
     throw Stop{stop->code,
-               "stopped without a cut-over, and deleted nothing more; check both sides before you begin "
-               "again with --follow --mirror"};
-  if (stop) throw Stop{stop->code, "the copy is not finished; the same command continues with the rest"};
+               "stopped before the cutover; no further keys were deleted. Check both sides before restarting "
+               "with --follow --mirror"};
+  if (stop) throw Stop{stop->code, "the copy did not finish; run the same command again to resume"};
   judge_move(cluster, given, target, report);
   return kOk;
 }
@@ -146,37 +147,36 @@ int move_keys(Cluster& cluster, const Connection& connection, const MoveGiven& g
 }  // namespace moving
 
 void add_redis_commands(const Verb& top) {
-  const Verb group = top.group("redis", "Moves keys between a running Redis and the cluster.");
+  const Verb group = top.group("redis", "Migrate keys between a running Redis server and the cluster.");
   for (const bool imports : {true, false}) {
     auto& given = top.keep<moving::MoveGiven>();
     given.target = {MovedProtocol::kRedis, imports};
     group.add(
         imports ? "import" : "export",
-        std::string(imports ? "Copies the keys of a Redis into the cluster"
-                            : "Copies the cluster's keys to a Redis") +
-            ", with their types and expiry, then compares both sides. Exit code 1 if something can't be "
-            "copied, 6 if keys exist with other values or the source has changed. With --app, also 6 if the "
-            "destination has keys that the source lacks.",
+        std::string(imports ? "Copy keys from a Redis server into the cluster"
+                            : "Copy the cluster's keys to a Redis server") +
+            ", preserving types and expiry, then compare both sides. Exits with code 1 if anything cannot be "
+            "copied, or 6 if keys already exist with different values or the source changed. With --app, "
+            "also exits with 6 if the destination has extra keys.",
         {moving::move_keys, given},
         {{"URL", given.url,
-          "redis://user:password@host:6379, or rediss:// for TLS; with /N only that database. The "
-          "password may also be in REDISCLI_AUTH"},
-         Option("--app", given.target.app, "the application whose Redis databases are copied")
-             .type_name("NAME"),
+          "redis://user:password@host:6379, or rediss:// for TLS; append /N to copy only that database. The "
+          "password can also be set in REDISCLI_AUTH"},
+         Option("--app", given.target.app, "copy this application's Redis databases").type_name("NAME"),
          {"--namespace", given.target.ns,
-          "instead of --app: the namespace of database 0; database N is NAME-N [redis]"},
+          "namespace for database 0, instead of --app; database N maps to NAME-N [redis]"},
          {"--check", given.checks,
-          "changes nothing; reports whether the keys fit, what won't work, and what the other options would "
-          "do"},
-         {"--replace", given.replaces, "overwrites keys that exist at the destination"},
-         {"--mirror", given.mirrors, "like --replace, and deletes keys that only the destination has"},
+          "report whether the keys fit, any incompatibilities and the effect of the other options, without "
+          "making changes"},
+         {"--replace", given.replaces, "overwrite keys that already exist at the destination"},
+         {"--mirror", given.mirrors,
+          "like --replace, but also delete keys that exist only at the destination"},
          {"--follow", given.follows,
-          "copies while programs write to the source, until you ask for the cut-over with Enter or SIGUSR1; "
-          "needs "
-          "an empty destination or --mirror"},
-         {"--redis-ca", given.tls.ca, "the CA file that verifies Redis's certificate [the system's CAs]"},
-         {"--redis-cert", given.tls.certificate, "file of a client certificate, if Redis asks for one"},
-         Option("--redis-key", given.tls.key, "file of the client certificate's private key")
+          "keep copying while clients write to the source, until you trigger the cutover with Enter or "
+          "SIGUSR1; requires an empty destination or --mirror"},
+         {"--redis-ca", given.tls.ca, "CA file for verifying the Redis server certificate [system CAs]"},
+         {"--redis-cert", given.tls.certificate, "client certificate file, if Redis requires one"},
+         Option("--redis-key", given.tls.key, "private key file for the client certificate")
              .needs("--redis-cert")});
   }
 }

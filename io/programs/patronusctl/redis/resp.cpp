@@ -10,7 +10,8 @@ namespace {
 const Reply kNoReply;
 
 [[noreturn]] void refuse_reply() {
-  throw Stop{kError, "the answer is not in the Redis protocol; check the port, and use rediss:// for TLS"};
+  throw Stop{kError,
+             "the response is not valid Redis protocol data; check the port, and use rediss:// for TLS"};
 }
 
 }  // namespace

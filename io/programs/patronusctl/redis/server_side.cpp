@@ -19,10 +19,11 @@ class ServerConnection {
           run(url.user.empty() ? Command{"AUTH", url.password} : Command{"AUTH", url.user, url.password});
       // The error's text may repeat the password.
       if (reply.is_error())
-        throw Stop{kNotAllowed, options.name + " refuses the user or password, or needs none"};
+        throw Stop{kNotAllowed,
+                   options.name + " rejected the username or password, or does not require authentication"};
     }
     if (run({"PING"}).text.starts_with("NOAUTH"))
-      throw Stop{kNotAllowed, options.name + " needs a password; give it in the URL, or in REDISCLI_AUTH"};
+      throw Stop{kNotAllowed, options.name + " requires a password; set it in the URL or in REDISCLI_AUTH"};
   }
   ServerConnection(const ServerConnection&) = delete;
   ServerConnection& operator=(const ServerConnection&) = delete;
@@ -57,8 +58,8 @@ class TrackingFeed : public ChangeFeed {
              {{"CLIENT", "TRACKING", "ON", "REDIRECT", id, "BCAST"}, {"SUBSCRIBE", kChannel}})) {
       if (!reply.is_error()) continue;
       throw Stop{reply.text.starts_with("NOPERM") ? kNotAllowed : kError,
-                 "--follow needs CLIENT TRACKING (Redis 6 or later) and the channel " +
-                     std::string(kChannel) + ", but " + side_.name() + " replies: " + reply.text};
+                 "--follow requires CLIENT TRACKING (Redis 6 or later) and the channel " +
+                     std::string(kChannel) + ", but " + side_.name() + " returned: " + reply.text};
     }
     swaps_ = check_server();
   }
@@ -67,11 +68,12 @@ class TrackingFeed : public ChangeFeed {
     // Redis sends invalidations at the end of a turn of its event loop. This round trip ends the turn, so the
     // reply to PING follows the invalidations of all earlier writes.
     const int64_t swaps = check_server();
-    if (swaps > std::exchange(swaps_, swaps)) throw Stop{kError, side_.name() + " has swapped databases"};
+    if (swaps > std::exchange(swaps_, swaps)) throw Stop{kError, "databases were swapped in " + side_.name()};
     std::vector<ChangedKey> changed;
     for (Reply reply = subscriber_.run({"PING"}); reply.at(0).text != "pong"; reply = subscriber_.next()) {
-      if (reply.at(0).text != "message") throw Stop{kError, side_.name() + " replies to PING: " + reply.text};
-      if (reply.at(2).is_null()) throw Stop{kError, side_.name() + " was emptied"};
+      if (reply.at(0).text != "message")
+        throw Stop{kError, side_.name() + " sent an unexpected reply to PING: " + reply.text};
+      if (reply.at(2).is_null()) throw Stop{kError, side_.name() + " was flushed"};
       for (const Reply& key : reply.at(2).items) changed.push_back({std::nullopt, key.text});
     }
     return changed;
@@ -84,7 +86,8 @@ class TrackingFeed : public ChangeFeed {
   int64_t check_server() {
     const Replies info = side_.read({{"INFO", "replication"}, {"INFO", "commandstats"}});
     if (info_line(info[0].text, "role:") == "slave")
-      throw Stop{kError, side_.name() + " is a replica; --follow needs the primary, which has all writes"};
+      throw Stop{kError,
+                 side_.name() + " is a replica; --follow requires the primary, which receives all writes"};
     return number_after(info[1].text, "cmdstat_swapdb:calls=");
   }
 
@@ -103,7 +106,7 @@ class ServerSide : public Side {
     const Replies info = connection_.exchange({{"INFO", "server"}, {"INFO", "cluster"}});
     major_version_ = number_after(info[0].text, "redis_version:");
     if (number_after(info[1].text, "cluster_enabled:") != 0)
-      throw Stop{kError, options_.name + " is a node of a Redis Cluster, which has only a part of the keys"};
+      throw Stop{kError, options_.name + " is a Redis Cluster node and holds only a subset of the keys"};
   }
 
   std::string name() const override { return options_.name; }
@@ -112,7 +115,7 @@ class ServerSide : public Side {
     const Reply info = read_one({"INFO", "keyspace"});
     if (info.is_error())
       return Error::invalid(name() +
-                            " doesn't list its databases; name one in the URL, such as /0: " + info.text);
+                            " did not list its databases; specify one in the URL, such as /0: " + info.text);
     std::vector<int64_t> found;
     for (const std::string& line : info_lines(info.text, "db")) found.push_back(number_after(line, ""));
     return found;
@@ -123,7 +126,7 @@ class ServerSide : public Side {
   Result<> select(int64_t database) override {
     if (database == selected_) return {};
     const Reply reply = read_one({"SELECT", std::to_string(database)});
-    if (reply.is_error()) return Error::invalid(name() + " refuses it: " + reply.text);
+    if (reply.is_error()) return Error::invalid(name() + " rejected SELECT: " + reply.text);
     selected_ = database;
     return {};
   }

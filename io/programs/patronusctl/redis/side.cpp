@@ -31,7 +31,7 @@ void Side::scan_keys(const std::function<void(KeyNames&)>& take) {
     const Reply reply = read_one({"SCAN", cursor, "COUNT", std::to_string(limits::kMoveScanKeys)});
     if (reply.items.size() != 2) {
       throw Stop{reply.text.starts_with("NOPERM") ? kNotAllowed : kError,
-                 "the keys of " + name() + " can't be listed: " + reply.text};
+                 "cannot list the keys in " + name() + ": " + reply.text};
     }
     KeyNames keys;
     for (const Reply& key : reply.at(1).items) keys.push_back(key.text);
@@ -52,7 +52,7 @@ void retry_uncertain(const std::function<void()>& write) {
       return write();
     } catch (const UncertainWrite& failure) {
       if (attempt == limits::kMoveUncertainAttempts) throw;
-      print_warning("repeating a write that was not confirmed: " + failure.message);
+      print_warning("retrying an unconfirmed write: " + failure.message);
     }
     std::this_thread::sleep_for(limits::kMoveRetryPause);
   }

@@ -43,15 +43,15 @@ size_t cost_without_elements(const Reading& key) {
 std::string element_refusal(ValueType type, const Element& element) {
   if (type == ValueType::kStream && is_of_group(element)) {
     const size_t name_bytes = std::max(element[1].size(), element[0] == "group" ? 0 : element[2].size());
-    return name_bytes <= redis::kGroupNameBytesMax ? ""
-                                                   : "the name of a group or consumer has more than " +
-                                                         std::to_string(redis::kGroupNameBytesMax) + " bytes";
+    return name_bytes <= redis::kGroupNameBytesMax
+               ? ""
+               : "a group or consumer name exceeds " + std::to_string(redis::kGroupNameBytesMax) + " bytes";
   }
   size_t bytes = 0;
   for (const std::string& word : element) {
     bytes += word.size();
     if (word.size() > limits::kRedisValueBytesMax || bytes > kNamedElementBytesMax)
-      return "an element has more than " + std::to_string(limits::kRedisValueBytesMax) + " bytes";
+      return "an element exceeds " + std::to_string(limits::kRedisValueBytesMax) + " bytes";
   }
   return "";
 }
