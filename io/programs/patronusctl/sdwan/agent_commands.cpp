@@ -14,6 +14,7 @@
 #include "io/base/values/duration.h"
 #include "io/base/values/url.h"
 #include "io/contract/sdwan/agents.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
 #include "io/programs/patronusctl/client/commands.h"
@@ -83,7 +84,8 @@ std::vector<std::string> own_addresses_for_agents(Cluster& cluster) {
 std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInviteGiven& given) {
   if (given.addresses.empty()) return own_addresses_for_agents(cluster);
   if (given.addresses.size() > auth::kSiteInvitationEndpointsMax)
-    throw Stop{kUsage, "--address takes at most " + shown(auth::kSiteInvitationEndpointsMax) + " addresses"};
+    throw Stop{kUsage,
+               "--address accepts at most " + shown(auth::kSiteInvitationEndpointsMax) + " addresses"};
   std::vector<std::string> all;
   for (const std::string& address : given.addresses) {
     constexpr std::string_view kOption = "--endpoint";
@@ -96,27 +98,28 @@ std::vector<std::string> addresses_for_agents(Cluster& cluster, const SiteInvite
 std::string authorities_for_agents(const Cluster& cluster, const SiteInviteGiven& given) {
   const std::string file = given.trust.empty() ? cluster.ca() : given.trust;
   if (file.empty() || given.trust == "system") return {};
-  const std::string remedy = "; name the cluster's authority with --trust FILE, or use --trust system";
+  const std::string remedy = "; specify the cluster's CA with --trust FILE, or use --trust system";
   const ReadFile read = read_small_file(file);
   if (!read.error.empty()) throw Stop{kUsage, read.error + remedy};
   const auto parsed = tls::parse_certificates(read.content);
   const auto* certificates = parsed.if_ok();
   if (certificates == nullptr || certificates->empty())
-    throw Stop{kUsage, file + " has no certificate" + remedy};
+    throw Stop{kUsage, file + " contains no certificates" + remedy};
   if (certificates->size() > auth::kSiteInvitationAuthoritiesMax)
-    throw Stop{kUsage, file + " has " + shown(certificates->size()) +
-                           " certificates, and an invitation takes " +
+    throw Stop{kUsage, file + " contains " + shown(certificates->size()) +
+                           " certificates, but an invitation can hold at most " +
                            shown(auth::kSiteInvitationAuthoritiesMax) + remedy};
   return read.content;
 }
 
 contract::SiteInvitationWanted site_invitation_wanted(const SiteInviteGiven& given) {
   if (std::ranges::count(std::array{!given.sites.empty(), !given.tag.empty(), given.all}, true) != 1)
-    throw Stop{kUsage, "name the sites in one way: by their names, with --tag TAG, or with --all"};
+    throw Stop{kUsage, "specify exactly one of: site names, --tag TAG or --all"};
   const std::optional<Duration> life = parse_duration(given.expires);
   const int64_t seconds = life ? std::chrono::ceil<std::chrono::seconds>(*life).count() : 0;
   if (seconds < limits::kSiteInvitationSecondsMin || seconds > limits::kSiteInvitationSecondsMax)
-    throw Stop{kUsage, "--expires '" + given.expires + "' is no duration from 1m to 90d, such as 12h or 30d"};
+    throw Stop{kUsage, "invalid --expires '" + given.expires +
+                           "': expected a duration between 1m and 90d, such as 12h or 30d"};
   return {given.sites, std::string(trimmed(given.tag)), given.all, given.replace,
           static_cast<uint64_t>(seconds)};
 }
@@ -134,16 +137,17 @@ int invite_site_machines(Cluster& cluster, const SiteInviteGiven& given) {
     return kOk;
   }
   const bool is_one = made->site_count == 1;
-  print_line((is_one ? "Run this on the machine of site " + shown(made->open_sites)
-                     : "Run this on the machine of each of these " + shown(made->site_count) + " sites") +
-             ". It works once for a site, until " + shown(made->expires_at) + ":");
+  print_line((is_one ? "Run this on the machine at site " + shown(made->open_sites)
+                     : "Run this on the machine at each of these " + shown(made->site_count) + " sites") +
+             ". The invitation can be used once per site and expires at " + shown(made->expires_at) + ":");
   print_line("");
   print_line("  sudo patronusctl site join " + printed.invitation + (is_one ? "" : " --site NAME"));
   print_line("");
-  print_line("Agents will reach the cluster at " + shown(text.endpoints) + "; --address names others.");
+  print_line("Agents will reach the cluster at " + shown(text.endpoints) +
+             "; use --address to override this.");
   if (made->left_out > 0)
-    print_line("Sites that have an agent are left out (" + shown(made->left_out) +
-               "); --replace includes them.");
+    print_line("Skipped " + counted(made->left_out, "site") +
+               " with an existing agent; use --replace to include such sites.");
   if (std::ranges::all_of(text.endpoints, is_loopback_endpoint))
     print_warning("only this machine can reach these addresses");
   return kOk;
@@ -163,16 +167,16 @@ int uninvite_site_machines(Cluster& cluster, const AgentVerbGiven& given) {
   std::string id(trimmed(given.id));
   // The invitation is a secret, and must not get into a URL or a message.
   if (id.size() > limits::kTableIdBytesMax)
-    throw Stop{kUsage, "name the invitation's id, which patronusctl site invitations shows"};
+    throw Stop{kUsage, "specify the invitation ID, as listed by patronusctl site invitations"};
   if (std::ranges::count(items_of(cluster, to(contract::kListSiteInvitations)), id,
                          &contract::SiteInvitationView::id) == 0)
-    throw Stop{kError, "there is no invitation '" + id + "'; patronusctl site invitations lists them"};
-  const std::string step = "withdraw the invitation " + id;
+    throw Stop{kError, "invitation '" + id + "' not found; see patronusctl site invitations"};
+  const std::string step = "revoke invitation " + id;
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kWithdrawSiteInvitation, id).once());
   return print_done(cluster, "withdrawn",
-                    "invitation " + id + " is withdrawn; the agents that have joined with it stay");
+                    "revoked invitation " + id + "; agents that already joined are not affected");
 }
 
 std::string agent_state_text(contract::AgentState state) {
@@ -196,7 +200,7 @@ int print_site_agents(Cluster& cluster, const AgentVerbGiven& given) {
                     one.status ? routing_mode_text(status.routing) : "-", shown(one.heard_at),
                     shown(status.problem)});
   }
-  return print_items(cluster, items, {"SITE", "AGENT", "HOST", "VERSION", "ROUTING", "HEARD", "PROBLEM"},
+  return print_items(cluster, items, {"SITE", "AGENT", "HOST", "VERSION", "ROUTING", "LAST SEEN", "PROBLEM"},
                      rows);
 }
 
@@ -205,14 +209,14 @@ int revoke_agent_of_site(Cluster& cluster, const AgentVerbGiven& given) {
   const auto agent = call(cluster, to(contract::kGetSiteAgent, site.id));
   if (agent->state == contract::AgentState::kNone) throw Stop{kError, "site " + site.name + " has no agent"};
   if (agent->state == contract::AgentState::kRevoked)
-    return print_done(cluster, "revoked", "the agent of site " + site.name + " is revoked already");
-  const std::string step = "revoke the agent of site " + site.name + " and replace the site's probe key";
+    return print_done(cluster, "revoked", "the agent for site " + site.name + " has already been revoked");
+  const std::string step = "revoke the agent for site " + site.name + " and replace the site's probe key";
   if (given.dry_run) return print_plan(cluster, step);
   if (!may_go_on(cluster, step)) return kError;
   call(cluster, to(contract::kRevokeSiteAgent, site.id).once());
   return print_done(cluster, "revoked",
-                    "the agent of site " + site.name +
-                        " is revoked; the site counts as down until a machine joins with a new invitation");
+                    "revoked the agent for site " + site.name +
+                        "; the site is considered down until a machine joins with a new invitation");
 }
 
 }  // namespace
@@ -220,11 +224,11 @@ int revoke_agent_of_site(Cluster& cluster, const AgentVerbGiven& given) {
 std::string agent_line(Cluster& cluster, const std::string& site_id) {
   const auto agent = attempt(cluster, to(contract::kGetSiteAgent, site_id));
   if (!is_success(agent)) return {};
-  if (!agent->status) return "none; patronusctl site invite makes an invitation";
+  if (!agent->status) return "none; create an invitation with patronusctl site invite";
   if (agent->state == contract::AgentState::kRevoked) return "revoked at " + shown(agent->since);
   const AgentStatus& status = *agent->status;
   const bool is_silent = agent->state == contract::AgentState::kSilent;
-  return (is_silent ? "silent since " + shown(agent->heard_at) : "online") +
+  return (is_silent ? "offline since " + shown(agent->heard_at) : "online") +
          (status.host.empty() ? "" : " on " + status.host) + ", routing " +
          routing_mode_text(status.routing) + (status.problem.empty() ? "" : "; " + status.problem);
 }
@@ -232,35 +236,34 @@ std::string agent_line(Cluster& cluster, const std::string& site_id) {
 void add_agent_admin_commands(const Verb& top) {
   const Verb site = top.group("site");
   auto& invited = top.keep<SiteInviteGiven>();
-  site.add(
-      "invite", "Makes an invitation with which the machine of each of these sites can join once.",
-      {invite_site_machines, invited},
-      {Option("SITE", invited.sites, "names or ids").required(false),
-       {"--tag", invited.tag, "the sites with this tag"},
-       {"--all", invited.all, "all sites"},
-       {"--replace", invited.replace,
-        "also sites that have an agent; the machine that joins takes its place"},
-       Option("--expires", invited.expires, "how long it lasts, up to 90d").with_default(),
-       Option("--address", invited.addresses,
-              "where agents reach the cluster, such as https://dashboard.example.org; by default the address "
-              "that this command uses")
-           .with_commas()
-           .repeated(),
-       {"--trust", invited.trust,
-        "file of the authority that verifies these addresses, or system; by default as for this command"}});
-  site.add("invitations", "The invitations that haven't expired, and the sites that they can still claim.",
+  site.add("invite", "Create an invitation that lets one machine join at each selected site.",
+           {invite_site_machines, invited},
+           {Option("SITE", invited.sites, "site names or IDs").required(false),
+            {"--tag", invited.tag, "invite sites with this tag"},
+            {"--all", invited.all, "invite all sites"},
+            {"--replace", invited.replace,
+             "include sites that already have an agent; the joining machine replaces it"},
+            Option("--expires", invited.expires, "invitation lifetime, up to 90d").with_default(),
+            Option("--address", invited.addresses,
+                   "cluster address for agents to connect to, such as https://dashboard.example.org; "
+                   "defaults to the address used by this command")
+                .with_commas()
+                .repeated(),
+            {"--trust", invited.trust,
+             "CA file for verifying these addresses, or system; defaults to the CA used by this command"}});
+  site.add("invitations", "List unexpired invitations and the sites they can still be used for.",
            print_site_invitations);
   auto& given = top.keep<AgentVerbGiven>();
-  const Option dry_run{"--dry-run", given.dry_run, "says what would be done"};
-  site.add("uninvite", "Withdraws an invitation. The agents that have joined with it stay.",
+  const Option dry_run{"--dry-run", given.dry_run, "show what would be done"};
+  site.add("uninvite", "Revoke an invitation. Agents that already joined are not affected.",
            {uninvite_site_machines, given},
-           {{"ID", given.id, "as patronusctl site invitations shows it"}, dry_run});
-  site.add("agents", "The agent of each site.", {print_site_agents, given},
-           {Option("--state", given.state, "only agents in this state")
+           {{"ID", given.id, "invitation ID, from patronusctl site invitations"}, dry_run});
+  site.add("agents", "List each site's agent.", {print_site_agents, given},
+           {Option("--state", given.state, "filter by agent state (silent means offline)")
                 .one_of("none online silent revoked")
                 .in_any_case()});
-  site.add("revoke", "Revokes the agent of a site, and gives the site a new probe key.",
-           {revoke_agent_of_site, given}, {{"SITE", given.id, "its name or id"}, dry_run});
+  site.add("revoke", "Revoke a site's agent and replace the site's probe key.", {revoke_agent_of_site, given},
+           {{"SITE", given.id, "site name or ID"}, dry_run});
 }
 
 }  // namespace patronus::ctl

@@ -90,7 +90,7 @@ uint64_t priority_argument(const std::string& text) {
   const double priority = number_argument("--priority", text, "", true).value_or(0);
   if (priority < 0 || priority > limits::kPolicyPriorityMax || priority != std::floor(priority))
     throw Stop{kUsage,
-               "--priority is a whole number from 1 to " + shown(limits::kPolicyPriorityMax) + ", or none"};
+               "--priority must be an integer from 1 to " + shown(limits::kPolicyPriorityMax) + ", or none"};
   return static_cast<uint64_t>(priority);
 }
 
@@ -106,7 +106,7 @@ contract::WantedPolicy changed_policy(Cluster& cluster, contract::WantedPolicy p
   if (given.priority) policy.priority = priority_argument(*given.priority);
   if (given.source || given.source_tag) {
     policy.source_tag = sheets::cleaned(given.source_tag.value_or(""));
-    if (given.source_tag && policy.source_tag.empty()) throw Stop{kUsage, "--source-tag is empty"};
+    if (given.source_tag && policy.source_tag.empty()) throw Stop{kUsage, "--source-tag must not be empty"};
     policy.source_site = given.source ? find_entity(cluster, kSiteKind, *given.source).id : "";
   }
   if (given.destination) policy.destination_site = find_entity(cluster, kSiteKind, *given.destination).id;
@@ -119,13 +119,13 @@ void warn_of_unused_tag(Cluster& cluster, const contract::WantedPolicy& policy, 
   const auto stored =
       contract::from_json<contract::PolicyView>(find_entity(cluster, kPolicyKind, policy.name).json);
   if (stored.pairs && stored.pairs->total == 0)
-    print_warning("no site besides the destination has the tag '" + policy.source_tag +
-                  "', so the policy does nothing yet");
+    print_warning("no site other than the destination has the tag '" + policy.source_tag +
+                  "', so the policy has no effect yet");
 }
 
 int add_policy(Cluster& cluster, const PolicyGiven& given) {
   if (!given.source && !given.source_tag)
-    throw Stop{kUsage, "say where the traffic begins: --source SITE or --source-tag TAG"};
+    throw Stop{kUsage, "specify the traffic source with --source SITE or --source-tag TAG"};
   const contract::WantedPolicy policy = changed_policy(cluster, {sheets::cleaned(given.id)}, given);
   put_entity(cluster, kPolicyKind, to(contract::kCreatePolicy).with(policy));
   warn_of_unused_tag(cluster, policy, given);
@@ -138,7 +138,7 @@ int set_policy(Cluster& cluster, const PolicyGiven& given) {
   if (!given.name && !given.source && !given.destination && !given.prefer && !given.latency &&
       !given.jitter && !given.loss && !given.enables && !given.disables && !given.source_tag &&
       !given.networks && !given.priority)
-    throw Stop{kUsage, "say what to change; patronusctl policy set --help lists the options"};
+    throw Stop{kUsage, "no changes specified; see patronusctl policy set --help"};
   const contract::WantedPolicy policy = changed_policy(cluster, before.fields, given);
   put_entity(cluster, kPolicyKind, to(contract::kPutPolicy, before.id).with(policy), before.mod_revision);
   warn_of_unused_tag(cluster, policy, given);
@@ -189,61 +189,61 @@ int show_path(Cluster& cluster, const PolicyGiven& given) {
 
 void add_policy_commands(const Verb& top) {
   auto& given = top.keep<PolicyGiven>();
-  const Option id("ID", given.id, "its name or id");
-  const Option source("--source", given.source, "the site where the traffic begins, by name or id");
-  const Option destination("--destination", given.destination, "the site where it ends");
+  const Option id("ID", given.id, "policy name or ID");
+  const Option source("--source", given.source, "source site name or ID");
+  const Option destination("--destination", given.destination, "destination site name or ID");
   const Options fields{
       Option("--source-tag", given.source_tag,
-             "instead of --source: every site with this tag, except the destination")
+             "use all sites with this tag, except the destination, as sources instead of --source")
           .excludes("--source"),
       {"--networks", given.networks,
-       "the destination's networks that the policy routes, such as 10.2.0.0/16,10.3.0.0/16; or all, the "
-       "default"},
+       "destination networks to route, such as 10.2.0.0/16,10.3.0.0/16; or all (the default)"},
       {"--priority", given.priority,
-       "1 to 1000, or none: of policies whose networks overlap, the lower number wins"},
-      Option("--prefer", given.prefer, "what decides between usable paths: score, latency, loss or cost")
+       "1 to 1000, or none; if the networks of two policies overlap, the lower number wins"},
+      Option("--prefer", given.prefer,
+             "criterion for choosing between usable paths: score, latency, loss or cost")
           .one_of(contract::kPreference.choices),
-      {"--max-latency", given.latency, "the highest latency of a usable path, in ms; or none"},
-      {"--max-jitter", given.jitter, "the highest jitter of a usable path, in ms; or none"},
-      {"--max-loss", given.loss, "the highest packet loss of a usable path, in percent; or none"},
-      {"--disable", given.disables, "turn the policy off, so that it selects no path"}};
+      {"--max-latency", given.latency, "maximum latency of a usable path, in ms; or none"},
+      {"--max-jitter", given.jitter, "maximum jitter of a usable path, in ms; or none"},
+      {"--max-loss", given.loss, "maximum packet loss of a usable path, in percent; or none"},
+      {"--disable", given.disables, "disable the policy so that it selects no path"}};
   const Verb policy = top.group(
       "policy",
-      "Policies, each of which selects a path from a site, or from each site with a tag, to another site.");
-  policy.add("list", "All policies, by name.", list_policies);
-  policy.add("show", "One policy: its limits, why it uses or doesn't use each path, and its latest switches.",
-             {show_policy, given},
-             {id, {"--site", given.site, "only the pair of this source site, for a policy from a tag"}});
+      "Manage policies, which select the path from a site, or from all sites with a tag, to another site.");
+  policy.add("list", "List all policies, sorted by name.", list_policies);
   policy.add(
-      "pairs",
-      "Each policy with each of its source sites: the selected path, and what the agents have applied.",
-      {list_pairs, given},
-      {{"--policy", given.id, "only of this policy, by name or id"},
-       {"--site", given.site, "only with this site at either end"},
-       Option("--compliance", given.compliance, "only these: within, outside or unmeasured")
-           .one_of(contract::kCompliance.choices),
-       Option("--state", given.state,
-              "only with this at either end: no_agent, silent, not_routing, applied or differs")
-           .one_of(contract::kEndState.choices)});
+      "show", "Show a policy's limits, why each path is or is not used, and its recent failovers.",
+      {show_policy, given},
+      {id, {"--site", given.site, "for a tag-based policy, show only the pair with this source site"}});
+  policy.add("pairs",
+             "List each policy's site pairs, with the selected path and the state applied by the agents.",
+             {list_pairs, given},
+             {{"--policy", given.id, "filter by policy name or ID"},
+              {"--site", given.site, "filter by site at either end"},
+              Option("--compliance", given.compliance, "filter by compliance: within, outside or unmeasured")
+                  .one_of(contract::kCompliance.choices),
+              Option("--state", given.state,
+                     "filter by state at either end: no_agent, silent, not_routing, applied or differs")
+                  .one_of(contract::kEndState.choices)});
   policy
-      .add("add", "Creates a policy.", {add_policy, given},
+      .add("add", "Create a policy.", {add_policy, given},
            {{"NAME", given.id}, source, destination.required()})
       .with(fields);
   policy
-      .add("set", "Changes a policy. What isn't given stays as it is.", {set_policy, given},
-           {id, {"--name", given.name, "a new name"}, source, destination})
+      .add("set", "Update a policy. Unspecified settings are left unchanged.", {set_policy, given},
+           {id, {"--name", given.name, "new policy name"}, source, destination})
       .with(fields)
-      .with({Option("--enable", given.enables, "turn the policy on again").excludes("--disable")});
+      .with({Option("--enable", given.enables, "re-enable the policy").excludes("--disable")});
   add_shared_table_verbs(policy, kPolicyKind);
 
-  const Verb path = top.group("path", "Measured paths between the sites of policies.");
-  path.add("list", "All paths, or some of them.", {list_paths, given},
-           {{"--source", given.source, "only from this site, by name or id"},
-            {"--destination", given.destination, "only to this site"},
-            Option("--status", given.status, "only these: up, degraded or down")
+  const Verb path = top.group("path", "View the measured paths between sites that policies connect.");
+  path.add("list", "List paths, optionally filtered.", {list_paths, given},
+           {{"--source", given.source, "filter by source site name or ID"},
+            {"--destination", given.destination, "filter by destination site"},
+            Option("--status", given.status, "filter by status: up, degraded or down")
                 .one_of(contract::kPathStatus.choices)});
-  path.add("show", "One path with its latest measurements.", {show_path, given},
-           {{"ID", given.id, "from path list"}});
+  path.add("show", "Show a path and its latest measurements.", {show_path, given},
+           {{"ID", given.id, "path ID, from path list"}});
 }
 
 }  // namespace patronus::ctl

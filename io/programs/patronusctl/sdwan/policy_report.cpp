@@ -23,7 +23,7 @@ std::string switch_reason(const contract::SwitchView& change) {
                                                          {"changed", "the policy or a site was changed"}};
   if (change.value == 0) return name_in(kTexts, change.reason);
   return change.reason + " of " + decimal_of(change.value) + (change.reason == "loss" ? " %" : " ms") +
-         " was above the limit";
+         " exceeded the limit";
 }
 
 Rows policy_facts(Cluster& cluster, const contract::PolicyView& policy) {
@@ -34,7 +34,7 @@ Rows policy_facts(Cluster& cluster, const contract::PolicyView& policy) {
           {policy.pairs ? "source_tag" : "source_site",
            policy.pairs ? fields.source_tag : site_with_name(cluster, fields.source_site)},
           {"destination_site", site_with_name(cluster, fields.destination_site)},
-          {"networks", fields.networks ? shown(*fields.networks) : "all of the destination"},
+          {"networks", fields.networks ? shown(*fields.networks) : "all destination networks"},
           {"priority", shown(fields.priority)},
           {"prefer", fields.prefer},
           {"max_latency_ms", decimal_of(fields.max_latency_ms)},
@@ -90,9 +90,9 @@ void print_path_choices(const contract::PairView& pair) {
     rows.push_back(
         {path.id, lines_of_choice(pair, choice), shown(path.status), measured(path.latency_ms),
          measured(path.jitter_ms), decimal_of(path.packet_loss_pct), shown(path.score),
-         choice.use + ": " + choice.why + (adds_reason ? "; it is degraded because " + path.reason : "")});
+         choice.use + ": " + choice.why + (adds_reason ? "; degraded because " + path.reason : "")});
   }
-  print_section({"PATH", "LINES", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "USE"}, rows);
+  print_section({"PATH", "UPLINKS", "STATUS", "LATENCY MS", "JITTER MS", "LOSS %", "SCORE", "USE"}, rows);
 }
 
 void print_policy_alarms(Cluster& cluster, const contract::PolicyView& policy, const std::string& source) {
@@ -135,7 +135,7 @@ int print_pair_report(Cluster& cluster, const contract::PolicyView& policy, cons
     rows.push_back({shown(change.at), path_title(pair, change.from), path_title(pair, change.to),
                     switch_reason(change)});
   }
-  print_section({"SWITCHED", "FROM PATH", "TO PATH", "REASON"}, rows);
+  print_section({"FAILOVER", "FROM PATH", "TO PATH", "REASON"}, rows);
   return kOk;
 }
 
@@ -163,8 +163,8 @@ int print_tag_report(Cluster& cluster, const contract::PolicyView& policy) {
   const std::string name = shell_quoted(policy.fields.name);
   print_line("");
   if (has_more)
-    print_line("More pairs have problems; this lists all: patronusctl policy pairs --policy " + name);
-  print_line("This explains one pair: patronusctl policy show " + name + " --site SITE");
+    print_line("More pairs have problems. To list all pairs, run: patronusctl policy pairs --policy " + name);
+  print_line("For details on a pair, run: patronusctl policy show " + name + " --site SITE");
   return kOk;
 }
 
@@ -181,8 +181,8 @@ int report_policy(Cluster& cluster, const contract::PolicyView& policy) {
 
 int report_pair(Cluster& cluster, const contract::PolicyView& policy, const TableItem& source) {
   const auto no_source = [&] {
-    return Stop{kError, "site " + shell_quoted(source.name) + " is no source of this policy" +
-                            (policy.pairs ? "; its sources are the sites with the tag '" +
+    return Stop{kError, "site " + shell_quoted(source.name) + " is not a source for this policy" +
+                            (policy.pairs ? "; its sources are the sites tagged '" +
                                                 policy.fields.source_tag + "', except the destination"
                                           : "")};
   };

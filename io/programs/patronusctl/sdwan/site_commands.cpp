@@ -144,7 +144,7 @@ bool may_take_paths(Cluster& cluster, const contract::SiteView& site) {
         std::ranges::count(site.tags, one.fields.source_tag) > 0)
       names.push_back(one.fields.name);
   }
-  return names.empty() || may_go_on(cluster, "take paths from these policies: " + some_of(names));
+  return names.empty() || may_go_on(cluster, "remove paths from these policies: " + some_of(names));
 }
 
 // Asks if sites would lose a tag that is the source of a policy.
@@ -155,7 +155,7 @@ bool may_remove_tags(Cluster& cluster, const std::vector<std::string>& removed) 
        items_of(cluster, to(contract::kListPolicies).query("limit", "1000"), OnFailure::kSilence)) {
     if (std::ranges::count(removed, one.fields.source_tag) > 0) names.push_back(one.fields.name);
   }
-  return names.empty() || may_go_on(cluster, "take sites out of these policies: " + some_of(names));
+  return names.empty() || may_go_on(cluster, "remove sites from these policies: " + some_of(names));
 }
 
 int add_site(Cluster& cluster, const SiteGiven& given) {
@@ -166,7 +166,7 @@ int add_site(Cluster& cluster, const SiteGiven& given) {
 int set_one_site(Cluster& cluster, const std::string& name, const SiteGiven& given) {
   const auto before = contract::from_json<contract::SiteView>(find_entity(cluster, kSiteKind, name).json);
   const contract::WantedSite site = changed_site(before, given.fields);
-  if (given.dry_run) return print_plan(cluster, "change site " + before.name);
+  if (given.dry_run) return print_plan(cluster, "update site " + before.name);
   if (!given.fields.removed_endpoints.empty() && !may_take_paths(cluster, before)) return kUsage;
   std::vector<std::string> lost = before.tags;
   std::erase_if(
@@ -177,10 +177,9 @@ int set_one_site(Cluster& cluster, const std::string& name, const SiteGiven& giv
 
 int set_many_sites(Cluster& cluster, const SiteGiven& given) {
   if (given.fields.concerns_one_site()) {
-    throw Stop{
-        kUsage,
-        "of several sites, only --add-tags, --remove-tags and the maintenance can be set at once; name one "
-        "site, or import a file"};
+    throw Stop{kUsage,
+               "only --add-tags, --remove-tags and maintenance can be set for multiple sites at once; "
+               "specify a single site or import a file"};
   }
   contract::SitesChange change = change_of_many(given.fields);
   std::vector<std::string> names = change.sites = given.sites;
@@ -191,8 +190,8 @@ int set_many_sites(Cluster& cluster, const SiteGiven& given) {
     }
   }
   if (names.empty())
-    throw Stop{kError, "no site was found; patronusctl site list shows their names and tags"};
-  if (given.dry_run) return print_plan(cluster, "change " + some_of(names));
+    throw Stop{kError, "no matching sites found; to see site names and tags, run patronusctl site list"};
+  if (given.dry_run) return print_plan(cluster, "update " + some_of(names));
   if (!may_remove_tags(cluster, change.remove_tags)) return kUsage;
   const auto done = call(cluster, to(contract::kChangeSites).with(change).once());
   return tell(cluster, done,
@@ -210,9 +209,8 @@ int set_sites(Cluster& cluster, const SiteGiven& typed_in) {
     list->pop_back();
   }
   if (has_choice == !given.sites.empty())
-    throw Stop{kUsage, "either name the sites, or choose them with --tag, --find or --all"};
-  if (given.fields.is_empty())
-    throw Stop{kUsage, "say what to change; patronusctl site set --help lists the options"};
+    throw Stop{kUsage, "either specify sites by name or select them with --tag, --find or --all"};
+  if (given.fields.is_empty()) throw Stop{kUsage, "no changes specified; see patronusctl site set --help"};
   return given.sites.size() == 1 ? set_one_site(cluster, given.sites.front(), given)
                                  : set_many_sites(cluster, given);
 }
@@ -234,41 +232,43 @@ void add_site_commands(const Verb& top) {
   auto& given = top.keep<SiteGiven>();
   auto& list = top.keep<SiteListGiven>();
   const Verb site = top.group("site");
-  site.add("list", "Lists all sites, or those that match the options.", {list_sites, list},
-           {{"--find", list.chosen.find, "only sites with this text in their name, in any case"},
-            {"--name", list.name, "only the site with this name"},
-            {"--tag", list.chosen.tag, "only sites with this tag"},
-            Option("--status", list.chosen.status, "only sites with this status")
-                .one_of(contract::kSiteStatusFilter.choices)
-                .in_any_case(),
-            {"--address", list.chosen.address,
-             "only sites with a line or a network at this address or in this network"},
-            Option("--sort", list.sort, "by status or last-seen, those that need attention come first")
-                .one_of("name status last-seen")
-                .with_default()});
-  site.add("show", "One site with its endpoints.", {show_site, given},
-           {{"ID", given.site, "its name or id"}});
-  add_site_options(site.add("add", "Creates a site.", {add_site, given}, {{"NAME", given.site}}),
+  site.add(
+      "list", "List sites, optionally filtered.", {list_sites, list},
+      {{"--find", list.chosen.find, "filter by text in the site name (case-insensitive)"},
+       {"--name", list.name, "filter by exact name"},
+       {"--tag", list.chosen.tag, "filter by tag"},
+       Option("--status", list.chosen.status, "filter by status")
+           .one_of(contract::kSiteStatusFilter.choices)
+           .in_any_case(),
+       {"--address", list.chosen.address,
+        "filter by an IP address or network that matches the site's uplinks or networks"},
+       Option("--sort", list.sort, "sort order; status and last-seen list sites that need attention first")
+           .one_of("name status last-seen")
+           .with_default()});
+  site.add("show", "Show a site and its uplinks.", {show_site, given},
+           {{"ID", given.site, "site name or ID"}});
+  add_site_options(site.add("add", "Create a site.", {add_site, given}, {{"NAME", given.site}}),
                    given.fields);
   const Verb set = site.add(
-      "set", "Changes a site, or the tags and the maintenance of many. What isn't given stays as it is.",
+      "set",
+      "Update a site, or the tags and maintenance of multiple sites. Unspecified settings are left "
+      "unchanged.",
       {set_sites, given},
-      {Option("ID", given.sites, "its name or id; or several").required(false),
-       {"--tag", given.chosen.tag, "instead of ID: all sites with this tag"},
-       {"--find", given.chosen.find, "instead of ID: all sites with this text in their name"},
-       Option("--all", given.all, "instead of ID: all sites").excludes("--tag --find"),
-       {"--dry-run", given.dry_run, "says which sites would be changed"},
-       {"--name", given.fields.name, "a new name"},
-       {"--add-tags", given.fields.added_tags, "tags to add, separated by commas; the other tags stay"},
-       {"--remove-tags", given.fields.removed_tags, "tags to remove, separated by commas"},
+      {Option("ID", given.sites, "one or more site names or IDs").required(false),
+       {"--tag", given.chosen.tag, "select all sites with this tag instead of by ID"},
+       {"--find", given.chosen.find, "select all sites whose name contains this text instead of by ID"},
+       Option("--all", given.all, "select all sites").excludes("--tag --find"),
+       {"--dry-run", given.dry_run, "show which sites would be changed"},
+       {"--name", given.fields.name, "new site name"},
+       {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
+       {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
        {"--remove-endpoint", given.fields.removed_endpoints,
-        "the address of an endpoint to remove; may be repeated"}});
+        "address of an uplink to remove; may be repeated"}});
   add_site_options(set, given.fields);
   add_shared_table_verbs(site, kSiteKind);
 
-  top.group("alarm", "What is wrong with sites, lines and policies.")
-      .add_diagnostic("list", "Lists the alarms, the most serious first. Each cause has one alarm.",
-                      list_alarms);
+  top.group("alarm", "View alarms for sites, uplinks and policies.")
+      .add_diagnostic("list", "List alarms, most severe first, with one alarm per cause.", list_alarms);
 }
 
 }  // namespace patronus::ctl

@@ -44,14 +44,14 @@ LineOption line_option(const std::string& text) {
       // A cost may have a comma.
       (line.unnamed.size() < 3 ? line.unnamed.emplace_back() : line.unnamed.back() += ',') += part;
     } else if (key == "gateway" || key == "via") {
-      line.gateway = typed_option("the gateway of --endpoint", typed::gateway_in(part.substr(equals + 1)));
+      line.gateway = typed_option("--endpoint gateway", typed::gateway_in(part.substr(equals + 1)));
     } else if (key == "interface" || key == "dev") {
       line.interface = typed::interface_in(part.substr(equals + 1));
     } else {
-      throw Stop{kUsage, "--endpoint knows gateway= and interface=, but not " + key + "="};
+      throw Stop{kUsage, "unknown --endpoint parameter '" + key + "': expected gateway= or interface="};
     }
   }
-  if (line.unnamed.empty()) throw Stop{kUsage, "--endpoint '" + text + "' lacks the address"};
+  if (line.unnamed.empty()) throw Stop{kUsage, "--endpoint '" + text + "' is missing an address"};
   return line;
 }
 
@@ -69,7 +69,8 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
   for (const std::string& text : given.removed_endpoints) {
     const auto removed = find(line_address(text, given));
     if (removed == endpoints.end())
-      throw Stop{kUsage, "the site has no endpoint " + text + "; it has " + line_addresses(endpoints)};
+      throw Stop{kUsage,
+                 "the site has no uplink " + text + "; current uplinks: " + line_addresses(endpoints)};
     endpoints.erase(removed);
   }
   typed::OneCurrency currency;
@@ -78,10 +79,10 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
     const std::string address = line_address(line.unnamed[0], given);
     const bool is_new = find(address) == endpoints.end();
     if (line.unnamed.size() == 1 && (is_new || (!line.gateway && !line.interface)))
-      throw Stop{kUsage,
-                 "--endpoint '" + text + "' lacks the kind of line; write for example " + address + ",fiber"};
+      throw Stop{kUsage, "--endpoint '" + text + "' is missing the uplink type; for example, use " + address +
+                             ",fiber"};
     if (typed::with_port(address, 1))
-      throw Stop{kUsage, "--endpoint '" + text + "' lacks the port; write host:port, or give --default-port"};
+      throw Stop{kUsage, "--endpoint '" + text + "' is missing a port; use host:port or --default-port"};
     contract::WantedLine& endpoint =
         is_new ? endpoints.emplace_back(contract::WantedLine{address}) : *find(address);
     if (line.gateway) endpoint.gateway = line.gateway;
@@ -90,11 +91,11 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
     const std::string type = sheets::cleaned(line.unnamed[1]);
     endpoint.interface_type = typed::interface_type_in(type);
     if (endpoint.interface_type != type)
-      print_warning("the type " + sheets::shown(type) + " is stored as " + endpoint.interface_type);
+      print_warning("uplink type " + sheets::shown(type) + " is stored as " + endpoint.interface_type);
     if (line.unnamed.size() < 3) continue;
     if (const auto mixed = currency.check(line.unnamed[2]).failure())
-      throw Stop{kUsage, "the cost of --endpoint: " + mixed->message};
-    endpoint.cost_per_gb.emplace(typed_option("the cost of --endpoint", typed::cost_in(line.unnamed[2])));
+      throw Stop{kUsage, "--endpoint cost: " + mixed->message};
+    endpoint.cost_per_gb.emplace(typed_option("--endpoint cost", typed::cost_in(line.unnamed[2])));
   }
 }
 
@@ -119,12 +120,13 @@ std::optional<contract::WantedMaintenance> single_window(const SiteOptions& give
   const std::optional<int64_t> until =
       length ? std::optional(from.value_or(0) + in_ms(*length)) : parse_time(*given.maintenance);
   if (!until && typed::recurrence_in(*given.maintenance).ok())
-    throw Stop{kUsage,
-               "--maintenance is a single window; give this to --recurring-maintenance, with --time-zone"};
+    throw Stop{
+        kUsage,
+        "--maintenance sets a single window; for a schedule, use --recurring-maintenance with --time-zone"};
   if (!from || !until)
     throw Stop{kUsage,
-               std::string(from ? "--maintenance takes off, a duration such as 2h, or" : "--from takes") +
-                   " a time with its zone, such as 2030-01-31T22:00:00+01:00"};
+               std::string(from ? "--maintenance must be off, a duration such as 2h, or" : "--from must be") +
+                   " a timestamp with a time zone, such as 2030-01-31T22:00:00+01:00"};
   contract::WantedMaintenance window{.until = {*until}, .reason = given.reason};
   if (!given.maintenance_from.empty()) window.from = contract::Time{*from};
   return window;
@@ -138,7 +140,7 @@ std::optional<contract::RecurringMaintenance> recurring_window(const SiteOptions
   recurrence.zone = given.time_zone.empty() ? zone : given.time_zone;
   recurrence.reason = given.reason;
   if (recurrence.zone.empty())
-    throw Stop{kUsage, "--recurring-maintenance needs --time-zone, such as Europe/Zurich or UTC"};
+    throw Stop{kUsage, "--recurring-maintenance requires --time-zone, such as Europe/Zurich or UTC"};
   return typed::recurrence_view(recurrence);
 }
 
@@ -149,32 +151,32 @@ void change_maintenance(const SiteOptions& given, const std::string& zone, auto&
     throw Stop{kUsage, "--reason requires --maintenance or --recurring-maintenance"};
   if (!given.time_zone.empty() && !given.recurrence)
     throw Stop{kUsage,
-               "--time-zone requires --recurring-maintenance; a time of a single window has its own offset"};
+               "--time-zone requires --recurring-maintenance; for a single window, include the UTC offset in "
+               "the timestamp"};
 }
 
 }  // namespace
 
 void add_site_options(const Verb& verb, SiteOptions& given) {
-  verb.with(
-      {Option("--endpoint", given.endpoints,
-              "a line: ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may be "
-              "unknown. ADDRESS is auto@DEVICE for a line without a fixed one. For routing, add ,gateway=IP "
-              "or ,interface=DEVICE; an empty value removes it. May be "
-              "repeated. An existing line with the same address is changed"),
-       {"--default-port", given.default_port, "for the addresses of endpoints that have no port"},
-       {"--networks", given.networks,
-        "the networks behind the site, such as 10.1.0.0/24,10.2.0.0/16; or none"},
-       {"--tags", given.tags, "with commas, such as europe,hub; '' removes them"},
-       Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
-       Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
-       {"--maintenance", given.maintenance,
-        "silences its alarms for a duration such as 2h, or until a time; or off"},
-       Option("--from", given.maintenance_from, "when the maintenance begins [now]").needs("--maintenance"),
-       {"--recurring-maintenance", given.recurrence,
-        "silences its alarms on a schedule: 'sun 02:00-04:00', 'mon-fri 23:00-01:00', 'first sat 22:00 for "
-        "4h'; or off"},
-       {"--time-zone", given.time_zone, "the time zone of the recurring maintenance, such as Europe/Zurich"},
-       {"--reason", given.reason, "the reason for the maintenance"}});
+  verb.with({Option("--endpoint", given.endpoints,
+                    "uplink, as ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may "
+                    "be unknown. Use auto@DEVICE as the ADDRESS of an uplink without a static address. For "
+                    "routing, add ,gateway=IP or ,interface=DEVICE; an empty value removes it. May be "
+                    "repeated. An existing uplink with the same address is updated"),
+             {"--default-port", given.default_port, "port for uplink addresses that do not include one"},
+             {"--networks", given.networks,
+              "the networks behind the site, such as 10.1.0.0/24,10.2.0.0/16; or none"},
+             {"--tags", given.tags, "comma-separated tags, such as europe,hub; '' removes all tags"},
+             Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
+             Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
+             {"--maintenance", given.maintenance,
+              "silence the site's alarms for a duration such as 2h, or until a given time; or off"},
+             Option("--from", given.maintenance_from, "maintenance start time [now]").needs("--maintenance"),
+             {"--recurring-maintenance", given.recurrence,
+              "silence the site's alarms on a schedule: 'sun 02:00-04:00', 'mon-fri 23:00-01:00', 'first sat "
+              "22:00 for 4h'; or off"},
+             {"--time-zone", given.time_zone, "time zone for recurring maintenance, such as Europe/Zurich"},
+             {"--reason", given.reason, "the reason for the maintenance"}});
 }
 
 contract::WantedSite changed_site(const contract::SiteView& before, const SiteOptions& given) {

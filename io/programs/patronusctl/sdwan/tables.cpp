@@ -9,6 +9,7 @@
 #include "core/base/types.h"
 #include "io/base/limits.h"
 #include "io/base/text.h"
+#include "io/programs/patronusctl/base/counted.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/files.h"
 #include "io/programs/patronusctl/base/shown.h"
@@ -39,8 +40,8 @@ void stop_if_in_use(Cluster& cluster, const std::string& site) {
        items_by_name(cluster, to(contract::kListPolicies).query("consistency", "linearizable"))) {
     const auto policy = contract::from_json<contract::PolicyView>(item.json).fields;
     if (policy.source_site != site && policy.destination_site != site) continue;
-    throw Stop{kConflict,
-               titled(kPolicyKind, policy.name) + " uses this site; change or remove such policies first"};
+    throw Stop{kConflict, titled(kPolicyKind, policy.name) +
+                              " uses this site; update or remove all policies that use it first"};
   }
 }
 
@@ -51,7 +52,7 @@ int remove_entity(Cluster& cluster, const TableFileGiven& given) {
   if (given.dry_run) return print_plan(cluster, "remove " + title);
   if (!may_go_on(cluster, "remove " + title)) return kError;
   call(cluster, to(given.kind.remove, entity.id).once());
-  return print_done(cluster, "removed", title + " is removed");
+  return print_done(cluster, "removed", "removed " + title);
 }
 
 void print_columns(const contract::TableImport& preview) {
@@ -61,7 +62,8 @@ void print_columns(const contract::TableImport& preview) {
         {column.heading, column.meaning.empty() ? "(ignored)" : column.meaning, shown(column.samples)});
   if (rows.empty()) return;
   print_table({"COLUMN", "READ AS", "SAMPLES"}, rows);
-  print_line("To read a column otherwise, give --column 'HEADING=MEANING'; the meaning none ignores it.");
+  print_line(
+      "To map a column differently, use --column 'HEADING=MEANING'; use none as the meaning to ignore it.");
   print_line("");
 }
 
@@ -87,7 +89,7 @@ void print_import_details(const contract::TableImport& done) {
   Table rows;
   for (const contract::ImportChange& change : done.changes)
     rows.push_back({change.action, change.name, shown(change.fields), change.text.value_or("-")});
-  if (done.dry_run && !rows.empty()) print_table({"WOULD", "NAME", "FIELDS", "VALUES"}, rows);
+  if (done.dry_run && !rows.empty()) print_table({"ACTION", "NAME", "FIELDS", "VALUES"}, rows);
 }
 
 // The changes of a preview that remove a line or a limit.
@@ -95,10 +97,10 @@ Steps removals_in(const TableKind& kind, const contract::TableImport& preview) {
   Steps steps;
   for (const contract::ImportChange& change : preview.changes) {
     if (steps.size() < preview.removals)
-      steps.push_back("change " + titled(kind, change.name) + ": " + shown(change.text));
+      steps.push_back("update " + titled(kind, change.name) + ": " + shown(change.text));
   }
   if (steps.size() < preview.removals)
-    steps.push_back("make " + shown(preview.removals - steps.size()) + " more such changes");
+    steps.push_back("make " + counted(preview.removals - steps.size(), "similar change"));
   return steps;
 }
 
@@ -134,14 +136,15 @@ int export_table(Cluster& cluster, const TableFileGiven& given) {
     format = "json";
   if (format.empty() && (name.ends_with(".csv") || name == "-")) format = "csv";
   if (format.empty())
-    throw Stop{kUsage, "'" + given.file + "' ends neither in .csv nor in .json; rename it, or give --format"};
+    throw Stop{kUsage,
+               "'" + given.file + "' does not have a .csv or .json extension; rename it or use --format"};
   const HttpReply reply = successful(cluster.ask(to(given.kind.export_file).query("format", format)));
   if (given.file == "-") {
     print_data(reply.body);
     return kOk;
   }
   or_stop(write_file(given.file, reply.body, kPublic, IfThere::kReplace));
-  return print_done(cluster, "exported", "wrote the " + given.kind.plural + " to " + given.file);
+  return print_done(cluster, "exported", "exported " + given.kind.plural + " to " + given.file);
 }
 
 }  // namespace
@@ -173,8 +176,7 @@ TableItem find_entity(Cluster& cluster, const TableKind& kind, const std::string
       if (item.name == name) return std::move(item);
     }
   }
-  throw Stop{kError, "there is no such " + kind.noun + ": '" + text + "'; patronusctl " + kind.noun +
-                         " list shows their names"};
+  throw Stop{kError, kind.noun + " '" + text + "' not found; see patronusctl " + kind.noun + " list"};
 }
 
 std::map<std::string, std::string> names_of_sites(Cluster& cluster) {
@@ -226,38 +228,39 @@ int put_entity(Cluster& cluster, const TableKind& kind, Question write, std::opt
   apply_once(write);
   const Answer<contract::NamedEntity> entity(successful(cluster.ask(write)));
   return tell(cluster, entity,
-              titled(kind, shown(entity->name)) +
-                  (replaced ? " is changed" : " is created, with the id " + entity->id));
+              (replaced ? "updated " : "created ") + titled(kind, shown(entity->name)) +
+                  (replaced ? "" : " with ID " + entity->id));
 }
 
 void add_shared_table_verbs(const Verb& group, const TableKind& kind) {
   auto& given = group.keep<TableFileGiven>();
   given.kind = kind;
-  group.add(
-      "remove", "Removes a " + kind.noun + ".", {remove_entity, given},
-      {{"ID", given.entity, "its name or id"}, {"--dry-run", given.dry_run, "says what would be removed"}});
+  group.add("remove", "Remove a " + kind.noun + ".", {remove_entity, given},
+            {{"ID", given.entity, "name or ID"}, {"--dry-run", given.dry_run, "show what would be removed"}});
   const Verb importing =
       group.add("import",
-                "Creates and changes " + kind.plural +
-                    " from a file, matched by name. If one row is wrong, nothing changes. Those that aren't "
-                    "in the file stay. `" +
-                    kind.noun + " export -` shows the columns.",
+                "Create and update " + kind.plural +
+                    " from a file, matched by name. If any row is invalid, nothing is changed. Entries not "
+                    "in the file are kept. To see the columns, run `" +
+                    kind.noun + " export -`.",
                 {import_table, given},
                 {{"FILE", given.file, "CSV, JSON or .xlsx; - for standard input"},
-                 {"--dry-run", given.dry_run, "says what would change"},
-                 {"--sheet", given.sheet, "the sheet of an .xlsx file [the sheet whose header fits best]"},
+                 {"--dry-run", given.dry_run, "show what would change"},
+                 {"--sheet", given.sheet,
+                  "worksheet to read from an .xlsx file [the sheet with the best-matching header]"},
                  Option("--column", given.columns,
-                        "what a heading means, such as 'WAN=address'; 'Cost=none' ignores it")
+                        "map a column heading, such as 'WAN=address'; 'Cost=none' ignores the column")
                      .repeated()
                      .type_name("HEADING=MEANING")});
   if (kind.noun == "site") {
     importing.with({{"--add", given.adds_lines,
-                     "sites keep the lines that the file doesn't name, and empty cells remove nothing"},
-                    {"--default-port", given.default_port, "the port for addresses that have none"}});
+                     "keep uplinks that are not in the file, and do not clear values for empty cells"},
+                    {"--default-port", given.default_port, "port for addresses that do not include one"}});
   }
-  group.add("export", "Writes all " + kind.plural + " to a file.", {export_table, given},
-            {{"FILE", given.file, "ending in .csv or .json; - for standard output"},
-             Option("--format", given.format, "csv or json, whatever the ending").one_of("csv json")});
+  group.add(
+      "export", "Export all " + kind.plural + " to a file.", {export_table, given},
+      {{"FILE", given.file, "output file ending in .csv or .json; - for standard output"},
+       Option("--format", given.format, "csv or json, regardless of the file extension").one_of("csv json")});
 }
 
 }  // namespace patronus::ctl
