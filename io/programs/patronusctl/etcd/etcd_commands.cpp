@@ -183,7 +183,7 @@ int move_etcd_keys(Cluster& cluster, const Connection& connection, const MoveArg
 }  // namespace etcd_move
 
 void add_etcd_commands(const Verb& top) {
-  const Verb group = top.group("etcd", "Migrate keys between a running etcd and the cluster.");
+  const Verb group = top.group("etcd", "Migrate keys between a running etcd server and the cluster.");
   for (const bool imports : {true, false}) {
     auto& given = top.keep<etcd_move::MoveArguments>();
     given.target.imports = imports;
