@@ -36,7 +36,7 @@ export function verdict(status) {
     };
   const text =
     spare === 0
-      ? "Writes are available, but the next node failure will stop them."
+      ? "Writes are available, but the cluster cannot tolerate another node failure."
       : `Writes are available. The cluster tolerates ${spare} node failure${spare === 1 ? "" : "s"}.`;
   if (down.length)
     return {
@@ -54,7 +54,7 @@ export function verdict(status) {
 export function zone_outlook(status) {
   if (!status.zones || !status.healthy) return undefined;
   const fatal = status.zones.filter(zone => zone.if_lost === "stops").map(zone => zone.name);
-  return fatal.length ? `If zone ${fatal.join(" or ")} fails, writes become unavailable.` : "The cluster tolerates the loss of any one zone.";
+  return fatal.length ? `If zone ${fatal.join(" or ")} fails, writes become unavailable.` : "The cluster survives the loss of any zone.";
 }
 
 // Each node reports these while there is no leader.

@@ -51,7 +51,7 @@ const WORDS = {
   "policy.update": "updated a policy",
   "secret.retire": "retired cluster secret {}",
   "secret.switch": "switched to cluster secret {}",
-  "session.end": "revoked sessions",
+  "session.end": "ended sessions",
   "session.open": "logged in",
   "session.stolen": "revoked a session that may have been stolen",
   "site.create": "added a site",

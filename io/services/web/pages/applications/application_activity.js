@@ -24,28 +24,28 @@ const highest = (rows, member) => rows?.reduce((best, row) => (row[member] > bes
 
 /** The cause of each kind of sign, if the data at hand show it. @type {Record<string, (one: Values, activity: Values) => unknown>} */
 const CAUSES = {
-  full: one => `Writes are refused at ${bytes(one.usage.limit_bytes)}. Delete keys, or raise the quota.`,
+  full: one => `Writes are rejected once usage reaches ${bytes(one.usage.limit_bytes)}. Delete keys or increase the quota.`,
   errors(_, activity) {
     const worst = highest(activity.commands, "errors");
-    return worst?.errors > 0 && ["Most errors are those of ", h("code", {}, worst?.command), "."];
+    return worst?.errors > 0 && ["Most errors come from ", h("code", {}, worst?.command), "."];
   },
   slow(_, activity) {
     const worst = highest(known("slow")?.items.slice(0, activity.recent.slow), "work_ms");
-    return worst && [command_text(worst), ` took ${latency(worst.duration_ms)}, from ${worst.address}${worst.client_name && ` (${worst.client_name})`}.`];
+    return worst && [command_text(worst), ` from ${worst.address}${worst.client_name && ` (${worst.client_name})`} took ${latency(worst.duration_ms)}.`];
   },
   key() {
     const [key] = known("survey").largest;
-    return ["It is the ", key.type, " ", key_name(key), key.length != null && ` with ${count(key.length, "element")}`, ` in ${key.namespace}.`];
+    return ["The largest key is the ", key.type, " ", key_name(key), key.length != null && ` with ${count(key.length, "element")}`, ` in ${key.namespace}.`];
   },
   message() {
     const worst = highest(known("slow")?.items, "bytes");
-    return worst && [command_text(worst), ` had ${bytes(worst.bytes)}.`];
+    return worst && [command_text(worst), ` transferred ${bytes(worst.bytes)}.`];
   },
   connections() {
     const source = known("clients")?.sources[0];
     if (!source) return null;
     const { kinds } = clients_at(source.address);
-    return `${number(source.connections)} come from ${source.address}${kinds && ` (${kinds})`}. The program there may be leaking them.`;
+    return `${number(source.connections)} of them are from ${source.address}${kinds && ` (${kinds})`}. That client may be leaking connections.`;
   },
 };
 
@@ -69,11 +69,11 @@ function figure_card(one, activity, figures) {
     ["Requests", shown("requests_per_second", value => `${number(value)} /s`)],
     ["Errors", shown("errors")],
     ["Latency p99", shown("latency_p99_ms", latency)],
-    ["Share of the load", shown("work_percent", value => `${Math.round(value)} %`)],
+    ["Share of load", shown("work_percent", value => `${Math.round(value)} %`)],
     ["Connections", shown("connections")],
-    ["Hits", reads ? `${number((100 * (figures.hits ?? 0)) / reads)} %` : "–"],
+    ["Hit rate", reads ? `${number((100 * (figures.hits ?? 0)) / reads)} %` : "–"],
     ["Evictions", shown("evictions")],
-    [`Memory, ${count(one.usage.keys, "key")}`, memory_of(one)],
+    [`Memory (${count(one.usage.keys, "key")})`, memory_of(one)],
   ];
   return card(
     activity ? sentence(window_text(activity)) : "Now",
@@ -89,7 +89,7 @@ function charts(one, activity) {
   const all = activity.buckets.map((/** @type {Values} */ bucket) => ({ ...certain(bucket, activity), at: Date.parse(bucket.time) }));
   // A node forgets its figures when it stops, so nothing is known of the time before the first request or connection.
   const first = all.findIndex(bucket => bucket.requests || bucket.connections);
-  if (first < 0) return h("p", { class: "soft", key: "idle" }, "The nodes know of no request or connection in the last 15 minutes.");
+  if (first < 0) return h("p", { class: "soft", key: "idle" }, "No requests or connections recorded in the last 15 minutes.");
   const zoomed = range.id ? [] : all.filter(({ at }) => at + step > range.from && at < range.to);
   const buckets = zoomed.length > 0 ? zoomed : all.slice(Math.max(0, Math.min(first, all.length - BUCKETS_MIN)));
   /** @type {(title: string, unit: string, members: Record<string, string>, gap?: string) => object} */

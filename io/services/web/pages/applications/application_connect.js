@@ -44,7 +44,7 @@ CELERY_BROKER_URL = ${database(1)}`;
   },
   Express: ({ url, tls }) => `// With connect-redis, express-session and redis.${tls ? " Start Node.js with NODE_EXTRA_CA_CERTS=ca.crt." : ""}
 const client = createClient({ url: ${literal(url)} });
-client.on("error", console.error); // without this, a lost connection ends the program
+client.on("error", console.error); // without this, a lost connection crashes the process
 await client.connect();
 app.use(session({ store: new RedisStore({ client }), secret, resave: false, saveUninitialized: false }));`,
   BullMQ: ({ user, host, port, tls }) => `${tls ? "// Start Node.js with NODE_EXTRA_CA_CERTS=ca.crt.\n" : ""}const connection = {
@@ -67,9 +67,9 @@ const etcdctl = ({ endpoints, tls }, user, token) =>
 
 /** @type {(point: Values, name: string, token: string) => unknown} */
 const kubernetes = ({ endpoints }, name, token) => [
-  h("p", {}, "The API server authenticates by a certificate. This command writes it and its key:"),
+  h("p", {}, "The API server authenticates with a client certificate. Create the certificate and its key:"),
   command(`patronusctl token certificate ${quoted(token)} --out ${quoted(name)}`),
-  h("p", {}, "Give kube-apiserver these flags:"),
+  h("p", {}, "Pass these flags to kube-apiserver:"),
   snippet(
     [
       `--etcd-servers=${quoted(endpoints.join(",").replaceAll("http://", "https://"))} --etcd-cafile=ca.crt`,
@@ -84,17 +84,17 @@ const snippet = text => command(text, { is_elsewhere: true });
 const note = (kind, text) => h("div", { class: `note ${kind}` }, icon(kind), h("span", {}, completed(text)));
 /** What is still to be done for a port. @type {(name: string, point: Values) => unknown} */
 const port_notes = (name, { on, how_to_turn_on, advice }) => [
-  !on && note("warning", `The port for ${name} is off. ${how_to_turn_on}`),
+  !on && note("warning", `The ${name} port is disabled. ${how_to_turn_on}`),
   advice && note("advice", advice),
 ];
 
 /** For a dialog. `points` is null if they couldn't be loaded. @type {(made: Values, one: Values, points: ?Values) => unknown} */
 export const secret_view = ({ user, token }, one, points) => [
-  h("p", {}, "Copy the token now. It is shown only once. Its user name is ", h("b", {}, h("bdi", {}, user)), "."),
+  h("p", {}, "Copy the token now. It won't be shown again. The username is ", h("b", {}, h("bdi", {}, user)), "."),
   snippet(token),
   one.redis &&
-    points && [points.redis.on && [h("p", {}, "The URL for Redis clients:"), snippet(redis_of(points.redis, user, token).url)], port_notes("Redis", points.redis)],
-  one.etcd && points && [points.etcd.on && [h("p", {}, "To try etcd:"), snippet(etcdctl(points.etcd, user, token))], port_notes("etcd", points.etcd)],
+    points && [points.redis.on && [h("p", {}, "Redis connection URL:"), snippet(redis_of(points.redis, user, token).url)], port_notes("Redis", points.redis)],
+  one.etcd && points && [points.etcd.on && [h("p", {}, "To test the etcd connection:"), snippet(etcdctl(points.etcd, user, token))], port_notes("etcd", points.etcd)],
 ];
 
 /** The chosen snippet of each card. @type {Record<string, string>} */
@@ -116,8 +116,8 @@ function port_card(title, point, snippets) {
     h(
       "div",
       { class: "body stack" },
-      point.on && [h("div", { class: "row ranges", role: "group", "aria-label": `Clients of ${title}` }, names.map(choice)), snippets[current]()],
-      point.on && point.tls && h("p", { class: "soft small" }, "ca.crt is the certificate of the authority that signed this address's certificate."),
+      point.on && [h("div", { class: "row ranges", role: "group", "aria-label": `${title} clients` }, names.map(choice)), snippets[current]()],
+      point.on && point.tls && h("p", { class: "soft small" }, "ca.crt is the certificate of the CA that signed this endpoint's certificate."),
       port_notes(title, point),
     ),
   );
@@ -134,7 +134,7 @@ export function connect_view(one) {
   const redis_snippets = Object.entries(REDIS_SNIPPETS).map(([name, text]) => [name, () => snippet(text(redis_of(points.redis, user, TOKEN)))]);
   const key = new URL(`state/${encodeURIComponent(one.name)}/greeting`, base).href;
   return [
-    h("p", { key: "token" }, `Replace ${TOKEN} by the application's token. It was shown when it was made; if it is lost, rotate it.`),
+    h("p", { key: "token" }, `Replace ${TOKEN} with the application's token. The token is shown only when it is created; if you have lost it, rotate it.`),
     (one.redis || one.etcd) &&
       (pending("access_points") ?? [
         one.redis && port_card("Redis", points.redis, Object.fromEntries(redis_snippets)),

@@ -13,21 +13,21 @@ import { button, bytes, count, list, quoted, time_of } from "./ui.js";
 /** @typedef {import("./application_list.js").Values} Values */
 
 const HOUR_SECONDS = 3600;
-const OVERLAPS = [["24", "for 1 day"], ["1", "for 1 hour"], ["168", "for 7 days"], ["0", "no longer"]];
+const OVERLAPS = [["24", "in 1 day"], ["1", "in 1 hour"], ["168", "in 7 days"], ["0", "immediately"]];
 const KUBERNETES_HISTORY_BYTES = 256 * 1_048_576;
 /** What `app add` makes of its options, by use. @type {Record<string, {text: string, options: string, settings: Values}>} */
 const USES = {
   redis: { text: "Redis: sessions, queues, locks", options: "--redis", settings: { redis: true } },
-  cache: { text: "Redis: a cache, which evicts old keys", options: "--redis --cache", settings: { redis: true, eviction: "oldest", history_bytes: 0 } },
+  cache: { text: "Redis: cache (evicts old keys)", options: "--redis --cache", settings: { redis: true, eviction: "oldest", history_bytes: 0 } },
   etcd: { text: "etcd", options: "--etcd", settings: { etcd: true } },
   kubernetes: { text: "etcd for Kubernetes", options: "--etcd --preset kubernetes", settings: { etcd: true, history_bytes: KUBERNETES_HISTORY_BYTES } },
-  other: { text: "only login, or keys by HTTP", options: "", settings: {} },
+  other: { text: "Login or HTTP API only", options: "", settings: {} },
 };
 
 /** The options of a button that changes applications. @returns {any} */
 export const for_admin = () => ({
   role: "admin",
-  why_not: known("status")?.cluster_version >= 3 ? "" : "This needs cluster version 3: finish the upgrade of all nodes.",
+  why_not: known("status")?.cluster_version >= 3 ? "" : "This feature requires cluster version 3. Finish upgrading all nodes.",
 });
 
 /** @type {(verb: string, name: string, ...options: unknown[]) => string} */
@@ -56,12 +56,12 @@ const add = () =>
     title: "Add an application",
     label: "Add application",
     fields: [
-      { name: "name", label: "Name", required: true, autocomplete: "off", spellcheck: "false", hint: "Also its user name in Redis and etcd." },
-      { name: "use", label: "It uses", value: "redis", options: Object.entries(USES).map(([id, { text }]) => [id, text]) },
-      { name: "quota_bytes", label: "Quota", hint: "Such as 64MiB, for all its databases together. Empty: the cluster's, or for a cache half of it." },
-      { name: "host", label: "Host, for login", placeholder: "wiki.example.org", hint: "Empty: it has no pages that need a login." },
-      { name: "group", label: "Only for the group", class: "half" },
-      { name: "upstream", label: "Its server", class: "half", placeholder: "10.0.0.7:3000" },
+      { name: "name", label: "Name", required: true, autocomplete: "off", spellcheck: "false", hint: "Also used as the Redis and etcd username." },
+      { name: "use", label: "Use case", value: "redis", options: Object.entries(USES).map(([id, { text }]) => [id, text]) },
+      { name: "quota_bytes", label: "Quota", hint: "Total for all databases, for example 64MiB. Leave empty to use the cluster quota (half of it for a cache)." },
+      { name: "host", label: "Login host", placeholder: "wiki.example.org", hint: "Leave empty if the application has no pages that require a login." },
+      { name: "group", label: "Restrict to group", class: "half" },
+      { name: "upstream", label: "Upstream server", class: "half", placeholder: "10.0.0.7:3000" },
     ],
     command: ({ name, use, quota_bytes, host, group, upstream }) =>
       line(
@@ -73,7 +73,7 @@ const add = () =>
       ),
     run: async (/** @type {Record<string, string>} */ values) => {
       const [name, host, group, upstream] = [values.name, values.host, values.group, values.upstream].map(text => text.trim());
-      if (!host && (group || upstream)) throw invalid("host", "is needed for a group or a server");
+      if (!host && (group || upstream)) throw invalid("host", "is required when a group or upstream server is set");
       const hosts = host ? [{ host, upstreams: upstream ? [upstream] : [], rules: group ? [{ path: "/", groups: [group] }] : [] }] : [];
       const wanted = { name, ...USES[values.use].settings, quota_bytes: parse_size("quota_bytes", values.quota_bytes), hosts };
       const made = await send("POST", "applications", wanted, { keyed: false });
@@ -87,26 +87,26 @@ function losses_of(one, { quota_bytes, eviction, history_bytes }) {
   const used = one.usage.counted_bytes;
   const limit = quota_bytes ?? (eviction === "none" ? Infinity : known("status")?.state_quota_bytes / 2);
   const is_new_limit = quota_bytes !== one.quota_bytes || eviction !== one.eviction;
-  const when_over = eviction === "none" ? `refuse new keys, since ${one.name} has ${bytes(used)}` : `delete keys of ${one.name}, until its ${bytes(used)} fit`;
+  const when_over = eviction === "none" ? `block new keys, because ${one.name} already uses ${bytes(used)}` : `evict keys from ${one.name} (currently ${bytes(used)}) until it fits the quota`;
   return [
     is_new_limit && used > limit ? when_over : "",
-    (history_bytes ?? Infinity) < (one.history_bytes ?? Infinity) && one.usage.keys > 0 ? "limit the history, which ends watches that lag" : "",
+    (history_bytes ?? Infinity) < (one.history_bytes ?? Infinity) && one.usage.keys > 0 ? "limit the history, which cancels lagging watches" : "",
   ].filter(Boolean);
 }
 
 /** @type {(one: Values) => void} */
 const edit = one =>
   ask_live({
-    title: `Limits of ${one.name}`,
+    title: `Limits for ${one.name}`,
     label: "Save",
-    text: "A database with settings of its own keeps them.",
+    text: "Databases that have their own settings keep them.",
     fields: [
-      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "Such as 64MiB. Empty: the cluster's, or with eviction half of it." },
-      { name: "eviction", label: "When it is full", value: one.eviction, options: Object.entries(WHEN_FULL) },
-      { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
-      { name: "connections_max", label: "Connections at each node", type: "number", min: 1, class: "half", value: one.connections_max },
-      { name: "work_percent", label: "Percent of a node's time", type: "number", min: 1, max: 100, class: "half", value: one.work_percent },
-      { name: "script_seconds", label: "Seconds for a script", type: "number", min: 1, max: 30, value: one.script_seconds, hint: "Empty: 5." },
+      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: "For example, 64MiB. Leave empty to use the cluster quota (half of it if eviction is enabled)." },
+      { name: "eviction", label: "When full", value: one.eviction, options: Object.entries(WHEN_FULL) },
+      { name: "history_bytes", label: "History size", value: size_text(one.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
+      { name: "connections_max", label: "Max. connections per node", type: "number", min: 1, class: "half", value: one.connections_max },
+      { name: "work_percent", label: "Max. share of node time (%)", type: "number", min: 1, max: 100, class: "half", value: one.work_percent },
+      { name: "script_seconds", label: "Script timeout (seconds)", type: "number", min: 1, max: 30, value: one.script_seconds, hint: "Defaults to 5." },
     ],
     command: values =>
       line(
@@ -126,19 +126,19 @@ const edit = one =>
 /** @type {(one: Values) => void} */
 const rotate = one =>
   ask_live({
-    title: `Rotate the token of ${one.name}`,
+    title: `Rotate the token for ${one.name}`,
     label: "Rotate token",
-    text: "You get a new token with the same rights. Give it to the application before the former one ends.",
-    fields: [{ name: "hours", label: "The former token stays valid", value: OVERLAPS[0][0], options: OVERLAPS }],
+    text: "This creates a new token with the same permissions. Update the application before the old token expires.",
+    fields: [{ name: "hours", label: "Old token expires", value: OVERLAPS[0][0], options: OVERLAPS }],
     command: ({ hours }) => line("rotate", one.name, `--overlap ${hours}h`),
     run: async (/** @type {Values} */ { hours }) => {
       const made = await send("POST", `${path_of(one.name)}/rotate`, { overlap_seconds: hours * HOUR_SECONDS }, { keyed: false });
       return [
         await made_view(made, one),
         made.replaced.map((/** @type {Values} */ { name, expires_at }) =>
-          h("p", {}, "The former token ", h("bdi", {}, name), Number(hours) ? ` ends on ${time_of(expires_at)}.` : " has ended."),
+          h("p", {}, "The old token ", h("bdi", {}, name), Number(hours) ? ` expires on ${time_of(expires_at)}.` : " is no longer valid."),
         ),
-        made.lost_grants.length > 0 && h("p", {}, `The new token lacks the former one's grants for ${list(made.lost_grants)}. Add them under State.`),
+        made.lost_grants.length > 0 && h("p", {}, `The old token's grants for ${list(made.lost_grants)} were not carried over to the new token. Add them on the Keys page.`),
       ];
     },
   });
@@ -149,8 +149,8 @@ const adopt = one =>
     title: `Adopt ${one.name}`,
     label: "Adopt",
     text:
-      "It can then have one quota, limits and login rules. No key moves, its tokens keep working, and its databases keep their settings. " +
-      "Those without settings become private.",
+      "Adopting an application lets you set a single quota, limits and login rules. No keys are moved, existing tokens keep working, and databases keep their settings. " +
+      "Databases without settings become private.",
     command: line("adopt", one.name),
     run: async () => {
       await send("POST", `${path_of(one.name)}/adopt`, undefined, { keyed: false });
@@ -164,18 +164,18 @@ const remove = one =>
     danger: true,
     label: "Remove application",
     confirm: one.name,
-    text: "This deletes its keys, tokens and login rules. Its programs are refused at once. Only a backup brings the keys back.",
+    text: "This deletes the application's keys, tokens and login rules. Its clients will lose access immediately. The keys can be recovered only from a backup.",
     effects: [
       ["Keys", `${number(one.usage.keys)} (${bytes(one.usage.bytes)})`, "deleted"],
       ["Namespaces in use", list(one.usage.namespaces.map((/** @type {Values} */ { name }) => name)) || "none", "deleted"],
       ["Tokens", one.tokens?.length ?? "unknown", "revoked"],
-      ...(one.hosts.length ? [["Login rules of", list(one.hosts.map((/** @type {Values} */ { host }) => host)), "deleted"]] : []),
+      ...(one.hosts.length ? [["Login rules", list(one.hosts.map((/** @type {Values} */ { host }) => host)), "deleted"]] : []),
     ],
     command: line("remove", one.name),
     run: async () => {
       const done = await send("DELETE", path_of(one.name), undefined, if_unchanged(one));
       if (app.id === one.name) location.hash = "#/applications";
-      return h("p", {}, `${one.name} is removed, with ${count(done.deleted_keys, "key")}.`);
+      return h("p", {}, `Removed ${one.name} and deleted ${count(done.deleted_keys, "key")}.`);
     },
   });
 

@@ -15,8 +15,8 @@ import { button, card, table } from "./ui.js";
 
 /** @type {Record<string, string>} */
 const AUDIENCES = {
-  public: "everybody, without a login",
-  member: "every account",
+  public: "everyone (no login)",
+  member: "all logged-in users",
   viewer: "viewers and above",
   operator: "operators and above",
   admin: "administrators",
@@ -30,7 +30,7 @@ const split = (/** @type {string} */ text) => text.split(/[\s,]+/).filter(Boolea
 const has_conditions_here = () => known("status")?.cluster_version >= 4;
 /** @type {(rule: Rule) => string} */
 const conditions_of = ({ methods, networks, second_factor }) =>
-  [methods?.length && ` by ${methods.join(" or ")}`, networks?.length && ` from ${networks.join(" or ")}`, second_factor && " with a second factor"]
+  [methods?.length && ` using ${methods.join(" or ")}`, networks?.length && ` from ${networks.join(" or ")}`, second_factor && " with a second factor"]
     .filter(Boolean)
     .join("");
 
@@ -57,13 +57,13 @@ function rule_rows(rules) {
       "div",
       { key: row.key },
       input("path", "Path", { value: row.path, required: true, placeholder: "/admin", mounted }),
-      input("who", "Open to", { value: audience_of(row), options: Object.entries(AUDIENCES) }),
+      input("who", "Access", { value: audience_of(row), options: Object.entries(AUDIENCES) }),
       input("groups", "Groups", { value: row.groups.join(", "), placeholder: "any" }),
       h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove rule ${at + 1}` }, "Remove"),
       has_conditions_here() && [
         input("methods", "Methods", { value: row.methods?.join(", "), placeholder: "any" }),
         input("networks", "Networks", { value: row.networks?.join(", "), placeholder: "anywhere" }),
-        input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", "not needed"], ["needed", "needed"]] }),
+        input("factor", "Second factor", { value: row.second_factor ? "needed" : "", options: [["", "not required"], ["needed", "required"]] }),
       ],
     );
   };
@@ -74,7 +74,7 @@ function rule_rows(rules) {
         "fieldset",
         { class: "endpoints rules", key: "rules" },
         h("legend", {}, "Rules"),
-        h("p", { class: "hint" }, "The rules with the longest path decide, and a request must satisfy one of them. Separate alternatives by commas."),
+        h("p", { class: "hint" }, "The rules with the longest matching path apply, and a request must satisfy at least one of them. Separate multiple values with commas."),
         rows.map(row_view),
         button("Add rule", add, { role: "" }),
       ),
@@ -93,16 +93,16 @@ function rule_rows(rules) {
 /** Without a host, it adds one that is like the first. @type {(one: Values, host?: Host) => void} */
 const edit_host = (one, host) =>
   ask({
-    title: host ? `Login at ${host.host}` : `Add a host to ${one.name}`,
+    title: host ? `Login rules for ${host.host}` : `Add a host to ${one.name}`,
     label: "Save",
-    text: "A change takes effect at once, without a restart of the load balancer.",
+    text: "Changes take effect immediately, without restarting the load balancer.",
     fields: [
       { name: "host", label: "Host", value: host?.host, required: true, placeholder: "wiki.example.org", autocomplete: "off" },
       {
         name: "upstreams",
-        label: "Servers",
+        label: "Upstream servers",
         value: (host ?? one.hosts[0])?.upstreams.join(", "),
-        hint: "Such as 10.0.0.7:3000 or https://wiki.internal, separated by commas. Only for the HAProxy that comes with Patronus.",
+        hint: "Comma-separated, for example 10.0.0.7:3000 or https://wiki.internal. Applies only to the HAProxy bundled with Patronus.",
       },
       rule_rows((host ?? one.hosts[0])?.rules ?? [DEFAULT_RULE]),
     ],
@@ -119,7 +119,7 @@ const remove_host = (one, host) =>
     danger: true,
     label: "Remove host",
     confirm: host.host,
-    text: "Its rules and servers are deleted. If the host stays in the setting app_hosts, only the load balancer's own rules protect it.",
+    text: "The host's rules and upstream servers will be deleted. If it remains in the app_hosts setting, it is protected only by the load balancer's own rules.",
     run: () => change(one, { hosts: one.hosts.filter((/** @type {Host} */ each) => each !== host) }),
   });
 
@@ -127,9 +127,9 @@ const remove_host = (one, host) =>
 const COLUMNS = [
   { name: "Path", width: "33%", value: rule => rule.path },
   {
-    name: "Open to",
+    name: "Access",
     class: "wrap",
-    value: rule => `${AUDIENCES[audience_of(rule)] ?? rule.role}${rule.groups.length ? ` in the group ${rule.groups.join(" or ")}` : ""}${conditions_of(rule)}`,
+    value: rule => `${AUDIENCES[audience_of(rule)] ?? rule.role}${rule.groups.length ? ` in group ${rule.groups.join(" or ")}` : ""}${conditions_of(rule)}`,
   },
 ];
 
@@ -137,7 +137,7 @@ const COLUMNS = [
 function host_card(one, host) {
   const rules = host.rules.some(rule => rule.path === "/") ? host.rules : [DEFAULT_RULE, ...host.rules];
   return card(
-    `Login at ${host.host}`,
+    `Login rules for ${host.host}`,
     table(`rules of ${host.host}`, rules, COLUMNS, rule => rule.path + conditions_of(rule), "Path"),
     host.upstreams.length > 0 && h("span", { class: "soft small" }, `served by ${host.upstreams.join(", ")}`),
     button("Edit", () => edit_host(one, host), { ...for_admin(), name: `Edit ${host.host}` }),
@@ -150,5 +150,5 @@ export function host_cards(one) {
   const add = button("Add host", () => edit_host(one), for_admin());
   return one.hosts.length
     ? [one.hosts.map((/** @type {Host} */ host) => host_card(one, host)), h("div", { key: "add host" }, add)]
-    : card("Login", h("p", { class: "body soft" }, "With a host, the load balancer lets only this cluster's users open the application's pages."), add);
+    : card("Login", h("p", { class: "body soft" }, "Add a host to have the load balancer restrict the application's pages to this cluster's users."), add);
 }

@@ -80,7 +80,7 @@ export function missing_note(...responses) {
       "div",
       { class: "note warning", key: "missing" },
       icon("warning"),
-      h("span", {}, `${list(nodes)} didn't answer, so requests and clients there are missing. A dash means unknown.`),
+      h("span", {}, `${list(nodes)} did not respond, so request and client statistics are incomplete. A dash indicates an unknown value.`),
     )
   );
 }
@@ -93,12 +93,12 @@ export function signs_of(one, { requests, requests_per_second = 0, errors, slow,
   const key_bytes = survey?.largest[0]?.bytes;
   const is_leaking = connections >= MANY_CONNECTIONS && requests_per_second < connections / IDLE_SECONDS;
   return [
-    is_nearly_full(one) && ["full", "critical", `${Math.round((100 * one.usage.counted_bytes) / one.usage.limit_bytes)} % of its quota`],
+    is_nearly_full(one) && ["full", "critical", `${Math.round((100 * one.usage.counted_bytes) / one.usage.limit_bytes)} % of quota used`],
     errors >= ERRORS_MIN && errors >= ERROR_SHARE * requests && ["errors", "critical", `${count(errors, "request")} failed`],
     slow > 0 && ["slow", "warning", count(slow, "slow command")],
     key_bytes >= HUGE_KEY_BYTES
-      ? ["key", "warning", `a key of ${bytes(key_bytes)}`]
-      : largest_bytes >= HUGE_MESSAGE_BYTES && ["message", "warning", `a request or response of ${bytes(largest_bytes)}`],
+      ? ["key", "warning", `large key (${bytes(key_bytes)})`]
+      : largest_bytes >= HUGE_MESSAGE_BYTES && ["message", "warning", `large request or response (${bytes(largest_bytes)})`],
     is_leaking && ["connections", "warning", `${count(connections, "connection")}, mostly idle`],
   ].flatMap(sign => (sign ? [{ code: sign[0], kind: sign[1], text: sign[2] }] : []));
 }
@@ -134,7 +134,7 @@ export function memory_of(one) {
 
 /** @type {(one: Values) => unknown} */
 export const badges_of = one =>
-  [one.redis && "Redis", one.etcd && "etcd", one.hosts.length > 0 && "login", one.eviction !== "none" && "evicts", !one.adopted && "not adopted"].map(
+  [one.redis && "Redis", one.etcd && "etcd", one.hosts.length > 0 && "login", one.eviction !== "none" && "eviction", !one.adopted && "not adopted"].map(
     word => word && [" ", h("span", { class: "badge" }, word)],
   );
 
@@ -168,7 +168,7 @@ export const window_text = ({ window_seconds }) => `last ${count(Math.ceil(windo
 /** Says what the figures cover. */
 export function period_text() {
   const activity = known("activity");
-  return activity ? window_text(activity) : app.data.activity?.problem && "no figures: the nodes don't report them";
+  return activity ? window_text(activity) : app.data.activity?.problem && "no metrics reported by the nodes";
 }
 
 /** For the Overview. Nothing if there are no applications. */
@@ -179,7 +179,7 @@ export function application_card() {
   return card(
     "Applications",
     [missing_note(known("activity")), table("busiest applications", rows.slice(0, ROWS_IN_OVERVIEW), COLUMNS, row => row.name)],
-    h("span", { class: "soft small" }, unusual > 0 && `${count(unusual, "stands", "stand")} out · `, period_text()),
-    h("a", { href: "#/applications" }, rows.length > ROWS_IN_OVERVIEW ? `All ${number(rows.length)}` : "All"),
+    h("span", { class: "soft small" }, unusual > 0 && `${count(unusual, "needs", "need")} attention · `, period_text()),
+    h("a", { href: "#/applications" }, rows.length > ROWS_IN_OVERVIEW ? `View all ${number(rows.length)}` : "View all"),
   );
 }

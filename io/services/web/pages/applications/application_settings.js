@@ -21,15 +21,15 @@ const limit_card = one =>
       { class: "body" },
       one.adopted
         ? facts([
-            ["Quota", one.usage.limit_bytes ? `${bytes(one.usage.limit_bytes)}${one.quota_bytes ? "" : ", half of the cluster's"}` : "only the cluster's"],
-            ["When it is full", WHEN_FULL[one.eviction]],
-            ["History", one.history_bytes == null ? "a shared budget" : one.history_bytes ? `${bytes(one.history_bytes)} for each namespace` : "none"],
-            ["Connections", one.connections_max ? `${number(one.connections_max)} at each node` : "only the node's limit"],
-            ["Share of a node's time", one.work_percent ? `at most ${one.work_percent} %` : "all that the others leave"],
-            ["Time for a script", one.redis && `at most ${one.script_seconds ?? 5} s`],
+            ["Quota", one.usage.limit_bytes ? `${bytes(one.usage.limit_bytes)}${one.quota_bytes ? "" : " (half of the cluster quota)"}` : "cluster quota only"],
+            ["When full", WHEN_FULL[one.eviction]],
+            ["History", one.history_bytes == null ? "shared budget" : one.history_bytes ? `${bytes(one.history_bytes)} per namespace` : "none"],
+            ["Connections", one.connections_max ? `${number(one.connections_max)} per node` : "node limit only"],
+            ["Share of node time", one.work_percent ? `at most ${one.work_percent} %` : "any spare capacity"],
+            ["Script timeout", one.redis && `${one.script_seconds ?? 5} s`],
             ["Added", one.created_at && ago(one.created_at)],
           ])
-        : h("p", {}, "It consists of tokens only. Adopt it to give it one quota, limits and login rules. No key moves, and no token changes."),
+        : h("p", {}, "This application is defined only by its tokens. Adopt it to set a single quota, limits and login rules. Existing keys and tokens are not affected."),
     ),
   );
 
@@ -40,7 +40,7 @@ const NAMESPACE_COLUMNS = [
     value: row => row.name,
     view: row => [
       h("a", { href: `#/state/${encodeURIComponent(row.name)}` }, row.name),
-      [row.database != null && `database ${row.database}`, !row.private && "not private", row.has_settings && "own settings"].map(
+      [row.database != null && `database ${row.database}`, !row.private && "not private", row.has_settings && "custom settings"].map(
         word => word && [" ", h("span", { class: "badge" }, word)],
       ),
     ],
@@ -61,8 +61,8 @@ const namespace_card = ({ usage, redis, name }) =>
     redis ? "Databases" : "Namespaces",
     usage.namespaces.length
       ? table("owned namespaces", usage.namespaces, NAMESPACE_COLUMNS, row => row.name)
-      : h("p", { class: "body soft" }, "It has no keys yet."),
-    redis && h("span", { class: "soft small" }, `0 is ${name}, 15 is ${name}-15; empty ones aren't listed`),
+      : h("p", { class: "body soft" }, "This application has no keys yet."),
+    redis && h("span", { class: "soft small" }, `database 0 is ${name}, database 15 is ${name}-15; empty databases are hidden`),
   );
 
 /** @type {Column[]} */
@@ -87,7 +87,7 @@ const token_card = ({ tokens }) =>
     "Tokens",
     tokens?.length
       ? table("own tokens", tokens, TOKEN_COLUMNS)
-      : h("p", { class: "body soft" }, may("admin") ? "It has none. Rotate token creates one." : "Only administrators see them."),
+      : h("p", { class: "body soft" }, may("admin") ? "No tokens. Click “Rotate token” to create one." : "Only administrators can view tokens."),
   );
 
 /** @type {(one: Values) => unknown} */

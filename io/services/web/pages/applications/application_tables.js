@@ -42,7 +42,7 @@ function table_card(title, name, member, columns, { none, note }) {
     title,
     loading(name) ?? (rows.length ? table(id, opened.has(id) ? rows : rows.slice(0, ROWS_SHOWN), columns) : remark(none)),
     note && h("span", { class: "soft small" }, note),
-    rows.length > ROWS_SHOWN && toggle(id, `All ${rows.length}`),
+    rows.length > ROWS_SHOWN && toggle(id, `Show all ${rows.length}`),
   );
 }
 
@@ -95,7 +95,7 @@ const source_columns = total => [
   },
   { name: "Names or libraries", class: "middle", value: row => row.kinds || null },
   { name: "Last commands", class: "wide", value: row => row.commands || null },
-  figure("Idle, median", "idle_seconds", seconds, "middle", "124px"),
+  figure("Median idle", "idle_seconds", seconds, "middle", "124px"),
   figure("Oldest", "age_seconds", seconds, "wide"),
 ];
 /** @type {Column[]} */
@@ -116,7 +116,7 @@ const source_rows = new WeakMap(); // by response, since a page is drawn far mor
 export function client_card() {
   const clients = known("clients");
   if (!clients?.total)
-    return card("Clients", loading("clients") ?? remark(`No client is connected${clients.missing_nodes.length ? " to the nodes that answered" : ""}.`));
+    return card("Clients", loading("clients") ?? remark(`No clients are connected${clients.missing_nodes.length ? " to the nodes that responded" : ""}.`));
   if (!source_rows.has(clients))
     source_rows.set(clients, clients.sources.map((/** @type {Values} */ source) => ({ ...source, ...clients_at(source.address) })));
   const is_open = opened.has("connections");
@@ -126,9 +126,9 @@ export function client_card() {
     is_open
       ? table("connections", clients.items, CONNECTION_COLUMNS)
       : table("client addresses", source_rows.get(clients), source_columns(clients.total), row => row.address),
-    h("span", { class: "soft small" }, count(clients.total, "connection"), is_cut && `, details of the oldest ${number(clients.items.length)}`),
+    h("span", { class: "soft small" }, count(clients.total, "connection"), is_cut && `, showing details for the oldest ${number(clients.items.length)}`),
     is_open && search("connections", "connections"),
-    toggle("connections", "Each connection"),
+    toggle("connections", "All connections"),
   );
 }
 
@@ -149,10 +149,10 @@ const SLOW_COLUMNS = [
   { name: "Client", class: "wide", width: "20%", value: row => `${row.address} ${row.client_name}` },
   { name: "When", class: "middle", width: "112px", value: row => row.time, view: row => ago(row.time) },
   figure("Size", "bytes", bytes, "middle"),
-  figure("Work", "work_ms", latency, "wide"),
-  figure("Took", "duration_ms", latency),
+  figure("CPU time", "work_ms", latency, "wide"),
+  figure("Duration", "duration_ms", latency),
 ];
-export const slow_card = () => table_card("Slow commands", "slow", "items", SLOW_COLUMNS, { none: "The nodes know of none." });
+export const slow_card = () => table_card("Slow commands", "slow", "items", SLOW_COLUMNS, { none: "No slow commands recorded." });
 
 // Commands that wait by design, or that need no keys, aren't timed.
 const mean_of = (/** @type {Values} */ { total_ms, calls }) => (total_ms ? latency(total_ms / calls) : "–");
@@ -164,7 +164,7 @@ const COMMAND_COLUMNS = [
   { name: "Mean", class: "end middle", width: "112px", value: row => row.total_ms / row.calls, view: mean_of },
 ];
 export const command_card = () =>
-  table_card("Commands", "application_activity", "commands", COMMAND_COLUMNS, { none: "The nodes know of none.", note: "since each node started" });
+  table_card("Commands", "application_activity", "commands", COMMAND_COLUMNS, { none: "No commands recorded.", note: "since each node started" });
 
 // Keys.
 
@@ -172,7 +172,7 @@ export const command_card = () =>
 const LINKABLE = /^(?!\.\.?$)[^\\]{1,100}$/;
 /** @type {(row: Values) => unknown} */
 export function key_name({ namespace, key }) {
-  if (key == null) return h("span", { class: "soft", title: "You may not read this namespace." }, "(name hidden)");
+  if (key == null) return h("span", { class: "soft", title: "You don't have permission to read this namespace." }, "(name hidden)");
   const text = h("code", { title: key }, h("bdi", {}, key));
   return LINKABLE.test(key) ? h("a", { href: `#/state/${encodeURIComponent(namespace)}/${encodeURIComponent(key)}` }, text) : text;
 }
@@ -188,16 +188,16 @@ const TYPE = { name: "Type", class: "middle", width: "88px", value: row => row.t
 
 export function key_cards() {
   const survey = known("survey");
-  const note = survey?.examined < survey?.keys && `among ${number(survey.examined)} of ${count(survey.keys, "key")}`;
+  const note = survey?.examined < survey?.keys && `scanned ${number(survey.examined)} of ${count(survey.keys, "key")}`;
   const is_hidden = known("application_activity")?.keys_hidden;
   return [
-    table_card("Largest keys", "survey", "largest", [KEY, TYPE, figure("Size", "bytes", bytes)], { none: "It has no keys.", note }),
+    table_card("Largest keys", "survey", "largest", [KEY, TYPE, figure("Size", "bytes", bytes)], { none: "This application has no keys.", note }),
     table_card("Busiest keys", "application_activity", "busiest_keys", [KEY, figure("Requests", "requests", number)], {
-      none: is_hidden ? "You may not read this application's keys." : "The sample of the last minutes has none.",
+      none: is_hidden ? "You don't have permission to read this application's keys." : "No key accesses were sampled in the last few minutes.",
       note: "estimated",
     }),
     table_card("Queues", "survey", "queues", [KEY, TYPE, figure("Length", "length", number)], {
-      none: "No list, sorted set or stream was found.",
+      none: "No lists, sorted sets or streams found.",
       note,
     }),
   ];

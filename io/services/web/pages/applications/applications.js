@@ -24,21 +24,21 @@ const sort_choice = () =>
     "select",
     {
       class: "narrow",
-      "aria-label": "Order",
+      "aria-label": "Sort order",
       value: chosen_column()?.name ?? "",
       onchange(/** @type {{target: HTMLSelectElement}} */ { target }) {
         Object.assign(app.tables.applications, { by: target.value, down: true });
         update();
       },
     },
-    h("option", { value: "" }, "Those that stand out first"),
+    h("option", { value: "" }, "Issues first"),
     COLUMNS.slice(1).map(({ name }) => h("option", { value: name }, `By ${name.toLowerCase()}`)),
   );
 
 const none_yet = () =>
   empty(
     "No applications yet",
-    "An application has its own token, Redis databases, keys of etcd and login rules, with one quota over all of them.",
+    "Each application has its own token, Redis databases, etcd keys and login rules, under a single quota.",
     login_help(),
     command("patronusctl app add shop --redis --quota 64MiB"),
   );
@@ -46,7 +46,7 @@ const none_yet = () =>
 function list_view() {
   const rows = application_rows();
   if (app.data.applications?.problem?.status === 404)
-    return [title("Applications"), card("This node's release has no applications", h("p", { class: "body" }, "Finish the upgrade of all nodes."))];
+    return [title("Applications"), card("This node's version doesn't support applications", h("p", { class: "body" }, "Finish upgrading all nodes."))];
   return [
     title("Applications", rows.length > 0 && search("applications", "applications"), add_button()),
     missing_note(known("activity")),
@@ -81,7 +81,7 @@ function application_view() {
   const up = h("p", { key: "up" }, h("a", { href: "#/applications" }, "Applications"));
   const one = known("application");
   if (app.data.application?.problem?.status === 404)
-    return [up, title(app.id), h("section", { class: "card", key: "none" }, empty("No such application", "It may have been removed."))];
+    return [up, title(app.id), h("section", { class: "card", key: "none" }, empty("Application not found", "It may have been removed."))];
   if (!one) return [up, title(app.id), pending("application")];
   return [
     up,
@@ -89,7 +89,7 @@ function application_view() {
     (one.warnings ?? []).map((/** @type {string} */ text) => h("div", { class: "note warning", key: text }, icon("warning"), h("span", {}, text))),
     h(
       "div",
-      { class: "tabs", key: "parts", role: "navigation", "aria-label": "Parts of this page" },
+      { class: "tabs", key: "parts", role: "navigation", "aria-label": "Application sections" },
       PARTS.map(part =>
         h("a", { href: `#/${path_of(one.name)}?show=${part.id}`, "aria-current": part === current_part() ? "page" : null }, part.name),
       ),

@@ -9,7 +9,7 @@ import { expire } from "./poll.js";
 import { download, upload } from "./snapshot_files.js";
 import { places } from "./status.js";
 import {
-  ago, button, bytes, card, command, duration, empty, facts, list, pending, quoted, state, table, time_of, title, under,
+  ago, button, bytes, card, command, duration, empty, facts, list, pending, quoted, sentence, state, table, time_of, title, under,
 } from "./ui.js";
 
 /**
@@ -129,7 +129,7 @@ function confirm_restore(snapshot, preview, line, selection = {}) {
       some
         ? `These keys will be replaced with the data from ${when}. Other namespaces are not affected. `
         : `Keys, sites and policies will be replaced with the data from ${when}. All later writes will be lost. Users, passwords and nodes are not affected. Other sessions to be revoked: ${preview.sessions_end}. `,
-      preview.left_out_text && h("b", {}, `Some keys are ${preview.left_out_text}. `),
+      preview.left_out_text && h("b", {}, `${sentence(preview.left_out_text)}. `),
       preview.returning_sites && h("b", {}, `These deleted sites will be restored with their probe keys: ${list(preview.returning_site_names)}. `),
       !snapshot.at && "To use the command below, download the snapshot first.",
     ],

@@ -82,7 +82,7 @@ function notices(all) {
     all.paused_until &&
       note(
         "paused",
-        [h("b", {}, `Notifications are paused until ${time_of(all.paused_until)}`), all.paused_by && [" (paused by ", named(all.paused_by), ")"], "."],
+        [h("b", {}, `Notifications are paused until ${time_of(all.paused_until)}`), all.paused_by && [" (set by ", named(all.paused_by), ")"], "."],
         !all.needs_confirmation && admin_button("Resume", resume),
       ),
   ];

@@ -35,7 +35,7 @@ const holder = lock =>
     ? [h("bdi", {}, creator(lock.holder)), " ", h("code", { class: "soft" }, lock.holder.lease)]
     : lock.fencing_token
       ? "held"
-      : "passes to the next";
+      : "passing to the next waiter";
 
 /** @type {(path: string) => Promise<void>} */
 const remove = path => write("DELETE", path).finally(() => expire("locks", "some_locks", "leases"));
@@ -47,9 +47,9 @@ const release = lock =>
     danger: true,
     label: "Release lock",
     confirm: lock.name,
-    text: "The holder isn't stopped, and may still be working. Its writes that name this lock are refused from now on.",
+    text: "Releasing the lock doesn't stop its holder, which may still be running. Any further writes that the holder guards with this lock will be rejected.",
     effects: [
-      ["Holder", lock.holder ? listed([creator(lock.holder)]) : "a client", lock.waiters?.length ? listed([creator(lock.waiters[0])]) : lock.waiting ? "the next one" : "nobody"],
+      ["Holder", lock.holder ? listed([creator(lock.holder)]) : "a client", lock.waiters?.length ? listed([creator(lock.waiters[0])]) : lock.waiting ? "next waiter" : "none"],
       ["Waiting", lock.waiting, Math.max(0, lock.waiting - 1)],
     ],
     command: `patronusctl lock release ${lock.namespace.startsWith("-") ? "-- " : ""}${quoted(full_name(lock))} ${lock.fencing_token}`,
@@ -66,11 +66,11 @@ const holdings = ({ holds }) =>
 /** @type {(lease: Row) => void} */
 const end = lease =>
   ask({
-    title: `End lease ${lease.lease}`,
+    title: `Revoke lease ${lease.lease}`,
     danger: true,
-    label: "End lease",
-    confirm: "end",
-    text: ["Its keys are deleted, and it loses its locks and its places in their queues. It has: ", holdings(lease), "."],
+    label: "Revoke lease",
+    confirm: "revoke",
+    text: ["The lease's keys will be deleted, its locks released and its pending lock requests cancelled. Attached to this lease: ", holdings(lease), "."],
     command: `patronusctl api DELETE /api/v1/leases/${lease.lease}`,
     run: () => remove(`leases/${lease.lease}`),
   });
@@ -104,7 +104,7 @@ const LOCKS = [
         : "–",
   },
   { name: "Fencing token", class: "wide end", width: "150px", value: lock => lock.fencing_token },
-  action("Release", release, lock => ({ name: `Release ${full_name(lock)}`, why_not: lock.fencing_token ? "" : "Nobody holds it now." })),
+  action("Release", release, lock => ({ name: `Release ${full_name(lock)}`, why_not: lock.fencing_token ? "" : "This lock is not currently held." })),
 ];
 
 /** @type {Column[]} */
@@ -118,8 +118,8 @@ const LEASES = [
     value: lease => lease.expires_at,
     view: lease => [time_left(lease), h("span", { class: "soft" }, ` · TTL ${duration(lease.ttl_seconds * 1000)}`)],
   },
-  { name: "Holds or waits for", class: "middle", value: lease => lease.holds.map(full_name).join(" "), view: holdings },
-  action("End", end, lease => ({ name: `End lease ${lease.lease}` })),
+  { name: "Keys and locks", class: "middle", value: lease => lease.holds.map(full_name).join(" "), view: holdings },
+  action("Revoke", end, lease => ({ name: `Revoke lease ${lease.lease}` })),
 ];
 
 /** @type {(name: string, heading: string, columns: Column[], key: (row: Row) => string, none: unknown) => unknown} */
@@ -160,20 +160,20 @@ export const locks = {
   title: () => "Locks",
   needs: () => [...(may("admin") ? [all_of("locks")] : []), ...(sees_all() ? [all_of("leases")] : [some_locks(), all_namespaces])],
   view: () => [
-    title("Locks", sees_all() ? data("locks")?.value?.length > 10 && button("To the leases", to_leases, { role: "" }) : chooser()),
+    title("Locks", sees_all() ? data("locks")?.value?.length > 10 && button("Jump to leases", to_leases, { role: "" }) : chooser()),
     list_card(
       sees_all() ? "locks" : "some_locks",
       "Locks",
       sees_all() ? LOCKS : LOCKS.filter(column => column.name !== "Expires"),
       full_name,
       empty(
-        "No lock is held",
-        "With a lock, a job runs on one machine at a time.",
+        "No locks are held",
+        "Use a lock to ensure that a job runs on only one machine at a time.",
         command(`patronusctl lock run ${quoted(`${namespace()}/demo`)} -- ${installed({ usual: "sleep 60", compose: WAIT, kubernetes: WAIT })}`),
       ),
     ),
     sees_all()
-      ? list_card("leases", "Leases", LEASES, lease => lease.lease, empty("No leases", "A lease ends its keys and locks unless it is renewed."))
-      : h("p", { class: "soft" }, `Holders, leases and all namespaces at once need ${may("admin") ? "upgraded nodes" : "the role admin"}.`),
+      ? list_card("leases", "Leases", LEASES, lease => lease.lease, empty("No leases", "Keys and locks attached to a lease expire unless the lease is renewed."))
+      : h("p", { class: "soft" }, `Viewing lock holders, leases and all namespaces at once requires ${may("admin") ? "upgraded nodes" : "the admin role"}.`),
   ],
 };

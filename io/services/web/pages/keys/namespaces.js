@@ -51,7 +51,7 @@ function size_of({ usage, quota_bytes, eviction }) {
 }
 /** @type {(one: Namespace) => unknown} */
 const badges_of = one =>
-  [one.private && "private", evicts(one) && "evicts"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
+  [one.private && "private", evicts(one) && "eviction"].map(word => word && [" ", h("span", { class: "badge" }, word)]);
 /** @type {(one: Namespace) => string} */
 const history_of = ({ usage, history_bytes: budget }) =>
   budget === 0 ? "none" : usage.history_bytes == null ? "–" : `${bytes(usage.history_bytes)}${budget ? ` of ${bytes(budget)}` : ""}`;
@@ -61,7 +61,7 @@ const open = () =>
   ask({
     title: "Open a namespace",
     label: "Open",
-    text: "A namespace begins to exist with its first key or setting.",
+    text: "A namespace is created automatically when you add its first key or setting.",
     fields: [{ name: "namespace", label: "Namespace", required: true, autocomplete: "off", spellcheck: "false" }],
     run: async (/** @type {Grant} */ { namespace }) => {
       location.hash = `#/state/${encodeURIComponent(namespace)}`;
@@ -110,7 +110,7 @@ function listed_namespaces() {
 export function namespace_list() {
   const all = listed_namespaces() ?? [];
   return [
-    title("State", all.length > 0 && search("namespaces", "namespaces"), button("Open namespace", open, { role: "" })),
+    title("Keys", all.length > 0 && search("namespaces", "namespaces"), button("Open namespace", open, { role: "" })),
     pending("namespaces") ??
       (app.data.applications ? null : pending("applications")) ??
       h(
@@ -118,7 +118,7 @@ export function namespace_list() {
         { class: "card", key: "namespaces" },
         all.length
           ? table("namespaces", all, COLUMNS, one => one.name)
-          : empty("No keys yet", "Programs keep their keys and values here.", login_help(), command("patronusctl state put demo greeting hello")),
+          : empty("No keys yet", "Keys and values stored by your applications appear here.", login_help(), command("patronusctl state put demo greeting hello")),
       ),
   ];
 }
@@ -132,7 +132,7 @@ export const size_text = (size, unit = 0) =>
 export function parse_size(field, text) {
   if (!text.trim()) return null;
   const [, number, prefix, decimal] = /^(\d+(?:\.\d+)?) *(?:([KMG])(?:(B)|iB?)?|B)?$/i.exec(text.trim()) ?? [];
-  if (!number) throw invalid(field, "is a size such as 64MiB");
+  if (!number) throw invalid(field, "must be a size, such as 64MiB");
   return Math.round(Number(number) * (decimal ? 1000 : 1024) ** (prefix ? "KMG".indexOf(prefix.toUpperCase()) + 1 : 0));
 }
 
@@ -152,23 +152,23 @@ async function send(one, method, body, more = "") {
 export function losses_of(one, cluster_quota) {
   const quota = one.quota_bytes ?? cluster_quota / 2;
   return [
-    evicts(one) && one.usage.bytes > quota ? `delete keys of ${one.name}, until its ${bytes(one.usage.bytes)} fit into ${bytes(quota)}` : "",
-    one.usage.history_bytes > (one.history_bytes ?? Infinity) ? `shorten the history of ${one.name}, which ends watches that lag` : "",
+    evicts(one) && one.usage.bytes > quota ? `evict keys from ${one.name} to reduce it from ${bytes(one.usage.bytes)} to ${bytes(quota)}` : "",
+    one.usage.history_bytes > (one.history_bytes ?? Infinity) ? `truncate the history of ${one.name}, which cancels lagging watches` : "",
   ].filter(Boolean);
 }
 
 /** @type {(one: Namespace) => string} */
-const quota_hint = one => (one.application ? "that of its application" : "the cluster's, or with eviction half of it");
+const quota_hint = one => (one.application ? "the application's quota" : "the cluster quota (half of it if eviction is enabled)");
 /** @type {(one: Namespace) => void} */
 const edit = one =>
   ask_live({
-    title: `Settings of ${one.name}`,
+    title: `Settings for ${one.name}`,
     label: "Save",
     fields: [
-      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: `Such as 64MiB. Empty: ${quota_hint(one)}.` },
-      { name: "eviction", label: "When it is full", value: one.eviction, options: Object.entries(WHEN_FULL) },
-      { name: "history_bytes", label: "History", value: size_text(one.history_bytes), hint: "For watches. Empty: a shared budget. 0: none." },
-      { name: "private", label: `Private: ${PRIVATE}`, type: "checkbox", value: one.private },
+      { name: "quota_bytes", label: "Quota", value: size_text(one.quota_bytes), hint: `For example, 64MiB. Leave empty to use ${quota_hint(one)}.` },
+      { name: "eviction", label: "When full", value: one.eviction, options: Object.entries(WHEN_FULL) },
+      { name: "history_bytes", label: "History size", value: size_text(one.history_bytes), hint: "History retained for watches. Leave empty to use the shared budget, or enter 0 to disable." },
+      { name: "private", label: `Private: accessible only to ${PRIVATE}`, type: "checkbox", value: one.private },
     ],
     command: values => {
       const [quota, history] = [values.quota_bytes, values.history_bytes].map(text => quoted(text.replaceAll(" ", "") || "none"));
@@ -178,31 +178,31 @@ const edit = one =>
       for (const field of ["quota_bytes", "history_bytes"]) values[field] = parse_size(field, values[field]);
       const losses = losses_of({ ...one, ...values }, known("status")?.state_quota_bytes);
       if (!evicts(values) && values.quota_bytes !== one.quota_bytes && one.usage.bytes > (values.quota_bytes ?? Infinity))
-        losses.push(`refuse new keys, since ${one.name} has more than ${bytes(values.quota_bytes)}`);
-      if (one.private && !values.private) losses.push(`open ${one.name} to all viewers and operators`);
+        losses.push(`block new keys, because ${one.name} already exceeds ${bytes(values.quota_bytes)}`);
+      if (one.private && !values.private) losses.push(`make ${one.name} accessible to all viewers and operators`);
       confirm_losses(losses);
       await send(one, "PUT", values);
     },
   });
 /** @type {Grant} */
 export const WHEN_FULL = {
-  none: "writes are refused",
-  oldest: "keys that were written least recently are evicted",
-  expiring: "keys that expire soonest are evicted",
+  none: "reject writes",
+  oldest: "evict the least recently written keys",
+  expiring: "evict the keys closest to expiry",
 };
-const PRIVATE = "administrators, grants, and tokens that name it";
+const PRIVATE = "administrators, grantees and tokens scoped to this namespace";
 
 /** @type {(one: Namespace, is_all: boolean) => void} */
 const remove = (one, is_all) =>
   ask({
-    title: `${is_all ? "Delete" : "Empty"} ${one.name}`,
+    title: `${is_all ? "Delete" : "Clear"} ${one.name}`,
     danger: true,
     label: is_all ? "Delete namespace" : "Delete all keys",
     confirm: one.name,
     effects: [
       ["Keys", one.usage.keys, 0],
-      ["Settings and grants", one.mod_revision ? "set" : "none", is_all ? "none" : "the same"],
-      ...(is_all && one.private ? [["New keys", "private", "open to all viewers"]] : []),
+      ["Settings and grants", one.mod_revision ? "set" : "none", is_all ? "none" : "unchanged"],
+      ...(is_all && one.private ? [["New keys", "private", "visible to all viewers"]] : []),
     ],
     command: line(one, is_all ? "remove" : "clear"),
     run: () => (is_all ? send(one, "DELETE") : send(one, "POST", undefined, "/clear")),
@@ -225,13 +225,13 @@ const grant = one =>
     title: `Grant access to ${one.name}`,
     label: "Grant",
     fields: [
-      { name: "who", label: "To", options: [["", "a group"], ...accounts()] },
-      { name: "group", label: "The group's name", hint: "Only for a group." },
+      { name: "who", label: "Grant to", options: [["", "a group"], ...accounts()] },
+      { name: "group", label: "Group name", hint: "Required only when granting access to a group." },
       { name: "access", label: "Access", value: "read", options: [["read", "read"], ["write", "read and write"]] },
     ],
     command: ({ who, group, access }) => line(one, "grant", `--${who || `group ${quoted(group || "NAME")}`} --access ${access} `),
     run: async (/** @type {Grant} */ { who, group, access }) => {
-      if (!who && !group) throw invalid("group", "needs a name");
+      if (!who && !group) throw invalid("group", "name is required");
       const [kind, name] = who ? who.split(" ") : ["group", group];
       await send(one, "PUT", { grants: [...without(one, `${kind} ${name}`), { [kind]: name, access }] });
     },
@@ -243,7 +243,7 @@ function grant_row(one, grant, names) {
   const name = names.get(who) ?? who;
   const revoke = () =>
     ask({
-      title: `Revoke the grant of ${name}`,
+      title: `Revoke access for ${name}`,
       danger: true,
       label: "Revoke",
       command: line(one, "revoke", `--${who} `),
@@ -260,8 +260,8 @@ function grant_row(one, grant, names) {
 
 /** @type {(one: Namespace) => string} */
 function quota_of(one) {
-  if (one.shares_quota) return "that of its application";
-  return one.quota_bytes ? bytes(one.quota_bytes) : evicts(one) ? "half of the cluster's" : "only the cluster's";
+  if (one.shares_quota) return "shared application quota";
+  return one.quota_bytes ? bytes(one.quota_bytes) : evicts(one) ? "half of the cluster quota" : "cluster quota only";
 }
 
 // The usage in one line, and on request the settings and grants.
@@ -280,7 +280,7 @@ export function namespace_summary() {
       { class: "row", key: "usage" },
       h("span", { class: "soft" }, count(one.usage.keys, "key")),
       h("span", { class: "soft" }, size_of(one), badges_of(one)),
-      one.application && h("span", { class: "soft" }, "of the application ", application_link(one.application)),
+      one.application && h("span", { class: "soft" }, "owned by application ", application_link(one.application)),
       h("button", { type: "button", class: "plain", "aria-expanded": `${shows_settings}`, onclick: toggle }, "Settings and grants"),
     ),
     shows_settings &&
@@ -294,13 +294,13 @@ export function namespace_summary() {
             { class: "body" },
             facts([
               ["Quota", quota_of(one)],
-              ["When it is full", WHEN_FULL[one.eviction]],
+              ["When full", WHEN_FULL[one.eviction]],
               ["History", `${history_of(one)}, from revision ${one.usage.oldest_revision}`],
-              ["Open to", one.private ? PRIVATE : "all viewers and operators, and grants"],
+              ["Accessible to", one.private ? PRIVATE : "all viewers, operators and grantees"],
             ]),
           ),
           button("Change", () => edit(one), for_admin),
-          button("Empty", () => remove(one, false), { why_not: for_admin.why_not || (one.usage.keys ? "" : "It has no keys.") }),
+          button("Clear", () => remove(one, false), { why_not: for_admin.why_not || (one.usage.keys ? "" : "This namespace has no keys.") }),
           one.mod_revision > 0 && button("Delete", () => remove(one, true), for_admin),
         ),
         one.grants &&
@@ -308,7 +308,7 @@ export function namespace_summary() {
             "Grants",
             one.grants.length
               ? h("ul", { class: "body stack" }, one.grants.map((/** @type {Grant} */ each) => grant_row(one, each, names)))
-              : h("p", { class: "body soft" }, "None. A grant lets a group, user or token in, whatever its role."),
+              : h("p", { class: "body soft" }, "No grants. A grant gives a group, user or token access regardless of role."),
             button("Add grant", () => grant(one), for_admin),
           ),
       ),

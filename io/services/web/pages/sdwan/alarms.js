@@ -90,7 +90,7 @@ export function alarm_card(alarms, total = alarms?.length ?? 0, ...actions) {
       h(
         "button",
         { type: "button", class: "plain", "aria-expanded": String(is_open), onclick: toggle },
-        is_open ? "Show the most serious" : `Show ${total > alarms.length ? `${alarms.length} of` : "all"} ${count(total, "alarm")}`,
+        is_open ? "Show fewer" : `Show ${total > alarms.length ? `${alarms.length} of` : "all"} ${count(total, "alarm")}`,
       ),
     ...actions,
   );

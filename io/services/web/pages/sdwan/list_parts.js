@@ -36,8 +36,8 @@ export const age_note = (...names) =>
   h(
     "p",
     { class: "soft small", key: "age" },
-    "This long list was loaded ",
+    "List last refreshed ",
     ago(new Date(loaded_at(names[0])).toISOString()),
-    app.reported.has(names[0]) ? ". Changes of state appear by themselves. " : ". ",
-    h("button", { type: "button", class: "plain", onclick: () => reload(...names) }, "Load again"),
+    app.reported.has(names[0]) ? ". State changes appear automatically. " : ". ",
+    h("button", { type: "button", class: "plain", onclick: () => reload(...names) }, "Refresh"),
   );

@@ -36,14 +36,14 @@ const minutes_text = minutes => [minutes >= 60 && `${Math.floor(minutes / 60)}h`
 /** @param {Recurrence} recurrence */
 export function recurrence_text({ days, week, start, minutes, time_zone }) {
   const names = days.length === DAYS.length && !week ? "day" : list(DAYS.filter(day => days.includes(day_id(day))));
-  return `${week ? `on the ${WEEKS[week]} ${names} of each month` : `every ${names}`} at ${start} in ${time_zone}, for ${minutes_text(minutes)}`;
+  return `${week ? `on the ${WEEKS[week]} ${names} of each month` : `every ${names}`} at ${start} (${time_zone}) for ${minutes_text(minutes)}`;
 }
 
 /** @param {Site} site */
 function next_window({ next_maintenance: window }) {
   if (!window) return "";
-  const times = lasts_now(window) ? `In maintenance until ${time_of(window.until)}` : `The next window begins ${time_of(window.from)}`;
-  return `${times} (your time, ${browser_zone()}).`;
+  const times = lasts_now(window) ? `In maintenance until ${time_of(window.until)}` : `The next window starts on ${time_of(window.from)}`;
+  return `${times} (your time zone, ${browser_zone()}).`;
 }
 
 /** @type {(label: string, days: string[]) => object} */
@@ -63,8 +63,8 @@ const day_boxes = (label, days) => ({
 function recurring_fields(known) {
   const zones = h("datalist", { id: "zones", key: "zones" }, Intl.supportedValuesOf("timeZone").map(value => h("option", { value })));
   return [
-    day_boxes("On", known?.days ?? ["sun"]),
-    { name: "start", label: "Begin", value: known?.start ?? "02:00", required: true, class: "half" },
+    day_boxes("Days", known?.days ?? ["sun"]),
+    { name: "start", label: "Start time", value: known?.start ?? "02:00", required: true, class: "half" },
     { name: "minutes", label: "Duration", value: minutes_text(known?.minutes ?? 120), required: true, class: "half" },
     {
       name: "time_zone",
@@ -72,7 +72,7 @@ function recurring_fields(known) {
       value: known?.time_zone ?? browser_zone(),
       required: true,
       list: "zones",
-      hint: "The window follows this zone's clocks, also in summer time.",
+      hint: "The window follows local time in this zone, including daylight saving time.",
     },
     { name: "zones", view: () => zones },
   ];
@@ -82,8 +82,8 @@ function recurring_fields(known) {
 function single_fields(known) {
   const [from, until] = known ? [known.from, known.until].map(iso => local_text(Date.parse(iso))) : ["", "2h"];
   return [
-    { name: "from", label: "Begin", value: from, placeholder: "now", hint: "Empty, or a time such as 2030-01-31 22:00, in this browser's time zone." },
-    { name: "until", label: "Duration or end", value: until, required: true, hint: "Such as 30m, 2h, 1d, or a time." },
+    { name: "from", label: "Start time", value: from, placeholder: "now", hint: "For example, 2030-01-31 22:00, in your browser's time zone. Leave empty to start now." },
+    { name: "until", label: "Duration or end time", value: until, required: true, hint: "A duration such as 30m, 2h or 1d, or a date and time." },
   ];
 }
 
@@ -91,15 +91,15 @@ function single_fields(known) {
 function single_window(typed) {
   const begin = typed.from.trim() ? typed_time("from", typed.from) : null;
   const minutes = typed_minutes(typed.until);
-  if (/^[\d\s.,:]+$/.test(typed.until)) throw invalid("until", "must be a duration with a unit, such as 90m, or a time with its day");
+  if (/^[\d\s.,:]+$/.test(typed.until)) throw invalid("until", "must be a duration with a unit, such as 90m, or a date and time");
   const end = minutes ? (begin ?? cluster_now()) + minutes * MINUTE_MS : typed_time("until", typed.until);
-  if (end <= Math.max(begin ?? 0, cluster_now())) throw invalid("until", "must be in the future, and after the beginning");
+  if (end <= Math.max(begin ?? 0, cluster_now())) throw invalid("until", "must be in the future and later than the start time");
   return { maintenance: { from: begin === null ? undefined : new Date(begin), until: new Date(end), reason: typed.reason.trim() || undefined } };
 }
 
 /** @param {Record<string, any>} typed */
 function recurring_window({ repeat, days, start, minutes, time_zone, reason }) {
-  if (days.length === 0) throw invalid("days", "must have at least one day");
+  if (days.length === 0) throw invalid("days", "must include at least one day");
   if (!typed_minutes(minutes)) throw invalid("minutes", "must be a duration such as 30m or 2h");
   return { recurring_maintenance: { days, week: Number(repeat), start, minutes: typed_minutes(minutes), time_zone, reason: reason.trim() } };
 }
@@ -112,7 +112,7 @@ export function plan_maintenance(sites, is_recurring = false) {
     name: "repeat",
     label: "Repeat",
     value: is_recurring ? String(recurring?.week ?? 0) : "",
-    options: [["", "never"], ...WEEKS.map((week, at) => [String(at), week ? `monthly, on the ${week} such day` : "weekly"])],
+    options: [["", "never"], ...WEEKS.map((week, at) => [String(at), week ? `monthly (${week} occurrence)` : "weekly"])],
     disabled: Boolean(needs_version_3()),
     hint: needs_version_3(),
     onchange: (/** @type {{target: HTMLSelectElement}} */ { target }) => {
@@ -126,9 +126,9 @@ export function plan_maintenance(sites, is_recurring = false) {
     command: set_command(sites, week ? `--recurring-maintenance 'sun 02:00-04:00' --time-zone ${quoted(browser_zone())}` : "--maintenance 2h"),
   });
   ask({
-    title: `Maintenance of ${subject(sites)}`,
-    label: "Set maintenance",
-    text: "During this time a site and its policies raise no alarms. Measurements and path selection continue.",
+    title: `Maintenance for ${subject(sites)}`,
+    label: "Schedule maintenance",
+    text: "Alarms for a site and its policies are suppressed during maintenance. Measurements and path selection continue.",
     ...form_for(repeat.value),
     run: (/** @type {Record<string, any>} */ typed) => change_sites(sites, typed.repeat ? recurring_window(typed) : single_window(typed)),
   });
@@ -137,9 +137,9 @@ export function plan_maintenance(sites, is_recurring = false) {
 /** @type {(site: Site, member: "maintenance" | "recurring_maintenance") => void} */
 const end_one = (site, member) =>
   ask({
-    title: `End the ${member.replace("_", " ")} of ${site.name}`,
+    title: `End ${member.replace("_", " ")} for ${site.name}`,
     label: "End maintenance",
-    text: "Failures of the site and its policies raise alarms again.",
+    text: "Alarms for this site and its policies will no longer be suppressed.",
     command: set_command([site], `--${member.replace("_", "-")} off`),
     run: () => change_sites([site], { [member]: null }),
   });
@@ -147,10 +147,10 @@ const end_one = (site, member) =>
 /** @param {Site[]} sites */
 export const end_maintenance = sites =>
   ask({
-    title: `End the maintenance of ${subject(sites)}`,
+    title: `End maintenance for ${subject(sites)}`,
     label: "End maintenance",
-    text: "This ends single windows, also those that are planned. A recurring window goes on unless you end it too.",
-    fields: [{ name: "recurring", label: "End recurring maintenance too", type: "checkbox" }],
+    text: "This ends active and scheduled one-time windows. Recurring windows continue unless you select the option below.",
+    fields: [{ name: "recurring", label: "Also end recurring maintenance", type: "checkbox" }],
     command: set_command(sites, "--maintenance off"),
     run: (/** @type {{recurring: boolean}} */ { recurring }) => change_sites(sites, { maintenance: null, ...(recurring && { recurring_maintenance: null }) }),
   });
@@ -168,9 +168,9 @@ export function maintenance_notes(site) {
         "advice",
         "maintenance",
         [
-          `${lasts_now(single) ? "In maintenance" : `Maintenance is planned from ${time_of(single.from)}`} until ${time_of(single.until)}`,
+          `${lasts_now(single) ? "In maintenance" : `Maintenance is scheduled from ${time_of(single.from)}`} until ${time_of(single.until)}`,
           because(single),
-          "No alarms are raised in this time.",
+          "Alarms are suppressed during this window.",
         ],
         button(lasts_now(single) ? "End maintenance" : "Cancel maintenance", () => end_one(site, "maintenance"), { why_not: needs_version_2() }),
       ),

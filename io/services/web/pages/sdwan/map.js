@@ -104,11 +104,11 @@ function diagram_view({ sites, trail, places, links, height }, has_legend) {
       "div",
       { class: "head" },
       h("h2", { class: "grow" }, `${count(sites.length, "site")} without coordinates`),
-      h("span", { class: "soft" }, "Give a site a latitude and a longitude to put it on the map."),
+      h("span", { class: "soft" }, "Set a site's latitude and longitude to show it on the map."),
     ),
     h(
       "svg",
-      { class: "map", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Sites and groups, the worst first" },
+      { class: "map", viewBox: `0 0 ${width} ${height}`, role: "group", "aria-label": "Sites and groups, ordered by severity" },
       links_view(links, places, ({ ends: [from, to], via }) => `M${from.x} ${from.y}Q${via} ${to.x} ${to.y}`),
       // The worst places come first, for the Tab key.
       worst_first(places).map(place =>
@@ -136,7 +136,7 @@ const problem_list = problems =>
     h(
       "ul",
       { class: "body stack", role: "list" },
-      problems.length === 0 && h("li", { class: "soft" }, "No site has failed, and no policy has lost its path."),
+      problems.length === 0 && h("li", { class: "soft" }, "No site failures or policies without a path."),
       problems
         .slice(0, PROBLEMS_SHOWN)
         .map(({ page, entity, condition: [kind, text] }) => h("li", { key: entity.id, class: "problem" }, link(page, entity), state(kind, text))),
@@ -187,7 +187,7 @@ export const map = {
         h(
           "div",
           { updated: measure },
-          sites.length === 0 && h("section", { class: "card", key: "nothing" }, h("p", { class: "empty soft" }, "Nothing matches the filter.")),
+          sites.length === 0 && h("section", { class: "card", key: "nothing" }, h("p", { class: "empty soft" }, "No sites match the filter.")),
           earth && earth_view(earth),
           diagram && diagram_view(diagram, !earth),
         ),

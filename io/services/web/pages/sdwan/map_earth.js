@@ -105,7 +105,7 @@ const focus_map = () => /** @type {?HTMLElement} */ (document.querySelector(".ea
 function name_of({ name, is_group, sites, uses }, is_few) {
   if (!is_group) return shortened(name);
   if (is_few) return `${shortened(name)} +${sites.length - 1}`;
-  return uses >= HUB_ROUTES_MIN ? `around ${shortened(name)}` : "";
+  return uses >= HUB_ROUTES_MIN ? `near ${shortened(name)}` : "";
 }
 
 /** Each label takes the first side of its place that is free. The worst places choose first. @type {(places: Pin[], frame: Frame, is_few: boolean) => Map<Pin, Label>} */
@@ -177,7 +177,7 @@ function member_list(members) {
       key: `members ${members[0].id}`,
       class: "card members",
       tabindex: -1,
-      "aria-label": "Sites at this place",
+      "aria-label": "Sites at this location",
       mounted: (/** @type {HTMLElement} */ element) => element.focus(),
       onkeydown: (/** @type {KeyboardEvent} */ event) => void (event.key === "Escape" && close()),
     },
@@ -186,7 +186,7 @@ function member_list(members) {
       "ul",
       { class: "body stack", role: "list" },
       worst_first(members).slice(0, LISTED_MAX).map(member => h("li", { key: member.id, class: "problem" }, link("sites", member), state(member.kind, member.text))),
-      members.length > LISTED_MAX && h("li", { class: "soft" }, `${count(members.length - LISTED_MAX, "other")}: use the filter.`),
+      members.length > LISTED_MAX && h("li", { class: "soft" }, `${count(members.length - LISTED_MAX, "more site")}. Use the filter to narrow the list.`),
     ),
   );
 }
@@ -237,7 +237,7 @@ export function earth_view(earth) {
           key: "frame",
           tabindex: 0,
           role: "group",
-          "aria-label": "Sites and groups, the worst first. The arrow keys move the map, plus and minus zoom, and 0 shows all sites.",
+          "aria-label": "Sites and groups, ordered by severity. Use the arrow keys to pan, plus and minus to zoom, and 0 to show all sites.",
           mounted: (/** @type {HTMLElement} */ element) => follow_gestures(element, move, show_all),
         },
         land_view(camera, frame),
@@ -258,7 +258,7 @@ export function earth_view(earth) {
       listed && member_list(listed),
     ),
     legend([
-      drawn.length < total ? `${drawn.length} of ${count(total, "link")} shown · ` : h("span", { class: "middle" }, "Ctrl + wheel zooms · "),
+      drawn.length < total ? `${drawn.length} of ${count(total, "link")} shown · ` : h("span", { class: "middle" }, "Ctrl + scroll to zoom · "),
       "Natural Earth",
     ]),
   );

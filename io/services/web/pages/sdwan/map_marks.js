@@ -71,7 +71,7 @@ export function place_view(place, label, opening) {
 /** The keyboard reaches a link's policies through its sites. @type {(link: Link, d: string, strength: string) => object} */
 function link_view({ ends: [from, to], kind, routes, down, path }, d, strength) {
   const policy = policies_of(path)[0];
-  const what = routes > 1 ? `${count(routes, "pair")} of sites${down ? `, ${down} down` : ""}` : (policy?.name ?? "one pair of sites");
+  const what = routes > 1 ? `${count(routes, "site pair")}${down ? `, ${down} down` : ""}` : (policy?.name ?? "1 site pair");
   return h(
     "g",
     {

@@ -150,10 +150,11 @@ export const is_in_maintenance = site => lasts_now(site?.maintenance) || lasts_n
 
 /** @type {(site: Site) => Condition} */
 export function site_condition(site) {
-  if (is_in_maintenance(site)) return ["advice", site.status === "active" ? "maintenance" : `maintenance, ${site.status}`];
+  const status = site.status === "inactive" ? "offline" : site.status;
+  if (is_in_maintenance(site)) return ["advice", site.status === "active" ? "maintenance" : `maintenance, ${status}`];
   // A new site has not failed: nobody has started its responder yet.
-  if (site.status === "inactive" && !site.last_seen) return ["unknown", "never answered"];
-  return is_measured(site) ? [KINDS[site.status] ?? "unknown", site.status] : ["unknown", "not measured now"];
+  if (site.status === "inactive" && !site.last_seen) return ["unknown", "never seen"];
+  return is_measured(site) ? [KINDS[site.status] ?? "unknown", status] : ["unknown", "no recent data"];
 }
 /** @type {(path: Path) => Condition} */
 export const path_condition = path => [KINDS[path.status ?? ""] ?? "unknown", path.status ?? "not measured yet"];
@@ -165,22 +166,22 @@ export const is_silenced = route => [route.source_site, route.destination_site].
 /** @type {(pairs: Record<string, number>) => Condition} */
 function pairs_condition({ total, within, outside }) {
   if (outside > 0) return ["critical", `no path: ${outside.toLocaleString("en")} of ${total.toLocaleString("en")}`];
-  if (within > 0) return ["ok", `${count(within, "has", "have")} a path`];
-  return ["unknown", total ? "not measured yet" : "no site has its tag"];
+  if (within > 0) return ["ok", `${count(within, "path")} selected`];
+  return ["unknown", total ? "not measured yet" : "no matching sites"];
 }
 /** @type {(policy: Policy, paths?: Path[]) => Condition} */
 export function policy_condition(policy, paths = paths_of(policy)) {
   if (!policy.enabled) return ["unknown", "disabled"];
   if (policy.pairs) return pairs_condition(policy.pairs);
-  if (policy.selected_path) return ["ok", "has a path"];
+  if (policy.selected_path) return ["ok", "path selected"];
   if (!is_broken(policy) || (paths.length > 0 && paths.every(path => !path.status))) return ["unknown", "not measured yet"];
   if (is_silenced(policy)) return ["advice", "no path, maintenance"];
   if (paths.length === 0) return ["critical", "no path"];
-  return paths.every(path => path.status === "down") ? ["critical", "no working path"] : ["warning", "outside its limits"];
+  return paths.every(path => path.status === "down") ? ["critical", "no working path"] : ["warning", "exceeds limits"];
 }
 
 export const LIMITS = [
-  { limit: "max_latency_ms", member: "latency_ms", reason: "latency", what: "round trip", unit: "ms" },
+  { limit: "max_latency_ms", member: "latency_ms", reason: "latency", what: "latency", unit: "ms" },
   { limit: "max_packet_loss_pct", member: "packet_loss_pct", reason: "loss", what: "packet loss", unit: "%" },
   { limit: "max_jitter_ms", member: "jitter_ms", reason: "jitter", what: "jitter", unit: "ms" },
 ];

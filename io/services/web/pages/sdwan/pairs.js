@@ -6,7 +6,7 @@ import { needs_version_3 } from "./forms.js";
 import { excerpt_interval, read_excerpt } from "./list_parts.js";
 import { arrow, is_silenced, line_name, link, named, pair_link, rank } from "./network.js";
 import { fault_of } from "./reasons.js";
-import { filter_of, icon, isolated, matches, state, table, under } from "./ui.js";
+import { filter_of, icon, isolated, matches, sentence, state, table, under } from "./ui.js";
 
 /**
  * @typedef {import("./network.js").Policy} Policy
@@ -22,8 +22,8 @@ const FAILURES = ["compliance=outside", "state=differs", "state=silent"];
 const SITES_SEARCHED = 5;
 /** @type {Record<string, Condition>} */
 const END_STATES = {
-  differs: ["warning", "differs"],
-  silent: ["warning", "agent silent"],
+  differs: ["warning", "route mismatch"],
+  silent: ["warning", "agent offline"],
   no_agent: ["unknown", "no agent"],
   not_routing: ["unknown", "not routing"],
   applied: ["ok", "applied"],
@@ -100,21 +100,21 @@ export const routing_need = route => ({
 
 /** @type {(what: string, ...why: any[]) => object} */
 export const unrouted_note = (what, ...why) =>
-  h("div", { class: "note advice", key: "unrouted" }, icon("advice"), h("span", {}, h("b", {}, `Nothing routes by ${what}. `), ...why));
+  h("div", { class: "note advice", key: "unrouted" }, icon("advice"), h("span", {}, h("b", {}, `No traffic is routed by ${what}. `), ...why));
 
 /** @param {string} what */
 export const routing_note = what =>
   app.data.routing?.value?.is_routed === false &&
   unrouted_note(
     what,
-    "The nodes measure and select paths. Traffic follows only where a ",
+    "Paths are measured and selected, but traffic follows them only if the ",
     h("a", { href: "#/sites" }, "site"),
-    " has an agent whose routing is on.",
+    " has an agent with routing enabled.",
   );
 
 /** @type {(pair: Pair) => Condition} */
 function pair_condition({ selected_path, compliance, source, destination }) {
-  if (selected_path) return ["ok", "has a path"];
+  if (selected_path) return ["ok", "path selected"];
   if (compliance !== "outside") return ["unknown", "not measured"];
   return is_silenced({ source_site: source.site, destination_site: destination.site }) ? ["advice", "no path, maintenance"] : ["critical", "no path"];
 }
@@ -138,7 +138,7 @@ function selection(pair) {
 
 /** @type {(end: "source" | "destination") => object} */
 const end_column = end => ({
-  name: `At the ${end}`,
+  name: `${sentence(end)} route`,
   class: "middle",
   width: "15%",
   value: (/** @type {Pair} */ pair) => `${rank(end_condition(pair[end])[0])} ${pair[end].state}`,
@@ -171,7 +171,7 @@ const [SOURCE, POLICY, SITES, STATE, SELECTED] = [
     words: pair => pair_condition(pair)[1],
     view: pair => [state(...pair_condition(pair)), under([pair.source, pair.destination].map(end => end_condition(end)[1]).join(", "))],
   },
-  { name: "Selected, or why none", class: "middle", width: "24%", value: pair => selected_lines(pair)?.join(" "), view: selection },
+  { name: "Selected path", class: "middle", width: "24%", value: pair => selected_lines(pair)?.join(" "), view: selection },
 ];
 const RESULT = [STATE, SELECTED, end_column("source"), end_column("destination")];
 

@@ -29,7 +29,7 @@ export const path_table = (id, rows) =>
         ],
         width: "25%",
       },
-      { name: "Lines", class: "middle", width: "15%", value: path => line_names(path).join(" "), view: path => arrow(line_names(path)) },
+      { name: "Uplinks", class: "middle", width: "15%", value: path => line_names(path).join(" "), view: path => arrow(line_names(path)) },
       {
         name: "State",
         width: "15%",
@@ -38,13 +38,13 @@ export const path_table = (id, rows) =>
         view: path_state,
       },
       {
-        name: "Round trip",
+        name: "Latency",
         class: "middle end",
         width: "16%",
         value: path => path.latency_ms,
         words: no_words,
         view: path => [
-          path.status && latest(path.id).length > 1 && line(latest(path.id), "Round trips of the last minute"),
+          path.status && latest(path.id).length > 1 && line(latest(path.id), "Latency over the last minute"),
           h("span", { class: "figure" }, measured(path, "latency_ms", "ms")),
         ],
       },
@@ -56,7 +56,7 @@ export const path_table = (id, rows) =>
         view: path => figure(path.packet_loss_pct, "%"),
       },
       { name: "Score", class: "wide end", value: path => path.score, words: no_words },
-      { name: "In this state", class: "wide end", value: path => path.since ?? "", words: no_words, view: path => since(path.since) },
+      { name: "Time in state", class: "wide end", value: path => path.since ?? "", words: no_words, view: path => since(path.since) },
     ],
     path => path.id,
     "State",
@@ -85,7 +85,7 @@ export const paths = {
           { class: "card", key: "none" },
           empty(
             "No paths yet",
-            "The nodes measure the paths between two sites as soon as a policy names them.",
+            "Add a policy between two sites to start measuring the paths between them.",
             h("a", { href: "#/policies" }, "Policies"),
           ),
         ),
@@ -118,10 +118,10 @@ function matrix(all) {
     return used.filter(id => ids.has(id));
   });
   return card(
-    `Worst path from site to site${known.length > MATRIX_MAX ? `: ${MATRIX_MAX} of ${count(known.length, "site")}, the worst first` : ""}`,
+    `Worst path per site pair${known.length > MATRIX_MAX ? `: ${MATRIX_MAX} of ${count(known.length, "site")}, worst first` : ""}`,
     h(
       "div",
-      { class: "body table", tabindex: 0, role: "group", "aria-label": "Matrix of sites" },
+      { class: "body table", tabindex: 0, role: "group", "aria-label": "Site matrix" },
       h(
         "table",
         { class: "matrix" },
@@ -175,8 +175,8 @@ const known_matrix = memoized(matrix);
 function path_view() {
   if (app.data.path?.problem?.status === 404)
     return empty(
-      "There is no such path",
-      "Its policy or an endpoint may have been deleted.",
+      "Path not found",
+      "Its policy or one of its uplinks may have been deleted.",
       h("a", { href: "#/paths" }, "All paths"),
     );
   const waiting = pending("path") ?? pending("sites");
@@ -197,11 +197,11 @@ function path_view() {
           ["State", [path_state(path), path.since && [" for ", since(path.since)]]],
           ["Cause", path.reason ? isolated(path.reason) : path.status === "down" ? isolated(dead_line(path)) : null],
           ["Sites", site_links(path)],
-          ["Lines", arrow(line_names(path))],
+          ["Uplinks", arrow(line_names(path))],
           ["Addresses", h("code", {}, `${path.source_endpoint} → ${path.destination_endpoint}`)],
           [
             "Policies",
-            policies.map((policy, at) => [at > 0 && ", ", pair_link(policy, path.source_site), policy.selected_path === path.id && " (uses it)"]),
+            policies.map((policy, at) => [at > 0 && ", ", pair_link(policy, path.source_site), policy.selected_path === path.id && " (in use)"]),
           ],
           ["Score", path.score ?? "–"],
         ]),
@@ -211,7 +211,7 @@ function path_view() {
     range_buttons(),
     charts(() => [
       LIMITS.map(({ limit, member, what, unit }) => chart(sentence(what), member, unit, undefined, { limit: limit_of(limit) })),
-      chart("Score, of 100", "score", ""),
+      chart("Score (0–100)", "score", ""),
     ]),
   ];
 }

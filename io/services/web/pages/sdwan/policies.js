@@ -13,7 +13,7 @@ import { button, count, empty, isolated, pending, search, state, table, title, u
 
 // The path in use, or what is wrong with the best one.
 function choice(policy) {
-  if (policy.pairs) return h("span", { class: "soft" }, `one for each of ${count(policy.pairs.total, "site")}`);
+  if (policy.pairs) return h("span", { class: "soft" }, `selected per site (${count(policy.pairs.total, "site")})`);
   const used = path_of(policy.selected_path);
   if (used) return [path_link(used), h("span", { class: "soft" }, ` · ${figure(used.latency_ms, "ms")}, ${figure(used.packet_loss_pct, "% loss")}`)];
   const [best] = paths_of(policy).toSorted((a, b) => (a.status === "down") - (b.status === "down") || b.score - a.score);
@@ -41,7 +41,7 @@ export const policy_table = (id, rows) =>
         view: policy => state(...policy_condition(policy)),
       },
       {
-        name: "Path in use, or why none",
+        name: "Selected path",
         class: "middle",
         width: "35%",
         value: policy => (path_of(policy.selected_path) ? line_names(path_of(policy.selected_path)).join(" ") : null),
@@ -75,7 +75,7 @@ export const policies = {
               )
             : empty(
                 "No policies yet",
-                "A policy selects the best path between two sites, and has it measured.",
+                "A policy monitors the paths between two sites and selects the best one.",
                 h("div", { class: "row" }, add, import_button("policies")),
               ),
         ),

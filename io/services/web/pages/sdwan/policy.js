@@ -70,13 +70,13 @@ const degradation = ({ path, use }) =>
 /** @type {{name: string, value: (one: PathChoice) => any, view?: (one: PathChoice) => any, class?: string, width?: string}[]} */
 const CHOICE_COLUMNS = [
   {
-    name: "Lines",
+    name: "Uplinks",
     width: "18%",
     class: "wrap",
     value: ({ path }) => line_names(path).join(" "),
     view: ({ path }) => [path_link(path), path.status !== "down" && under(measured(path, "latency_ms", "ms"))],
   },
-  { name: "Use", class: "wrap", value: ({ use }) => Object.keys(USES).indexOf(use), view: one => [usage(one), degradation(one)] },
+  { name: "Selection", class: "wrap", value: ({ use }) => Object.keys(USES).indexOf(use), view: one => [usage(one), degradation(one)] },
   ...LIMITS.map(({ member, what, unit }) => ({
     name: sentence(what),
     class: "middle end",
@@ -107,40 +107,40 @@ function applied_card(pair) {
     ],
   ];
   const selected = lines(pair.selected_path) ?? ["no path", pair.why && h("span", { class: "line soft small" }, isolated(sentence(pair.why)))];
-  return card("Selected and applied", h("div", { class: "body" }, facts([["Selected", selected], applied(pair.source), applied(pair.destination)])));
+  return card("Routing status", h("div", { class: "body" }, facts([["Selected path", selected], applied(pair.source), applied(pair.destination)])));
 }
 
 /** @type {(policy: Policy, pair: Pair) => any} */
 function pair_note(policy, { source, destination }) {
   const idle = [source, destination].filter(end => end.state === "no_agent" || end.state === "not_routing");
   if (!policy.enabled || idle.length === 0) return null;
-  const causes = idle.map(end => [end_link(end), end.state === "no_agent" ? " has no agent. " : [" sets no route (", isolated(end.text), "). "]]);
-  return unrouted_note(idle.length === 2 ? "this selection" : "this selection at one end", causes);
+  const causes = idle.map(end => [end_link(end), end.state === "no_agent" ? " has no agent. " : [" is not applying routes (", isolated(end.text), "). "]]);
+  return unrouted_note(idle.length === 2 ? "this policy" : "this policy at one of the two sites", causes);
 }
 
 /** @type {Record<string, string>} */
 const REASONS = {
   usable: "a path became usable",
-  down: "the path was down",
-  better: "the new path was clearly better",
+  down: "the previous path was down",
+  better: "the new path was significantly better",
   changed: "a user changed the policy or a site",
 };
 /** @param {Switch} one */
 function reason_of({ reason, value }) {
   const broken = LIMITS.find(one => one.reason === reason);
   if (!broken) return REASONS[reason] ?? reason;
-  return `${broken.what}${value == null ? "" : ` of ${figure(value, broken.unit)}`} was above the limit`;
+  return `${broken.what}${value == null ? "" : ` of ${figure(value, broken.unit)}`} exceeded the limit`;
 }
 /** @param {?string} id */
 function switch_end(id) {
   const path = choices().find(one => one.path.id === id)?.path;
-  return path ? path_link(path) : id ? h("span", { class: "soft" }, "a removed path") : h("span", { class: "soft" }, "no path");
+  return path ? path_link(path) : id ? h("span", { class: "soft" }, "deleted path") : h("span", { class: "soft" }, "no path");
 }
 
 /** @type {{name: string, value: (one: Switch) => any, view?: (one: Switch) => any, class?: string, width?: string}[]} */
 const SWITCH_COLUMNS = [
-  { name: "Mark", class: "middle", value: one => one.number, width: "8%" },
-  { name: "When", value: one => one.at, view: one => [moment(one.at), under(`mark ${one.number}`)], width: "22%" },
+  { name: "Marker", class: "middle", value: one => one.number, width: "8%" },
+  { name: "When", value: one => one.at, view: one => [moment(one.at), under(`marker ${one.number}`)], width: "22%" },
   { name: "From", class: "middle", value: one => one.from, view: one => switch_end(one.from), width: "18%" },
   { name: "To", class: "middle", value: one => one.to, view: one => switch_end(one.to), width: "18%" },
   { name: "Reason", class: "wrap", value: reason_of, view: one => [reason_of(one), under(["to ", switch_end(one.to)])] },
@@ -151,7 +151,7 @@ const no_switches = () =>
   h(
     "div",
     { class: "body soft" },
-    app.data.switches?.problem?.status === 404 ? "The nodes record this once their upgrade is finished." : pending("switches"),
+    app.data.switches?.problem?.status === 404 ? "This data will be recorded once all nodes are upgraded." : pending("switches"),
   );
 
 function shares() {
@@ -169,7 +169,7 @@ function shares() {
         return h("div", {}, h("dt", { class: "soft" }, name), h("dd", {}, share == null ? "–" : `${Math.floor(share * 100 + 1e-6) / 100} %`));
       }),
     ),
-    h("p", { class: "soft small" }, known.measured_since ? `Of the time measured since ${time_of(known.measured_since)}.` : "Nothing is measured yet."),
+    h("p", { class: "soft small" }, known.measured_since ? `Based on measurements since ${time_of(known.measured_since)}.` : "No measurements yet."),
   );
 }
 
@@ -188,7 +188,7 @@ const history = (policy, switches) =>
 function state_card(policy, condition) {
   const limits = LIMITS.filter(({ limit }) => policy[limit] != null).map(({ limit, what, unit }) => `${what} ${policy[limit]} ${unit}`);
   const all_networks = site_of(policy.destination_site)?.networks;
-  const networks = policy.networks?.join(", ") || (all_networks ? `all of the destination: ${all_networks.join(", ")}` : "none: the destination has none");
+  const networks = policy.networks?.join(", ") || (all_networks ? `all destination networks: ${all_networks.join(", ")}` : "none (the destination has no networks)");
   return card(
     "State",
     h(
@@ -199,7 +199,7 @@ function state_card(policy, condition) {
         ["Sites", site_links(policy)],
         ["Networks", networks],
         ["Priority", policy.priority || null],
-        ["Prefers", preference(policy)],
+        ["Path preference", preference(policy)],
         ["Limits", limits.join(", ") || "none"],
       ]),
     ),
@@ -209,12 +209,12 @@ function state_card(policy, condition) {
 /** @param {Switch[]} switches */
 function switch_card(switches) {
   const total = app.data.switches?.value?.total;
-  if (total === undefined) return card("Switches", no_switches());
-  if (switches.length === 0) return card("Switches", h("p", { class: "body soft" }, "The policy has not changed its path."));
+  if (total === undefined) return card("Failovers", no_switches());
+  if (switches.length === 0) return card("Failovers", h("p", { class: "body soft" }, "No failovers recorded for this policy."));
   return card(
-    "Switches",
+    "Failovers",
     table("switches", switches, SWITCH_COLUMNS, (/** @type {Switch} */ one) => one.number),
-    h("span", { class: "soft small" }, total > switches.length && `The latest ${switches.length} of ${total}. `, "The charts mark them by number."),
+    h("span", { class: "soft small" }, total > switches.length && `Showing the latest ${switches.length} of ${total}. `, "Failovers appear as numbered markers in the charts."),
   );
 }
 
@@ -229,10 +229,10 @@ function pair_view(policy, pair) {
   return [
     policy_alarms(own, [pair.source, pair.destination].flatMap(end => (end.state === "differs" ? end.site : []))),
     pair_note(policy, pair),
-    card("Paths", table("choices", choices(), CHOICE_COLUMNS, (/** @type {PathChoice} */ one) => one.path.id, "Use")),
+    card("Paths", table("choices", choices(), CHOICE_COLUMNS, (/** @type {PathChoice} */ one) => one.path.id, "Selection")),
     definitions(),
     h("div", { class: "columns even", key: "facts" }, state_card(own, policy_condition(own, paths)), applied_card(pair)),
-    card("Time within its limits", shares()),
+    card("Time within limits", shares()),
     paths.length > 0 && [range_buttons(), history(policy, switches)],
     paths.length > SERIES_MAX && h("p", { class: "soft small", key: "more" }, `The charts show ${SERIES_MAX} of ${paths.length} paths.`),
     switch_card(switches),
@@ -247,12 +247,12 @@ function tag_view(policy) {
     policy.enabled && policy.pairs.total > 0 && routing_note("this policy"),
     state_card(policy, policy_condition(policy)),
     card(
-      "Pairs of sites",
+      "Site pairs",
       app.data.pairs?.value ? tag_pair_table(items) : h("div", { class: "body" }, pending("pairs")),
       h(
         "span",
         { class: "soft small" },
-        is_complete ? count(policy.pairs.total, "pair") : `${items.length} of ${count(policy.pairs.total, "pair")}, those that fail first. The filter finds any site.`,
+        is_complete ? count(policy.pairs.total, "pair") : `${items.length} of ${count(policy.pairs.total, "pair")}, with failures first. The filter searches all sites.`,
       ),
       card_search("pairs", "sites", items),
     ),
@@ -261,7 +261,7 @@ function tag_view(policy) {
 
 export function policy_view() {
   if (app.data.policy?.problem?.status === 404)
-    return empty("There is no such policy", "It may have been deleted.", h("a", { href: "#/policies" }, "All policies"));
+    return empty("Policy not found", "It may have been deleted.", h("a", { href: "#/policies" }, "All policies"));
   const waiting = pending("policy") ?? pending("sites");
   if (waiting) return [title("Policies"), waiting];
   /** @type {Policy} */
@@ -269,7 +269,7 @@ export function policy_view() {
   const source = source_of(policy);
   const is_one_of_many = Boolean(source && policy.source_tag);
   const pair = app.data.pair?.value?.pair;
-  const no_pair = () => pending("pair") ?? empty("The policy doesn't apply to this site", "The site may have lost the policy's tag.");
+  const no_pair = () => pending("pair") ?? empty("The policy doesn't apply to this site", "The policy's tag may have been removed from the site.");
   return [
     h("p", { key: "up" }, h("a", { href: "#/policies" }, "Policies"), is_one_of_many && [" / ", link("policies", policy)]),
     title(

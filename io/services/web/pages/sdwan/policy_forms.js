@@ -15,7 +15,7 @@ import { compare, count } from "./ui.js";
  */
 
 /** What the best path has. @type {Record<string, string>} */
-const PREFERENCES = { score: "the highest score", latency: "the shortest round trip", loss: "the least packet loss", cost: "the lowest cost" };
+const PREFERENCES = { score: "highest score", latency: "lowest latency", loss: "lowest packet loss", cost: "lowest cost" };
 /** A node of a later version may know others. @param {Policy} policy */
 export const preference = ({ prefer }) => PREFERENCES[prefer] ?? prefer;
 
@@ -26,7 +26,7 @@ function ends(policy) {
   const uses = grouped(needs_version_3() ? [] : sites.flatMap(site => site.tags ?? []), tag => tag);
   if (policy?.source_tag && !uses.has(policy.source_tag)) uses.set(policy.source_tag, []);
   const tags = [...uses]
-    .map(([name, { length }]) => ({ name, detail: `tag of ${count(length, "site")}`, value: { source_tag: name } }))
+    .map(([name, { length }]) => ({ name, detail: `tag, ${count(length, "site")}`, value: { source_tag: name } }))
     .sort((a, b) => compare(a.name, b.name));
   const options = (/** @type {string} */ member) =>
     sites.map(({ id, name, tags: own }) => ({ name, detail: own?.length ? `site, tagged ${own.join(", ")}` : "site", value: { [member]: id } }));
@@ -35,7 +35,7 @@ function ends(policy) {
   const noun = tags.length ? "site or tag" : "site";
   const chosen = tags.find(({ name }) => name === policy?.source_tag) ?? sources[source];
   return [
-    new Picker({ name: "source", label: "Source", noun, hint: `Type to find a ${noun}.`, options: [...tags, ...sources], chosen }),
+    new Picker({ name: "source", label: "Source", noun, hint: `Type to search for a ${noun}.`, options: [...tags, ...sources], chosen }),
     new Picker({ name: "destination", label: "Destination", noun: "site", hint: "A site, such as a hub.", options: destinations, chosen: destinations[destination] }),
   ];
 }
@@ -45,7 +45,7 @@ function routing_fields(policy) {
   const too_old = needs_version_3();
   const disabled = Boolean(too_old);
   return [
-    { name: "networks", label: "Networks", value: policy?.networks?.join(", "), disabled, hint: too_old || "Such as 10.2.0.0/16. Empty: all networks of the destination." },
+    { name: "networks", label: "Networks", value: policy?.networks?.join(", "), disabled, hint: too_old || "For example, 10.2.0.0/16. Leave empty to include all of the destination's networks." },
     {
       name: "priority",
       label: "Priority",
@@ -54,7 +54,7 @@ function routing_fields(policy) {
       max: 1000,
       value: policy?.priority || null,
       disabled,
-      hint: "Policies that route the same networks at a site need different ones, from 1 to 1,000. The lower number wins.",
+      hint: "Policies that route the same networks at a site must have different priorities, from 1 to 1,000. Lower numbers take precedence.",
     },
   ];
 }
@@ -65,11 +65,11 @@ export function edit_policy(policy) {
   ask({
     title: policy ? `Edit ${policy.name}` : "Add a policy",
     label: policy ? "Save" : "Add policy",
-    text: "It selects the best of the paths that keep its limits. From a tag, it does so for each site with that tag.",
+    text: "A policy selects the best path that meets its limits. If the source is a tag, a path is selected for each site with that tag.",
     fields: [
       { name: "name", label: "Name", value: policy?.name, required: true, dir: "auto" },
       ...ends(policy),
-      { name: "prefer", label: "Prefer the path with", options: Object.entries(PREFERENCES), value: policy?.prefer ?? "score", class: "half" },
+      { name: "prefer", label: "Path preference", options: Object.entries(PREFERENCES), value: policy?.prefer ?? "score", class: "half" },
       ...LIMITS.map(({ limit, what, unit }) => ({
         name: limit,
         label: `Max. ${what} (${unit})`,
@@ -89,7 +89,7 @@ export function edit_policy(policy) {
         ? write("PUT", `policies/${policy.id}`, body, { headers: { "If-Match": `"${policy.mod_revision}"` } })
         : write("POST", "policies", body);
       const { id } = await written.catch(problem => {
-        throw problem.code === "policy_overlap" ? invalid("priority", `must settle an overlap: ${problem.message}`) : problem;
+        throw problem.code === "policy_overlap" ? invalid("priority", `must be set to resolve an overlap: ${problem.message}`) : problem;
       });
       mark_changed("policies", id);
       expire("policy", "pair", "pairs", "paths", "alarms");
@@ -105,7 +105,7 @@ export const remove_policy = policy =>
     label: "Delete policy",
     confirm: policy.name,
     command: `patronusctl policy remove ${policy.id}`,
-    text: "Nothing selects a path for this traffic afterwards. Paths that no other policy needs are no longer measured.",
+    text: "Path selection will stop for this traffic. Paths that no other policy uses will no longer be measured.",
     run: async () => {
       await write("DELETE", `policies/${policy.id}`);
       mark_changed("policies", policy.id);

@@ -13,7 +13,7 @@ export function dead_line(path) {
   for (const [id, address] of [[path.source_site, path.source_endpoint], [path.destination_site, path.destination_endpoint]]) {
     const site = site_of(id);
     if (site?.endpoints.some(one => one.address === address && one.reachable === false))
-      return `the ${line_name(id, address)} line of ${site.name} is down`;
+      return `the ${line_name(id, address)} uplink at ${site.name} is down`;
   }
   return null;
 }
@@ -30,17 +30,17 @@ export function fault_of(policy, path) {
 const TERMS = [
   [
     "Score",
-    "How good a phone call over the path would be, from 0 to 100, by the E-model of ITU-T G.107. It falls with the round trip, the jitter " +
-      "and the packet loss of the last 60 probes. A round trip of 100 ms costs 1 point, 1 % loss costs 4, and 5 % loss costs 18.",
+    "Estimated voice call quality from 0 to 100, based on the ITU-T G.107 E-model. It is calculated from the round-trip latency, jitter " +
+      "and packet loss of the last 60 probes. A latency of 100 ms costs 1 point, 1 % loss costs 4 points, and 5 % loss costs 18 points.",
   ],
   [
     "Degraded",
-    "The path answers, but three times in a row its score was below 50, or a value was above a limit of one of its policies. So a path with " +
-      "a score of 94 can be degraded by a strict limit, beside one with 91 that is up. It is up again after eight results with a score of " +
-      "60 or more and all values a tenth below the limits.",
+    "The path responds, but in three consecutive measurements it scored below 50 or exceeded a policy limit. With a strict limit, a path " +
+      "that scores 94 can therefore be degraded while another that scores 91 is up. A path recovers after eight measurements with a score of " +
+      "60 or more and all values at least 10 % below the limits.",
   ],
-  ["Down", "Eight probes in a row got no answer."],
+  ["Down", "Eight consecutive probes received no response."],
 ];
 
 export const definitions = () =>
-  h("details", { class: "terms", key: "terms" }, h("summary", {}, "What score, degraded and down mean"), facts(TERMS));
+  h("details", { class: "terms", key: "terms" }, h("summary", {}, "About scores and path states"), facts(TERMS));

@@ -73,7 +73,7 @@ function probe_traffic_view(line) {
 
 /** @type {{name: string, value: (one: Endpoint) => any, view?: (one: Endpoint) => any, class?: string, width?: string}[]} */
 const ENDPOINT_COLUMNS = [
-  { name: "Line", value: one => one.interface_type, view: one => [named(one.interface_type), under(one.address), under(next_hop(one))] },
+  { name: "Uplink", value: one => one.interface_type, view: one => [named(one.interface_type), under(one.address), under(next_hop(one))] },
   {
     name: "State",
     value: one => String(one.reachable),
@@ -83,7 +83,7 @@ const ENDPOINT_COLUMNS = [
   { name: "Address", class: "middle", value: one => one.address, view: one => h("code", { title: one.address }, one.address), width: "26%" },
   { name: "Gateway and interface", class: "middle", value: one => next_hop(one) || null, width: "26%" },
   { name: "Cost per GB", class: "middle end", value: one => (one.cost_unknown ? "unknown" : one.cost_per_gb) },
-  { name: "Probes a month", class: "end", value: one => probe_traffic(one)?.bytes_per_month ?? null, view: probe_traffic_view },
+  { name: "Probe data/month", class: "end", value: one => probe_traffic(one)?.bytes_per_month ?? null, view: probe_traffic_view },
 ];
 
 /** @param {Site} site */
@@ -93,12 +93,12 @@ const history = site => [
     const series = paths.map(({ path, samples }) => ({ name: named(line_name(site.id, own_endpoint(path))), samples }));
     return (
       series.length > 0 && [
-        chart_of("Packet loss, by line", "packet_loss_pct", "%", series),
-        chart_of("Round trip, by line", "latency_ms", "ms", series),
+        chart_of("Packet loss by uplink", "packet_loss_pct", "%", series),
+        chart_of("Latency by uplink", "latency_ms", "ms", series),
       ]
     );
   }),
-  h("p", { class: "soft small", key: "best" }, "The charts show the best path of each line."),
+  h("p", { class: "soft small", key: "best" }, "The charts show the best path for each uplink."),
 ];
 
 /** @param {Site} site */
@@ -110,11 +110,11 @@ const state_card = site =>
       { class: "body" },
       facts([
         ["State", state(...site_condition(site))],
-        ["Last answer", last_answer(site)],
-        ["Networks", site.networks?.join(", ") || (needs_version_3() ? null : h("span", { class: "soft" }, "none, so no traffic is routed to it"))],
+        ["Last seen", last_answer(site)],
+        ["Networks", site.networks?.join(", ") || (needs_version_3() ? null : h("span", { class: "soft" }, "none (no traffic is routed to this site)"))],
         ["Tags", site.tags?.length ? tag_badges(site) : null],
         ["Coordinates", site.latitude == null ? null : `${site.latitude}, ${site.longitude}`],
-        ["Id", h("code", {}, site.id)],
+        ["ID", h("code", {}, site.id)],
       ]),
     ),
   );
@@ -122,7 +122,7 @@ const state_card = site =>
 /** @type {(name: string, page: string) => any} */
 const excerpt_note = (name, page) =>
   app.data[name]?.value?.is_complete === false &&
-  h("span", { class: "soft small" }, "These are those that fail, and some others. ", h("a", { href: `#/${page}` }, `All ${page}`));
+  h("span", { class: "soft small" }, "Partial list, with failures first. ", h("a", { href: `#/${page}` }, `All ${page}`));
 
 /** @type {(site: Site, policies: object[]) => any} */
 function traffic(site, policies) {
@@ -134,9 +134,9 @@ function traffic(site, policies) {
     return h(
       "p",
       { class: "soft", key: "unused" },
-      "The nodes record how well this site can be reached when a ",
+      "Reachability history is recorded once a ",
       h("a", { href: "#/policies" }, "policy"),
-      " names it.",
+      " uses this site.",
     );
   return [
     card(
@@ -154,7 +154,7 @@ export function site_view() {
   /** @type {Site | undefined} */
   const site = app.data.site?.value;
   if (app.data.site?.problem?.status === 404)
-    return empty("There is no such site", "It may have been deleted.", h("a", { href: "#/sites" }, "All sites"));
+    return empty("Site not found", "It may have been deleted.", h("a", { href: "#/sites" }, "All sites"));
   if (!site) return pending("site");
   const policies = policies_naming(app.data.policies?.value, site.id);
   return [
@@ -166,12 +166,12 @@ export function site_view() {
         { class: "row" },
         button("Maintenance", () => plan_maintenance([site]), { why_not: needs_version_2() }),
         button("Edit", () => edit_site(site)),
-        button("Delete", () => remove_site(site), { why_not: policies.length ? "Policies use this site. Delete them first." : "" }),
+        button("Delete", () => remove_site(site), { why_not: policies.length ? "This site is used by one or more policies. Delete them first." : "" }),
       ),
     ),
     maintenance_notes(site),
     site_alarms(site.id, policies),
-    card("Endpoints", table("endpoints", site.endpoints, ENDPOINT_COLUMNS, (/** @type {Endpoint} */ one) => one.address)),
+    card("Uplinks", table("endpoints", site.endpoints, ENDPOINT_COLUMNS, (/** @type {Endpoint} */ one) => one.address)),
     h("div", { class: "columns even", key: "facts" }, state_card(site), agent_card(site)),
     traffic(site, policies),
   ];

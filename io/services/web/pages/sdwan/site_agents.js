@@ -20,15 +20,15 @@ import { ago, button, card, facts, isolated, pending, sentence, state } from "./
 /** @type {Record<string, import("./network.js").Condition>} */
 export const AGENT_STATES = {
   online: ["ok", "connected"],
-  silent: ["warning", "silent"],
+  silent: ["warning", "offline"],
   revoked: ["unknown", "revoked"],
   none: ["unknown", "none"],
 };
 /** @type {Record<string, string>} */
 const ROUTING = {
   on: "on: traffic follows the site's policies",
-  dry_run: "dry run: the agent logs the routes that it would set, and sets none",
-  off: "off: the agent only answers probes. Routing is switched on at the site's machine",
+  dry_run: "dry run: the agent logs routes without applying them",
+  off: "off: the agent only responds to probes. Enable routing on the site's machine",
 };
 
 export const all_agents = whole_list("site-agents", 5);
@@ -42,10 +42,10 @@ export const has_joined = agent => agent?.state === "online" || agent?.state ===
 /** @param {Site} site */
 const revoke = site =>
   ask({
-    title: `Revoke the agent of ${site.name}`,
+    title: `Revoke the agent for ${site.name}`,
     danger: true,
     label: "Revoke agent",
-    text: "Its credential opens nothing afterwards. The site gets a new probe key, so it counts as down until a machine joins with a new invitation.",
+    text: "The agent's credential will stop working. The site gets a new probe key, so it will be reported as down until a machine joins with a new invitation.",
     command: `patronusctl site revoke ${site.id}`,
     run: async () => {
       await write("DELETE", `sites/${site.id}/agent`);
@@ -58,7 +58,7 @@ const revoke = site =>
 function agent_facts(agent) {
   const status = has_joined(agent) ? agent.status : null;
   return facts([
-    ["State", [state(...agent_condition(agent)), agent.state === "silent" && [", last heard ", ago(agent.heard_at)]]],
+    ["State", [state(...agent_condition(agent)), agent.state === "silent" && [", last seen ", ago(agent.heard_at)]]],
     ["Machine", status && [named(status.host), h("span", { class: "soft" }, " · version ", named(status.version))]],
     ["Routing", status && (ROUTING[status.routing] ?? status.routing)],
     ["Problem", status?.problem ? state("warning", isolated(sentence(status.problem))) : null],
@@ -74,9 +74,9 @@ export function agent_card(site) {
   const advice = h(
     "p",
     { class: "soft" },
-    "Without an agent, nothing at this site routes by its policies. ",
-    may("admin") ? "“Invite” gives the one command that installs it. " : "An administrator can invite one. ",
-    "A responder that is started by hand only answers probes.",
+    "Without an agent, routing policies are not applied at this site. ",
+    may("admin") ? "Click “Invite” to get the installation command. " : "An administrator can invite one. ",
+    "A manually started responder only replies to probes.",
   );
   return card(
     "Agent",

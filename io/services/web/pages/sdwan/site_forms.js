@@ -59,7 +59,7 @@ export async function change_sites(sites, changes) {
   expire("site", "alarms");
   if (sites.length === 1) return mark_changed("sites", sites[0].id);
   reload("sites", "policies");
-  notify("ok", `${count(changed, "site was", "sites were")} changed.${unchanged ? ` ${count(unchanged, "site was", "sites were")} already so.` : ""}`);
+  notify("ok", `Updated ${count(changed, "site")}.${unchanged ? ` ${count(unchanged, "site was", "sites were")} already up to date.` : ""}`);
 }
 
 /** @param {Site[]} sites */
@@ -67,16 +67,16 @@ export function change_tags(sites) {
   const uses = [...grouped(sites.flatMap(site => site.tags ?? []), tag => tag)].sort((a, b) => b[1].length - a[1].length || compare(a[0], b[0]));
   const present = uses.slice(0, TAGS_NAMED).map(([tag, { length }]) => `${tag} (${length.toLocaleString("en")})`);
   ask({
-    title: `Tags of ${subject(sites)}`,
+    title: `Edit tags for ${subject(sites)}`,
     label: "Change tags",
-    text: "Other tags stay. A policy from a tag begins or ceases to apply to these sites at once.",
+    text: "Other tags are kept. Changes affect tag-based policies immediately.",
     fields: [
-      { name: "add_tags", label: "Add", hint: "With commas, such as europe, shop." },
-      { name: "remove_tags", label: "Remove", hint: present.length ? `They have: ${present.join(", ")}.` : "They have no tags." },
+      { name: "add_tags", label: "Tags to add", hint: "Comma-separated, for example: europe, shop." },
+      { name: "remove_tags", label: "Tags to remove", hint: present.length ? `Current tags: ${present.join(", ")}.` : "No tags are set." },
     ],
     run: async (/** @type {Record<string, string>} */ typed) => {
       const changes = Object.entries(typed).filter(([, text]) => text.trim());
-      if (changes.length === 0) throw invalid("add_tags", "or remove_tags must name a tag");
+      if (changes.length === 0) throw invalid("add_tags", "or remove_tags must contain at least one tag");
       await change_sites(sites, Object.fromEntries(changes));
     },
   });
@@ -99,7 +99,7 @@ function endpoint_rows(endpoints) {
         name: `${member}_${row.key}`,
         label,
         value: row[member] ?? "",
-        "aria-label": `${label} of line ${at + 1}`,
+        "aria-label": `${label} of uplink ${at + 1}`,
         "aria-invalid": errors.some(error => error.field === `endpoints[${at}].${member}`) ? "true" : null,
         ...more,
       }));
@@ -117,7 +117,7 @@ function endpoint_rows(endpoints) {
       input("cost_per_gb", "Cost per GB", { type: number_type(), placeholder: "unknown" }),
       has_routes && input("gateway", "Gateway", { placeholder: "optional" }),
       has_routes && input("interface", "Interface", { placeholder: "optional" }),
-      h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove line ${at + 1}` }, "Remove"),
+      h("button", { type: "button", class: "plain", onclick: remove, "aria-label": `Remove uplink ${at + 1}` }, "Remove"),
     );
   };
   return {
@@ -126,10 +126,10 @@ function endpoint_rows(endpoints) {
       h(
         "fieldset",
         { class: has_routes ? "endpoints lines" : "endpoints", key: "endpoints" },
-        h("legend", {}, "Endpoints"),
-        h("p", { class: "hint" }, `One for each internet connection, with the address and UDP port at which it answers probes (${USUAL_PORT} if you give none).`, has_routes && " Write auto@eth1 for a line without a fixed address. The agent routes over its gateway or interface."),
+        h("legend", {}, "Uplinks"),
+        h("p", { class: "hint" }, `Add one uplink per internet connection, with the address and UDP port on which it responds to probes (default port ${USUAL_PORT}).`, has_routes && " For an uplink without a static address, enter auto@eth1. The agent routes traffic through the uplink's gateway or interface."),
         rows.map((row, at) => row_view(row, at, problem?.errors ?? [])),
-        button("Add endpoint", add, { role: "", why_not: rows.length < ENDPOINTS_MAX ? "" : `A site has at most ${ENDPOINTS_MAX} endpoints.` }),
+        button("Add uplink", add, { role: "", why_not: rows.length < ENDPOINTS_MAX ? "" : `A site can have at most ${ENDPOINTS_MAX} uplinks.` }),
       ),
     read: (/** @type {HTMLFormElement} */ form) =>
       rows.map(({ key }) => ({
@@ -161,9 +161,9 @@ export function edit_site(site) {
         label: "Networks",
         value: site?.networks?.join(", "),
         disabled: Boolean(no_networks),
-        hint: no_networks || "Behind the site, such as 10.1.0.0/24. Agents of other sites route them over the selected path.",
+        hint: no_networks || "The site's local networks, such as 10.1.0.0/24. Agents at other sites route traffic to them over the selected path.",
       },
-      { name: "tags", label: "Tags", value: tags_text, disabled, hint: too_old || "With commas, such as europe, hub. A policy can apply to all sites with a tag." },
+      { name: "tags", label: "Tags", value: tags_text, disabled, hint: too_old || "Comma-separated, for example: europe, hub. A policy can apply to all sites with a given tag." },
       degrees("latitude", "Latitude"),
       degrees("longitude", "Longitude"),
     ],
@@ -186,7 +186,7 @@ export const remove_site = site =>
     danger: true,
     label: "Delete site",
     confirm: site.name,
-    text: "Its endpoints are no longer probed. A site that a policy uses can't be deleted.",
+    text: "The site's uplinks will no longer be probed. A site can't be deleted while a policy uses it.",
     command: `patronusctl site remove ${site.id}`,
     run: async () => {
       await write("DELETE", `sites/${site.id}`);
@@ -198,9 +198,9 @@ export const remove_site = site =>
 /** @param {Site} site */
 export const show_responder = site =>
   ask({
-    title: `Responder of ${site.name}`,
-    text: "A site without an agent runs this at each endpoint. The key proves to the nodes that the answers come from there. Keep it secret.",
-    label: "Show with the key",
+    title: `Probe responder for ${site.name}`,
+    text: "If the site has no agent, run a responder on each uplink. The key authenticates the site's probe responses, so keep it secret.",
+    label: "Show command and key",
     run: async () => {
       const { key } = await read(`sites/${site.id}/probe-key`);
       const start = (/** @type {string} */ address) =>
@@ -210,7 +210,7 @@ export const show_responder = site =>
         );
       if (site.endpoints.length < 2) return start(site.endpoints[0]?.address ?? "7700");
       return [
-        h("p", {}, "Start one responder for each line. If they run on one machine, give each its line's own address instead of 0.0.0.0. Otherwise all lines are measured through the same one."),
+        h("p", {}, "Start one responder per uplink. If they run on the same machine, replace 0.0.0.0 with each uplink's own address. Otherwise, all measurements go through the same uplink."),
         site.endpoints.map(one => [h("h2", {}, named(one.interface_type), ` (${one.address})`), start(one.address)]),
       ];
     },

@@ -16,24 +16,24 @@ import { button, command, count, isolated, quoted, time_of } from "./ui.js";
 const PATH = "site-invitations";
 const NAMES_IN_COMMAND = 10;
 const LIFETIMES = [["3600", "1 hour"], ["86400", "1 day"], ["604800", "7 days"], ["2592000", "30 days"]];
-const ISSUERS = [["cluster", "this cluster's own authority"], ["system", "a public authority, as with ACME"], ["file", "the authority in a file"]];
+const ISSUERS = [["cluster", "this cluster's CA"], ["system", "a public CA (for example, via ACME)"], ["file", "a CA from a file"]];
 
 export const invitation_needs = () => (may("admin") ? [{ name: "site_invitations", path: PATH, every: 10 }] : []);
 
 /** @param {Invitation & {invitation: string}} made */
 function join_steps({ invitation, site_count, expires_at }) {
   const is_one = site_count === 1;
-  const where = is_one ? "the site's Linux machine" : `the Linux machine of each of the ${count(site_count, "site")}`;
+  const where = is_one ? "the site's Linux machine" : `the Linux machine at each of the ${count(site_count, "site")}`;
   return [
     h(
       "p",
       {},
-      `Install Patronus on ${where}, and run this there as root before ${time_of(expires_at)}. `,
-      !is_one && "A machine that doesn't have the address of one of its site's lines, as behind NAT, also needs --site NAME. ",
-      "A site can be claimed once. Keep the command secret; it is shown only now.",
+      `Install Patronus on ${where}, then run this command as root before ${time_of(expires_at)}. `,
+      !is_one && "If a machine doesn't have one of its site's uplink addresses (for example, behind NAT), add --site NAME. ",
+      "Each site can be claimed only once. Keep the command secret; it won't be shown again.",
     ),
     h("div", { class: "long" }, command(`patronusctl site join ${quoted(invitation)}`, { is_elsewhere: true })),
-    h("p", { class: "soft small" }, "The agent answers probes on all lines of its site. It sets routes only if you add --route with the networks that it may route. See patronusctl site join --help."),
+    h("p", { class: "soft small" }, "The agent responds to probes on all of the site's uplinks. It installs routes only if you add --route with the networks it is allowed to route. See patronusctl site join --help."),
   ];
 }
 
@@ -41,7 +41,7 @@ function join_steps({ invitation, site_count, expires_at }) {
 function typed_addresses(text) {
   const addresses = text.split(/[\s,;]+/).filter(Boolean).map(one => (one.includes("://") ? one : `https://${one}`));
   const is_wrong = (/** @type {string} */ address) => !URL.canParse(address) || !/^https?:\/\/[^/?#@]+\/*$/i.test(address);
-  if (addresses.length === 0 || addresses.some(is_wrong)) throw invalid("addresses", "must be such as https://patronus.example.org:8440, without a path");
+  if (addresses.length === 0 || addresses.some(is_wrong)) throw invalid("addresses", "must be URLs without a path, such as https://patronus.example.org:8440");
   return addresses.map(address => new URL(address).origin);
 }
 
@@ -51,13 +51,13 @@ async function authorities_of(issuer, file) {
   if (issuer === "file") {
     // A file may also have a private key, which must not leave this machine.
     const found = (await file?.text())?.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g);
-    if (!found) throw invalid("file", "has no certificate in PEM; choose the authority's, such as ca.crt");
+    if (!found) throw invalid("file", "does not contain a PEM certificate; select the CA certificate, such as ca.crt");
     return found.join("\n");
   }
   const response = await fetch(new URL("pki/ca.crt", document.baseURI)).catch(() => null);
   if (response?.ok) return response.text();
-  if (response?.status !== 404) throw invalid("issuer", "can't be read from a node now; try again");
-  throw invalid("issuer", 'must be another: this cluster keeps no authority. Choose "the authority in a file", and its ca.crt');
+  if (response?.status !== 404) throw invalid("issuer", "certificate could not be fetched from the cluster; try again");
+  throw invalid("issuer", 'is unavailable: this cluster has no built-in CA. Select "a CA from a file" and provide its ca.crt');
 }
 
 /** @param {string} issuer */
@@ -68,12 +68,12 @@ function invitation_fields(issuer) {
   };
   const file = {
     name: "file",
-    view: () => h("label", { key: "file" }, "The authority's certificate", h("input", { type: "file", name: "file", required: true })),
+    view: () => h("label", { key: "file" }, "CA certificate", h("input", { type: "file", name: "file", required: true })),
     read: (/** @type {HTMLFormElement} */ form) => form.file.files[0],
   };
   return [
-    { name: "addresses", label: "Addresses of this cluster", value: location.origin, required: true, hint: "As the sites reach it. Separate several with commas." },
-    { name: "issuer", label: "Issuer of the certificate at these addresses", value: issuer, options: ISSUERS, onchange },
+    { name: "addresses", label: "Cluster addresses", value: location.origin, required: true, hint: "The URLs that sites use to reach this cluster, separated by commas." },
+    { name: "issuer", label: "Certificate issuer for these addresses", value: issuer, options: ISSUERS, onchange },
     ...(issuer === "file" ? [file] : []),
     { name: "expires", label: "Valid for", value: "604800", options: LIFETIMES },
   ];
@@ -89,8 +89,8 @@ export function invite(sites, has_agent) {
     title: `Invite ${subject(sites)}`,
     label: "Create invitation",
     text: [
-      replace ? "An agent has already joined. The machine that joins with this invitation replaces it." : "This gives the one command that installs the agent on a site's machine.",
-      left_out > 0 && ` ${count(left_out, "site has an agent, and is", "sites have an agent, and are")} left out.`,
+      replace ? "An agent has already joined. It will be replaced by the machine that joins with this invitation." : "Generate a single command that installs the agent on a site's machine.",
+      left_out > 0 && ` ${count(left_out, "site already has", "sites already have")} an agent and will be skipped.`,
     ],
     fields: invitation_fields(location.protocol === "https:" ? "cluster" : "system"),
     command: ids.length <= NAMES_IN_COMMAND && `patronusctl site invite ${replace ? "--replace " : ""}${ids.join(" ")}`,
@@ -106,10 +106,10 @@ export function invite(sites, has_agent) {
 /** @param {Invitation} invitation */
 const withdraw = ({ id }) =>
   ask({
-    title: "Withdraw the invitation",
+    title: "Revoke invitation",
     danger: true,
-    label: "Withdraw invitation",
-    text: "No other machine can join with it. The agents that have joined stay.",
+    label: "Revoke invitation",
+    text: "The invitation can no longer be used. Agents that have already joined are not affected.",
     command: `patronusctl site uninvite ${id.startsWith("-") ? "-- " : ""}${quoted(id)}`,
     run: async () => {
       await write("DELETE", `${PATH}/${encodeURIComponent(id)}`);
@@ -124,8 +124,8 @@ function invitation_row(invitation) {
   return h(
     "li",
     { class: "row", key: id },
-    h("span", {}, "For ", isolated(open_sites.join(", ")), more > 0 && ` and ${count(more, "other")}`, `, until ${time_of(expires_at)}`),
-    button("Withdraw", () => withdraw(invitation), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Withdraw the invitation ${id}` })),
+    h("span", {}, "For ", isolated(open_sites.join(", ")), more > 0 && ` and ${count(more, "other")}`, `, valid until ${time_of(expires_at)}`),
+    button("Revoke", () => withdraw(invitation), /** @type {any} */ ({ role: "admin", kind: "plain", name: `Revoke invitation ${id}` })),
   );
 }
 

@@ -26,12 +26,12 @@ const agent_of = (/** @type {Site} */ site) => agents().get(site.id);
 const STATES = {
   active: ["active", site => site.status === "active"],
   degraded: ["degraded", site => site.status === "degraded"],
-  inactive: ["inactive", site => site.status === "inactive" && site.last_seen],
-  never_seen: ["never answered", site => site.status === "inactive" && !site.last_seen],
+  inactive: ["offline", site => site.status === "inactive" && site.last_seen],
+  never_seen: ["never seen", site => site.status === "inactive" && !site.last_seen],
   maintenance: ["in maintenance", is_in_maintenance],
-  planned: ["maintenance planned", site => maintenance_of(site) || site.recurring_maintenance],
+  planned: ["maintenance scheduled", site => maintenance_of(site) || site.recurring_maintenance],
   agent_online: ["agent connected", site => agent_of(site)?.state === "online"],
-  agent_silent: ["agent silent", site => agent_of(site)?.state === "silent"],
+  agent_silent: ["agent offline", site => agent_of(site)?.state === "silent"],
   no_agent: ["no agent", site => !has_joined(agent_of(site))],
 };
 
@@ -41,7 +41,7 @@ function site_state(site) {
   const times = window ? `from ${time_of(window.from)} until ${time_of(window.until)}` : recurring && recurrence_text(recurring);
   return [
     state(...site_condition(site), times && `Maintenance ${times}`),
-    times && !is_in_maintenance(site) && h("span", { class: "soft" }, " · maintenance planned"),
+    times && !is_in_maintenance(site) && h("span", { class: "soft" }, " · maintenance scheduled"),
   ];
 }
 
@@ -51,7 +51,7 @@ function agent_state(site) {
   if (!agent || agent.state === "none") return h("span", { class: "soft" }, "–");
   if (agent.state !== "online") return state(...agent_condition(agent));
   if (agent.status?.problem) return state("warning", "problem", agent.status.problem);
-  return agent.status?.routing === "on" ? state("ok", "routes") : state("advice", agent.status?.routing === "dry_run" ? "dry run" : "routing off");
+  return agent.status?.routing === "on" ? state("ok", "routing") : state("advice", agent.status?.routing === "dry_run" ? "dry run" : "routing off");
 }
 
 /** @type {{name: string, class?: string, width?: string, value: (site: Site) => any, words?: (site: Site) => any, view: (site: Site) => any}[]} */
@@ -60,7 +60,7 @@ const COLUMNS = [
   { name: "Site", value: site => site.name, view: site => link("sites", site), width: "23%" },
   { name: "State", value: site => rank(site_condition(site)[0]), words: site => site_condition(site)[1], view: site_state, width: "23%" },
   {
-    name: "Endpoints",
+    name: "Uplinks",
     class: "middle",
     width: "13%",
     value: site => site.endpoints.map(one => one.interface_type).join(", "),
@@ -69,7 +69,7 @@ const COLUMNS = [
   },
   { name: "Agent", class: "middle", width: "12%", value: site => agent_of(site)?.state, words: () => "", view: agent_state },
   { name: "Tags", class: "middle", value: site => site.tags?.join(" ") || null, view: tag_badges },
-  { name: "Last answer", class: "wide", width: "10%", value: site => site.last_seen ?? "", words: () => "", view: last_answer },
+  { name: "Last seen", class: "wide", width: "10%", value: site => site.last_seen ?? "", words: () => "", view: last_answer },
 ];
 
 // The last two arguments make the list follow the agents, and the maintenance windows that begin or end.
@@ -102,11 +102,11 @@ function action_bar(chosen) {
   const why_not = needs_version_3();
   return h(
     "div",
-    { class: "card row chosen", key: "chosen", role: "group", "aria-label": "Chosen sites" },
+    { class: "card row chosen", key: "chosen", role: "group", "aria-label": "Selected sites" },
     h(
       "span",
       { class: "grow", role: "status" },
-      h("b", {}, `${count(chosen.length, "site")} chosen`),
+      h("b", {}, `${count(chosen.length, "site")} selected`),
       hidden > 0 && [" ", state("warning", `${hidden.toLocaleString("en")} of them hidden by the filter`)],
     ),
     button("Tags", () => change_tags(chosen), { why_not }),

@@ -28,7 +28,7 @@ export const sites = {
           { class: "card", key: "none" },
           empty(
             "No sites yet",
-            "A site is a location with one or more internet connections. The nodes measure whether they can be reached, and how good the paths between sites are.",
+            "A site is a location with one or more internet connections. The cluster monitors the reachability of each connection and the quality of the paths between sites.",
             h("div", { class: "row" }, add, import_button("sites")),
           ),
         ),

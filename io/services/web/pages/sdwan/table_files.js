@@ -21,7 +21,7 @@ const TIMEOUT_MS = 60_000; // a file of 10,000 sites on a slow line
 const TYPING_MS = 300; // the file is sent when the options have stayed the same for so long
 const NOUNS = { sites: "site", policies: "policy" };
 const COLUMNS = {
-  sites: "name; for each line of a site a row with address and interface_type; optional: port, cost_per_gb, gateway, interface, networks, tags, latitude, longitude.",
+  sites: "name, address, interface_type (one row per uplink); optional: port, cost_per_gb, gateway, interface, networks, tags, latitude, longitude.",
   policies: "name, source_site or source_tag, destination_site; optional: prefer, enabled, networks, priority, max_latency_ms, max_jitter_ms, max_packet_loss_pct.",
 };
 const MEANINGS = {
@@ -55,13 +55,13 @@ const listing = (label, heads, rows) =>
 const column_choices = (table, columns, choose) =>
   listing(
     "Columns",
-    ["Column", "Read as", "Samples"],
+    ["Column", "Import as", "Sample values"],
     columns.map(({ heading, meaning, samples }) => [
       isolated(heading),
       h(
         "select",
         {
-          "aria-label": `Meaning of the column ${heading}`,
+          "aria-label": `Field for column ${heading}`,
           value: meaning ?? "none",
           onchange: (/** @type {{target: HTMLSelectElement}} */ { target }) => choose(heading, target.value),
         },
@@ -93,7 +93,7 @@ function preview(table, report) {
 /** @param {{message: string, errors?: {field: string, reason: string}[]}} problem */
 const refusal = problem => [
   h("p", {}, state("critical", problem.errors?.length ? `${sentence(problem.message)}.` : explain(problem))),
-  listing("Errors", ["Where", "Error"], (problem.errors ?? []).map(({ field, reason }) => [isolated(field.replace(/:$/, "")), isolated(reason)])),
+  listing("Errors", ["Location", "Error"], (problem.errors ?? []).map(({ field, reason }) => [isolated(field.replace(/:$/, "")), isolated(reason)])),
 ];
 
 /** Each is a parameter of the import. @type {(table: Table) => object[]} */
@@ -101,11 +101,11 @@ const import_options = table =>
   needs_version_3()
     ? []
     : [
-        { name: "sheet", label: "Sheet of the workbook", placeholder: "the first", class: "half" },
+        { name: "sheet", label: "Worksheet", placeholder: "first sheet", class: "half" },
         ...(table === "sites"
           ? [
-              { name: "default_port", label: "Port for addresses without one", inputmode: "numeric", class: "half" },
-              { name: "add", label: "Add the file's lines, and keep a site's other lines", type: "checkbox" },
+              { name: "default_port", label: "Default port", inputmode: "numeric", class: "half" },
+              { name: "add", label: "Keep existing uplinks and add those in the file", type: "checkbox" },
             ]
           : []),
       ];
@@ -125,7 +125,7 @@ function import_file(table) {
   async function check(file) {
     if (!file) return;
     /** @type {typeof chosen} */
-    const own = (chosen = { file, bytes: null, shown: h("p", { class: "soft" }, "Checking the file…"), why_not: "The file is being checked." });
+    const own = (chosen = { file, bytes: null, shown: h("p", { class: "soft" }, "Checking the file…"), why_not: "Validation is in progress." });
     update();
     try {
       await new Promise(resolve => setTimeout(resolve, TYPING_MS));
@@ -133,9 +133,9 @@ function import_file(table) {
       own.bytes = await file.arrayBuffer();
       const report = await send(table, own.bytes, { ...query, dry_run: "1" });
       if (own === chosen) columns = report.columns ?? [];
-      Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file changes nothing." });
+      Object.assign(own, { shown: preview(table, report), why_not: report.created + report.changed ? "" : "The file contains no changes." });
     } catch (problem) {
-      Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Correct the file, and choose it again." });
+      Object.assign(own, { shown: refusal(/** @type {Error} */ (problem)), why_not: "Fix the errors and choose the file again." });
       update();
       const listed = await send(table, own.bytes, { ...query, dry_run: "1", only_columns: "1" }).catch(() => null);
       if (own === chosen) columns = listed?.columns ?? [];
@@ -176,7 +176,7 @@ function import_file(table) {
   ask({
     title: `Import ${table}`,
     label: "Import",
-    text: `Rows are matched by name. Other ${table} stay as they are. All rows are imported, or none.`,
+    text: `Rows are matched by name. Other ${table} are not affected. If any row fails, nothing is imported.`,
     fields: [
       { name: "file", label, type: "file", hint: `Columns: ${COLUMNS[table]}`, onchange, onclick: forget },
       ...import_options(table).map(option => ({ ...option, oninput })),
@@ -189,7 +189,7 @@ function import_file(table) {
       const report = await send(table, chosen.bytes, query);
       reload("sites", "policies", "paths");
       expire("alarms");
-      return h("p", {}, state("ok", `Imported: ${totals(table, report)}`));
+      return h("p", {}, state("ok", `Import complete: ${totals(table, report)}`));
     },
   });
 }
