@@ -77,7 +77,7 @@ Result<Child> Child::start(ChildCommand command, const ChildOptions& options) {
   child.output_bytes_max_ = options.output_bytes_max;
   child.is_isolated_ = options.is_isolated;
   ::fcntl(child.pipe_, F_SETFL, O_NONBLOCK);
-  if (error == ENOENT) return Error::not_found("can't run " + command.front() + ": there is no such program");
+  if (error == ENOENT) return Error::not_found("can't run " + command.front() + ": command not found");
   if (error != 0)
     return Error::failed("can't run " + command.front() + ": " + std::generic_category().message(error));
   return child;
@@ -145,7 +145,7 @@ Result<Ended> run_child(const ChildCommand& command, std::chrono::nanoseconds pa
     if (options.is_stopping != nullptr && *options.is_stopping)
       return Error::cancelled(command.front() + " was stopped");
     if (std::chrono::steady_clock::now() >= until)
-      return Error::temporary(command.front() + " did not end within " +
+      return Error::temporary(command.front() + " timed out after " +
                               std::to_string(patience / std::chrono::seconds(1)) + " s");
     if (meanwhile) meanwhile();
   }

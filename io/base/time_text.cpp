@@ -94,7 +94,7 @@ std::string rfc3339(int64_t unix_ms) {
 std::string rfc3339_seconds(int64_t unix_seconds) {
   const auto seconds = static_cast<std::time_t>(unix_seconds);
   std::tm parts{};
-  if (gmtime_r(&seconds, &parts) == nullptr) return "(no time)";
+  if (gmtime_r(&seconds, &parts) == nullptr) return "(invalid time)";
   std::array<char, 64> text{};
   return {text.data(), std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%SZ", &parts)};
 }

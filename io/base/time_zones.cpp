@@ -96,11 +96,11 @@ const TimeZone* find_time_zone(std::string_view name) {
 
 std::string time_zone_advice(std::string_view name) {
   if (zone_files().size() == 1)
-    return "is unknown to this node, which knows only UTC; install the package tzdata there and restart the "
-           "node";
+    return "is not available because this node has no time zone data other than UTC; install the tzdata "
+           "package and restart the node";
   const std::string wanted = zone_key(name);
   if (zone_files().contains(wanted))
-    return "can't be read by this node; install the package tzdata there again and restart the node";
+    return "can't be loaded on this node; reinstall the tzdata package and restart the node";
   const ZoneFile* nearest = nullptr;
   size_t least = city_of(wanted).size() > 4 ? 3 : 1;
   for (const auto& [key, zone] : zone_files()) {
@@ -109,10 +109,9 @@ std::string time_zone_advice(std::string_view name) {
     nearest = &zone;
     least = length;
   }
-  if (nearest != nullptr) return "is no time zone; did you mean " + nearest->name() + "?";
-  return "is no time zone; write UTC, or a region and a city such as Europe/Zurich. timedatectl "
-         "list-timezones "
-         "lists them";
+  if (nearest != nullptr) return "is not a valid time zone; did you mean " + nearest->name() + "?";
+  return "is not a valid time zone; expected UTC or a region and city such as Europe/Zurich. For a full "
+         "list, run timedatectl list-timezones";
 }
 
 }  // namespace patronus

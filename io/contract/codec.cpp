@@ -115,10 +115,10 @@ void take_value(const picojson::value& value, const Schema& schema, const Bindin
 
 void check_text(json::Fields& in, std::string_view name, const Schema& schema, const std::string& text) {
   if (schema.format == kTime.format && !parse_time(text))
-    in.error(name, "is a time such as 2030-01-31T12:00:00Z");
+    in.error(name, "must be a timestamp such as 2030-01-31T12:00:00Z");
   if (schema.choices.empty() || choice_number(schema, text)) return;
   const std::vector<std::string> words = list_items(schema.choices);
-  std::string reason = "is " + words.front();
+  std::string reason = "must be " + words.front();
   for (size_t i = 1; i < words.size(); ++i) reason += (i + 1 < words.size() ? ", " : " or ") + words[i];
   in.error(name, reason);
 }
@@ -242,7 +242,8 @@ Result<> check_response(std::string_view text, const Object& table) {
   const auto* object = std::get_if<picojson::value>(&parsed);
   if (object == nullptr || !object->is<picojson::object>()) return Error::invalid("is not a JSON object");
   for (const std::string_view name : certain_fields(table)) {
-    if (!object->contains(std::string(name))) return Error::invalid("lacks the field " + std::string(name));
+    if (!object->contains(std::string(name)))
+      return Error::invalid("is missing the field " + std::string(name));
   }
   return {};
 }

@@ -28,19 +28,20 @@ struct Problem {
   std::vector<WrongField> errors = {};
 
   Object table() {
-    return {"Problem",
-            {{"type", type},
-             {"title", title},
-             {"status", status},
-             {"code", code, "For programs."},
-             {"detail", detail, "For people."},
-             {"request_id", request_id},
-             {"retryable", retryable, "The same request may succeed later."},
-             {"maybe_applied", maybe_applied, "The request may have taken effect, or may do so later."},
-             {"leader", leader, kOrNull},
-             {"passkey_ids", passkey_ids, kOptional,
-              "With second_factor_required: for allowCredentials, in base64url."},
-             {"errors", errors}}};
+    return {
+        "Problem",
+        {{"type", type},
+         {"title", title},
+         {"status", status},
+         {"code", code, "Machine-readable error code."},
+         {"detail", detail, "Human-readable error message."},
+         {"request_id", request_id},
+         {"retryable", retryable, "Whether the same request may succeed if retried later."},
+         {"maybe_applied", maybe_applied, "Whether the request may have taken effect or may still do so."},
+         {"leader", leader, kOrNull},
+         {"passkey_ids", passkey_ids, kOptional,
+          "With second_factor_required: base64url credential IDs for allowCredentials."},
+         {"errors", errors}}};
   }
 };
 

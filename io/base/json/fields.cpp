@@ -61,11 +61,11 @@ std::optional<std::string> Fields::string(const picojson::value* value, std::str
   const std::string& text = value->get<std::string>();
   if (text.size() < limits.bytes_min) {
     error(name, text.empty() ? "must not be empty"
-                             : "must have at least " + std::to_string(limits.bytes_min) + " bytes");
+                             : "must be at least " + std::to_string(limits.bytes_min) + " bytes long");
     return std::nullopt;
   }
   if (text.size() > limits.bytes_max) {
-    error(name, "must have at most " + std::to_string(limits.bytes_max) + " bytes");
+    error(name, "must be at most " + std::to_string(limits.bytes_max) + " bytes long");
     return std::nullopt;
   }
   return text;
@@ -80,7 +80,7 @@ std::optional<int64_t> Fields::integer(const picojson::value* value, std::string
   }
   const int64_t number = value->get<int64_t>();
   if (number < min || number > max) {
-    error(name, "must be from " + std::to_string(min) + " to " + std::to_string(max));
+    error(name, "must be between " + std::to_string(min) + " and " + std::to_string(max));
     return std::nullopt;
   }
   return number;

@@ -16,7 +16,7 @@ std::variant<picojson::value, Error> parse_valid(std::string_view text) {
     picojson::value value;
     std::string refusal;
     const char* const end = picojson::parse(value, text.data(), text.data() + text.size(), &refusal);
-    if (!refusal.empty()) return Error{"not JSON", static_cast<size_t>(end - text.data())};
+    if (!refusal.empty()) return Error{"invalid JSON", static_cast<size_t>(end - text.data())};
     return value;
   } catch (const std::bad_alloc&) {
     throw;

@@ -33,12 +33,12 @@ class Validator {
         depth_max_(std::min(limits.depth_max, kDepthCeiling)) {}
 
   std::optional<Error> run() {
-    if (text_.size() > limits_.bytes_max) fail("the text is too long", limits_.bytes_max);
-    if (text_.starts_with("\xEF\xBB\xBF")) fail("a byte order mark is not allowed", 0);
+    if (text_.size() > limits_.bytes_max) fail("input is too large", limits_.bytes_max);
+    if (text_.starts_with("\xEF\xBB\xBF")) fail("unexpected byte order mark", 0);
     while (!error_ && !done_) step();
     if (!error_) {
       skip_space();
-      if (is_strict_ && at_ < text_.size()) fail("text after the end of the value", at_);
+      if (is_strict_ && at_ < text_.size()) fail("unexpected data after the top-level value", at_);
     }
     return std::move(error_);
   }
@@ -49,7 +49,7 @@ class Validator {
   void step() {
     if (!open_.empty() && open_.back().is_object && !key()) return;
     skip_space();
-    if (at_ >= text_.size()) return fail("the text ends too early", at_);
+    if (at_ >= text_.size()) return fail("unexpected end of input", at_);
     switch (text_[at_]) {
       case '{':
       case '[':
@@ -75,7 +75,7 @@ class Validator {
 
   void enter() {
     const bool is_object = text_[at_] == '{';
-    if (open_.size() >= depth_max_) return fail("nested too deeply", at_);
+    if (open_.size() >= depth_max_) return fail("maximum nesting depth exceeded", at_);
     open_.push_back({is_object, keys_.size()});
     ++at_;
     skip_space();
@@ -97,7 +97,7 @@ class Validator {
   void after_value() {
     while (!open_.empty()) {
       skip_space();
-      if (at_ >= text_.size()) return fail("the text ends too early", at_);
+      if (at_ >= text_.size()) return fail("unexpected end of input", at_);
       const char c = text_[at_];
       if (c == ',') {
         ++at_;
@@ -117,7 +117,7 @@ class Validator {
 
   bool key() {
     skip_space();
-    if (at_ >= text_.size() || text_[at_] != '"') return refuse("expected a key in quotes", at_);
+    if (at_ >= text_.size() || text_[at_] != '"') return refuse("expected a quoted key", at_);
     const size_t offset = at_++;
     std::string_view raw;
     if (!string(&raw)) return false;
@@ -137,8 +137,7 @@ class Validator {
     });
     const auto twin =
         std::adjacent_find(begin, keys_.end(), [](const Key& a, const Key& b) { return a.text == b.text; });
-    if (is_strict_ && twin != keys_.end())
-      return refuse("the same key twice in one object", std::next(twin)->offset);
+    if (is_strict_ && twin != keys_.end()) return refuse("duplicate object key", std::next(twin)->offset);
     keys_.resize(first);
     if (keys_.empty()) unescaped_.clear();
     return true;
@@ -188,7 +187,7 @@ class Validator {
         ++at_;
         return true;
       }
-      if (c < 0x20) return refuse("a control character in a string", at_);
+      if (c < 0x20) return refuse("unescaped control character in string", at_);
       if (c == '\\') {
         if (!escape()) return false;
         continue;
@@ -197,19 +196,19 @@ class Validator {
       if (length == 0) return refuse("invalid UTF-8", at_);
       at_ += length;
     }
-    return refuse("the text ends inside a string", at_);
+    return refuse("unterminated string", at_);
   }
 
   bool escape() {
     const size_t begin = at_++;
-    if (at_ >= text_.size()) return refuse("the text ends inside a string", at_);
+    if (at_ >= text_.size()) return refuse("unterminated string", at_);
     const char c = text_[at_++];
     if (c != 'u') {
       return std::string_view("\"\\/bfnrt").find(c) != std::string_view::npos ||
-             refuse("an unknown escape", begin);
+             refuse("invalid escape sequence", begin);
     }
     const std::optional<char32_t> code = hex4(text_, at_);
-    if (!code) return refuse("a \\u escape needs four hexadecimal digits", begin);
+    if (!code) return refuse("expected four hexadecimal digits after \\u", begin);
     at_ += 4;
     if (*code < 0xD800 || *code > 0xDFFF) return true;
     if (*code < 0xDC00 && text_.substr(at_, 2) == "\\u") {
@@ -219,7 +218,7 @@ class Validator {
         return true;
       }
     }
-    return refuse("a surrogate escape without its pair", begin);
+    return refuse("unpaired surrogate escape", begin);
   }
 
   bool literal(std::string_view word) {
@@ -236,7 +235,7 @@ class Validator {
     if (peek() == '-') ++at_;
     if (!is_digit(peek())) return refuse(at_ == begin ? "expected a value" : "expected a digit", at_);
     if (peek() == '0' && at_ + 1 < text_.size() && is_digit(text_[at_ + 1])) {
-      return refuse("a number must not begin with 0", at_);
+      return refuse("leading zero in number", at_);
     }
     skip_digits();
     bool is_integer = true;
@@ -262,11 +261,11 @@ class Validator {
     if (is_integer && is_strict_ && !limits_.takes_large_integers) {
       int64_t value = 0;
       const auto [end, ec] = std::from_chars(first, last, value);
-      return (ec == std::errc() && end == last) || refuse("an integer outside the 64-bit range", begin);
+      return (ec == std::errc() && end == last) || refuse("integer out of 64-bit range", begin);
     }
     double value = 0;
     const auto [end, ec] = std::from_chars(first, last, value);
-    return (ec == std::errc() && end == last) || refuse("a number outside the range of a double", begin);
+    return (ec == std::errc() && end == last) || refuse("number out of range for a double", begin);
   }
 
   char peek() const { return at_ < text_.size() ? text_[at_] : '\0'; }

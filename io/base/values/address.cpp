@@ -67,7 +67,7 @@ std::optional<std::string> misread_address(std::string_view text) {
   if (Network::parse_address(host) || inet_aton(host.c_str(), &number) == 0) return std::nullopt;
   const std::optional<Network> usual =
       Network::from_bytes({reinterpret_cast<const char*>(&number), sizeof number});
-  return "is read as " + usual->address_text() + "; write four numbers without leading zeros";
+  return "is interpreted as " + usual->address_text() + "; use four decimal numbers without leading zeros";
 }
 
 }  // namespace patronus

@@ -30,16 +30,16 @@ ParsedPath parse_path(std::string_view text) {
   if (holds_data(literal)) {
     std::error_code error;
     return {literal,
-            "is taken as it is written, because there is data under this name; write '" +
+            "is interpreted literally because data exists at that path; use '" +
                 std::filesystem::absolute(literal, error).string() + "' instead, or move the data",
             ""};
   }
   if (has_variable)
-    return {path, "", "has a variable or ~user, which nothing expands here; write the full path"};
+    return {path, "", "contains a variable or ~user, which is not expanded here; specify the full path"};
   if (!is_below_home) return {path, "", ""};
   const char* home = std::getenv("HOME");  // NOLINT(concurrency-mt-unsafe): no thread changes the environment
   if (home == nullptr || *home == '\0')
-    return {path, "", "needs HOME, which is not set; write the full path"};
+    return {path, "", "can't be expanded because HOME is not set; specify the full path"};
   return {path.replace(0, first.size(), home), "", ""};
 }
 

@@ -8,8 +8,8 @@ namespace patronus::api {
 std::optional<std::string> group_name_fault(std::string_view name) {
   const bool fits = !name.empty() && name.size() <= limits::kGroupNameBytesMax;
   if (fits && is_alphanumeric(name, "-_.") && is_alphanumeric(name.substr(0, 1), "")) return std::nullopt;
-  return "a group's name has 1 to " + std::to_string(limits::kGroupNameBytesMax) +
-         " letters, digits, '-', '_' and '.', and begins with a letter or digit";
+  return "a group name must consist of 1 to " + std::to_string(limits::kGroupNameBytesMax) +
+         " letters, digits, '-', '_' or '.', and must start with a letter or digit";
 }
 
 }  // namespace patronus::api

@@ -24,20 +24,21 @@ bool normalize_dns_name(std::string& name) {
 std::optional<std::string> normalize_host(std::string& host) {
   const Url url(ascii_lower(without_stray_spaces(host)));
   const std::string text = url.text();
-  if (url.scheme == "http") return "is for plain HTTP, but logins need HTTPS";
-  if (url.rest.size() > 1) return "has a path; an application needs a whole host";
-  if (text.find('*') != std::string::npos) return "is a pattern; name each host";
-  if (!is_ascii(text)) return "isn't ASCII; write it as browsers send it, with xn--";
+  if (url.scheme == "http") return "uses plain HTTP, but login requires HTTPS";
+  if (url.rest.size() > 1) return "must not include a path; each application requires its own host";
+  if (text.find('*') != std::string::npos) return "must not contain wildcards; list each host separately";
+  if (!is_ascii(text)) return "contains non-ASCII characters; use the Punycode (xn--) form";
   std::optional<Address> address =
       url.scheme.empty() || url.scheme == "https" ? url.bare_address(443) : std::nullopt;
   if (!address || !normalize_dns_name(address->host))
-    return "is no host such as wiki.example.org or wiki.example.org:8443";
+    return "is not a valid host; expected a name such as wiki.example.org or wiki.example.org:8443";
   host = address->port == 443 ? address->host : address->text();
   return std::nullopt;
 }
 
 std::optional<std::string> normalize_upstream(std::string& upstream) {
-  constexpr const char* kInvalid = "is no address with a port, such as 10.0.0.7:3000 or wiki1.internal:3000";
+  constexpr const char* kInvalid =
+      "is not a valid address; expected host:port, such as 10.0.0.7:3000 or wiki1.internal:3000";
   const Url url(ascii_lower(without_stray_spaces(upstream)));
   const bool has_tls = url.scheme == "https" || url.scheme == "https+insecure";
   // Without a scheme there is no usual port.
@@ -49,7 +50,7 @@ std::optional<std::string> normalize_upstream(std::string& upstream) {
   if (const std::optional<Network> ip = parse_ip(address->host)) {
     address->host = ip->address_text();
     if (address->host == "0.0.0.0" || address->host == "::")
-      return "is where a server listens; name the address at which the load balancer reaches it";
+      return "is a wildcard listen address; specify an address that the load balancer can connect to";
   } else if (!normalize_dns_name(address->host) ||
              address->host.find_first_not_of("0123456789.") == std::string::npos) {
     return kInvalid;

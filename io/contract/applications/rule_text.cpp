@@ -25,10 +25,10 @@ std::string conditions_text(const contract::LoginRule& rule) {
 std::string who_may_open(const contract::LoginRule& rule) {
   const std::string conditions = conditions_text(rule);
   const std::string rest = conditions.empty() ? "" : ", " + conditions;
-  if (rule.is_public) return "everybody, without a login" + rest;
-  if (rule.role == "member" && rule.groups.empty()) return "everybody with an account" + rest;
-  return "users" + (rule.role == "member" ? "" : " with at least the role " + rule.role) +
-         (rule.groups.empty() ? "" : " in the group " + any_of_words(rule.groups)) + rest;
+  if (rule.is_public) return "anyone, no login required" + rest;
+  if (rule.role == "member" && rule.groups.empty()) return "anyone with an account" + rest;
+  return "users" + (rule.role == "member" ? "" : " with role " + rule.role + " or higher") +
+         (rule.groups.empty() ? "" : " in group " + any_of_words(rule.groups)) + rest;
 }
 
 }  // namespace patronus::api

@@ -62,24 +62,28 @@ void look_at_balancer(const BalancerList& list, const BalancerView& one, std::ve
   const std::string who = "load balancer " + one.name + " (" + one.address + ")";
   if (!one.enrolled) return;
   if (one.state == BalancerState::kDown && one.checks) {
-    add("balancer_down", "the agent of " + who + " doesn't report, so its HAProxy learns of no changes",
-        {"run this on its machine", "systemctl restart patronus-agent"});
+    add("balancer_down",
+        "the agent on " + who + " is not reporting, so HAProxy receives no configuration updates",
+        {"on the load balancer's host, run", "systemctl restart patronus-agent"});
   } else if (one.state == BalancerState::kDown) {
-    add("balancer_down", who + " is down, or reaches no node",
-        {"start its machine, and the service patronus-agent there. Only if it is gone for good",
+    add("balancer_down", who + " is down or can't reach any node",
+        {"start the host and its patronus-agent service. Remove the load balancer only if it is permanently "
+         "gone",
          "patronusctl balancer remove " + one.name, true});
   } else if (one.haproxy_runs == false) {
     add("balancer_without_haproxy",
-        "HAProxy doesn't run on " + who + (one.error.empty() ? "" : ": " + one.error),
-        {"`journalctl -u haproxy` on its machine says why. Start it there", "systemctl restart haproxy"});
+        "HAProxy is not running on " + who + (one.error.empty() ? "" : ": " + one.error),
+        {"check `journalctl -u haproxy` on that host for the cause, then start HAProxy",
+         "systemctl restart haproxy"});
   } else if (!one.error.empty()) {
-    add("balancer_impaired", who + " has a problem: " + one.error,
-        {std::string(kAgentLog) + " on its machine says more; the agent tries again by itself"});
+    add("balancer_impaired", who + " reported an error: " + one.error,
+        {"check " + std::string(kAgentLog) + " on that host for details; the agent retries automatically"});
   }
   // For a host that the shared certificate lacks, HAProxy shows its own.
   if (one.certificate_overdue && one.certificate_current == false && !lacks_host(list)) {
-    add("balancer_certificate_outdated", who + " shows an outdated certificate",
-        {std::string(kAgentLog) + " on its machine says why. If it doesn't, run this there",
+    add("balancer_certificate_outdated", who + " is serving an outdated certificate",
+        {"check " + std::string(kAgentLog) +
+             " on that host for the cause. If it shows no errors, reload HAProxy there",
          "systemctl reload haproxy"});
   }
 }
@@ -94,46 +98,45 @@ void look_at_virtual_address(const BalancerList& list, std::vector<Finding>& fin
       holders.push_back(one.name);
     may_be_held = may_be_held || (one.enrolled && one.holds_address.value_or(may_serve(one)));
   }
-  const std::string address = "the virtual address " + list.virtual_address;
+  const std::string address = "the virtual IP address " + list.virtual_address;
   if (!may_be_held) {
-    findings.push_back(finding_of(Severity::kCritical, "virtual_address_unheld", "",
-                                  "no load balancer holds " + address + ", so clients can't connect to it",
-                                  {"keepalived must be installed and run on the load balancers; " +
-                                       std::string(kAgentLog) + " there says more. This shows their state",
-                                   "patronusctl balancer list"}));
+    findings.push_back(
+        finding_of(Severity::kCritical, "virtual_address_unheld", "",
+                   "no load balancer holds " + address + ", so clients can't connect to it",
+                   {"keepalived must be installed and running on the load balancers; check " +
+                        std::string(kAgentLog) + " on each for details. To see their status, run",
+                    "patronusctl balancer list"}));
   } else if (holders.size() > 1) {
     findings.push_back(finding_of(Severity::kWarning, "virtual_address_split", "",
-                                  "the load balancers " + listed_balancers(holders) + " all hold " + address +
+                                  "load balancers " + listed_balancers(holders) + " all hold " + address +
                                       ", so clients may lose their connections",
-                                  {"let VRRP (IP protocol 112) pass between their machines. If the network "
-                                   "can't, use several DNS records "
-                                   "instead",
+                                  {"allow VRRP (IP protocol 112) between their hosts. If the network doesn't "
+                                   "support it, use multiple DNS records instead",
                                    "patronusctl balancer unset --virtual-address", true}));
   }
 }
 
 void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& findings) {
-  const Help again{"the load balancers try again by themselves. To try at once",
+  const Help again{"the load balancers retry automatically. To retry now, run",
                    "patronusctl balancer certificate acme --renew"};
   if (list.acme && !list.acme->error.empty()) {
-    const std::string check =
-        list.acme->dns_provider.empty()
-            ? "check that each name leads to port 80 of the load balancers"
-            : "check the DNS provider's credentials, and that it hosts each name's zone";
+    const std::string check = list.acme->dns_provider.empty()
+                                  ? "check that the load balancers are reachable on port 80 under each name"
+                                  : "check that the DNS provider credentials are correct and that the "
+                                    "provider hosts the zone for each name";
     findings.push_back(finding_of(
         Severity::kWarning, "acme_fails", "",
-        (list.acme->due ? "no certificate could be obtained by ACME: "
-                        : "the certificate from ACME lacks a name: ") +
+        (list.acme->due ? "failed to obtain a certificate via ACME: "
+                        : "the ACME certificate is missing a name: ") +
             list.acme->error,
-        {check +
-             ". Remove a name that you don't need with patronusctl balancer unset --name NAME. Otherwise " +
+        {check + ". Remove unneeded names with patronusctl balancer unset --name NAME. Otherwise, " +
              again.advice,
          again.command}));
   }
   if (!list.certificate) return;
-  const Help replace =
-      list.acme ? again
-                : Help{"get another one", "patronusctl balancer certificate set fullchain.pem privkey.pem"};
+  const Help replace = list.acme ? again
+                                 : Help{"install a new certificate",
+                                        "patronusctl balancer certificate set fullchain.pem privkey.pem"};
   const int64_t end_ms = list.certificate->not_after.unix_ms;
   const int64_t left_ms = end_ms - list.at.unix_ms;
   // ACME renews when a third of the time is left, and some of its certificates last only for days.
@@ -142,19 +145,19 @@ void look_at_shared_certificate(const BalancerList& list, std::vector<Finding>& 
                               : kSharedExpiryMs;
   if (left_ms <= 0) {
     findings.push_back(finding_of(Severity::kCritical, "shared_certificate_expired", "",
-                                  "the load balancers' certificate has expired, so clients refuse it",
+                                  "the load balancer certificate has expired, so clients reject it",
                                   replace));
   } else if (left_ms <= soon_ms) {
     const auto days = static_cast<uint64_t>(left_ms / kSharedDayMs);
-    findings.push_back(finding_of(Severity::kWarning, "shared_certificate_expires", "",
-                                  "the load balancers' certificate expires " +
-                                      (days == 0 ? "within a day" : "in " + plural(days, "day")),
-                                  replace));
+    findings.push_back(finding_of(
+        Severity::kWarning, "shared_certificate_expires", "",
+        "the load balancer certificate expires " + (days == 0 ? "within a day" : "in " + plural(days, "day")),
+        replace));
   }
   if (!list.uncovered_names.empty() && !list.acme) {
     findings.push_back(finding_of(
         lacks_host(list) ? Severity::kWarning : Severity::kOk, "shared_certificate_lacks_name", "",
-        "the load balancers' certificate is not for " + listed_balancers(list.uncovered_names), replace));
+        "the load balancer certificate does not cover " + listed_balancers(list.uncovered_names), replace));
   }
 }
 
@@ -164,17 +167,18 @@ void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& find
   if (std::ranges::none_of(list.items,
                            [](const BalancerView& one) { return one.enrolled || may_serve(one); })) {
     const BalancerView& last = *std::ranges::min_element(list.items, {}, silence_of);
-    findings.push_back(finding_of(
-        Severity::kWarning, "no_balancer", "",
-        "load balancer " + last.name + " no longer checks the nodes, so its clients probably can't connect",
-        {"start HAProxy there. Only if it is gone for good", "patronusctl balancer remove " + last.name,
-         true}));
+    findings.push_back(
+        finding_of(Severity::kWarning, "no_balancer", "",
+                   "load balancer " + last.name +
+                       " has stopped sending health checks, so its clients probably can't connect",
+                   {"start HAProxy on that host. Remove the load balancer only if it is permanently gone",
+                    "patronusctl balancer remove " + last.name, true}));
     return;
   }
   if (std::ranges::none_of(list.items, may_serve)) {
-    findings.push_back(
-        finding_of(Severity::kCritical, "no_balancer", "", "no load balancer works, so clients can't connect",
-                   {"start one of them. This shows their state", "patronusctl balancer list"}));
+    findings.push_back(finding_of(
+        Severity::kCritical, "no_balancer", "", "all load balancers are down, so clients can't connect",
+        {"start at least one load balancer. To see their status, run", "patronusctl balancer list"}));
     return;
   }
   const BalancerView& first = list.items.front();
@@ -182,9 +186,9 @@ void look_at_balancer_count(const BalancerList& list, std::vector<Finding>& find
   if (list.items.size() > 1 || (!first.enrolled && Address{first.address, 0}.is_loopback())) return;
   findings.push_back(finding_of(
       Severity::kOk, "one_balancer", "",
-      "only one load balancer is known, " + first.name + ": if it fails, clients can't connect",
-      {"add another: with `patronusctl balancer setup` on a node's machine, or on a machine of its "
-       "own with a token from `patronusctl node invite --kind balancer`"}));
+      "there is only one known load balancer (" + first.name + "); if it fails, clients can't connect",
+      {"add a second load balancer with `patronusctl balancer setup` on a node's host, or on a dedicated "
+       "host with a token from `patronusctl node invite --kind balancer`"}));
 }
 
 }  // namespace

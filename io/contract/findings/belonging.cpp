@@ -10,11 +10,11 @@ Finding contradiction_of(const std::string& node, const std::string& others, Ind
   return finding_of(
       Severity::kCritical, "log_contradicted", node,
       "node " + node + " has " + revisions + ", which " + others +
-          " lost, because disks were rolled back or copied. Clients may have been told that these "
-          "writes were done. The node serves nobody and keeps its data until you choose",
-      {"to keep these writes, and give up what the other nodes have written since, run `patronusctl "
+          " lost because disks were rolled back or cloned. These writes may have been acknowledged to "
+          "clients. The node keeps its data but serves no requests until you resolve the conflict",
+      {"to keep these writes and discard everything the other nodes have written since, run `patronusctl "
        "node recover --node " +
-           node + "`, which shows how to go on. To give up these writes instead",
+           node + "` and follow the instructions. To discard these writes instead, run",
        "patronusctl node reinit " + node, true});
 }
 
@@ -40,20 +40,19 @@ void look_at_log(const std::string& node, const contract::ComponentReport& compo
                  std::vector<Finding>& findings) {
   const std::string& reason = component.reason;
   const bool is_about_other = component.tolerated;
-  findings.push_back(
-      finding_of(Severity::kCritical, "log_contradicted", is_about_other ? "" : node,
-                 is_about_other ? reason : "node " + node + " serves nobody: " + reason,
-                 {"to give up these writes, stop that node, move its data directory away and start it again. "
-                  "To keep them, run "
-                  "`patronusctl doctor` with that node as --endpoint and with the cluster secret"}));
+  findings.push_back(finding_of(
+      Severity::kCritical, "log_contradicted", is_about_other ? "" : node,
+      is_about_other ? reason : "node " + node + " is not serving requests: " + reason,
+      {"to discard these writes, stop that node, move its data directory aside and restart it. To keep them, "
+       "run `patronusctl doctor` with the cluster secret and with --endpoint set to that node"}));
 }
 
 void look_at_removed_nodes(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
   for (const NodeId& id : status.removed_with_certificate) {
     findings.push_back(finding_of(
         Severity::kOk, "certificate_not_revoked", id,
-        "node " + id + " was removed, but its certificate is still valid, so its machine can join again",
-        {"unless that machine is meant to join again, revoke its certificate",
+        "node " + id + " was removed, but its certificate is still valid, so its host can rejoin the cluster",
+        {"revoke the certificate unless you expect the host to rejoin",
          "patronusctl node remove " + id + " --revoke", true}));
   }
 }

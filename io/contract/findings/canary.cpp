@@ -59,12 +59,12 @@ CanaryCheck compare_errors(const Traffic& canary, const std::vector<Traffic>& ot
     return static_cast<double>(of.errors) / static_cast<double>(std::max<uint64_t>(of.requests, 1));
   };
   const std::string text = std::to_string(canary.errors) + " of " + std::to_string(canary.requests) +
-                           " requests failed; at the others, " + std::to_string(rest.errors) + " of " +
+                           " requests failed; other nodes: " + std::to_string(rest.errors) + " of " +
                            std::to_string(rest.requests);
   if (canary.errors >= kErrorsMin &&
       share(canary) > std::max(2 * share(rest), share(rest) + kErrorShareMargin))
     return {"errors", Comparison::kWorse, text};
-  if (canary.requests < kRequestsMin) return {"errors", Comparison::kUnknown, text + ": too few to tell"};
+  if (canary.requests < kRequestsMin) return {"errors", Comparison::kUnknown, text + " (too few to compare)"};
   return {"errors", Comparison::kGood, text};
 }
 
@@ -73,11 +73,11 @@ CanaryCheck compare_latency(const Traffic& canary, const std::vector<Traffic>& o
   const std::optional<size_t> own = usual_bucket(canary);
   std::optional<size_t> slowest;
   for (const Traffic& one : others) slowest = std::max(slowest, usual_bucket(one));
-  if (!own || !slowest) return {"latency", Comparison::kUnknown, "too few requests to tell"};
+  if (!own || !slowest) return {"latency", Comparison::kUnknown, "too few requests to compare"};
   const bool is_worse = *own > *slowest + kBucketsMargin && bound_of(*own) > kLatencyIgnoredSeconds;
   return {"latency", is_worse ? Comparison::kWorse : Comparison::kGood,
-          "nine in ten requests took at most " + in_milliseconds(bound_of(*own)) +
-              "; at the slowest other node, " + in_milliseconds(bound_of(*slowest))};
+          "90% of requests completed within " + in_milliseconds(bound_of(*own)) +
+              "; slowest other node: " + in_milliseconds(bound_of(*slowest))};
 }
 
 }  // namespace patronus::findings

@@ -24,14 +24,16 @@ bool signs_certificates(const contract::ClusterStatus* status) {
 Help renewal_of(const contract::ClusterStatus* status, const std::string& node, bool has_expired) {
   if (node.empty() || status == nullptr) {
     return {
-        "if `patronusctl tls issue` made the certificate, run `patronusctl tls renew --node ID` in the "
-        "authority's directory. If `patronusctl setup` made it, run this on the node's machine, where "
-        "patronusd must be running",
+        "if the certificate was created by `patronusctl tls issue`, run `patronusctl tls renew --node ID` in "
+        "the CA directory. If it was created by `patronusctl setup`, renew it on the node's host while "
+        "patronusd is running",
         "patronusctl node renew --now"};
   }
   if (!signs_certificates(status))
-    return {"renew it where the authority's directory is. Copy the new files to the node if it has copies",
-            "patronusctl tls renew --node " + node};
+    return {
+        "renew the certificate on the host with the CA directory. If the node uses copies of the files, "
+        "replace them afterwards",
+        "patronusctl tls renew --node " + node};
   // Nobody connects to a node with an expired certificate.
   std::string other;
   for (const contract::NodeView& one : status->nodes) {
@@ -39,7 +41,7 @@ Help renewal_of(const contract::ClusterStatus* status, const std::string& node, 
     if (one.id != node && one.healthy && !address.empty()) other = address;
   }
   return {
-      "run this on the machine of node " + node,
+      "renew the certificate on the host running node " + node,
       "patronusctl node renew --now" + (has_expired && !other.empty() ? " --endpoint https://" + other : "")};
 }
 
@@ -49,7 +51,7 @@ void look_at_certificates(const Examined& one, const contract::ClusterStatus* st
   const bool has_expired = *one.certificate_days < 0;
   findings.push_back(
       finding_of(Severity::kWarning, has_expired ? "certificate_expired" : "certificate_expires", one.node,
-                 "a certificate of node " + one.node +
+                 "a certificate for node " + one.node +
                      (has_expired ? " has expired" : " expires " + until(*one.certificate_days)),
                  renewal_of(status, one.node, has_expired)));
 }
@@ -64,13 +66,13 @@ void look_at_revocations(const std::vector<Examined>& examined, std::vector<Find
     days = std::min(days, *one.revocations_days);
   }
   if (nodes.empty()) return;
-  findings.push_back(finding_of(
-      Severity::kWarning, "revocations_expire", "",
-      "the list of revoked certificates" + (days < 0 ? " has expired" : " expires " + until(days)) + " on " +
-          nodes + "; HAProxy refuses all nodes once its copy has expired",
-      {"sign it again where the authority's directory is. Copy the new ca.crl to each node that has a copy, "
-       "and run `patronusctl balancer renew` on HAProxy's machine",
-       "patronusctl tls crl"}));
+  findings.push_back(
+      finding_of(Severity::kWarning, "revocations_expire", "",
+                 "the certificate revocation list" + (days < 0 ? " has expired" : " expires " + until(days)) +
+                     " on " + nodes + "; HAProxy rejects all nodes once its copy expires",
+                 {"re-sign the list on the host with the CA directory. Then copy the new ca.crl to each node "
+                  "that has a copy, and run `patronusctl balancer renew` on the HAProxy host",
+                  "patronusctl tls crl"}));
 }
 
 std::optional<int64_t> days_until_first(const std::vector<double>& ends, int64_t now_s) {

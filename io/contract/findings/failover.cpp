@@ -19,11 +19,11 @@ std::string link_name(const contract::NodeLinks& row, const contract::LinkView& 
 }
 
 std::string slow_round_trip(const contract::NodeLinks& row, const contract::LinkView& link, uint64_t us) {
-  return "a round trip on " + link_name(row, link) + " takes " + std::to_string(us / 1000) + " ms";
+  return "the round-trip time on " + link_name(row, link) + " is " + std::to_string(us / 1000) + " ms";
 }
 
 std::string slow_sync(const contract::NodeLinks& row) {
-  return "the disk of node " + row.node + " takes " + std::to_string(row.sync_us.value_or(0) / 1000) +
+  return "the disk on node " + row.node + " is " + std::to_string(row.sync_us.value_or(0) / 1000) +
          " ms to sync a write";
 }
 
@@ -45,7 +45,7 @@ std::optional<std::string> too_slow_for_fast_failover(const contract::ClusterSta
     const contract::NodeView* node = status.node(row.node);
     if (node != nullptr && node->slow_disk) return slow_sync(row);
     for (const contract::LinkView& link : row.links) {
-      if (link.state == LinkState::kSlow) return "many probes stall on " + link_name(row, link);
+      if (link.state == LinkState::kSlow) return "probes frequently stall on " + link_name(row, link);
       if (const uint64_t us = link.fastest_us.value_or(0); us > kFastRoundTripMaxUs)
         return slow_round_trip(row, link, us);
     }
@@ -58,12 +58,12 @@ std::optional<std::string> doubt_about_fast_failover(const contract::ClusterStat
   for (const contract::NodeView& node : status.nodes) {
     if (node.is_replica()) continue;
     const auto row = std::ranges::find(status.network, node.id, &contract::NodeLinks::node);
-    if (row == status.network.end()) return "the links of node " + node.id + " are not measured";
-    if (!row->sync_us) return "node " + node.id + " has not written to its disk for a minute";
+    if (row == status.network.end()) return "the links from node " + node.id + " have not been measured";
+    if (!row->sync_us) return "node " + node.id + " has not written to disk in the last minute";
     if (*row->sync_us > kRecommendedSyncUs) return slow_sync(*row);
     for (const contract::LinkView& link : row->links) {
       if (link.state != LinkState::kUp || !link.round_trip_us)
-        return link_name(*row, link) + " is not measured";
+        return link_name(*row, link) + " has not been measured";
       if (*link.round_trip_us > kRecommendedRoundTripUs)
         return slow_round_trip(*row, link, *link.round_trip_us);
     }
@@ -78,9 +78,9 @@ void look_at_failover(const std::vector<Examined>& examined, const contract::Clu
       findings.push_back(finding_of(
           Severity::kOk, "failover_overridden", one.node,
           "node " + one.node + " has " + setting_variable(name) + "='" + one.report.own_settings.at(name) +
-              "', which is too slow for fast failover, so a failover can take longer",
-          {"remove it from the node's file, and run systemctl reload patronusd. If it is a flag or in the "
-           "environment, restart the node"}));
+              "', which is too high for fast failover, so failover may take longer",
+          {"remove the setting from the node's configuration file and run systemctl reload patronusd. If it "
+           "is set by a flag or an environment variable, restart the node"}));
     }
   }
   const std::optional<std::string> slow =
@@ -88,7 +88,7 @@ void look_at_failover(const std::vector<Examined>& examined, const contract::Clu
   if (!slow) return;
   findings.push_back(finding_of(
       Severity::kOk, "failover_too_fast", "", "the cluster is too slow for fast failover: " + *slow,
-      {"fix that, or return to the standard timeouts", "patronusctl config set failover standard"}));
+      {"fix the cause, or revert to the standard timeouts", "patronusctl config set failover standard"}));
 }
 
 }  // namespace patronus::findings

@@ -39,13 +39,13 @@ std::optional<FileSystemRisk> risk_of_file_system(std::string_view name) {
   if (at == kFileSystems.end() || at->kind == Kind::kSupported) return std::nullopt;
   const std::string place = "is on " + std::string(name);
   if (at->kind == Kind::kRemote) {
-    return FileSystemRisk{place + ", which is not supported: its locks and mapped files are not reliable",
-                          "move it to a local disk or a block device with ext4 or XFS"};
+    return FileSystemRisk{place + ", which is not supported: file locking and memory mapping are unreliable",
+                          "move the directory to a local disk or block device formatted with ext4 or XFS"};
   }
   // A write to a mapped page needs a new block, and the process gets SIGBUS if there is none.
   return FileSystemRisk{
-      place + ": if that disk gets full, the node may crash, and not start until there is free space",
-      "keep free space on that disk, or move the directory to ext4 or XFS"};
+      place + ": if the disk fills up, the node may crash and fail to start until space is freed",
+      "keep enough free space on the disk, or move the directory to ext4 or XFS"};
 }
 
 }  // namespace patronus::findings

@@ -28,18 +28,21 @@ std::pair<Severity, bool> urgency_of(const Finding& finding) {
 // What helps if a component of a node fails.
 std::string component_remedy(const std::string& component, const std::string& node) {
   static const std::map<std::string, std::string> kRemedies{
-      {"leader", "check that it reaches the other nodes, by default on port 7443"},
-      {"replication", "wait until it has caught up; if it doesn't, its disk or network is too slow"},
-      {"wal", "its disk is slow or broken: check it, and replace the machine if necessary"},
-      {"database", "the node creates the database again by itself; if that fails, its log says why"},
-      {"keys", "give it the PATRONUS_CLUSTER_SECRET of the other nodes, and reload or restart it"},
+      {"leader", "check that the node can reach its peers (port 7443 by default)"},
+      {"replication", "wait for the node to catch up; if it doesn't, its disk or network is too slow"},
+      {"wal", "the node's disk is slow or failing; check it and replace the machine if necessary"},
+      {"database",
+       "the node rebuilds the database automatically; if that fails, check its log for the cause"},
+      {"keys",
+       "set PATRONUS_CLUSTER_SECRET to the same value as on the other nodes, then reload or restart the "
+       "node"},
       {"admission",
-       "check that the voters reach its peer address, and that the cluster's upgrade is finished"},
+       "check that the voters can reach the node's peer address and that the cluster upgrade has finished"},
       {"clients",
-       "find out why that client needs so much (for an application, `patronusctl app clients NAME` lists its "
-       "connections), or raise the limit if one is named"}};
+       "investigate the client's high usage (for an application, `patronusctl app clients NAME` lists its "
+       "connections), or raise the reported limit, if any"}};
   const auto at = kRemedies.find(component);
-  return at != kRemedies.end() ? at->second : "restart node " + node + "; its log says more";
+  return at != kRemedies.end() ? at->second : "restart node " + node + " and check its log for details";
 }
 
 class Diagnosis {
@@ -104,7 +107,7 @@ class Diagnosis {
       if (one.certificate_expired) {
         const std::string whose = one.member.empty() ? one.place : "node " + one.member;
         add(nobody_answers ? Severity::kCritical : Severity::kWarning, "certificate_expired", one.member,
-            "the certificate of " + whose + " has expired, so nobody can connect to it",
+            "the certificate for " + whose + " has expired, so connections to it fail",
             renewal_of(status_, one.member, true));
         continue;
       }
@@ -112,8 +115,8 @@ class Diagnosis {
       const bool is_silent = member != nullptr && !member->healthy;  // reported as that
       if (one.node.empty() && !is_silent) {
         add(nobody_answers ? Severity::kCritical : Severity::kWarning, "unreachable", one.member,
-            one.place + " does not answer: " + one.error,
-            {"check that patronusd runs there, and that the address and --ca are right"});
+            one.place + " is unreachable: " + one.error,
+            {"check that patronusd is running on that host and that the address and --ca are correct"});
       }
     }
   }
@@ -134,16 +137,16 @@ class Diagnosis {
         continue;
       const std::string& waits = one.status->waits_for;
       add(clusters.empty() ? Severity::kCritical : Severity::kWarning, "no_cluster", one.node,
-          "node " + one.node + " belongs to no cluster yet" + (waits.empty() ? "" : ": " + waits),
-          {"start the nodes that it waits for. PATRONUS_PEERS of each must name all of them, or be a dns: "
-           "name that leads to all of them"});
+          "node " + one.node + " has not joined a cluster yet" + (waits.empty() ? "" : ": " + waits),
+          {"start the missing nodes. On each node, PATRONUS_PEERS must list all nodes or be a dns: name that "
+           "resolves to all of them"});
     }
     if (clusters.size() < 2) return;
     std::string all;
-    for (const auto& [id, nodes] : clusters) all += (all.empty() ? "" : "; ") + nodes + " of cluster " + id;
+    for (const auto& [id, nodes] : clusters) all += (all.empty() ? "" : "; ") + nodes + " in cluster " + id;
     add(Severity::kCritical, "several_clusters", "", "these nodes belong to different clusters: " + all,
-        {"decide which cluster to keep. On each node of the other one, stop patronusd, move its data "
-         "directory away and start it again: it then joins the nodes in its PATRONUS_PEERS"});
+        {"decide which cluster to keep. On each node of the other cluster, stop patronusd, move its data "
+         "directory aside and restart it; it then joins the nodes listed in PATRONUS_PEERS"});
   }
 
   void look_at_leadership() {
@@ -162,8 +165,8 @@ class Diagnosis {
     });
     if (is_full) {
       add(Severity::kCritical, "disks_full", "",
-          "nobody can write: the disks of a majority of the nodes are full",
-          {"free some space on the disks that are named here, or enlarge them; no restart is needed"});
+          "writes are unavailable because a majority of the nodes are out of disk space",
+          {"free up space on the affected disks or expand them; no restart is required"});
       return;
     }
     uint64_t quorum = 0;      // 0: unknown
@@ -180,29 +183,31 @@ class Diagnosis {
     }
     if (with_disks < quorum) {
       add(Severity::kCritical, "no_quorum", "",
-          "nobody can write, and no leader can be elected: an election needs " + plural(quorum, "node") +
-              " with their data, and only " + std::to_string(with_disks) + " can still have it",
-          {"give the nodes their data directories back. If those are lost for good, start a new cluster from "
-           "one remaining node. This command changes nothing; it shows what would be lost, and how to go on",
+          "writes are unavailable and no leader can be elected: an election requires " +
+              plural(quorum, "node") + " with intact data, but at most " + std::to_string(with_disks) +
+              " can still provide it",
+          {"restore the nodes' data directories. If they are permanently lost, start a new cluster from a "
+           "surviving node. To preview the data loss and the next steps without changing anything, run",
            kRecover, true});
       return;
     }
-    const std::string text = "nobody can write, because there is no leader: " + plural(answering, "node") +
-                             (answering == 1 ? " answers" : " answer");
+    const std::string text =
+        "writes are unavailable because there is no leader: " + plural(answering, "node") +
+        (answering == 1 ? " is reachable" : " are reachable");
     if (quorum != 0 && answering >= quorum) {
-      add(Severity::kCritical, "no_quorum", "", text + ", which is enough to elect one",
-          {"wait a few seconds. If there is still no leader, check that the nodes reach each other, by "
-           "default on port 7443. If they do, their data directories don't belong together: start a new "
-           "cluster from one node. This command changes nothing; it shows what would be lost, and how to go "
-           "on",
+      add(Severity::kCritical, "no_quorum", "", text + ", which is enough for an election",
+          {"wait a few seconds. If there is still no leader, check that the nodes can reach each other (port "
+           "7443 by default). If they can, their data directories are incompatible, and you must start a new "
+           "cluster from one node. To preview the data loss and the next steps without changing anything, "
+           "run",
            kRecover, true});
       return;
     }
     add(Severity::kCritical, "no_quorum", "",
-        text + (quorum == 0 ? "" : ", and " + std::to_string(quorum) + " are needed"),
-        {"start the nodes that are down, and check the network between them. Only if their disks are lost "
-         "for good, start a new cluster from one "
-         "remaining node. This command changes nothing; it shows what would be lost, and how to go on",
+        text + (quorum == 0 ? "" : ", but " + std::to_string(quorum) + " are required"),
+        {"start the nodes that are down and check the network between them. Start a new cluster from a "
+         "surviving node only if their disks are permanently lost. To preview the data loss and the next "
+         "steps without changing anything, run",
          kRecover, true});
   }
 
@@ -212,8 +217,8 @@ class Diagnosis {
     };
     if (std::any_of(examined_.begin(), examined_.end(), says_degraded))
       add(Severity::kWarning, "degraded", "",
-          "writes are served, but the cluster is degraded: a node may be down",
-          {"run `patronusctl login` to see the details"});
+          "the cluster is accepting writes but is degraded: a node may be down",
+          {"run `patronusctl login` to see details"});
   }
 
   void look_at_components(const Examined& one) {
@@ -227,8 +232,8 @@ class Diagnosis {
       if (component.ok || is_reported_otherwise(one, name)) continue;
       if (name == "clock") {
         add(Severity::kWarning, "clock", one.node, "node " + one.node + ": " + reason,
-            {"set the clock of its machine, and keep it right with chrony or systemd-timesyncd; the node "
-             "notices it by itself"});
+            {"correct the system clock and keep it synchronised with chrony or systemd-timesyncd; the node "
+             "detects the change automatically"});
       } else if (name == "log") {
         look_at_log(one.node, component, findings_);
       } else if (name == "state") {
@@ -237,16 +242,15 @@ class Diagnosis {
         // Several nodes may notice it.
         if (namesakes_.insert(reason).second)
           add(Severity::kWarning, "same_id", "", reason.substr(0, reason.find(';')),
-              {"stop the node that shouldn't have this id, and start it again with a PATRONUS_NODE_ID of its "
-               "own and an empty data directory. Copies of machines become a cluster of their own with "
-               "`patronusctl node fork`"});
+              {"stop the duplicate node and restart it with a unique PATRONUS_NODE_ID and an empty data "
+               "directory. To turn cloned machines into a separate cluster, use `patronusctl node fork`"});
       } else if (component.tolerated) {
         add(Severity::kWarning, "impaired", one.node,
-            "node " + one.node + " serves clients, but its component " + name + " fails: " + reason,
+            "node " + one.node + " is serving clients, but its " + name + " component is failing: " + reason,
             {component_remedy(name, one.node)});
       } else {
         add(Severity::kWarning, "not_ready", one.node,
-            "node " + one.node + " is not ready, so load balancers send it no clients: " + name + ": " +
+            "node " + one.node + " is not ready and receives no traffic from load balancers: " + name + ": " +
                 reason,
             {component_remedy(name, one.node)});
       }
@@ -272,10 +276,11 @@ class Diagnosis {
     for (const contract::NodeView& node : status_->nodes) look_at_member(node);
     if (const std::string& user = status_->keyed_writes_refused_to; !user.empty())
       add(Severity::kWarning, "keyed_writes_refused", "",
-          "writes of user " + user +
-              " with an Idempotency-Key are refused, because the cluster can't remember so many keys for ten "
-              "minutes",
-          {"let that program write less often, or without the key. `patronusctl user list` shows who it is"});
+          "writes by user " + user +
+              " with an Idempotency-Key are being rejected because the cluster can't retain that many keys "
+              "for ten minutes",
+          {"reduce the client's write rate or omit the key. Run `patronusctl user list` to identify the "
+           "user"});
   }
 
   void look_at_member(const contract::NodeView& node) {
@@ -283,50 +288,49 @@ class Diagnosis {
     const std::string& state = node.state;
     if (state == "expected") {
       if (!has_leader_) return;  // nothing can be done about it now
-      add(Severity::kOk, "expected", id, "node " + id + " was added, but has not joined yet",
-          {"start it with an empty data directory; or, if it isn't needed any more",
+      add(Severity::kOk, "expected", id, "node " + id + " was added but has not joined yet",
+          {"start the node with an empty data directory, or remove it if it is no longer needed",
            "patronusctl node remove " + id});
       return;
     }
     if (state == "replica") {
       if (!node.healthy)
-        add(Severity::kOk, "replica_silent", id, "replica " + id + " is not reached",
-            {"nothing is needed: the cluster forgets it, and admits it again if it comes back"});
+        add(Severity::kOk, "replica_silent", id, "replica " + id + " is unreachable",
+            {"no action is required: the replica is removed automatically and readmitted if it comes back"});
       return;
     }
     if (node.contradiction) return;
     if (node.has_other_disk())
       add(Severity::kWarning, "other_disk", id,
-          "node " + id + " has another data directory than the one that the cluster knows",
-          has_leader_
-              ? Help{"the node joins by itself if that directory is empty and PATRONUS_AUTO_JOIN is on. "
-                     "Otherwise give it its own disk back. Only if that disk is lost, remove the node, and "
-                     "then add it again with `patronusctl node add`",
-                     "patronusctl node remove " + id, true}
-              : Help{
-                    "give it its own disk back; with an empty disk it can join only once there is a leader"});
+          "node " + id + " is using a different data directory from the one registered with the cluster",
+          has_leader_ ? Help{"the node joins automatically if the directory is empty and PATRONUS_AUTO_JOIN "
+                             "is on. Otherwise, reattach its original disk. Only if that disk is lost, "
+                             "remove the node and then re-add it with `patronusctl node add`",
+                             "patronusctl node remove " + id, true}
+                      : Help{"reattach the node's original disk; with an empty disk, it can't join until "
+                             "there is a leader"});
     // For an expired certificate there is a finding already.
     else if (!node.healthy && !expired_.contains(id) && !is_unheard_because_of_network(*status_, node))
-      add(Severity::kWarning, "silent", id, "node " + id + " is down, or the other nodes can't reach it",
+      add(Severity::kWarning, "silent", id, "node " + id + " is down or unreachable from the other nodes",
           // Without a leader no node can be removed.
-          has_leader_ ? Help{"start it, or if it runs, run `patronusctl doctor` on its machine. If its "
-                             "machine is lost for good, let a new machine with the same "
-                             "name join, or remove the node",
-                             "patronusctl node remove " + id, true}
-                      : Help{"start it, or if it runs, run `patronusctl doctor` on its machine"});
+          has_leader_
+              ? Help{"start the node or, if it is already running, run `patronusctl doctor` on its host. If "
+                     "the host is permanently lost, join a new host under the same name, or remove the node",
+                     "patronusctl node remove " + id, true}
+              : Help{"start the node or, if it is already running, run `patronusctl doctor` on its host"});
     // A node drains before it stops.
     if (node.draining && node.healthy)
       add(Severity::kWarning, "drains", id,
-          "node " + id + " is draining, so load balancers send it no new clients",
-          {"when the work on it is done", "patronusctl node undrain " + id});
+          "node " + id + " is draining and receives no new clients from load balancers",
+          {"when maintenance is complete, run", "patronusctl node undrain " + id});
     if (node.has_full_disk())
       add(Severity::kWarning, "disk_full", id,
-          "the disk of node " + id + " is full, so it takes no more writes", {kMakeRoom});
+          "the disk on node " + id + " is full, so the node can't accept writes", {kMakeRoom});
     if (node.awaits_vote())
       add(Severity::kOk, "no_vote", id,
-          "node " + id + " has no vote yet: it is catching up, " + std::to_string(node.lag_entries) +
-              " entries to go",
-          {"wait until it has a vote before you stop another node"});
+          "node " + id + " is not a voter yet: it is still catching up (" + std::to_string(node.lag_entries) +
+              " entries remaining)",
+          {"wait until it becomes a voter before stopping another node"});
   }
 
   // What the whole cluster can bear.
@@ -343,24 +347,24 @@ class Diagnosis {
     if (!status_->healthy) return;
     if (!takes_clients)
       add(Severity::kCritical, "all_drain", "",
-          "all nodes that work are draining, so load balancers send new clients to none of them",
-          {"put a node back into service", "patronusctl node undrain " + draining});
+          "all healthy nodes are draining, so load balancers have nowhere to send new clients",
+          {"return a node to service", "patronusctl node undrain " + draining});
     if (voters > 1 && status_->failure_tolerance == 0U)
-      add(Severity::kWarning, "no_spare", "", "if one more node fails, nobody can write",
-          {"solve the other problems that are named here first; if there are none, add a node"});
+      add(Severity::kWarning, "no_spare", "", "one more node failure will make writes unavailable",
+          {"fix any other reported problems first; if there are none, add a node"});
     if (voters == 1)
-      add(Severity::kOk, "one_voter", "", "only one node has a vote: if it fails, nobody can write",
+      add(Severity::kOk, "one_voter", "",
+          "the cluster has only one voter; if it fails, writes become unavailable",
           {"add two nodes" + how_to_add()});
     if (voters > 1 && voters % 2 == 0)
       add(Severity::kOk, "even_voters", "",
-          std::to_string(voters) + " nodes with a vote survive no more failures than " +
-              std::to_string(voters - 1),
-          {"add a node" + how_to_add() + "; or remove one"});
+          std::to_string(voters) + " voters tolerate no more failures than " + std::to_string(voters - 1),
+          {"add a node" + how_to_add() + "; alternatively, remove one"});
   }
 
   std::string how_to_add() const {
-    return signs_certificates(status_) ? ", each with a token from `patronusctl node invite`"
-                                       : ", started with an empty data directory";
+    return signs_certificates(status_) ? " using a token from `patronusctl node invite` for each new node"
+                                       : " with an empty data directory";
   }
 
   // A complete status, from a node that accepted the login; the leader's if there is one.

@@ -56,20 +56,21 @@ struct Finding {
   contract::EventSubject subject = {};  // for its event, if it is about something other than a node
 
   contract::Object table() {
-    return {
-        "Finding",
-        {{"severity", severity, contract::one_of("ok warning critical"),
-          "ok: advice. warning: something is wrong, but the cluster works. critical: it doesn't."},
-         {"code", code, "The kind of problem, for example no_quorum."},
-         {"node", node, contract::kOrNull},
-         {"text", text},
-         {"remedy", remedy, "What helps. It ends with the command if there is one."},
-         {"command", command, contract::kOrNull, "Solves the problem when it is run."},
-         {"last_resort", is_last_resort, contract::kOptional,
-          "The command gives something up, such as a machine: first try what the remedy says. Missing if it "
-          "doesn't."},
-         {"alarm", alarm, contract::optional(contract::one_of("warning critical")),
-          "It is about sites or policies (/api/v1/alarms). Its severity is ok, since the cluster is well."}}};
+    return {"Finding",
+            {{"severity", severity, contract::one_of("ok warning critical"),
+              "ok: advisory only. warning: there is a problem, but the cluster is operational. critical: the "
+              "cluster is not operational."},
+             {"code", code, "The problem type, for example no_quorum."},
+             {"node", node, contract::kOrNull},
+             {"text", text},
+             {"remedy", remedy, "The suggested fix. Ends with the command, if there is one."},
+             {"command", command, contract::kOrNull, "A command that fixes the problem."},
+             {"last_resort", is_last_resort, contract::kOptional,
+              "The command is destructive, for example it removes a machine; try the other steps in the "
+              "remedy first. Omitted if false."},
+             {"alarm", alarm, contract::optional(contract::one_of("warning critical")),
+              "Set for alarms about sites or policies (/api/v1/alarms). Their severity is ok because the "
+              "cluster itself is healthy."}}};
   }
 };
 

@@ -75,8 +75,8 @@ void look_at_notifications(const contract::ClusterStatus& status, std::vector<Fi
 // ---- resources.cpp: what a node needs of its machine, and the quota.
 
 inline constexpr const char* kMakeRoom =
-    "free some space there, or enlarge the disk; the node notices it by itself. Directories named aside-1 "
-    "and so on, in its data directory, hold old data and may be deleted";
+    "free up space or expand the disk; the node detects the change automatically. The aside-N directories in "
+    "its data directory contain old data and can be deleted";
 // `is_full`: there is a finding about that already.
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings);
 void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>& findings);

@@ -39,12 +39,12 @@ void look_at_broken_links(const ClusterStatus& status, std::vector<Finding>& fin
     const NodeId id = worst->first;
     const std::set<NodeId> peers = worst->second;
     if (peers.empty()) return;
-    findings.push_back(finding_of(
-        Severity::kWarning, "link_down", id,
-        "node " + id + " and " + named_nodes(peers) + " are running, but can't reach each other",
-        {"allow TCP connections between their machines in both directions, by default on port 7443. This "
-         "shows all links",
-         kShowNetwork}));
+    findings.push_back(
+        finding_of(Severity::kWarning, "link_down", id,
+                   "node " + id + " and " + named_nodes(peers) + " are running but can't reach each other",
+                   {"allow TCP connections between their hosts in both directions (port 7443 by default). To "
+                    "see all links, run",
+                    kShowNetwork}));
     broken.erase(id);
     for (auto& [other, its_peers] : broken) its_peers.erase(id);
   }
@@ -52,8 +52,8 @@ void look_at_broken_links(const ClusterStatus& status, std::vector<Finding>& fin
 
 std::string stalls_of(const LinkView& link) {
   return std::to_string(link.stalled_percent.value_or(0)) +
-         " % of the probes stall, and a round trip takes " + milliseconds(link.round_trip_us) +
-         " on average instead of " + milliseconds(link.fastest_us);
+         "% of probes stall, and the round-trip time averages " + milliseconds(link.round_trip_us) +
+         " instead of " + milliseconds(link.fastest_us);
 }
 
 bool has_slow_network(const ClusterStatus& status, const NodeId& id) {
@@ -74,17 +74,16 @@ void look_at_slow_links(const ClusterStatus& status, std::vector<Finding>& findi
         is_explained = true;
         if (!reported.insert(id).second) continue;
         findings.push_back(finding_of(Severity::kWarning, "slow_network", id,
-                                      "all links of node " + id + " are slow: " + stalls_of(link),
-                                      {"check its network interface for packet loss or a bandwidth limit, "
-                                       "and its machine for overload. "
-                                       "This shows all links",
+                                      "all network links on node " + id + " are slow: " + stalls_of(link),
+                                      {"check the network interface for packet loss or a bandwidth limit, "
+                                       "and check whether the host is overloaded. To see all links, run",
                                        kShowNetwork}));
       }
       if (is_explained || !pairs.insert(ends).second) continue;
       findings.push_back(
           finding_of(Severity::kOk, "slow_link", row.node,
                      "the link between " + named_nodes(ends) + " is slow: " + stalls_of(link),
-                     {"check the network between them for packet loss or congestion. This shows all links",
+                     {"check the network between them for packet loss or congestion. To see all links, run",
                       kShowNetwork}));
     }
   }
@@ -98,11 +97,11 @@ void look_at_network(const ClusterStatus& status, std::vector<Finding>& findings
   for (const NodeLinks& row : status.network) {
     const contract::NodeView* node = status.node(row.node);
     if (node == nullptr || !node->slow_disk) continue;
-    findings.push_back(finding_of(
-        Severity::kWarning, "slow_disk", row.node,
-        "the disk of node " + row.node + " takes " + milliseconds(row.sync_us) +
-            " to sync a write, so the node's clients are slow",
-        {"check that disk for errors, for a limit on its operations, and for other programs that use it"}));
+    findings.push_back(
+        finding_of(Severity::kWarning, "slow_disk", row.node,
+                   "the disk on node " + row.node + " takes " + milliseconds(row.sync_us) +
+                       " to sync a write, which slows down the node's clients",
+                   {"check the disk for errors, IOPS limits and contention from other programs"}));
   }
 }
 

@@ -24,13 +24,13 @@ void look_at_exposed(const std::vector<std::string>& exposed, std::vector<Findin
     listed += (listed.empty() ? "" : ", ") + name;
     words += (words.empty() ? "" : " ") + name;
   }
-  findings.push_back(finding_of(
-      Severity::kOk, "keys_exposed", "",
-      "viewers and operators can read the keys of Redis or etcd clients in the namespace" +
-          std::string(exposed.size() == 1 ? " " : "s ") + listed,
-      {"check with `patronusctl token list` that each of these clients has a token that names its namespace, "
-       "since other tokens lose access. Then keep everybody else out",
-       set_command("namespace", words, "--private")}));
+  findings.push_back(
+      finding_of(Severity::kOk, "keys_exposed", "",
+                 "viewers and operators can read Redis or etcd client keys in namespace" +
+                     std::string(exposed.size() == 1 ? " " : "s ") + listed,
+                 {"use `patronusctl token list` to check that each client has a token scoped to its "
+                  "namespace, because other tokens will lose access. Then restrict access",
+                  set_command("namespace", words, "--private")}));
 }
 
 void look_at_near_quota(const contract::NearQuota& space, bool is_application,
@@ -42,9 +42,9 @@ void look_at_near_quota(const contract::NearQuota& space, bool is_application,
   const std::string option = "--quota " + format_size(higher);
   findings.push_back(finding_of(
       Severity::kWarning, is_application ? "application_fills" : "namespace_fills", "",
-      (is_application ? "the application " : "the namespace ") + name + " takes " + rounded_size(bytes) +
-          " of its quota of " + rounded_size(quota) + "; writes beyond it are refused",
-      {"delete keys that aren't needed, let a cache evict with --eviction oldest, or raise its quota",
+      (is_application ? "application " : "namespace ") + name + " is using " + rounded_size(bytes) +
+          " of its " + rounded_size(quota) + " quota; writes that exceed the quota are rejected",
+      {"delete unneeded keys, enable eviction for a cache with --eviction oldest, or raise the quota",
        set_command(is_application ? "app" : "namespace", name, option)}));
   findings.back().subject = {
       is_application ? contract::SubjectKind::kApplication : contract::SubjectKind::kNamespace, name};
@@ -52,22 +52,22 @@ void look_at_near_quota(const contract::NearQuota& space, bool is_application,
 
 std::optional<Finding> memory_pressure(const std::string& node, uint64_t limit,
                                        const contract::MemoryUse& use) {
-  const Help help{"give the node more memory, or delete keys that aren't needed. This lists the namespaces",
+  const Help help{"add memory to the node or delete unneeded keys. To list the namespaces, run",
                   "patronusctl namespace list"};
-  const std::string of_limit = " of its limit of " + rounded_size(limit);
+  const std::string of_limit = " of its " + rounded_size(limit);
   if (is_quota_near(use.used_bytes(), limit) && !use.pools.empty()) {
     const auto& [pool, bytes] =
         *std::ranges::max_element(use.pools, {}, [](const auto& one) { return one.second; });
     return finding_of(Severity::kOk, "memory_full", node,
-                      "node " + node + " uses " + rounded_size(use.used_bytes()) + of_limit +
-                          " of memory, and may be killed; the largest pool is " + pool + " with " +
+                      "node " + node + " is using " + rounded_size(use.used_bytes()) + of_limit +
+                          " memory limit and may be killed; the largest pool is " + pool + " at " +
                           rounded_size(bytes),
                       help);
   }
   if (!is_quota_near(use.needed_bytes, limit)) return std::nullopt;
   return finding_of(Severity::kOk, "memory_fills", node,
                     "node " + node + " needs " + rounded_size(use.needed_bytes) + of_limit +
-                        " of memory to serve its present data",
+                        " memory limit to serve its current data",
                     help);
 }
 
@@ -82,18 +82,19 @@ std::optional<Finding> memory_shortage(const std::string& node, const NodeMemory
                                        uint64_t quota_bytes, uint64_t needed_bytes) {
   const bool is_above_default = quota_bytes > limits::kStateBytesMax;
   if (memory.is_address_space_limited && is_above_default) {
-    return finding_of(Severity::kWarning, "memory_low", node,
-                      "node " + node + " may reserve too few addresses for a quota above " +
-                          rounded_size(limits::kStateBytesMax),
-                      {"remove its limit (ulimit -v, LimitAS=) and restart it, or choose a lower quota"});
+    return finding_of(
+        Severity::kWarning, "memory_low", node,
+        "node " + node + " can't reserve enough address space for a quota above " +
+            rounded_size(limits::kStateBytesMax),
+        {"remove the address space limit (ulimit -v, LimitAS=) and restart the node, or lower the quota"});
   }
   if (memory.bytes >= needed_bytes) return std::nullopt;
   // Many small clusters never come near the default quota.
-  return finding_of(is_above_default ? Severity::kWarning : Severity::kOk, "memory_low", node,
-                    "node " + node + " has " + rounded_size(memory.bytes) + " of memory, and a quota of " +
-                        rounded_size(quota_bytes) + " needs " + rounded_size(needed_bytes),
-                    {"give the node more memory, or choose a lower quota with `patronusctl config set "
-                     "quota_bytes SIZE`"});
+  return finding_of(
+      is_above_default ? Severity::kWarning : Severity::kOk, "memory_low", node,
+      "node " + node + " has " + rounded_size(memory.bytes) + " of memory, but a quota of " +
+          rounded_size(quota_bytes) + " requires " + rounded_size(needed_bytes),
+      {"add memory to the node, or lower the quota with `patronusctl config set quota_bytes SIZE`"});
 }
 
 void look_at_memory(const std::vector<Examined>& examined, const contract::ClusterStatus& status,
@@ -115,16 +116,17 @@ void look_at_memory(const std::vector<Examined>& examined, const contract::Clust
 void look_at_namespaces(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
   look_at_exposed(status.exposed_namespaces, findings);
   for (const std::string& overlap : status.overlapping_names) {
-    findings.push_back(finding_of(Severity::kOk, "names_overlap", "",
-                                  overlap + ", so each application can read and delete the other's keys",
-                                  {"move one of them to a token with another name, and revoke its old one"}));
+    findings.push_back(finding_of(
+        Severity::kOk, "names_overlap", "",
+        overlap + ", so each application can read and delete the other's keys",
+        {"switch one of the applications to a token with a different name, then revoke its old token"}));
   }
   for (const std::string& name : status.tokens_without_hosts) {
     findings.push_back(
         finding_of(Severity::kOk, "token_without_hosts", "",
-                   "the token " + name + " can open every web application that admits the role member",
-                   {"replace it by a token from `patronusctl token add NAME --role member`, with --host for "
-                    "each application that it needs"}));
+                   "token " + name + " can access every web application that allows the member role",
+                   {"replace it using `patronusctl token add NAME --role member`, with --host for each "
+                    "application it needs"}));
   }
   for (const contract::NearQuota& space : status.namespaces_near_quota)
     look_at_near_quota(space, false, findings);

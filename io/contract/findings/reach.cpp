@@ -30,18 +30,18 @@ void look_at_reach_of(const BalancerView& one, std::vector<Finding>& findings) {
   const bool holds = one.holds_address == true;
   const Severity severity = holds ? Severity::kCritical : Severity::kWarning;
   if (one.reach.state == ReachState::kUnreachable) {
-    add_about(
-        one,
-        finding_of(severity, "balancer_unreachable", "",
-                   "the other load balancers can't connect to " + who + " on " + ports_of(one.reach) +
-                       ", and no client has either" + (holds ? "; it holds the virtual IP address" : ""),
-                   {"allow TCP " + ports_of(one.reach) + " in the firewall of its machine"}),
-        findings);
+    add_about(one,
+              finding_of(severity, "balancer_unreachable", "",
+                         "the other load balancers can't connect to " + who + " on " + ports_of(one.reach) +
+                             ", and no client has connected either" +
+                             (holds ? "; it holds the virtual IP address" : ""),
+                         {"allow TCP " + ports_of(one.reach) + " in the host's firewall"}),
+              findings);
   } else if (one.reach.state == ReachState::kForeign) {
     add_about(one,
               finding_of(severity, "balancer_unreachable", "",
-                         "another cluster or server responds at the address of " + who,
-                         {"check that no other machine has " + one.address}),
+                         "another cluster or server is responding at the address of " + who,
+                         {"check that no other host is using " + one.address}),
               findings);
   }
 }
@@ -52,16 +52,17 @@ void look_at_reach_of_address(const BalancerList& list, std::vector<Finding>& fi
   if (list.address_reach.state == ReachState::kForeign) {
     findings.push_back(finding_of(
         Severity::kCritical, "virtual_address_conflict", "",
-        "another cluster or server responds at " + address + ", so clients reach that one",
-        {"give one of the two another address, with `patronusctl balancer set --virtual-address ADDRESS`"}));
+        "another cluster or server is responding at " + address + ", so clients connect to the wrong server",
+        {"assign a different address to one of them; for this cluster, use `patronusctl balancer set "
+         "--virtual-address ADDRESS`"}));
   } else if (list.address_reach.state == ReachState::kUnreachable && holder != list.items.end() &&
              holder->reach.state != ReachState::kUnreachable) {
     findings.push_back(finding_of(
         Severity::kCritical, "virtual_address_unreachable", "",
-        "load balancer " + holder->name + " holds " + address + ", but the others can't connect to it on " +
-            ports_of(list.address_reach),
-        {"check that no other machine has this address, and that the network and the firewall of " +
-         holder->name + " admit it"}));
+        "load balancer " + holder->name + " holds " + address +
+            ", but the other load balancers can't connect to it on " + ports_of(list.address_reach),
+        {"check that no other host is using this address, and that the network and the firewall on " +
+         holder->name + " allow traffic to it"}));
   }
 }
 
@@ -74,9 +75,9 @@ void look_at_vrrp(const BalancerList& list, std::vector<Finding>& findings) {
   for (const std::string& name : worst->without_vrrp) others += (others.empty() ? "" : ", ") + name;
   add_about(*worst,
             finding_of(Severity::kWarning, "vrrp_blocked", "",
-                       "VRRP doesn't pass between load balancer " + worst->name + " and " + others +
-                           ", so two of them can hold the virtual IP address at once",
-                       {"allow IP protocol 112 between their machines, in both directions"}),
+                       "VRRP traffic is blocked between load balancer " + worst->name + " and " + others +
+                           ", so two of them may claim the virtual IP address at the same time",
+                       {"allow IP protocol 112 between their hosts in both directions"}),
             findings);
 }
 
@@ -89,12 +90,13 @@ void look_at_reach(const BalancerList& list, std::vector<Finding>& findings) {
   const auto unverified = std::ranges::find(list.items, ReachState::kUnverified,
                                             [](const BalancerView& one) { return one.reach.state; });
   if (unverified == list.items.end()) return;
-  findings.push_back(finding_of(
-      Severity::kOk, "balancers_unverified", "",
-      "the load balancers can't test each other on " + ports_of(unverified->reach) +
-          ", probably because a firewall admits only clients",
-      {"allow those connections too, so that a blocked load balancer is noticed. This shows their state",
-       kShowBalancers}));
+  findings.push_back(finding_of(Severity::kOk, "balancers_unverified", "",
+                                "the load balancers can't probe each other on " +
+                                    ports_of(unverified->reach) +
+                                    ", probably because a firewall allows only client traffic",
+                                {"allow these connections as well so that a blocked load balancer can be "
+                                 "detected. To see their status, run",
+                                 kShowBalancers}));
 }
 
 }  // namespace patronus::findings

@@ -19,13 +19,13 @@ std::string mebibytes(uint64_t bytes) { return std::to_string(bytes >> 20U) + " 
 void look_at_disk(const Examined& one, bool is_full, std::vector<Finding>& findings) {
   if (const std::optional<FileSystemRisk> risk = risk_of_file_system(one.report.file_system)) {
     findings.push_back({Severity::kOk, "file_system", one.node,
-                        "the data directory of node " + one.node + " " + risk->text, risk->remedy, ""});
+                        "the data directory on node " + one.node + " " + risk->text, risk->remedy, ""});
   }
   if (is_full || !one.disk || one.disk->free_bytes >= std::min(kLowShare * one.disk->size_bytes, kLowBytes))
     return;
   findings.push_back({Severity::kWarning, "disk_fills", one.node,
-                      "the disk of node " + one.node + " is nearly full: " +
-                          mebibytes(static_cast<uint64_t>(std::max(one.disk->free_bytes, 0.0))) + " are left",
+                      "the disk on node " + one.node + " is nearly full: " +
+                          mebibytes(static_cast<uint64_t>(std::max(one.disk->free_bytes, 0.0))) + " free",
                       kMakeRoom, ""});
 }
 
@@ -34,46 +34,46 @@ void look_at_backups(const std::vector<Examined>& examined, std::vector<Finding>
     // An alarm concerns the whole cluster, and has a finding of its own.
     if (one.backup_problem.empty() || one.backup_problem == one.report.archive_alarm) continue;
     findings.push_back({Severity::kWarning, "backup", one.node,
-                        "the off-site backups of node " + one.node + " don't work: " + one.backup_problem,
-                        "solve this on its machine. `patronusctl backup status` then shows whether each "
-                        "target is up to date",
+                        "off-site backups on node " + one.node + " are failing: " + one.backup_problem,
+                        "fix the problem on the node's host, then run `patronusctl backup status` to check "
+                        "that each target is up to date",
                         ""});
   }
   for (const Examined& one : examined) {
     if (one.report.backup_advice.empty()) continue;
     findings.push_back({Severity::kOk, "no_archive", one.node,
                         "node " + one.node +
-                            " backs up keys only by whole copies, which are not encrypted and " +
-                            "may be minutes old, because " + one.report.backup_advice,
-                        "give the node access to the target, or run `patronusctl backup set TARGET`", ""});
+                            " backs up keys only as full copies, which are unencrypted and " +
+                            "may be several minutes old: " + one.report.backup_advice,
+                        "grant the node access to the target, or run `patronusctl backup set TARGET`", ""});
   }
   const auto has_alarm = [](const Examined& one) { return !one.report.archive_alarm.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_alarm); one != examined.end()) {
     findings.push_back(finding_of(
         Severity::kWarning, "archive_alarm", "", one->report.archive_alarm,
-        {"find out what else uses the target: a lifecycle rule, a person, or a copy of this cluster. If this "
-         "cluster is the copy, run `patronusctl backup unset`. Otherwise remove the cause, and then",
+        {"check whether a lifecycle rule, a user or a copy of this cluster is modifying the target. If this "
+         "cluster is the copy, run `patronusctl backup unset`. Otherwise, fix the cause and then run",
          "patronusctl backup resume", true}));
   }
   const auto has_old_kit = [](const Examined& one) { return !one.report.outdated_kit.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_old_kit); one != examined.end()) {
     findings.push_back(finding_of(
         Severity::kOk, "kit_outdated", "", "the recovery kit is outdated: " + one->report.outdated_kit,
-        {"run `patronusctl backup kit FILE` with the kit's file, and store it again"}));
+        {"run `patronusctl backup kit FILE` on the existing recovery kit, then store the updated file"}));
   }
   const auto has_gap = [](const Examined& one) { return !one.report.archive_gap.empty(); };
   if (const auto one = std::ranges::find_if(examined, has_gap); one != examined.end()) {
     findings.push_back(finding_of(
         Severity::kOk, "archive_gap", "",
-        one->report.archive_gap + ". The times within the gap can't be restored; earlier and later ones can",
-        {"find out why the target was unreachable or the disks were full. This shows the archive",
+        one->report.archive_gap + ". You can restore to a point before or after the gap, but not within it",
+        {"find out why the target was unreachable or the disks were full. To see the archive status, run",
          "patronusctl backup status"}));
   }
   const auto has_none = [](const Examined& one) { return one.has_backups == false; };
   if (examined.empty() || !std::ranges::all_of(examined, has_none)) return;
   findings.push_back({Severity::kOk, "no_backup", "",
-                      "no backup is configured: if a majority of the disks is lost, data may be lost too",
-                      "name a bucket or a shared directory: `patronusctl backup set s3://BUCKET/patronus`",
+                      "no backups are configured; losing a majority of the disks may cause data loss",
+                      "configure a bucket or shared directory: `patronusctl backup set s3://BUCKET/patronus`",
                       ""});
 }
 
@@ -88,10 +88,10 @@ void look_at_quota(const contract::ClusterStatus& status, std::vector<Finding>& 
   const bool is_full = is_quota_full(*used, *most);
   findings.push_back(
       finding_of(is_full ? Severity::kWarning : Severity::kOk, is_full ? "quota_full" : "quota_fills", "",
-                 "the state takes " + mebibytes(*used) + " of its quota of " + mebibytes(*most) +
-                     (is_full ? ", so writes that need more room are refused" : ""),
-                 {"delete keys that aren't needed, give them a time to live, or raise the quota with "
-                  "`patronusctl config set quota_bytes SIZE`. This lists the namespaces",
+                 "the cluster is using " + mebibytes(*used) + " of its " + mebibytes(*most) +
+                     (is_full ? " quota, so writes that need more space are rejected" : " quota"),
+                 {"delete unneeded keys, set a TTL on them, or raise the quota with "
+                  "`patronusctl config set quota_bytes SIZE`. To list the namespaces, run",
                   "patronusctl namespace list"}));
 }
 

@@ -24,35 +24,36 @@ void look_at_settings(const Examined& one, std::vector<Finding>& findings) {
     const std::string value = own.contains(name) ? own.at(name) : "";
     findings.push_back(finding_of(
         Severity::kOk, "setting_overridden", one.node,
-        node + " has " + variable + "='" + value + "', so the cluster's " + name + " doesn't apply there",
-        {"unless that is intended, remove it from the node's file, and " + std::string(kReloadNode) +
-         ". If it is a flag or in the environment, restart the node"}));
+        node + " has " + variable + "='" + value + "', which overrides the cluster setting " + name,
+        {"if this is unintended, remove the setting from the node's configuration file and " +
+         std::string(kReloadNode) +
+         ". If it is set by a flag or an environment variable, restart the node"}));
   }
   for (const auto& [name, reason] : one.report.ignored_settings) {
-    findings.push_back(finding_of(
-        Severity::kWarning, "setting_ignored", one.node,
-        node + " ignores the cluster's " + name + ", which doesn't fit its own settings: " + reason,
-        {"remove the node's own value, and " + std::string(kReloadNode)}));
+    findings.push_back(finding_of(Severity::kWarning, "setting_ignored", one.node,
+                                  node + " is ignoring the cluster setting " + name +
+                                      ", which conflicts with its local settings: " + reason,
+                                  {"remove the local override and " + std::string(kReloadNode)}));
   }
   if (const std::vector<std::string>& pending = one.report.needs_restart; !pending.empty()) {
-    findings.push_back(
-        finding_of(Severity::kOk, "restart_pending", one.node,
-                   "the file of " + node + " has changes that need a restart: " + with_commas(pending),
-                   {"restart the node while the other nodes are healthy"}));
+    findings.push_back(finding_of(
+        Severity::kOk, "restart_pending", one.node,
+        "the configuration file on " + node + " has changes that require a restart: " + with_commas(pending),
+        {"restart the node while the other nodes are healthy"}));
   }
   if (one.report.scripts_unconfined) {
     findings.push_back(finding_of(
         Severity::kOk, "scripts_unconfined", one.node,
-        node +
-            " can't install a seccomp filter, so a script that breaks out of Lua could read the node's files",
-        {"run it where seccomp works. Only if no Redis client needs scripts",
+        node + " can't install a seccomp filter, so a script that escapes the Lua sandbox could read the "
+               "node's files",
+        {"run the node on a host that supports seccomp. Disable scripts only if no Redis client needs them",
          "patronusctl config set redis_scripts off", true}));
   }
   if (!one.report.reload_error.empty()) {
-    findings.push_back(
-        finding_of(Severity::kWarning, "reload_failed", one.node,
-                   node + " has kept its settings, and would not start again: " + one.report.reload_error,
-                   {"correct the setting, and " + std::string(kReloadNode)}));
+    findings.push_back(finding_of(
+        Severity::kWarning, "reload_failed", one.node,
+        node + " failed to reload its settings and would fail to restart: " + one.report.reload_error,
+        {"fix the setting and " + std::string(kReloadNode)}));
   }
 }
 
@@ -62,16 +63,16 @@ void look_at_secrets(const std::vector<Examined>& examined, const contract::Clus
     findings.push_back(finding_of(Severity::kOk, "secret_not_retired", "",
                                   "the previous cluster secret is still accepted",
                                   {"users who have not been active since the switch will have to log in "
-                                   "again. When that is acceptable, retire the previous secret",
+                                   "again. Once that is acceptable, retire the previous secret",
                                    "patronusctl secret retire", true}));
   }
   for (const Examined& one : examined) {
     if (!one.report.has_retired_secret) continue;
-    findings.push_back(
-        finding_of(Severity::kOk, "retired_secret_kept", one.node,
-                   "node " + one.node + " still has a retired cluster secret in its settings",
-                   {"keep a copy for the backups from before the switch, delete its line, and " +
-                    std::string(kReloadNode)}));
+    findings.push_back(finding_of(
+        Severity::kOk, "retired_secret_kept", one.node,
+        "node " + one.node + " still has a retired cluster secret in its settings",
+        {"keep a copy for backups taken before the switch, remove the secret from the settings, and " +
+         std::string(kReloadNode)}));
   }
 }
 
@@ -81,11 +82,11 @@ void look_at_weights(const contract::ClusterStatus& status, std::vector<Finding>
     if (node.weight == contract::kFullWeight) continue;
     const bool is_out = node.weight == 0;
     findings.push_back(finding_of(is_out ? Severity::kWarning : Severity::kOk, "reduced_weight", id,
-                                  "node " + id + " has the weight " + std::to_string(node.weight) +
+                                  "node " + id + " has a weight of " + std::to_string(node.weight) +
                                       ", so load balancers send it " +
-                                      (is_out ? "no clients" : "fewer clients than the others"),
-                                  {is_out ? "once it runs a release that you trust, restore its weight"
-                                          : "when you have finished testing it, restore its weight",
+                                      (is_out ? "no clients" : "fewer clients than other nodes"),
+                                  {is_out ? "restore its weight once it is running a release that you trust"
+                                          : "restore its weight when you have finished testing",
                                    "patronusctl node weight " + id + " 100"}));
   }
 }

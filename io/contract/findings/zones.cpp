@@ -14,15 +14,16 @@ Help help_for_zones(const contract::ClusterStatus& status) {
   }
   if (!without_zone.empty())
     return {"set PATRONUS_ZONE on " + without_zone +
-            ": a voter without a zone counts as lost with every zone"};
+            ": a voter without a zone is assumed to fail whenever any zone fails"};
   const contract::ZoneView& largest =
       *std::ranges::max_element(status.zones, {}, &contract::ZoneView::voters);
   if (2 * largest.voters < contract::count_voters(status.nodes))
-    return {"the voters are spread well; bring back those that are not healthy"};
-  const std::string rule = "every zone must have fewer than half of the voters, such as 1+1+1 or 2+2+1: ";
+    return {"the voters are well distributed across zones; bring the unhealthy voters back online"};
+  const std::string rule =
+      "each zone must contain fewer than half of the voters (for example 1+1+1 or 2+2+1); ";
   const std::string from = "zone " + largest.name;
-  if (status.zones.size() >= 3) return {rule + "replace a voter in " + from + " by one in another zone"};
-  return {rule + "replace voters in " + from + " by others, so that there are three zones"};
+  if (status.zones.size() >= 3) return {rule + "replace a voter in " + from + " with one in another zone"};
+  return {rule + "replace voters in " + from + " with voters in other zones so that there are three zones"};
 }
 
 }  // namespace
@@ -34,7 +35,7 @@ std::string zone_sentence(const contract::ClusterStatus& status) {
     if (zone.if_lost == contract::IfLost::kStops) fatal += (fatal.empty() ? "" : " or ") + zone.name;
   }
   return fatal.empty() ? "the cluster survives the loss of any zone"
-                       : "if zone " + fatal + " fails, nobody can write";
+                       : "if zone " + fatal + " fails, writes become unavailable";
 }
 
 void look_at_zones(const contract::ClusterStatus& status, std::vector<Finding>& findings) {
@@ -43,8 +44,8 @@ void look_at_zones(const contract::ClusterStatus& status, std::vector<Finding>& 
   const std::string& preferred = status.leader_zone;
   if (!preferred.empty() && std::ranges::count(status.zones, preferred, &contract::ZoneView::name) == 0) {
     findings.push_back(finding_of(Severity::kOk, "leader_zone_empty", "",
-                                  "no voter is in the leader's preferred zone " + preferred,
-                                  {"name a zone that patronusctl status shows; or, for no preference",
+                                  "there are no voters in the preferred leader zone " + preferred,
+                                  {"choose a zone listed by patronusctl status, or clear the preference",
                                    "patronusctl config unset leader_zone"}));
   }
 }

@@ -71,21 +71,21 @@ Result<> read_hours(std::string_view text, Recurrence& recurrence) {
   const size_t split = std::min(dash, text.find(" for "));
   if (split == std::string_view::npos)
     return Error::invalid(sheets::shown(text) +
-                          " lacks its end; write for example 02:00-04:00, or 02:00 for 2h");
+                          " is missing an end time; use a format such as 02:00-04:00 or 02:00 for 2h");
   const uint16_t start = TRY(time_of_day_in(text.substr(0, split)));
   recurrence.start_minute = start;
   if (split != dash) {
     const std::string_view typed = trimmed(text.substr(split + 5));
     const int64_t ms = in_ms(parse_duration(typed).value_or(Duration{}));
     if (ms <= 0 || ms % 60'000 != 0 || ms / 60'000 > limits::kRecurrenceMinutesMax || typed.back() <= '9')
-      return Error::invalid(sheets::shown(typed) + " is no duration of 1m to 24h");
+      return Error::invalid(sheets::shown(typed) + " is not a valid duration; expected 1m to 24h");
     recurrence.minutes = static_cast<uint16_t>(ms / 60'000);
     return {};
   }
   const std::string_view typed = trimmed(text.substr(dash + 1));
   const uint16_t end = TRY(time_of_day_in(typed == "24:00" ? "00:00" : typed));
   if (typed.ends_with('m') != trimmed(text.substr(0, dash)).ends_with('m'))
-    return Error::invalid(sheets::shown(text) + " needs am or pm after both times, or after neither");
+    return Error::invalid(sheets::shown(text) + " must use am or pm for both times or for neither");
   const unsigned minutes = (kMinutesOfDay + end - recurrence.start_minute) % kMinutesOfDay;
   recurrence.minutes = static_cast<uint16_t>(minutes == 0 ? kMinutesOfDay : minutes);
   return {};
@@ -100,11 +100,12 @@ Result<uint8_t> weekdays_in(std::string_view text) {
   for (const std::string& item : list_items(plain)) {
     if (item == "and" || item == "every" || item == "at" || item == "from") continue;
     if (days_named(item) == 0)
-      return Error::invalid(sheets::shown(item) +
-                            " is no day of the week; write for example sun, mon-fri or daily");
+      return Error::invalid(
+          sheets::shown(item) +
+          " is not a valid day of the week; expected a value such as sun, mon-fri or daily");
     days |= days_named(item);
   }
-  if (days == 0) return Error::invalid("needs a day of the week, such as sun, mon-fri or daily");
+  if (days == 0) return Error::invalid("must include a day of the week, such as sun, mon-fri or daily");
   return static_cast<uint8_t>(days);
 }
 
@@ -118,7 +119,8 @@ Result<uint16_t> time_of_day_in(std::string_view text) {
   const std::string_view rest = mark == std::string_view::npos ? "00" : clock.substr(mark + 1);
   const unsigned minute = rest.size() == 2 ? one_or_two_digits(rest).value_or(60) : 60;
   if (!hour || minute > 59 || *hour > (has_half ? 12U : 23U))
-    return Error::invalid(sheets::shown(trimmed(text)) + " is no time of day such as 02:00 or 11pm");
+    return Error::invalid(sheets::shown(trimmed(text)) +
+                          " is not a valid time of day; expected a value such as 02:00 or 11pm");
   const unsigned hours = !has_half ? *hour : *hour % 12 + (plain.ends_with("pm") ? 12 : 0);
   return static_cast<uint16_t>(hours * 60 + minute);
 }
@@ -135,12 +137,14 @@ Result<Recurrence> recurrence_in(std::string_view text) {
   if (recurrence.week_of_month != 0) rest.remove_prefix(first_word.size());
   const size_t hours = rest.find_first_of("0123456789");
   if (hours == std::string_view::npos)
-    return Error::invalid(sheets::shown(text) + " lacks the hours; write for example 'sun 02:00-04:00'");
+    return Error::invalid(sheets::shown(text) +
+                          " is missing a time range; use a format such as 'sun 02:00-04:00'");
   const uint8_t days = TRY(weekdays_in(rest.substr(0, hours)));
   recurrence.weekdays = days;
   // "last day" would be read as the last seven days of a month.
   if (recurrence.week_of_month != 0 && rest.find(" day") != std::string_view::npos)
-    return Error::invalid(sheets::shown(text) + " needs a day of the week, as in 'last sun 02:00-04:00'");
+    return Error::invalid(sheets::shown(text) +
+                          " must include a day of the week, as in 'last sun 02:00-04:00'");
   TRY(read_hours(rest.substr(hours), recurrence));
   return recurrence;
 }

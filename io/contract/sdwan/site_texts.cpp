@@ -53,7 +53,7 @@ std::vector<std::string> network_texts(std::string_view text) {
 Result<Network> network_in(const std::string& text) {
   const size_t slash = text.find('/');
   if (const std::optional<Network> host = Network::parse_address(text)) {
-    return Error::invalid(sheets::shown(text) + " lacks its length; add one such as /" +
+    return Error::invalid(sheets::shown(text) + " is missing a prefix length; add one such as /" +
                           (host->is_v6 ? "64" : "24") + ", or /" + std::to_string(host->full_length()) +
                           " for a single host");
   }
@@ -61,16 +61,18 @@ Result<Network> network_in(const std::string& text) {
   if (slash != std::string::npos && text.find('.', slash) != std::string::npos) {
     const std::optional<int> length = length_of_netmask(text.substr(slash + 1));
     if (!length || text.find(':') != std::string::npos)
-      return Error::invalid(sheets::shown(text) + " has no valid netmask, such as 255.255.255.0 or 24");
+      return Error::invalid(sheets::shown(text) +
+                            " has an invalid netmask; expected a value such as 255.255.255.0 or 24");
     usual = text.substr(0, slash + 1) + std::to_string(*length);
   }
   const std::optional<Network> network = Network::parse(usual);
   if (!network)
-    return Error::invalid(sheets::shown(text) + " is no network such as 10.1.0.0/24 or 2001:db8:1::/48");
+    return Error::invalid(sheets::shown(text) +
+                          " is not a valid network; expected a value such as 10.1.0.0/24 or 2001:db8:1::/48");
   if (network->masked() != *network) {
-    return Error::invalid(sheets::shown(text) + " is a host within " + network->masked().text() +
-                          "; write that for the network, or " + network->address_text() + "/" +
-                          std::to_string(network->full_length()) + " for the host alone");
+    return Error::invalid(sheets::shown(text) + " has host bits set; use " + network->masked().text() +
+                          " for the network or " + network->address_text() + "/" +
+                          std::to_string(network->full_length()) + " for a single host");
   }
   return *network;
 }
@@ -101,8 +103,8 @@ Result<std::vector<Network>> networks_in(std::string_view text) {
     Network read = TRY(network_in(one));
     if (std::ranges::count(networks, read) == 0) networks.push_back(read);
     if (networks.size() > limits::kNetworksMax)
-      return Error::invalid("must be at most " + std::to_string(limits::kNetworksMax) +
-                            "; join some into a larger network");
+      return Error::invalid("must not contain more than " + std::to_string(limits::kNetworksMax) +
+                            " networks; combine some into a larger network");
   }
   return networks;
 }
@@ -130,7 +132,7 @@ Result<uint16_t> port_in(std::string_view text) {
   if (digits.ends_with(".0")) digits.resize(digits.size() - 2);
   const std::optional<int64_t> port = exact_number(digits);
   if (!port || *port < 1 || *port > UINT16_MAX)
-    return Error::invalid(sheets::shown(text) + " is no port of 1 to 65535");
+    return Error::invalid(sheets::shown(text) + " is not a valid port; expected 1 to 65535");
   return static_cast<uint16_t>(*port);
 }
 
@@ -147,8 +149,9 @@ Result<std::string> gateway_in(std::string_view text) {
   if (says_none(text)) return std::string();
   if (const std::optional<Network> address = Network::parse_address(sheets::cleaned(text)))
     return address->address_text();
-  return Error::invalid(sheets::shown(text) +
-                        " is no IP address such as 192.0.2.254, without a port or a length");
+  return Error::invalid(
+      sheets::shown(text) +
+      " is not a valid IP address; expected an address such as 192.0.2.254, without a port or prefix length");
 }
 
 std::string interface_in(std::string_view text) { return says_none(text) ? "" : sheets::cleaned(text); }
@@ -167,7 +170,7 @@ Result<> OneCurrency::check(std::string_view cost) {
   if (first_.empty()) first_ = currency;
   if (currency.empty() || currency == first_ || std::exchange(has_reported_, true)) return {};
   return Error::invalid(sheets::shown(cost) + " is in " + currency + ", but an earlier cost is in " + first_ +
-                        "; costs are compared as numbers, so convert them to one currency");
+                        "; costs are compared numerically, so convert them to a single currency");
 }
 
 Result<std::optional<double>> degrees_in(std::string_view text, Axis axis) {
@@ -180,7 +183,8 @@ Result<std::optional<double>> degrees_in(std::string_view text, Axis axis) {
   const Result<std::optional<double>> read = lone_number(number, "\u00B0", false);
   const auto* degrees = read.if_ok();
   if (degrees == nullptr || (side != std::string_view::npos && **degrees < 0))
-    return Error::invalid(sheets::shown(text) + " is no number of degrees, such as 46.95 or -8.5");
+    return Error::invalid(sheets::shown(text) +
+                          " is not a valid coordinate; expected decimal degrees, such as 46.95 or -8.5");
   return std::optional(side == 1 ? -**degrees : **degrees);
 }
 

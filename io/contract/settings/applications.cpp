@@ -37,7 +37,7 @@ SettingMember LiveSettings::url() {
     public_url = checked.value_or(text);
     return text.empty() || checked
                ? ""
-               : "is not the dashboard's URL; use for example https://dashboard.example.org";
+               : "is not a valid dashboard URL; expected a URL such as https://dashboard.example.org";
   };
   return {.value = public_url, .read = read};
 }
@@ -51,10 +51,10 @@ SettingMember LiveSettings::hosts() {
       if (const std::optional<std::string> host = host_in_url(one)) application_hosts.push_back(*host);
     }
     if (application_hosts.size() != items.size() || items.size() > limits::kApplicationHostsMax)
-      return "is not a list of hosts; use " + range +
-             " with commas, without https://, for example app.example.org, wiki.example.org:8443";
+      return "is not a valid host list; expected " + range +
+             " comma-separated hosts without https://, for example app.example.org, wiki.example.org:8443";
     if (text.empty() || !public_url.empty()) return "";
-    return "needs the address of the login page too; set PATRONUS_PUBLIC_URL, for example to "
+    return "requires the URL of the login page; set PATRONUS_PUBLIC_URL, for example to "
            "https://dashboard.example.org";
   };
   std::string list;

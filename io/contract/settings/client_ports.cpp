@@ -32,7 +32,8 @@ SettingMember LiveSettings::listener(uint16_t& port, uint16_t usual_port) {
     const std::optional<bool> is_on = parse_switch(text);
     const int64_t number = is_on ? (*is_on ? usual_port : 0) : exact_number(text).value_or(-1);
     if (number < 0 || number > UINT16_MAX)
-      return "is not on, off or a port; on means port " + std::to_string(usual_port);
+      return "is invalid; expected on, off or a port number, where on means port " +
+             std::to_string(usual_port);
     port = static_cast<uint16_t>(number);
     return "";
   };
@@ -45,8 +46,8 @@ SettingMember LiveSettings::url_of_redis() {
     redis_url = checked.value_or("");
     return text.empty() || checked
                ? ""
-               : "is not the URL of a Redis server; use for example "
-                 "rediss://dashboard.example.org:6379, without user, password or database";
+               : "is not a valid Redis URL; expected a URL such as rediss://dashboard.example.org:6379, "
+                 "without a user name, password or database";
   };
   return {.value = redis_url, .read = read};
 }
@@ -57,7 +58,7 @@ SettingMember LiveSettings::url_of_etcd() {
     etcd_url = checked.value_or("");
     return text.empty() || checked
                ? ""
-               : "is not the URL of an etcd server; use for example https://dashboard.example.org:2379";
+               : "is not a valid etcd URL; expected a URL such as https://dashboard.example.org:2379";
   };
   return {.value = etcd_url, .read = read};
 }

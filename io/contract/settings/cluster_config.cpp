@@ -18,18 +18,21 @@ std::string check_quota(std::string& text) {
   if (!exact_number(text)) text = std::to_string(parse_size(text).value_or(0));
   const auto bytes = static_cast<uint64_t>(exact_number(text).value_or(0));
   if (bytes >= limits::kQuotaBytesMin && bytes <= limits::kQuotaBytesMax) return "";
-  return "is " + format_size(limits::kQuotaBytesMin) + " to " + format_size(limits::kQuotaBytesMax);
+  return "must be between " + format_size(limits::kQuotaBytesMin) + " and " +
+         format_size(limits::kQuotaBytesMax);
 }
 
 std::string check_zone(std::string& text) {
-  return is_node_id(text) ? "" : "'" + text + "' is not the name of a zone, such as eu-west-1a";
+  return is_node_id(text) ? ""
+                          : "'" + text + "' is not a valid zone name; expected a name such as eu-west-1a";
 }
 
 std::string check_roles(std::string& text) {
   std::string roles;
   for (const std::string& role : list_items(ascii_lower(text))) {
     if (std::ranges::count(list_items(kRole.choices), role) == 0)
-      return "'" + role + "' is no role; use member, viewer, operator or admin, with commas";
+      return "'" + role +
+             "' is not a valid role; expected a comma-separated list of member, viewer, operator or admin";
     roles += (roles.empty() ? "" : ",") + role;
   }
   text = roles;
@@ -39,35 +42,35 @@ std::string check_roles(std::string& text) {
 std::string check_switch(std::string& text) {
   const std::optional<bool> is_on = parse_switch(text);
   text = is_on.value_or(false) ? "on" : "off";
-  return is_on ? "" : "is on or off";
+  return is_on ? "" : "must be on or off";
 }
 
 std::string check_txn_ops(std::string& text) {
   const auto count = static_cast<uint64_t>(exact_number(text).value_or(0));
   if (count >= limits::kBatchOpsMax && count <= limits::kWideBatchOpsMax) return "";
-  return "is " + std::to_string(limits::kBatchOpsMax) + " to " + std::to_string(limits::kWideBatchOpsMax);
+  return "must be between " + std::to_string(limits::kBatchOpsMax) + " and " +
+         std::to_string(limits::kWideBatchOpsMax);
 }
 
 std::vector<SharedSetting> shared_rows() {
   std::vector<SharedSetting> rows;
   for (LiveSettings defaults; const Setting& row : defaults.table()) {
     const bool has_variable = std::ranges::find(settings(), row.name, &Setting::name) != settings().end();
-    const std::string scope = has_variable ? "Unless a node sets its own value: " : "For every node: ";
+    const std::string scope = has_variable ? "Unless overridden on a node: " : "Applies to all nodes: ";
     rows.push_back({setting_name(row.name), scope + std::string(row.help) + ".", nullptr, row.member.value,
                     row.since, row.member.may_be_empty});
   }
   std::ranges::sort(rows, {}, &SharedSetting::name);
-  rows.insert(
-      rows.begin(),
-      {{std::string(kQuotaSetting), "The most space that all keys, users and tables may take together.",
-        check_quota},
-       {std::string(kLeaderZoneSetting), "Leadership moves to a healthy voter in this zone.", check_zone},
-       {std::string(kFactorRolesSetting),
-        "Users with these roles need a second factor; separate the roles with commas.", check_roles},
-       {std::string(kScriptsSetting), "on or off: whether Redis clients may run Lua scripts.", check_switch,
-        "on", protocol::kScriptSwitch},
-       {std::string(kTxnOpsSetting), "How many operations a transaction of etcd's clients may have.",
-        check_txn_ops, std::to_string(limits::kBatchOpsMax), protocol::kLargeBatches}});
+  rows.insert(rows.begin(),
+              {{std::string(kQuotaSetting), "Maximum total size of all keys, users and tables.", check_quota},
+               {std::string(kLeaderZoneSetting),
+                "Preferred leader zone; leadership moves to a healthy voter in this zone.", check_zone},
+               {std::string(kFactorRolesSetting),
+                "Comma-separated list of roles that require a second factor.", check_roles},
+               {std::string(kScriptsSetting), "Whether Redis clients can run Lua scripts: on or off.",
+                check_switch, "on", protocol::kScriptSwitch},
+               {std::string(kTxnOpsSetting), "Maximum number of operations in an etcd transaction.",
+                check_txn_ops, std::to_string(limits::kBatchOpsMax), protocol::kLargeBatches}});
   return rows;
 }
 
@@ -111,7 +114,7 @@ Object SharedValues::table_with(std::string_view title, const Schema& of_quota, 
 Object ConfigChange::table() {
   Object made = table_with("", optional(integer(limits::kQuotaBytesMin, limits::kQuotaBytesMax)), kOptional);
   made.fields.insert(made.fields.end(),
-                     {{"defaults", ignored, kOptional, "Ignored, like the next two."},
+                     {{"defaults", ignored, kOptional, "Ignored, as are overrides and version."},
                       {"overrides", ignored, kOptional},
                       {"version", ignored, optional(kInteger)},
                       {"mod_revision", ignored, optional(kInteger), "Ignored; use If-Match."}});

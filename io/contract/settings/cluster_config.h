@@ -65,10 +65,10 @@ struct ClusterConfig : SharedValues {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"ClusterConfig",
-            {{"defaults", defaults, "They apply where the value is null."},
-             {"overrides", overrides, "Values that are set on nodes, as far as these have reported."},
-             {"version", version, "Counts the changes."},
-             {"mod_revision", mod_revision, "0 if nothing was ever set."}},
+            {{"defaults", defaults, "Default values, used where a setting is null."},
+             {"overrides", overrides, "Per-node overrides, as reported by the nodes."},
+             {"version", version, "Incremented on every change."},
+             {"mod_revision", mod_revision, "0 if no setting has ever been changed."}},
             &table_of<SharedValues>()};
   }
 };
@@ -76,9 +76,7 @@ struct ClusterConfig : SharedValues {
 struct ConfigRollback {
   uint64_t version = 0;
 
-  Object table() {
-    return {{"version", version, integer(0), "The settings become what they were after this change."}};
-  }
+  Object table() { return {{"version", version, integer(0), "The settings version to roll back to."}}; }
 };
 
 struct ConfigEdit : SettingEdit {
@@ -96,8 +94,8 @@ struct ConfigVersion {
   Object table() {
     return {{"version", version},
             {"time", time},
-            {"user", user, "The id of a user or token."},
-            {"user_name", user_name, kOrNull, "null if it has been deleted."},
+            {"user", user, "The ID of the user or token."},
+            {"user_name", user_name, kOrNull, "null if the user or token has been deleted."},
             {"rolled_back_to", rolled_back_to},
             {"edits", edits}};
   }

@@ -19,10 +19,13 @@ void complete_replica(Reading& in, Config& config) {
   config.founding_nodes = 0;
   config.may_be_listed = false;
   if (config.peers.empty() && !config.peers_name)
-    in.wrong("PEERS", in.text("PEERS", ""), "names no other node, but a replica needs the cluster's voters");
-  if (config.restore) in.wrong("RESTORE", config.restore->at, "is not for a replica; leave it out there");
+    in.wrong("PEERS", in.text("PEERS", ""),
+             "does not list any other nodes; a replica needs the addresses of the cluster's voters");
+  if (config.restore)
+    in.wrong("RESTORE", config.restore->at, "is not supported on a replica; remove the setting");
   if (config.protocol_max < protocol::kReplicas)
-    in.wrong("PROTOCOL_MAX", in.text("PROTOCOL_MAX", ""), "knows no replicas; leave it out there");
+    in.wrong("PROTOCOL_MAX", in.text("PROTOCOL_MAX", ""),
+             "is too old to support replicas; remove the setting");
 }
 
 void read_protocol_max(Reading& in, Config& config) {
@@ -31,12 +34,12 @@ void read_protocol_max(Reading& in, Config& config) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), version);
   if (error != std::errc() || end != text.data() + text.size() || version < protocol::kOldest) {
     in.wrong("PROTOCOL_MAX", text,
-             "is not a version; use " + std::to_string(protocol::kOldest) + " to " +
+             "is not a valid version; expected " + std::to_string(protocol::kOldest) + " to " +
                  std::to_string(protocol::kNewest));
   } else if (version > protocol::kNewest && version <= protocol::kLastOfFirstRelease) {
-    in.warn(
-        "PROTOCOL_MAX", text,
-        "is a version of the first release, to which there is no way back; it holds nothing, so remove it");
+    in.warn("PROTOCOL_MAX", text,
+            "refers to the first release, which can no longer be downgraded to; the setting has no effect "
+            "and should be removed");
   } else {
     config.protocol_max = std::min(version, protocol::kNewest);
   }
@@ -50,23 +53,24 @@ void read_restore(Reading& in, Config& config) {
   if (ascii_lower(at) == "latest") at = "latest";
   RestoreSetting restore{at, in.text("RESTORE_FROM", ""), in.text("RESTORE_NODE", "")};
   if (at != "latest" && !parse_time(at))
-    in.wrong("RESTORE", at, "is no time; use latest, or RFC 3339 such as 2026-03-01T12:00:00Z");
+    in.wrong("RESTORE", at,
+             "is not a valid time; expected latest or an RFC 3339 timestamp such as 2026-03-01T12:00:00Z");
   if (restore.from.empty())
     in.wrong("RESTORE_FROM", "",
-             "names no backup, which PATRONUS_RESTORE needs; use <target>/<cluster id>, for example "
+             "must be set when PATRONUS_RESTORE is set; expected <target>/<cluster id>, for example "
              "file:///var/backups/patronus/0123456789abcdef0123456789abcdef");
   const bool all_known =
       !config.peers_name && std::all_of(config.peers.begin(), config.peers.end(),
                                         [](const PeerAddress& peer) { return !peer.id.empty(); });
   if (restore.node.empty() && !all_known) {
     in.wrong("RESTORE_NODE", "",
-             "names no node, and PATRONUS_PEERS has no ids to choose from; say which node restores: the "
-             "others begin empty and join it");
+             "must be set because PATRONUS_PEERS does not list all node IDs; specify the node that performs "
+             "the restore (the others start empty and join it)");
   } else if (restore.node.empty()) {
     restore.node = config.node_id;
     for (const PeerAddress& peer : config.peers) restore.node = std::min(restore.node, peer.id);
   } else if (!is_node_id(restore.node)) {
-    in.wrong("RESTORE_NODE", restore.node, "is no node's id");
+    in.wrong("RESTORE_NODE", restore.node, "is not a valid node ID");
   }
   // While that node restores, the others must not create a cluster of their own.
   if (!restore.node.empty() && restore.node != config.node_id) config.founding_nodes = 0;
@@ -79,16 +83,15 @@ void read_database(Reading& in, Config& config) {
   const std::string usual = has_place ? config.data_dir + "/dashboard.db" : "/data/dashboard.db";
   std::string text = in.path("DB_PATH", config.is_replica ? "off" : usual);
   if (const std::optional<bool> is_on = parse_switch(text); is_on && text != "off" && holds_data(text)) {
-    in.warn(
-        "DB_PATH", text,
-        "is taken as a file's name, because this file exists; write ./" + text + " to keep it, or delete it");
+    in.warn("DB_PATH", text,
+            "is treated as a file name because a file with that name exists; use ./" + text +
+                " to keep the file, or delete it");
   } else if (is_on) {
     text = *is_on ? usual : "";
   }
   config.database_path = text;
   if (!text.empty() && text.back() == '/')
-    in.wrong("DB_PATH", text,
-             "is a directory; name a file in it, such as " + text + "dashboard.db, or use off");
+    in.wrong("DB_PATH", text, "is a directory; specify a file such as " + text + "dashboard.db, or use off");
 }
 
 // No valid value begins with a quote. Docker, for example, doesn't remove quotes from an env file. Without
@@ -100,7 +103,7 @@ bool has_quoted_values(Reading& in) {
     if (!text.starts_with('"') && !text.starts_with('\'')) continue;
     any = true;
     constexpr const char* kWhy =
-        "begins with a quote, which is a part of the value here; leave the quotes out";
+        "starts with a quote, which would become part of the value; remove the quotes";
     if (setting.name == "CLUSTER_SECRET") {
       in.wrong_secret(setting.name, kWhy);
     } else {
@@ -121,7 +124,8 @@ void read_rows(Reading& in, Config& config) {
       if (const std::string why = member.read(text); !why.empty()) in.wrong(row.name, text, why);
     }
   }
-  if (config.data_dir.empty()) in.wrong("DATA_DIR", "", "names no directory; use for example /data/raft");
+  if (config.data_dir.empty())
+    in.wrong("DATA_DIR", "", "must not be empty; specify a directory such as /data/raft");
   for (const Setting& row : config.live.values.table()) {
     // Templates often leave a variable empty.
     if (in.given(row.name) && (!row.member.value.empty() || row.member.may_be_empty))

@@ -114,14 +114,14 @@ struct Config {
     // "." and ".." would change paths of the API and of backups.
     const auto is_id = [](const std::string& id) { return is_node_id(id) && id != "." && id != ".."; };
     return {
-        {"NODE_ID", setting::identifier(node_id, is_id, "a node id", "dashboard1"),
-         "this node's name in the cluster; not its address", "host name"},
+        {"NODE_ID", setting::identifier(node_id, is_id, "a valid node ID", "dashboard1"),
+         "name of this node in the cluster (not its address)", "host name"},
         {"ROLE", setting::unless_empty(setting::either(is_replica, "voter", "replica")),
-         "voter or replica. A replica serves clients and forwards their writes, but never votes, and is "
-         "empty at each start"},
+         "voter or replica. A replica serves clients and forwards their writes, but never votes and always "
+         "starts empty"},
         {"ZONE",
-         setting::unless_empty(setting::identifier(zone, is_node_id, "the name of a zone", "eu-west-1a")),
-         "the region, data centre or rack that may fail as a whole, such as eu-west-1a"},
+         setting::unless_empty(setting::identifier(zone, is_node_id, "a valid zone name", "eu-west-1a")),
+         "failure domain of this node (region, data centre or rack), such as eu-west-1a"},
     };
   }
 
@@ -134,83 +134,80 @@ struct Config {
     };
     return {
         {"NODE_ADDR", setting::shown(listen_https ? listen_https->text() : ""),
-         "the address on which HTTPS is served; needs PATRONUS_TLS_CERT", "0.0.0.0:8443"},
+         "listen address for HTTPS; requires PATRONUS_TLS_CERT", "0.0.0.0:8443"},
         {"TLS_CERT", setting::shown(https_tls ? https_tls->certificate.path : ""),
-         "file of the certificate for HTTPS, which patronusctl tls issue makes"},
+         "path to the HTTPS certificate, as created by patronusctl tls issue"},
         {"TLS_KEY", setting::shown(https_tls ? https_tls->key.path : ""),
-         "file of that certificate's private key"},
+         "path to the private key for the HTTPS certificate"},
         {"LISTEN_PLAIN", port(listen_plain),
-         "an additional address for plain HTTP; it must be a loopback address such as 127.0.0.1:8081"},
+         "additional listen address for plain HTTP; must be a loopback address, such as 127.0.0.1:8081"},
         {"REDIS_ADDR", port(listen_redis),
-         "the address for Redis clients, such as 0.0.0.0:6379. It uses TLS with the HTTPS certificate, "
+         "listen address for Redis clients, such as 0.0.0.0:6379. Uses TLS with the HTTPS certificate, "
          "except on a loopback address"},
         {"REDIS_OWN_PORT", setting::unless_empty(setting::number(redis_own_port, 0, UINT16_MAX)),
-         "with PATRONUS_REDIS_LISTENER, this node listens on this port instead, so that a load balancer on "
-         "the same machine can use the cluster's Redis port; 0: the node uses the cluster's Redis port"},
+         "port that this node listens on with PATRONUS_REDIS_LISTENER, leaving the cluster's Redis port free "
+         "for a load balancer on the same host; 0 uses the cluster's Redis port"},
         {"REDIS_READS", setting::either(redis_reads_stale, "linearizable", "stale"),
-         "linearizable: a Redis read sees every earlier write; stale: a read may miss the latest writes, but "
-         "needs no other node"},
+         "consistency of Redis reads: linearizable reads see all earlier writes; stale reads are served "
+         "locally and may miss recent writes"},
         {"SENTINEL_ADDR", port(listen_sentinel),
-         "the address of a port that acts as a Redis Sentinel, such as 0.0.0.0:26379. It uses TLS with the "
-         "HTTPS certificate, except on a loopback address"},
+         "listen address for Redis Sentinel clients, such as 0.0.0.0:26379. Uses TLS with the HTTPS "
+         "certificate, except on a loopback address"},
         {"ETCD_ADDR", port(listen_etcd),
-         "the address for etcd's gRPC clients, such as 0.0.0.0:2379. It uses TLS with the HTTPS certificate; "
-         "a loopback address also accepts clients without TLS"},
+         "listen address for etcd gRPC clients, such as 0.0.0.0:2379. Uses TLS with the HTTPS certificate; a "
+         "loopback address also accepts clients without TLS"},
         {"HTTP_CONNECTIONS", count(http_connections),
-         "how many connections of HTTP clients this node accepts"},
+         "maximum number of HTTP client connections on this node"},
         {"REDIS_CONNECTIONS", count(redis_connections),
-         "how many connections of Redis clients this node accepts"},
+         "maximum number of Redis client connections on this node"},
         {"ETCD_CONNECTIONS", count(etcd_connections),
-         "how many connections of etcd's gRPC clients this node accepts"},
+         "maximum number of etcd gRPC client connections on this node"},
         {"HTTP_STREAMS", count(http_streams),
-         "how many event streams and WebSockets this node serves; one user or token can have half"},
+         "maximum number of event streams and WebSockets on this node; a single user or token can use up to "
+         "half"},
         {"ETCD_STREAMS", count(etcd_streams),
-         "how many gRPC streams of watches this node serves; one user or token can have half"},
+         "maximum number of gRPC watch streams on this node; a single user or token can use up to half"},
         {"ADVERTISE_ADDR", setting::shown(advertised_api),
-         "the host:port at which clients reach this node; a wildcard such as 0.0.0.0 is replaced by the "
-         "host's name",
-         "the address of HTTPS or plain HTTP"},
+         "host:port to advertise to clients; a wildcard such as 0.0.0.0 is replaced with the host name",
+         "the HTTPS or plain HTTP address"},
     };
   }
 
   SettingTable peer_rows() {
     return {
         {"PEER_ADDR", setting::shown(peer_address.text()),
-         "the address on which this node listens for the other nodes; without TLS, the default is "
-         "127.0.0.1:7443",
-         "0.0.0.0:7443"},
+         "listen address for peer traffic; defaults to 127.0.0.1:7443 without TLS", "0.0.0.0:7443"},
         {"PEER_CA", setting::shown(peer_tls ? peer_tls->authority.path : ""),
-         "the CA file that verifies the other nodes' certificates; turns on TLS between the nodes"},
+         "path to the CA certificate used to verify peers; enables TLS between nodes"},
         {"PEER_CERT", setting::shown(peer_tls ? peer_tls->certificate.path : ""),
-         "file of the certificate that this node presents to the other nodes", "PATRONUS_TLS_CERT"},
+         "path to the certificate that this node presents to its peers", "PATRONUS_TLS_CERT"},
         {"PEER_KEY", setting::shown(peer_tls ? peer_tls->key.path : ""),
-         "file of that certificate's private key", "PATRONUS_TLS_KEY"},
+         "path to the private key for the peer certificate", "PATRONUS_TLS_KEY"},
         {"TLS_CRL", setting::shown(revocations ? revocations->path : ""),
-         "that CA's list of revoked certificates. A node with a revoked certificate is refused. Clients can "
-         "get the list at /pki/ca.crl"},
+         "path to the peer CA's certificate revocation list. Nodes with a revoked certificate are rejected. "
+         "Clients can download the list from /pki/ca.crl"},
         {"NODE_CA", setting::shown(node_authority ? node_authority->path : ""),
-         "file of the authority that signs certificates for nodes that join with a token: node-ca.pem. Only "
-         "one node needs it, since the cluster stores it"},
+         "path to the CA (node-ca.pem) that signs certificates for nodes joining with a token. Required on "
+         "only one node, because the cluster stores it"},
         {"PEERS", setting::shown(other_nodes()),
-         "the nodes of the cluster: id=host:port,... or host:port,..., or dns:name:port, where the name "
-         "resolves to the addresses of the nodes",
+         "cluster nodes, as id=host:port,... or host:port,..., or as dns:name:port with a name that resolves "
+         "to the node addresses",
          "none"},
         {"FOUNDING_NODES", setting::shown(std::to_string(founding_nodes)),
-         "how many nodes must be present and empty to found a cluster; needed if PATRONUS_PEERS is a dns: "
-         "name; 0: this node only joins an existing cluster",
-         "all peers and itself"},
+         "number of empty nodes required to bootstrap a cluster; must be set if PATRONUS_PEERS is a dns: "
+         "name. With 0, this node only joins an existing cluster",
+         "all peers plus this node"},
         {"LEADER_PRIORITY", setting::priority(leader_priority, limits::kLeaderPriorityMax),
-         "0 to 100. After a while, leadership moves to a healthy node with a higher priority; equal "
-         "priorities mean no preference"},
+         "leader priority, from 0 to 100. Leadership eventually moves to a healthy node with a higher "
+         "priority; equal priorities mean no preference"},
         {"AUTO_JOIN", setting::on_or_off(auto_join),
-         "whether an empty node that connects to this node is added to the cluster automatically"},
+         "whether to automatically add empty nodes to the cluster when they connect to this node"},
         {"PROTOCOL_MAX", setting::shown(std::to_string(protocol_max)),
-         "the cluster's version doesn't rise above this, so an upgrade can be undone; like patronusctl "
-         "upgrade hold",
-         "the newest"},
+         "maximum cluster version, which keeps an upgrade reversible; similar to patronusctl upgrade hold",
+         "the latest"},
         {"CLUSTER_SECRET", setting::shown(secret_sizes()),
-         "the secret that all nodes share: 32 random bytes in hex or base64url. Prefer a file, named in "
-         "PATRONUS_CLUSTER_SECRET_FILE. While the secret is being replaced, give both secrets",
+         "secret shared by all nodes: 32 random bytes in hex or base64url. Prefer passing a file in "
+         "PATRONUS_CLUSTER_SECRET_FILE. During rotation, specify both secrets",
          ""},
     };
   }
@@ -219,56 +216,57 @@ struct Config {
     const RestoreSetting wanted = restore.value_or(RestoreSetting{});
     const std::optional<int64_t> restore_ms = parse_time(wanted.at);
     return {
-        {"DATA_DIR", setting::path(data_dir), "the directory for the node's data: its log and checkpoints"},
+        {"DATA_DIR", setting::path(data_dir), "data directory for the node's log and checkpoints"},
         {"DB_PATH", setting::shown(database_path.empty() ? "off" : database_path),
-         "the SQLite database that the dashboard's tables are copied to, for Litestream and other readers; "
-         "off: none",
+         "path to the SQLite database that mirrors the dashboard tables for Litestream and other readers; "
+         "off disables it",
          "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set"},
         {"DB_CHECK_INTERVAL", setting::duration(database_check_interval, "1s", "86400s"),
-         "how often that whole database is checked for damage; its header and size are checked every second"},
+         "interval between full integrity checks of the SQLite database; its header and size are checked "
+         "every second"},
         {"BACKUP_TARGETS", setting::text(backup_targets),
-         "where this node archives the cluster, besides the targets of patronusctl backup set: URLs such as "
-         "s3://bucket/prefix, separated by commas or blanks"},
+         "backup targets for this node in addition to those from patronusctl backup set: URLs such as "
+         "s3://bucket/prefix, separated by commas or spaces"},
         {"RESTORE", setting::shown(restore_ms ? rfc3339(*restore_ms) : wanted.at),
-         "restores a lost cluster from its backup if the data directory is empty: latest, or a time (RFC "
-         "3339)"},
+         "restore a lost cluster from backup if the data directory is empty: latest, or an RFC 3339 "
+         "timestamp"},
         {"RESTORE_FROM", setting::shown(wanted.from),
-         "the backup for PATRONUS_RESTORE: <target>/<cluster id>"},
+         "backup location for PATRONUS_RESTORE: <target>/<cluster id>"},
         {"RESTORE_NODE", setting::shown(wanted.node),
-         "the node that restores the backup; the other nodes start empty and join it",
-         "the lowest id of PATRONUS_PEERS and this node"},
+         "node that performs the restore; the other nodes start empty and join it",
+         "the lowest ID among PATRONUS_PEERS and this node"},
         {"CHECKPOINT_INTERVAL",
          setting::duration(checkpoint_interval, format_duration(limits::kCheckpointIntervalMin), "600s"),
-         "the longest time between a change and the next checkpoint of the state"},
+         "maximum time between a change and the next state checkpoint"},
         {"LOG_RETENTION",
          setting::size(log_retained_bytes, limits::kLogRetainedBytesMin, limits::kLogRetainedBytesMax),
-         "how much of the log is kept for nodes that are down; a node that has missed more gets the whole "
-         "state"},
+         "amount of log to retain for offline nodes; a node that falls further behind receives a full copy "
+         "of the state"},
         {"MEMORY_LIMIT",
          setting::size_or_none(memory_limit, limits::kMemoryLimitMin, limits::kMemoryLimitMax),
-         "how much memory the node may use, with its processes for scripts; it keeps less in caches and "
-         "slows "
-         "busy applications down to stay within it",
-         "the limit of its control group, or the machine's memory"},
+         "memory limit for the node, including its script processes; the node shrinks its caches and "
+         "throttles busy applications to stay within the limit",
+         "the cgroup limit or total system memory"},
     };
   }
 
   SettingTable request_rows() {
     return {
         {"REQUEST_TIMEOUT", setting::duration(request_timeout, "10ms", "5m"),
-         "a request that isn't finished after this time gets the response 503 or 504"},
+         "request timeout; requests that take longer fail with status 503 or 504"},
         {"DRAIN_GRACE", setting::duration(drain_grace, "0", "5m"),
-         "how long a node keeps serving after it is told to stop, so that load balancers notice that it is "
-         "leaving"},
+         "time to keep serving after a shutdown request, so that load balancers can detect that the node is "
+         "stopping"},
     };
   }
 
   SettingTable dashboard_rows() {
     return {
         {"CTL_COMMAND", setting::text(ctl_command, "patronusctl"),
-         "how operators run patronusctl in this installation; the dashboard begins its commands with it"},
+         "command used to run patronusctl in this installation; the dashboard uses it in the commands it "
+         "displays"},
         {"WEB_DIR", setting::path(web_directory),
-         "serves the dashboard's files from this directory instead, to change them without a build"},
+         "serve the dashboard files from this directory, so that they can be edited without rebuilding"},
     };
   }
 };

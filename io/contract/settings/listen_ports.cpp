@@ -8,7 +8,7 @@ namespace patronus {
 namespace {
 
 constexpr const char* kHowToGetCertificates =
-    "the files that patronusctl tls init and patronusctl tls issue make";
+    "the files created by patronusctl tls init and patronusctl tls issue";
 
 bool is_given(const Reading& in, std::string_view name) { return !in.text(name, "").empty(); }
 
@@ -17,8 +17,8 @@ bool is_given(const Reading& in, std::string_view name) { return !in.text(name, 
 bool is_path(Reading& in, std::string_view name) {
   const std::string text = in.text(name, "");
   if (text.find("-----BEGIN") == std::string::npos && text.find('\n') == std::string::npos) return true;
-  in.wrong_secret(name, "holds what belongs into a file; set PATRONUS_" + std::string(name) +
-                            " itself, without _FILE, to the path of the file");
+  in.wrong_secret(name, "contains file contents instead of a path; set PATRONUS_" + std::string(name) +
+                            " (without _FILE) to the path of the file");
   return false;
 }
 
@@ -33,7 +33,7 @@ bool has_pair(Reading& in, std::string_view certificate, std::string_view key, s
   const bool lacks_key = is_given(in, certificate);
   in.wrong(lacks_key ? key : certificate, "",
            "is not set, but PATRONUS_" + std::string(lacks_key ? certificate : key) + " is; " +
-               std::string(what) + " needs both, use " + kHowToGetCertificates);
+               std::string(what) + " requires both, so use " + kHowToGetCertificates);
   return false;
 }
 
@@ -42,9 +42,11 @@ std::optional<Address> read_address(Reading& in, std::string_view name, std::str
   const std::string text = in.text(name, otherwise);
   std::optional<Address> address = parse_address(text, otherwise.substr(0, otherwise.find(':')));
   if (address && address->is_loopback() && !parse_address(text))
-    in.warn(name, text, "is taken as " + address->text() + ", because without TLS only loopback is served");
+    in.warn(
+        name, text,
+        "is interpreted as " + address->text() + " because only loopback addresses are allowed without TLS");
   if (!address) {
-    in.wrong(name, text, "is not an address; use host:port, for example " + std::string(otherwise));
+    in.wrong(name, text, "is not a valid address; expected host:port, for example " + std::string(otherwise));
   }
   return address;
 }
@@ -53,10 +55,10 @@ void read_https(Reading& in, Config& config) {
   const bool wanted = is_given(in, "TLS_CERT") || is_given(in, "TLS_KEY");
   if (!wanted) {
     if (const std::optional<std::string> address = in.given("NODE_ADDR")) {
-      in.wrong("NODE_ADDR", *address,
-               std::string("is for HTTPS, which needs a certificate; set PATRONUS_TLS_CERT and "
-                           "PATRONUS_TLS_KEY to ") +
-                   kHowToGetCertificates);
+      in.wrong(
+          "NODE_ADDR", *address,
+          std::string("requires a certificate for HTTPS; set PATRONUS_TLS_CERT and PATRONUS_TLS_KEY to ") +
+              kHowToGetCertificates);
     }
     return;
   }
@@ -72,17 +74,18 @@ void read_plain(Reading& in, Config& config) {
   if (in.is_off("LISTEN_PLAIN")) {
     if (has_https || in.given("NODE_ADDR")) return;
     in.wrong("LISTEN_PLAIN", text,
-             std::string("is not set, nor is PATRONUS_TLS_CERT for HTTPS; set PATRONUS_TLS_CERT and "
+             std::string("is not set, and neither is PATRONUS_TLS_CERT for HTTPS; set PATRONUS_TLS_CERT and "
                          "PATRONUS_TLS_KEY to ") +
-                 kHowToGetCertificates + ", or serve plain HTTP on loopback, for example 127.0.0.1:8081");
+                 kHowToGetCertificates +
+                 ", or serve plain HTTP on a loopback address such as 127.0.0.1:8081");
     return;
   }
   const std::optional<Address> address = read_address(in, "LISTEN_PLAIN", "127.0.0.1:8081");
   if (!address) return;
   if (!address->is_loopback()) {
     in.wrong("LISTEN_PLAIN", text,
-             "is not a loopback address; plain HTTP is served there only, use for example 127.0.0.1:" +
-                 std::to_string(address->port) + ", and PATRONUS_NODE_ADDR for HTTPS");
+             "is not a loopback address; plain HTTP requires an address such as 127.0.0.1:" +
+                 std::to_string(address->port) + " (use PATRONUS_NODE_ADDR for HTTPS)");
     return;
   }
   config.listen_plain = address;
@@ -96,10 +99,12 @@ std::optional<Address> read_client_port(Reading& in, std::string_view name, cons
   std::optional<Address> address =
       read_address(in, name, (has_certificate ? "0.0.0.0:" : "127.0.0.1:") + usual_port);
   if (!address || address->is_loopback() || has_certificate) return address;
-  in.wrong(name, text,
-           std::string("is not a loopback address, so clients need TLS; set PATRONUS_TLS_CERT and "
-                       "PATRONUS_TLS_KEY to ") +
-               kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
+  in.wrong(
+      name, text,
+      std::string(
+          "is not a loopback address, so TLS is required; set PATRONUS_TLS_CERT and PATRONUS_TLS_KEY to ") +
+          kHowToGetCertificates +
+          ", or use a loopback address such as 127.0.0.1:" + std::to_string(address->port));
   return std::nullopt;
 }
 
@@ -111,7 +116,7 @@ bool read_peer_tls(Reading& in, Config& config) {
     in.wrong("PEER_CA", "",
              "is not set, but " +
                  std::string(is_given(in, "PEER_CERT") ? "PATRONUS_PEER_CERT" : "PATRONUS_PEER_KEY") +
-                 " is; peers are checked against it, use the ca.crt that patronusctl tls init makes");
+                 " is; a CA is required to verify peers, so use the ca.crt created by patronusctl tls init");
     return true;
   }
   if (!is_path(in, "PEER_CA")) return true;
@@ -119,14 +124,13 @@ bool read_peer_tls(Reading& in, Config& config) {
   const std::string_view key = has_own ? "PEER_KEY" : "TLS_KEY";
   if (!has_own && !is_given(in, certificate) && !is_given(in, key)) {
     in.wrong("PEER_CERT", "",
-             std::string("is not set, nor is PATRONUS_TLS_CERT, but PATRONUS_PEER_CA is; a node shows its "
-                         "peers a certificate too, use ") +
+             std::string("is not set, and neither is PATRONUS_TLS_CERT; PATRONUS_PEER_CA requires a "
+                         "certificate to present to peers, so use ") +
                  kHowToGetCertificates);
     return true;
   }
   // A missing file for HTTPS was reported by read_https().
-  const bool complete =
-      has_own ? has_pair(in, certificate, key, "a node's own certificate") : config.https_tls.has_value();
+  const bool complete = has_own ? has_pair(in, certificate, key, "peer TLS") : config.https_tls.has_value();
   if (complete)
     config.peer_tls = TlsPaths{path_of(in, certificate), path_of(in, key), path_of(in, "PEER_CA")};
   return true;
@@ -136,7 +140,7 @@ bool read_peer_tls(Reading& in, Config& config) {
 std::optional<PathSetting> read_signed(Reading& in, std::string_view name, const std::string& if_alone) {
   if (!is_given(in, name) || !is_path(in, name)) return std::nullopt;
   if (is_given(in, "PEER_CA")) return path_of(in, name);
-  in.wrong(name, in.text(name, ""), if_alone + "; set PATRONUS_PEER_CA to the ca.crt beside it");
+  in.wrong(name, in.text(name, ""), if_alone + "; set PATRONUS_PEER_CA to the ca.crt in the same directory");
   return std::nullopt;
 }
 
@@ -147,9 +151,10 @@ void read_peer_listen_port(Reading& in, Config& config) {
   if (!address) return;
   if (!encrypted && !address->is_loopback()) {
     in.wrong("PEER_ADDR", in.text("PEER_ADDR", ""),
-             std::string("is not a loopback address, and without TLS nodes talk there only; set "
-                         "PATRONUS_PEER_CA, PATRONUS_TLS_CERT and PATRONUS_TLS_KEY to ") +
-                 kHowToGetCertificates + ", or use for example 127.0.0.1:" + std::to_string(address->port));
+             std::string("is not a loopback address, so TLS is required between nodes; set PATRONUS_PEER_CA, "
+                         "PATRONUS_TLS_CERT and PATRONUS_TLS_KEY to ") +
+                 kHowToGetCertificates +
+                 ", or use a loopback address such as 127.0.0.1:" + std::to_string(address->port));
   }
   config.peer_address = *address;
 }
@@ -166,7 +171,8 @@ void read_advertised(Reading& in, Config& config) {
     const std::optional<Address> address = parse_address(*text);
     if (!address || is_wildcard(address->host)) {
       in.wrong("ADVERTISE_ADDR", *text,
-               "is not an address that clients could use; use host:port, for example dashboard1:8443");
+               "is not a valid address for clients to connect to; expected host:port, for example "
+               "dashboard1:8443");
       return;
     }
     if (const auto misread = misread_address(*text)) in.warn("ADVERTISE_ADDR", *text, *misread);
@@ -178,7 +184,8 @@ void read_advertised(Reading& in, Config& config) {
   const std::optional<Address> address = reachable(in, *served);
   if (!address) {
     in.wrong("ADVERTISE_ADDR", "",
-             "is not set, and this host has no name to use instead; use for example dashboard1:" +
+             "is not set, and there is no usable host name to fall back on; specify an address such as "
+             "dashboard1:" +
                  std::to_string(served->port));
     return;
   }
@@ -196,8 +203,8 @@ void read_listen_ports(Reading& in, Config& config) {
   config.has_own_redis_address = is_given(in, "REDIS_ADDR");
   config.has_own_etcd_address = is_given(in, "ETCD_ADDR");
   read_peer_listen_port(in, config);
-  config.revocations = read_signed(in, "TLS_CRL", "can't be checked without the authority that signed it");
-  config.node_authority = read_signed(in, "NODE_CA", "is of no use without the root that signed it");
+  config.revocations = read_signed(in, "TLS_CRL", "can't be verified without the CA that signed it");
+  config.node_authority = read_signed(in, "NODE_CA", "can't be used without the root CA that signed it");
   read_advertised(in, config);
 }
 

@@ -77,7 +77,7 @@ SettingMember LiveSettings::heartbeat() {
   const Duration most = election_timeout / 5;
   SettingMember member =
       setting::duration(heartbeat_interval, setting::bound("1ms"),
-                        {most, "a fifth of PATRONUS_ELECTION_TIMEOUT, " + format_duration(most)});
+                        {most, "one fifth of PATRONUS_ELECTION_TIMEOUT (" + format_duration(most) + ")"});
   const Duration usual = std::min(LiveSettings().heartbeat_interval, most);
   if (usual != heartbeat_interval) member.if_unset = format_duration(usual);
   return member;
@@ -99,7 +99,9 @@ SettingMember LiveSettings::level() {
     constexpr std::array<std::string_view, 4> kLevels{"debug", "info", "warn", "error"};
     log_level = ascii_lower(text);
     if (log_level == "warning") log_level = "warn";
-    return std::ranges::count(kLevels, log_level) > 0 ? "" : "is not a level; use debug, info, warn or error";
+    return std::ranges::count(kLevels, log_level) > 0
+               ? ""
+               : "is not a valid log level; expected debug, info, warn or error";
   };
   return {.value = log_level, .read = read};
 }

@@ -59,14 +59,14 @@ struct LiveSettings {
   SettingTable failover_rows() {
     SettingTable rows{
         {"FAILOVER", setting::either(has_fast_failover, "standard", "fast"),
-         "how quickly a silent machine is replaced: standard takes five seconds, and fast about one"}};
+         "failover speed when a host stops responding: standard takes five seconds, fast about one second"}};
     rows.front().since = protocol::kFastFailover;
     return rows;
   }
 
   SettingTable probe_rows() {
     SettingTable rows{{"PROBE_RATE", setting::number(probe_rate, 100, 20'000),
-                       "probes that a node sends in a second at most; with more endpoints and paths, each is "
+                       "maximum number of probes per second per node; with more uplinks and paths, each is "
                        "probed less often"}};
     rows.front().since = protocol::kSiteRouting;
     return rows;
@@ -78,12 +78,12 @@ struct LiveSettings {
          "if on, the node serves Redis clients on port 6379 of its HTTPS address, unless PATRONUS_REDIS_ADDR "
          "is set"},
         {"ETCD_LISTENER", listener(etcd_port, kUsualEtcdPort),
-         "if on, the node serves etcd's gRPC API on port 2379 of its HTTPS address, unless "
+         "if on, the node serves the etcd gRPC API on port 2379 of its HTTPS address, unless "
          "PATRONUS_ETCD_ADDR is set"},
         {"REDIS_URL", url_of_redis(),
-         "where applications are told to find the Redis port, such as rediss://dashboard.example.org:6379"},
+         "Redis URL to advertise to applications, such as rediss://dashboard.example.org:6379"},
         {"ETCD_URL", url_of_etcd(),
-         "where applications are told to find the etcd port, such as https://dashboard.example.org:2379"},
+         "etcd URL to advertise to applications, such as https://dashboard.example.org:2379"},
     };
     for (Setting& row : rows) row.since = protocol::kApplications;
     return rows;
@@ -94,9 +94,9 @@ struct LiveSettings {
         {"ELECTION_TIMEOUT",
          setting::duration(election_timeout, format_duration(limits::kElectionTimeoutMin),
                            format_duration(limits::kElectionTimeoutMax)),
-         "how long the leader may be silent before the other nodes replace it, such as 5s or 500ms"},
+         "time without contact from the leader before the other nodes elect a new one, such as 5s or 500ms"},
         {"HEARTBEAT_INTERVAL", setting::depending_on("ELECTION_TIMEOUT", heartbeat()),
-         "how often the leader sends a heartbeat; at most a fifth of the election timeout"},
+         "interval between leader heartbeats; at most one fifth of the election timeout"},
     };
   }
 
@@ -105,24 +105,23 @@ struct LiveSettings {
     const setting::Bound life{session_life, "PATRONUS_SESSION_LIFE"};
     return {
         {"PROBE_INTERVAL", setting::duration_or_none(probe_interval, "50ms", "60s"),
-         "how often each endpoint and path of the sites is probed, such as 1s or 500ms; with 0, the node "
-         "neither probes them nor judges their health"},
+         "interval between probes of each site uplink and path, such as 1s or 500ms; 0 disables probing and "
+         "health evaluation on the node"},
         {"SESSION_IDLE",
          setting::depending_on("SESSION_LIFE", setting::duration(session_idle, shortest, life)),
-         "how long a login may be unused before it ends"},
+         "session idle timeout"},
         {"SESSION_LIFE", setting::duration(session_life, shortest, setting::bound("8784h")),
-         "how long a login lasts at most, even if it is used"},
+         "maximum session lifetime, regardless of activity"},
         {"TRUSTED_PROXIES", proxies(),
-         "the load balancers whose X-Forwarded-For header is trusted, as addresses or CIDR blocks with "
-         "commas between them"},
+         "load balancers whose X-Forwarded-For header is trusted, as a comma-separated list of addresses or "
+         "CIDR blocks"},
         {"PUBLIC_URL", url(),
-         "where browsers find the dashboard, such as https://dashboard.example.org; needed with "
+         "public URL of the dashboard, such as https://dashboard.example.org; required with "
          "PATRONUS_APP_HOSTS"},
         {"APP_HOSTS", setting::depending_on("PUBLIC_URL", hosts()),
-         "hosts of other applications whose users log in here, with commas: app.example.org, "
-         "wiki.example.org:8443"},
-        {"LOG_LEVEL", level(),
-         "the lowest level of the messages that are logged: debug, info, warn or error"},
+         "comma-separated hosts of other applications that use this cluster for login, such as "
+         "app.example.org, wiki.example.org:8443"},
+        {"LOG_LEVEL", level(), "minimum log level: debug, info, warn or error"},
     };
   }
 

@@ -44,10 +44,10 @@ NameMatch match_own_name(const Reading& in, const Config& config, const Address&
 // configured. If it could be 1, each node would bootstrap its own cluster before it has met the others.
 void read_founding_nodes_of_name(Reading& in, Config& config, const std::string& peers) {
   const std::string remedy =
-      "use how many nodes begin the cluster, 2 to " + std::to_string(limits::kMembersMax);
+      "specify the initial number of nodes, from 2 to " + std::to_string(limits::kMembersMax);
   const std::optional<std::string> text = in.given("FOUNDING_NODES");
   if (!text) {
-    in.wrong("FOUNDING_NODES", "", "is not set, but PATRONUS_PEERS='" + peers + "' needs it; " + remedy);
+    in.wrong("FOUNDING_NODES", "", "is not set, but PATRONUS_PEERS='" + peers + "' requires it; " + remedy);
     return;
   }
   size_t nodes = 0;
@@ -55,8 +55,8 @@ void read_founding_nodes_of_name(Reading& in, Config& config, const std::string&
   if (text->empty() || error != std::errc() || end != text->data() + text->size() || nodes < 2 ||
       nodes > limits::kMembersMax) {
     in.wrong("FOUNDING_NODES", *text,
-             "can't be with PATRONUS_PEERS='" + peers + "'; " + remedy +
-                 " (a node that is to stay alone needs no PATRONUS_PEERS)");
+             "is not valid with PATRONUS_PEERS='" + peers + "'; " + remedy +
+                 " (a standalone node does not need PATRONUS_PEERS)");
     return;
   }
   config.founding_nodes = nodes;
@@ -91,12 +91,12 @@ void read_peers_name(Reading& in, Config& config, const std::string& text) {
       items.size() > 1 ? std::nullopt : parse_address(items.front().substr(kByName.size()));
   if (items.size() > 1) {
     in.wrong("PEERS", text,
-             "has a name beside other peers; use either one dns:name:port, which leads to all nodes, or a "
-             "list of id=host:port");
+             "combines a dns: name with other peers; use either a single dns:name:port that resolves to all "
+             "nodes, or a list of id=host:port");
   } else if (!name || parse_ip(name->host)) {
     in.wrong("PEERS", text,
-             "names no nodes; use dns:name:port with a name whose addresses are the nodes', for example "
-             "dns:patronus.example.org:7443");
+             "is not a valid dns: entry; expected dns:name:port with a name that resolves to the node "
+             "addresses, for example dns:patronus.example.org:7443");
   } else {
     config.peers_name = name;
     advertise_own_address(in, config);
@@ -119,12 +119,12 @@ std::optional<std::vector<Listed>> parse_list(Reading& in, const std::string& te
                      equals == std::string::npos ? item : item.substr(equals + 1)};
     const std::optional<Address> address = parse_address(peer.address);
     if (const auto misread = misread_address(peer.address))
-      in.warn("PEERS", text, "has '" + item + "', which " + *misread);
+      in.warn("PEERS", text, "contains '" + item + "', which " + *misread);
     if (!address || (equals != std::string::npos && !is_node_id(peer.id))) {
       in.wrong("PEERS", text,
-               "has '" + item +
-                   "', which is not a peer; use id=host:port or host:port, separated by commas, or one "
-                   "dns:name:port");
+               "contains '" + item +
+                   "', which is not a valid peer; expected a comma-separated list of id=host:port or "
+                   "host:port, or a single dns:name:port");
       return std::nullopt;
     }
     if (!seen.insert(peer.id.empty() ? ascii_lower(peer.address) : peer.id).second) {
@@ -172,8 +172,8 @@ void read_founding_nodes_of_list(Reading& in, Config& config, size_t listed) {
     return;
   }
   in.wrong("FOUNDING_NODES", *text,
-           "is not the number of PATRONUS_PEERS and this node; leave it out or use " +
-               std::to_string(config.founding_nodes) + ", or 0 for a node that only joins");
+           "does not match the number of nodes in PATRONUS_PEERS plus this node; omit it, set it to " +
+               std::to_string(config.founding_nodes) + ", or use 0 to only join an existing cluster");
 }
 
 }  // namespace
@@ -209,8 +209,7 @@ void read_peers(Reading& in, Config& config) {
   config.founding_nodes = config.peers.size() + 1;
   const size_t least = config.may_be_listed ? config.peers.size() : config.founding_nodes;
   if (least > limits::kMembersMax) {
-    in.wrong("PEERS", text,
-             "lists too many nodes; a cluster has at most " + std::to_string(limits::kMembersMax));
+    in.wrong("PEERS", text, "lists too many nodes; the maximum is " + std::to_string(limits::kMembersMax));
   }
   read_founding_nodes_of_list(in, config, listed->size());
 }

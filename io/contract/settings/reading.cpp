@@ -47,7 +47,7 @@ void Reading::wrong(std::string_view name, std::string_view value, std::string_v
 }
 
 void Reading::wrong_secret(std::string_view name, std::string_view why) {
-  loaded_.errors.push_back(variable(name) + " (not shown here) " + std::string(why));
+  loaded_.errors.push_back(variable(name) + " (value hidden) " + std::string(why));
 }
 
 void Reading::warn(std::string_view name, std::string_view value, std::string_view why) {

@@ -81,17 +81,18 @@ void read_cluster_secret(Reading& in, Config& config) {
   const std::optional<std::string> text = in.given("CLUSTER_SECRET");
   if (!text) {
     in.wrong_secret("CLUSTER_SECRET",
-                    "is not set; give all nodes the one that patronusctl tls init made, for example through "
-                    "PATRONUS_CLUSTER_SECRET_FILE");
+                    "is not set; provide the secret created by patronusctl tls init to every node, for "
+                    "example via PATRONUS_CLUSTER_SECRET_FILE");
     return;
   }
   config.cluster_secrets = parse_cluster_secrets(*text);
   if (config.cluster_secrets.empty()) {
-    in.wrong_secret("CLUSTER_SECRET",
-                    "is not a secret; use " + std::to_string(limits::kClusterSecretBytesMin) + " to " +
-                        std::to_string(limits::kClusterSecretBytesMax) +
-                        " random bytes in hex or base64url, as patronusctl tls init makes them; at most " +
-                        std::to_string(limits::kClusterSecretsMax) + " secrets, each on a line of its own");
+    in.wrong_secret(
+        "CLUSTER_SECRET",
+        "is not a valid secret; expected " + std::to_string(limits::kClusterSecretBytesMin) + " to " +
+            std::to_string(limits::kClusterSecretBytesMax) +
+            " random bytes in hex or base64url, as created by patronusctl tls init, and at most " +
+            std::to_string(limits::kClusterSecretsMax) + " secrets, one per line");
   }
 }
 

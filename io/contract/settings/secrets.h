@@ -14,7 +14,11 @@ struct NodeSecrets {
   std::string id = {};
   std::optional<std::vector<std::string>> secrets = {};
 
-  Object table() { return {{"id", id}, {"secrets", secrets, "In its settings. null: it has not reported."}}; }
+  Object table() {
+    return {{"id", id},
+            {"secrets", secrets,
+             "Fingerprints of the secrets configured on the node, or null if it has not reported."}};
+  }
 };
 
 struct ArchivedSecret {
@@ -27,7 +31,7 @@ struct ArchivedSecret {
     return {{"target", target},
             {"fingerprint", fingerprint},
             {"from", from},
-            {"until", until, kOrNull, "null: the archive has no base with a later secret yet."}};
+            {"until", until, kOrNull, "null if the archive has no base backup with a newer secret yet."}};
   }
 };
 
@@ -40,15 +44,15 @@ struct SecretStatus {
   std::vector<ArchivedSecret> archived = {};
 
   Object table() {
-    return {
-        "SecretStatus",
-        {{"active", active, "The fingerprint of the secret that everything new is made with."},
-         {"previous", previous, kOrNull, "It is accepted until it is retired."},
-         {"retired", retired},
-         {"sites_with_old_keys", sites_with_old_keys, "Their probe keys are derived from an earlier secret."},
-         {"nodes", nodes},
-         {"archived", archived, kLater,
-          "The spans of the archives that can be restored only with an earlier secret."}}};
+    return {"SecretStatus",
+            {{"active", active, "Fingerprint of the secret used for all new data."},
+             {"previous", previous, kOrNull, "The previous secret, which is accepted until it is retired."},
+             {"retired", retired},
+             {"sites_with_old_keys", sites_with_old_keys,
+              "Sites whose probe keys are derived from an earlier secret."},
+             {"nodes", nodes},
+             {"archived", archived, kLater,
+              "Archive time ranges that can only be restored with an earlier secret."}}};
   }
 };
 
@@ -56,7 +60,8 @@ struct SecretSwitch {
   std::string to = {};
 
   Object table() {
-    return {{"to", to, text(auth::kFingerprintChars), "The fingerprint of a secret that every node has."}};
+    return {{"to", to, text(auth::kFingerprintChars),
+             "Fingerprint of a secret that is configured on every node."}};
   }
 };
 

@@ -41,12 +41,12 @@ auto number_between(T min, T max) {
 }
 
 SettingMember bounded_duration(Duration& member, const Bound& min, const Bound& max, bool may_be_zero) {
-  const std::string range = min.text + " to " + max.text + (may_be_zero ? ", or 0 for none" : "");
+  const std::string range = min.text + " to " + max.text + (may_be_zero ? ", or 0 to disable" : "");
   const auto read = [=, &member](const std::string& given) -> std::string {
     const std::optional<Duration> value = parse_duration(given);
-    if (!value) return "is not a duration; use for example 5, 5s, 500ms, 1h30m or 7d";
+    if (!value) return "is not a valid duration; expected a value such as 5, 5s, 500ms, 1h30m or 7d";
     if ((*value < min.value || *value > max.value) && !(may_be_zero && *value == Duration{0}))
-      return "is out of range; use " + range;
+      return "is out of range; expected " + range;
     member = *value;
     return "";
   };
@@ -84,8 +84,8 @@ SettingMember size(size_t& member, size_t min, size_t max) {
   const std::string range = format_size(min) + " to " + format_size(max);
   const auto read = [=, &member](const std::string& given) -> std::string {
     const std::optional<uint64_t> bytes = parse_size(given);
-    if (!bytes) return "is not a size; use for example 64MiB";
-    if (*bytes < min || *bytes > max) return "is out of range; use " + range;
+    if (!bytes) return "is not a valid size; expected a value such as 64MiB";
+    if (*bytes < min || *bytes > max) return "is out of range; expected " + range;
     member = *bytes;
     return "";
   };
@@ -100,19 +100,19 @@ SettingMember size_or_none(size_t& member, size_t min, size_t max) {
 
 SettingMember number(size_t& member, size_t min, size_t max) {
   const std::string range = std::to_string(min) + " to " + std::to_string(max);
-  return {
-      std::to_string(member), range,
-      reader(member, number_between(min, max), "is not a number from " + range + "; write only its digits")};
+  return {std::to_string(member), range,
+          reader(member, number_between(min, max), "must be a number from " + range + " (digits only)")};
 }
 
 SettingMember priority(uint8_t& member, uint8_t max) {
   const std::string range = "0 to " + std::to_string(max);
   return {std::to_string(member), range,
-          reader(member, number_between<uint8_t>(0, max), "is not a priority; use " + range)};
+          reader(member, number_between<uint8_t>(0, max), "is not a valid priority; expected " + range)};
 }
 
 SettingMember on_or_off(bool& member) {
-  return {member ? "on" : "off", "on or off", reader(member, &parse_switch, "is neither; use on or off")};
+  return {member ? "on" : "off", "on or off",
+          reader(member, &parse_switch, "is invalid; expected on or off")};
 }
 
 SettingMember either(bool& member, const std::string& if_false, const std::string& if_true) {
@@ -121,7 +121,7 @@ SettingMember either(bool& member, const std::string& if_false, const std::strin
     const std::string word = ascii_lower(given);
     return word == if_false || word == if_true ? std::optional(word == if_true) : std::nullopt;
   };
-  return {member ? if_true : if_false, both, reader(member, parse, "is neither; use " + both)};
+  return {member ? if_true : if_false, both, reader(member, parse, "is invalid; expected " + both)};
 }
 
 SettingMember text(std::string& member, const std::string& if_empty) {
@@ -140,7 +140,7 @@ SettingMember identifier(std::string& member, bool (*is_valid)(const std::string
       "1 to " + std::to_string(limits::kNodeIdBytesMax) + " letters, digits, '.', '-' or '_'";
   const auto read = [=, &member](const std::string& given) {
     member = given;
-    return is_valid(given) ? "" : "is not " + what + "; use " + range + ", for example " + example;
+    return is_valid(given) ? "" : "is not " + what + "; expected " + range + ", for example " + example;
   };
   return {member, range, read};
 }

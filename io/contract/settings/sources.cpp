@@ -94,12 +94,12 @@ void read_environment(const char* const* environment, Sources& sources, std::vec
       std::optional<std::string> content = value_in(value);
       if (!content) {
         errors.push_back("PATRONUS_" + std::string(name) + "='" + value +
-                         "' can't be read; name a readable file of at most 64 KiB");
+                         "' can't be read; expected a readable file of at most 64 KiB");
         continue;
       }
       if (is_set(std::string(kPrefix) + std::string(*setting))) {
         errors.push_back("PATRONUS_" + std::string(name) + "='" + value + "' and PATRONUS_" +
-                         std::string(*setting) + " are both set; use one of them");
+                         std::string(*setting) + " are both set; use only one of them");
         continue;
       }
       sources.environment.emplace(*setting, std::move(*content));
@@ -113,9 +113,9 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
   const std::variant<std::string, int> read = read_text_file(parse_path(path).path, kFileBytesMax);
   const auto* content = std::get_if<std::string>(&read);
   if (content == nullptr) {
-    errors.push_back(
-        "--config '" + path +
-        "' can't be read; name a readable file of at most 64 KiB, such as patronusctl setup writes");
+    errors.push_back("--config '" + path +
+                     "' can't be read; expected a readable file of at most 64 KiB, such as the one created "
+                     "by patronusctl setup");
     return;
   }
   size_t number = 0;
@@ -135,28 +135,30 @@ void read_config_file(const std::string& path, Sources& sources, std::vector<std
     const std::optional<std::string_view> in_file = setting_in_file(given);
     if (equals != std::string_view::npos && !is_setting(given) && is_of_patronusctl(given)) continue;
     if (equals == std::string_view::npos || (!is_setting(given) && !in_file)) {
-      errors.push_back(where +
-                       "is not a setting of this version; use lines such as PATRONUS_NODE_ID=dashboard1");
+      errors.push_back(
+          where +
+          "is not a valid setting in this version; expected lines such as PATRONUS_NODE_ID=dashboard1");
       continue;
     }
     std::optional<std::string> value = unquote(trimmed(line.substr(equals + 1)));
     if (!value) {
       errors.push_back(
-          where + "has no clear value; use VALUE, \"VALUE\" or 'VALUE', and a line of its own for a comment");
+          where +
+          "has an ambiguous value; use VALUE, \"VALUE\" or 'VALUE', and put comments on a separate line");
       continue;
     }
     if (in_file) {
       const std::string path_of_value = *value;
       value = value_in(path_of_value);
       if (!value) {
-        errors.push_back(where + "names '" + path_of_value +
-                         "', which can't be read; name a readable file of at most 64 KiB");
+        errors.push_back(where + "refers to '" + path_of_value +
+                         "', which can't be read; expected a readable file of at most 64 KiB");
         continue;
       }
     }
     sources.file_lines.emplace(in_file.value_or(given), place);
     if (!sources.file.emplace(in_file.value_or(given), std::move(*value)).second) {
-      errors.push_back(where + "is there twice; give each setting once");
+      errors.push_back(where + "is a duplicate; specify each setting only once");
     }
   }
 }
