@@ -32,7 +32,7 @@ std::string error_for_nodes(const std::string& text) {
 void AcmeOrder::advance(const Enrolment& self, const Nodes& nodes, bool is_due) {
   if (!task_ && !is_due) return;
   if (!task_ && find_program("lego").empty())
-    throw Stop{kError, "it can't obtain a certificate by ACME; run apt-get install lego"};
+    throw Stop{kError, "lego is required to obtain ACME certificates; run apt-get install lego"};
   if (!result_ && Clock::now() >= next_lock_at_ && !lock(self, nodes)) return forget();
   if (!task_) return;
   try {
@@ -44,7 +44,7 @@ void AcmeOrder::advance(const Enrolment& self, const Nodes& nodes, bool is_due) 
   } catch (const Stop& stop) {
     lego_.reset();
     result_ = contract::AcmeResult{.order = task_->order, .error = error_for_nodes(stop.message)};
-    print_warning("ACME has failed: " + result_->error);
+    print_warning("ACME order failed: " + result_->error);
   }
   if (result_) hand_in(self, nodes);
 }
@@ -72,7 +72,7 @@ void AcmeOrder::prepare() {
 void AcmeOrder::start_lego() {
   if (!task_ || !scratch_) return;
   run_ = or_stop(lego_run(*task_, or_stop(prepared_.get()), scratch_->path()));
-  print_error("asks " + task_->directory + " for a certificate for " + shown(task_->names));
+  print_error("requesting a certificate for " + shown(task_->names) + " from " + task_->directory);
   lego_.emplace(or_stop(Child::start(run_.command, {.variables = run_.variables})));
 }
 
@@ -89,7 +89,7 @@ void AcmeOrder::look_at_lego() {
     return;
   }
   const std::string cause = cause_in(lego_->output());
-  if (!code) throw Stop{kError, "lego did not end in time: " + cause};
+  if (!code) throw Stop{kError, "lego timed out: " + cause};
   if (first_failure_.empty()) first_failure_ = "lego: " + cause;
   std::vector<std::string> others = names_worth_ordering(*task_, cause);
   if (others.empty()) throw Stop{kError, "lego: " + cause};
@@ -102,7 +102,7 @@ void AcmeOrder::hand_in(const Enrolment& self, const Nodes& nodes) {
   if (!result_) return;
   const HttpReply reply = nodes.ask(signed_by(self, to(contract::kFinishAcme).with(*result_)));
   if (reply.status != 0 && reply.status != 429 && reply.status < 500) forget();
-  if (!is_success(reply)) throw Stop{kError, "the result of ACME isn't stored: " + failure_of(reply)};
+  if (!is_success(reply)) throw Stop{kError, "failed to store the ACME result: " + failure_of(reply)};
 }
 
 void AcmeOrder::forget() {

@@ -28,7 +28,7 @@ constexpr int kNonceAttemptsMax = 10;
 
 curl::Reply ask_acme(const contract::AcmeTask& task, const std::string& url, const std::string& body = "") {
   if (!url.starts_with("https://"))
-    return {.error = "the directory lacks an https:// URL for new accounts or nonces"};
+    return {.error = "the ACME directory has no https:// URL for new accounts or nonces"};
   curl::Request request{.url = url,
                         .user_agent = std::string("patronus/") + kProgramVersion,
                         .proxy = std::nullopt,

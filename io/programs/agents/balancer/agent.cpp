@@ -91,9 +91,10 @@ class Agent {
     problems.insert(problems.end(), followed_.problems.begin(), followed_.problems.end());
     error_.clear();
     for (const std::string& one : problems) error_ += (error_.empty() ? "" : "; ") + one;
-    log_state(
-        heard.answers.empty() && !heard.failure.empty() ? "no node answers, so all stays as it is" : error_,
-        heard.answers.empty() ? heard.failure : "");
+    log_state(heard.answers.empty() && !heard.failure.empty()
+                  ? "all nodes are unreachable; keeping the current configuration"
+                  : error_,
+              heard.answers.empty() ? heard.failure : "");
     return true;
   }
 
@@ -101,7 +102,7 @@ class Agent {
   File lock_own_files() const {
     File lock = lock_files();
     if (stored_enrolment(kEnrolmentFile).value_or(Enrolment{}).credential != self_.credential)
-      throw Stop{kError, "this load balancer has been set up again"};
+      throw Stop{kError, "this load balancer has been re-enrolled"};
     return lock;
   }
 
@@ -182,7 +183,7 @@ class Agent {
     if (state == logged_) return;
     logged_ = state;
     if (state.empty())
-      print_error("follows the cluster again");
+      print_error("back in sync with the cluster");
     else
       print_warning(detail.empty() ? state : state + " (" + detail + ")");
   }
@@ -211,13 +212,13 @@ class Agent {
 void run_agent() {
   const std::optional<Enrolment> self = stored_enrolment(kEnrolmentFile);
   if (!self || stored_configuration().nodes.empty())
-    throw Stop{kError, "this machine is no enrolled load balancer; run patronusctl balancer setup"};
-  print_error("reports to the nodes as the load balancer " + self->name);
+    throw Stop{kError, "this machine is not enrolled as a load balancer; run patronusctl balancer setup"};
+  print_error("reporting to the cluster as load balancer " + self->name);
   Agent agent(*self);
   while (agent.turn()) std::this_thread::sleep_for(kAgentTurn);
   print_error(
-      "the cluster has removed this load balancer, so it no longer takes the virtual address; stop HAProxy "
-      "with systemctl disable --now haproxy, or enrol it again with patronusctl balancer setup");
+      "this load balancer was removed from the cluster and no longer claims the virtual IP address; stop "
+      "HAProxy with systemctl disable --now haproxy, or enrol it again with patronusctl balancer setup");
 }
 
 }  // namespace patronus::ctl::balancer

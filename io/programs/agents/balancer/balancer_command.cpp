@@ -39,20 +39,18 @@ void leave_redis_port_to_haproxy(const std::string& config_file) {
   const Config config = read_node(config_file);
   if (config.redis_own_port != 0 || config.has_own_redis_address) return;
   std::ofstream file(config_file, std::ios::app);
-  if (!(file << "\n" << kNodeSettings << std::flush))
-    throw Stop{kError, "'" + config_file + "' can't be written"};
-  print_warning("this load balancer can serve Redis clients only after systemctl restart patronusd");
+  if (!(file << "\n" << kNodeSettings << std::flush)) throw Stop{kError, "can't write '" + config_file + "'"};
+  print_warning("to serve Redis clients through this load balancer, run systemctl restart patronusd");
 }
 
 int set_up_beside_node(const Connection& connection, const Front& front) {
   const std::string config_file = NodePlace().config_file();
   if (!is_there(config_file)) {
-    throw Stop{
-        kUsage,
-        "this machine has no node, so it needs --join with a token from patronusctl node invite --kind "
-        "balancer"};
+    throw Stop{kUsage,
+               "this machine does not run a node; pass --join with a token from patronusctl node invite "
+               "--kind balancer"};
   }
-  if (!has_systemd()) throw Stop{kError, "without systemd, a load balancer needs --join and --host"};
+  if (!has_systemd()) throw Stop{kError, "--join and --host are required on machines without systemd"};
   check_programs(!front.virtual_address.empty());
   or_stop(check_ports());
   check_address_is_free(front, root_in(NodePlace().tls(kCertificateFile)));
@@ -67,15 +65,14 @@ int set_up_balancer(const Connection& connection, const BalancerGiven& given) {
   check_front(front);
   complete_installation();
   if (given.token.empty()) return set_up_beside_node(connection, front);
-  const auto token = or_stop(auth::parse_join_token(given.token), "what was given with --join ", kUsage);
+  const auto token = or_stop(auth::parse_join_token(given.token), "the value of --join ", kUsage);
   if (!is_there(kHaproxyDirectory))
-    throw Stop{kError, "HAProxy is not installed here; run apt-get install haproxy"};
+    throw Stop{kError, "HAProxy is not installed; run apt-get install haproxy"};
   const std::optional<std::string> obstacle =
       has_systemd() ? too_old(token, connection.request_timeout()) : "this machine doesn't run systemd";
   if (obstacle) {
-    if (!front.virtual_address.empty())
-      throw Stop{kConflict, "there can't be a virtual address: " + *obstacle};
-    if (front.host.empty()) throw Stop{kUsage, "--host is required, since " + *obstacle};
+    if (!front.virtual_address.empty()) throw Stop{kConflict, "can't use a virtual IP address: " + *obstacle};
+    if (front.host.empty()) throw Stop{kUsage, "--host is required because " + *obstacle};
     return set_up_unenrolled(connection, token, front.host, front.names);
   }
   check_programs(!front.virtual_address.empty());
@@ -92,7 +89,7 @@ int renew_enrolled(const Connection& connection, const Enrolment& self, bool alw
   const Nodes nodes{node_addresses(known), connection.request_timeout()};
   Fetched fetched{.own = fetch_own_certificate(self, nodes)};
   const std::optional<Wanted> cluster = newest_of({fetched.own->configuration}, known);
-  if (!cluster) throw Stop{kError, "the node that has answered is behind the others; try again"};
+  if (!cluster) throw Stop{kError, "the responding node is lagging behind the cluster; try again"};
   if (!always && !lacks_own_certificate(*cluster)) fetched.own.reset();
   if (lacks_shared_certificate(*cluster)) fetched.shared = fetch_shared_certificate(self, nodes);
   Followed result;
@@ -100,7 +97,7 @@ int renew_enrolled(const Connection& connection, const Enrolment& self, bool alw
   if (is_there(kHaproxyReloadDue)) reload_haproxy();
   follow_with_keepalived(self, *cluster, result);
   for (const std::string& problem : result.problems) print_warning(problem);
-  if (result.written.empty()) result.written.emplace_back(kNodesFile, "nothing has changed");
+  if (result.written.empty()) result.written.emplace_back(kNodesFile, "unchanged");
   report(result.written, connection.format);
   return kOk;
 }
@@ -123,45 +120,45 @@ int run_service_verb(const Connection&, const ServiceVerb& verb) {
 }  // namespace balancer
 
 void add_balancer_commands(const Verb& top) {
-  const Verb verbs = top.group("balancer", "The load balancers, their address and their certificate.");
+  const Verb verbs =
+      top.group("balancer", "Manage load balancers, their virtual IP address and their certificate.");
   auto& given = top.keep<balancer::BalancerGiven>();
   balancer::Front& front = given.front;
-  verbs.add(
-      "setup",
-      "Makes this machine a load balancer: enrols it, and starts HAProxy and the agent. A node's machine "
-      "needs "
-      "no token.",
-      {balancer::set_up_balancer, given},
-      {{"--join", given.token, "a token that patronusctl node invite printed"},
-       {"--host", front.host,
-        "the name that clients use, such as dashboard.example.org [that of the other load balancers]"},
-       Option("--name", front.names,
-              "another name or address of this load balancer alone; may be repeated. balancer set --name "
-              "adds one for all")
-           .repeated(),
-       {"--virtual-address", front.virtual_address,
-        "an unused IP address that moves between the load balancers [that of the others]"},
-       {"--address", front.address, "this machine's IP address [the one from which it reaches the nodes]"},
-       {"--as", front.name, "the load balancer's name in the cluster [that of its node, or the host's]"}});
+  verbs.add("setup",
+            "Set up this machine as a load balancer: enrol it, then start HAProxy and the agent. No token is "
+            "required if the machine runs a node.",
+            {balancer::set_up_balancer, given},
+            {{"--join", given.token, "join token from patronusctl node invite"},
+             {"--host", front.host,
+              "host name that clients connect to, such as dashboard.example.org [same as the other load "
+              "balancers]"},
+             Option("--name", front.names,
+                    "additional name or address for this load balancer only; may be repeated. To add a name "
+                    "to all load balancers, use balancer set --name")
+                 .repeated(),
+             {"--virtual-address", front.virtual_address,
+              "unused IP address that floats between the load balancers [same as the other load balancers]"},
+             {"--address", front.address, "this machine's IP address [the address used to reach the nodes]"},
+             {"--as", front.name,
+              "name of the load balancer in the cluster [the local node's name, or the host name]"}});
 
   auto& always = top.keep<bool>();
   verbs.add("renew",
-            "Updates this load balancer from the cluster: the list of nodes, their ports for Redis and etcd, "
-            "and the revoked certificates. Renews its certificate if that expires within 120 days. Reloads "
-            "HAProxy if something has changed. The agent does the same within seconds; without an agent, the "
-            "package's systemd timer does it every day.",
+            "Update this load balancer with the cluster's node list, Redis and etcd ports, and revoked "
+            "certificates. Renew its certificate if it expires within 120 days, and reload HAProxy if "
+            "anything changed. The agent does this automatically within seconds; without an agent, the "
+            "package's systemd timer does it daily.",
             {balancer::renew_balancer, always},
-            {{"--now", always, "renew the certificate now, even if it doesn't expire soon"}});
+            {{"--now", always, "renew the certificate now, even if it is not about to expire"}});
 
-  verbs.add(
-      "run",
-      "The agent: reports to the nodes, and keeps HAProxy, keepalived and the certificates as the cluster "
-      "wants them. The service patronus-agent runs it.",
-      {balancer::run_service_verb, balancer::kRunAgent});
+  verbs.add("run",
+            "Run the load balancer agent, which reports to the nodes and keeps HAProxy, keepalived and the "
+            "certificates in sync with the cluster. Used by the patronus-agent service.",
+            {balancer::run_service_verb, balancer::kRunAgent});
   verbs
       .add("drain",
-           "Closes the open connections to the virtual address, and holds back new ones until another load "
-           "balancer has it. The service patronus-keepalived runs it when it stops.",
+           "Close open connections to the virtual IP address, and hold new connections until another load "
+           "balancer takes over. Run by the patronus-keepalived service on shutdown.",
            {balancer::run_service_verb, balancer::kDrainAddress})
       .hide();
 }

@@ -41,7 +41,8 @@ constexpr std::chrono::seconds kHoldAfterwards{5};
 // Replaces an earlier hold atomically. The entry expires, so nothing has to undo this.
 void hold_back_new_connections(const Network& address, std::chrono::seconds duration) {
   const std::string program = find_program("nft");
-  if (program.empty()) throw Stop{kError, "new connections can't be held back; run apt-get install nftables"};
+  if (program.empty())
+    throw Stop{kError, "can't hold new connections without nft; run apt-get install nftables"};
   const std::string type = address.is_v6 ? "ipv6_addr" : "ipv4_addr";
   const std::string family = address.is_v6 ? "ip6" : "ip";
   run_program({program,
@@ -55,7 +56,7 @@ void hold_back_new_connections(const Network& address, std::chrono::seconds dura
                    "add chain inet patronus input { type filter hook input priority -10; }; "
                    "add rule inet patronus input " +
                    family + " daddr @draining tcp flags & (syn | ack) == syn drop"},
-              "new connections can't be held back: ");
+              "can't hold new connections: ");
 }
 
 std::vector<pid_t> process_ids_in(const std::string& path) {
@@ -84,7 +85,7 @@ void end_workers(const std::vector<pid_t>& workers) {
   });
   for (const pid_t one : workers) ::kill(one, SIGTERM);
   if (!happens_within(kWorkersEndPatience, [&] { return std::ranges::none_of(workers, is_running); }))
-    throw Stop{kError, "HAProxy's old workers go on"};
+    throw Stop{kError, "the old HAProxy workers are still running"};
 }
 
 // Stops keepalived, which systemd would do only after this command. Returns true once another machine accepts
@@ -111,20 +112,20 @@ void drain_address() {
   const std::vector<pid_t> workers = process_ids_in("/proc/" + id + "/task/" + id + "/children");
   // The file may be left from an earlier HAProxy.
   if (std::ranges::none_of(workers, [&](pid_t one) { return std::to_string(one) == before->worker; }))
-    throw Stop{kError, "'" + std::string(kHaproxyPidFile) + "' doesn't name the HAProxy that runs"};
+    throw Stop{kError, "'" + std::string(kHaproxyPidFile) + "' does not match the running HAProxy process"};
   HeldConnections held(*address);
   hold_back_new_connections(*address, kHoldWhileDraining);
   // After a reload, the old workers close each connection with its next response. systemctl would refuse it
   // during a shutdown.
   if (::kill(master.front(), SIGUSR2) != 0 || !is_replaced_soon(*before))
-    throw Stop{kError, "HAProxy doesn't reload, so its connections end abruptly"};
+    throw Stop{kError, "HAProxy failed to reload; its connections will be dropped"};
   end_workers(workers);
   const bool has_moved = hand_over(*address);
   const size_t waited = has_moved ? held.pass_on() : 0;
   hold_back_new_connections(*address, kHoldAfterwards);
-  print_error("the connections to " + address->address_text() + " have ended");
+  print_error("closed all connections to " + address->address_text());
   if (has_moved)
-    print_error("another load balancer has the address; new connections passed on to it: " +
+    print_error("another load balancer took over the address; new connections handed over: " +
                 std::to_string(waited));
 }
 

@@ -80,7 +80,7 @@ HeldConnections::HeldConnections(const Network& address)
     : address_(address),
       capture_(::socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
                         htons(address.is_v6 ? ETH_P_IPV6 : ETH_P_IP)),
-               "a socket for captured packets") {
+               "a packet capture socket") {
   const IpLayout& ip = address.is_v6 ? kIpv6Layout : kIpv4Layout;
   // Only SYN packets, so that other traffic doesn't fill the buffer.
   std::array<sock_filter, 7> only_syns{{

@@ -36,7 +36,7 @@ Result<std::string> traditional_key(const std::string& pem) {
   const tls::BioHandle out(BIO_new(BIO_s_mem()));
   if (!out ||
       PEM_write_bio_PrivateKey_traditional(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
-    return Error::failed("the account's key can't be converted: " + tls::take_openssl_error());
+    return Error::failed("can't convert the ACME account key: " + tls::take_openssl_error());
   return std::string(tls::bio_contents(out.get()));
 }
 
@@ -65,16 +65,15 @@ Result<LegoRun> lego_run(const contract::AcmeTask& task, const Lego& lego, const
   server = server.substr(0, server.find_first_of("/?#"));
   if (server.empty() || server.starts_with('.') || server.find('@') != std::string::npos ||
       !is_visible(task.directory))
-    return Error::invalid("the directory's URL must begin with https:// and a host");
+    return Error::invalid("the ACME directory URL must start with https:// and a host name");
   if (task.email.find('@') == std::string::npos || task.email.find('/') != std::string::npos ||
       !is_visible(task.email))
-    return Error::invalid(
-        "lego can't use this e-mail address; choose one of ASCII characters without a slash");
+    return Error::invalid("lego can't use this email address; use only ASCII characters and no slashes");
   const auto is_host = [](const std::string& name) { return tls::is_dns_name(name) && name.front() != '*'; };
   if (task.names.empty() || !std::ranges::all_of(task.names, is_host))
-    return Error::invalid("ACME needs host names, without wildcards and addresses");
+    return Error::invalid("ACME requires host names; wildcards and IP addresses are not supported");
   if (task.dns_provider == "exec" || task.dns_provider == "manual")
-    return Error::invalid("the DNS providers exec and manual can't be used");
+    return Error::invalid("the exec and manual DNS providers are not supported");
   std::ranges::replace(server, ':', '_');
   const std::string account = directory + "/accounts/" + server + "/" + task.email;
   LegoRun run{.command = {lego.program},
@@ -100,9 +99,9 @@ Result<> check_dns_settings(const contract::AcmeTask& task, const std::string& h
     const std::string name = setting.substr(0, setting.find('='));
     if (name.ends_with("_FILE") || name.ends_with("_PATH"))
       return Error::invalid("the DNS setting " + name +
-                            " names a file, which is not supported; give the value itself");
+                            " refers to a file, which is not supported; specify the value directly");
     if (help.find("- \"" + name + "\":") == std::string::npos) {
-      return Error::invalid("lego knows no setting " + name + " for " + task.dns_provider +
+      return Error::invalid("unknown lego setting " + name + " for DNS provider " + task.dns_provider +
                             "; see lego dnshelp -c " + task.dns_provider);
     }
   }
@@ -119,7 +118,7 @@ Result<Lego> prepare_lego(const contract::AcmeTask& task, const std::string& pro
     if (!lego.is_version_5) command.insert(command.begin() + 1, "--path=" + directory);
     const Ended help = TRY(run_child(command, kLegoHelpTimeout));
     if (help.code != 0)
-      return Error::invalid("lego knows no DNS provider " + task.dns_provider + "; see lego dnshelp");
+      return Error::invalid("unknown lego DNS provider " + task.dns_provider + "; see lego dnshelp");
     TRY(check_dns_settings(task, help.output));
   }
   std::error_code ignored;  // writing the key then fails

@@ -69,7 +69,7 @@ void OwnPorts::yield_if(bool is_demanded, bool holds_address) {
   or_stop(write_file(kYieldedFile, "", kPublic, IfThere::kReplace));
   or_stop(write_file(kYieldsFile, "", kPublic, IfThere::kReplace));
   yields_until_ = Clock::now() + kYieldLasts;
-  print_warning("the other load balancers can't connect to this one, so it gives up the virtual IP address");
+  print_warning("releasing the virtual IP address because the other load balancers can't reach this machine");
 }
 
 }  // namespace patronus::ctl::balancer

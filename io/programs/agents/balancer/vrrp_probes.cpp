@@ -25,7 +25,7 @@ constexpr std::array<uint8_t, 8> kVrrpProbe{0x30};
 VrrpProbes::VrrpProbes(const Network& own)
     : socket_(
           ::socket(own.is_v6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, kVrrpProtocol),
-          "a socket for VRRP") {
+          "a VRRP socket") {
   const sockaddr_storage address = socket_address(own, 0);
   if (::bind(socket_.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof(address)) != 0 ||
       ::setsockopt(socket_.fd(), own.is_v6 ? IPPROTO_IPV6 : IPPROTO_IP,

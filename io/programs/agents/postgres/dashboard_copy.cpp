@@ -18,7 +18,8 @@ namespace patronus::ctl::postgres {
 namespace {
 
 void read_list(Cluster& cluster, const std::string& path, const TakePage& take) {
-  if (!read_pages(cluster, path, take)) throw Failure::passing("the cluster answers 410 to GET " + path);
+  if (!read_pages(cluster, path, take))
+    throw Failure::passing("the cluster returned status 410 for GET " + path);
 }
 
 // `also` sees each item.
@@ -28,7 +29,7 @@ void export_list(Cluster& cluster, Schema& schema, const ExportTable& table, con
   read_list(cluster, path, [&](const picojson::array& items) {
     // The list of paths ends early if the path that its cursor names was deleted.
     if (items.empty() && !rows.empty())
-      throw Failure::passing("the " + std::string(table.name) + " changed while they were read");
+      throw Failure::passing("the " + std::string(table.name) + " changed while being read");
     for (const picojson::value& item : items) {
       rows.add(row_of(table, item));
       if (also) also(item);

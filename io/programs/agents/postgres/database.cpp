@@ -37,12 +37,12 @@ PGconn* connect_to_primary(const std::string& url) {
 Failure failure_to_connect(const PGconn* connection) {
   const std::string message = on_one_line(libpq().error_message(connection));
   if (libpq().needs_password(connection) != 0) {
-    return Failure::lasting("PostgreSQL needs a password; set PGPASSWORD, or put it in ~/.pgpass or the URL",
-                            kNotAllowed);
+    return Failure::lasting(
+        "PostgreSQL requires a password; set PGPASSWORD, or put it in ~/.pgpass or the URL", kNotAllowed);
   }
   // Errors of connections have no code. In another language they count as passing.
   if (message.find("authentication failed") != std::string::npos)
-    return Failure::lasting("PostgreSQL refuses the login: " + message, kNotAllowed);
+    return Failure::lasting("PostgreSQL rejected the login: " + message, kNotAllowed);
   return Failure::passing("can't connect to PostgreSQL: " + message);
 }
 
@@ -58,9 +58,9 @@ Failure failure_of_statement(const PGresult* result, const std::string& place) {
         message + "; the user must own the schema and its tables, or be allowed to create them", kNotAllowed);
   }
   if (state == "55P03")  // lock_not_available
-    return Failure::passing(message + "; another session has locked a table or row of the export");
+    return Failure::passing(message + "; another session holds a lock on an exported table or row");
   if (state == "42P01" || state == "42703")  // undefined_table, undefined_column
-    return Failure::passing(message + "; after DROP SCHEMA … CASCADE the export creates all tables again");
+    return Failure::passing(message + "; run DROP SCHEMA … CASCADE to have the export recreate all tables");
   return Failure::passing(message);
 }
 
@@ -84,8 +84,8 @@ Database::Database(const std::string& url, Duration timeout)
   const char* reported = pq.parameter(connection_.get(), "server_encoding");
   const std::string encoding = reported != nullptr ? reported : "UTF8";
   if (encoding != "UTF8" && encoding != "SQL_ASCII") {
-    throw Failure::lasting("the database " + place() + " has the encoding " + encoding +
-                               ", which can't store all names; use one with the encoding UTF8",
+    throw Failure::lasting("database " + place() + " uses encoding " + encoding +
+                               ", which can't represent all names; use a UTF8 database",
                            kError);
   }
 }
@@ -133,7 +133,7 @@ bool Database::await_result(Deadline deadline) {
         std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
     pollfd socket{pq.socket(connection), static_cast<short>(unsent == 0 ? POLLIN : POLLIN | POLLOUT), 0};
     if (::poll(&socket, 1, static_cast<int>(std::max<int64_t>(left.count(), 0))) == 0)
-      throw Failure::passing("PostgreSQL at " + place() + " does not answer in time (--timeout)");
+      throw Failure::passing("timed out waiting for PostgreSQL at " + place() + " (see --timeout)");
     if (pq.consume_input(connection) == 0) return false;
   }
 }

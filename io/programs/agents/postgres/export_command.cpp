@@ -51,8 +51,9 @@ struct ExportArguments {
 Duration duration_argument(const std::string& option, const std::string& text, Duration min) {
   const std::optional<Duration> duration = parse_duration(text);
   if (duration && *duration >= min) return *duration;
-  throw Failure::lasting(
-      option + " '" + text + "' is no time of at least " + format_duration(min) + ", such as 30s", kUsage);
+  throw Failure::lasting("invalid " + option + " '" + text + "': expected a duration of " +
+                             format_duration(min) + " or more, such as 30s",
+                         kUsage);
 }
 
 // Such names need no quotes in the users' queries.
@@ -69,7 +70,9 @@ ExportOptions options_of(const ExportArguments& given, const Connection& connect
   if (const std::optional<std::string> fault = url_fault(options.url)) refuse(*fault);
   options.schema = given.schema;
   if (!is_plain_name(options.schema))
-    refuse("--schema takes up to 63 small letters, digits and _, and can't begin with a digit or pg_");
+    refuse(
+        "--schema must consist of up to 63 lowercase letters, digits and underscores, and must not start "
+        "with a digit or pg_");
   for (const std::string& list : given.namespaces) {
     for (const std::string& ns : list_items(list)) {
       if (const auto fault = namespace_fault(ns)) refuse("--namespace '" + ns + "': " + *fault);
@@ -77,8 +80,8 @@ ExportOptions options_of(const ExportArguments& given, const Connection& connect
     }
   }
   if (options.namespaces.size() > limits::kExportNamespacesMax) {
-    refuse("a schema takes at most " + std::to_string(limits::kExportNamespacesMax) +
-           " namespaces; export the others to another --schema");
+    refuse("a schema can hold at most " + std::to_string(limits::kExportNamespacesMax) +
+           " namespaces; export the rest to another --schema");
   }
   options.replaced = trimmed(given.replaced);
   options.follows = given.follows;
@@ -109,7 +112,7 @@ void print_round_as_json(const RoundResult& round, const ExportOptions& options)
 void print_round(const RoundResult& round, const ExportOptions& options, Format format) {
   const bool has_changes = std::ranges::any_of(
       round.changed, [](const auto& table) { return table.second.written + table.second.deleted > 0; });
-  const std::string reached = "the " + round.place + " is at revision " + std::to_string(round.revision);
+  const std::string reached = round.place + " is at revision " + std::to_string(round.revision);
   if (format == Format::kJson) {
     if (round.is_first || has_changes) print_round_as_json(round, options);
   } else if (options.follows) {
@@ -160,9 +163,9 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
   if (!given.metrics_address.empty()) {
     const std::optional<Address> address = parse_address(given.metrics_address, "127.0.0.1");
     if (!address) {
-      throw Failure::lasting(
-          "--metrics-addr '" + given.metrics_address + "' is no address; use for example 127.0.0.1:9191",
-          kUsage);
+      throw Failure::lasting("invalid --metrics-addr '" + given.metrics_address +
+                                 "': expected an address such as 127.0.0.1:9191",
+                             kUsage);
     }
     listener.emplace(*address, metrics);
   }
@@ -179,38 +182,39 @@ int export_to_postgres(Cluster& cluster, const Connection& connection, const Exp
 
 void add_export_commands(const Verb& top) {
   auto& given = top.keep<postgres::ExportArguments>();
-  const Verb group = top.group("export", "Keeps a copy of the cluster's data in another database.");
+  const Verb group = top.group("export", "Export cluster data to an external database.");
   group.add(
       "postgres",
-      "Brings a PostgreSQL schema up to date with sites, endpoints, policies, paths, users, the "
-      "audit log and chosen namespaces. No password hash or secret of the cluster is copied. Needs "
-      "an administrator's rights and libpq.",
+      "Sync sites, uplinks, policies, paths, users, the audit log and selected namespaces to a PostgreSQL "
+      "schema. Password hashes and cluster secrets are never exported. Requires administrator privileges and "
+      "libpq.",
       {postgres::export_to_postgres, given},
       {Option("URL", given.url,
-              "postgres://USER@HOST:5432/DATABASE; of several hosts, separated by commas, the primary is "
-              "used. The password may be in PGPASSWORD or ~/.pgpass")
+              "postgres://USER@HOST:5432/DATABASE; with multiple comma-separated hosts, the primary is used. "
+              "The password can be set in PGPASSWORD or ~/.pgpass")
            .env("PATRONUS_EXPORT_URL")
            .required(),
        Option("--follow", given.follows,
-              "go on until stopped, also through failovers. If several exporters run, one works and the "
-              "others wait"),
-       Option("--namespace", given.namespaces,
-              "also copy its keys; may be repeated. The rows of other namespaces are deleted")
+              "export continuously, including across failovers. With multiple exporters, one is active and "
+              "the rest are on standby"),
+       Option(
+           "--namespace", given.namespaces,
+           "also export the keys in this namespace; may be repeated. Rows from other namespaces are deleted")
            .env("PATRONUS_EXPORT_NAMESPACES"),
-       Option("--schema", given.schema, "where the tables are; it is created if necessary")
+       Option("--schema", given.schema, "target schema; created if it does not exist")
            .env("PATRONUS_EXPORT_SCHEMA")
            .with_default(),
        Option("--replace", given.replaced,
-              "if the schema is a copy of the cluster with this id, overwrite it")
+              "overwrite the schema if it was exported from the cluster with this ID")
            .env("PATRONUS_EXPORT_REPLACE"),
-       Option("--interval", given.interval, "the pause between two transactions of --follow")
+       Option("--interval", given.interval, "delay between transactions with --follow")
            .env("PATRONUS_EXPORT_INTERVAL")
            .with_default(),
-       Option("--ttl", given.ttl, "how long other exporters wait if this one dies; at least 5s")
+       Option("--ttl", given.ttl, "time before a standby takes over if this exporter dies; at least 5s")
            .env("PATRONUS_EXPORT_TTL")
            .with_default(),
        Option("--metrics-addr", given.metrics_address,
-              "where Prometheus reads /metrics, such as 127.0.0.1:9191 [nowhere]")
+              "listen address for Prometheus /metrics, such as 127.0.0.1:9191 [disabled]")
            .env("PATRONUS_EXPORT_METRICS_ADDR")});
 }
 

@@ -23,8 +23,8 @@ using ExportClock = std::chrono::steady_clock;
 
 // The database may have the only copy of what a lost cluster knew, so a person decides.
 Failure needs_replace(const std::string& cause, const ExportState& state) {
-  return Failure::lasting(cause + "; to overwrite its rows, the audit log too, add --replace " +
-                              state.cluster_id + ", or name another --schema to keep them",
+  return Failure::lasting(cause + "; to overwrite its rows, including the audit log, add --replace " +
+                              state.cluster_id + ", or use a different --schema to keep them",
                           kConflict);
 }
 
@@ -49,7 +49,7 @@ int Exporter::run(const Report& report) {
           ExportClock::now() - last_failure_printed_ >= limits::kExportReminder) {
         last_failure_ = failure.message;
         last_failure_printed_ = ExportClock::now();
-        print_error(last_failure_ + "; trying again");
+        print_error(last_failure_ + "; retrying");
       }
     }
     std::this_thread::sleep_for(limits::kExportRetry);
@@ -84,9 +84,9 @@ Claim Exporter::await_lock(Schema& schema, const std::string& cluster_id) {
     const Time began = ExportClock::now();
     const ExportState state = schema.state();
     if (state.cluster_id != cluster_id && state.cluster_id != options_.replaced) {
-      throw needs_replace("the " + schema.place() + " is a copy of the cluster " + state.cluster_id +
-                              ", and this is " + cluster_id +
-                              " (a restored or recovered cluster has a new id)",
+      throw needs_replace(schema.place() + " was exported from cluster " + state.cluster_id +
+                              ", but this is cluster " + cluster_id +
+                              " (a restored or recovered cluster gets a new ID)",
                           state);
     }
     metrics_.revision = state.revision;
@@ -94,10 +94,10 @@ Claim Exporter::await_lock(Schema& schema, const std::string& cluster_id) {
     const Duration wait = is_first ? Duration{} : limits::kExportLockWait;
     if (const std::optional<uint64_t> token = lock_.acquire(cluster_, state.id, wait))
       return {state.id, cluster_id, *token};
-    const std::string held = "another exporter" +
-                             (state.exporter.empty() ? "" : ", on " + state.exporter + ",") +
-                             " has the lock of the " + schema.place();
-    if (!options_.follows) throw Failure::lasting(held + "; if it has died, wait for its --ttl", kConflict);
+    const std::string held = "another exporter" + (state.exporter.empty() ? "" : " on " + state.exporter) +
+                             " holds the lock on " + schema.place();
+    if (!options_.follows)
+      throw Failure::lasting(held + "; if it has died, wait for its --ttl to expire", kConflict);
     if (is_first) print_error(held + "; waiting to take over");
     last_failure_.clear();
     // A node that drains answers at once.
@@ -111,9 +111,9 @@ RoundResult Exporter::export_round(Schema& schema, const Claim& claim, bool is_f
   const Marker marker = lock_.write_marker(cluster_);
   if (stored.revision >= marker.revision) {
     if (options_.replaced != claim.cluster_id) {
-      throw needs_replace("the " + schema.place() + " has revision " + std::to_string(stored.revision) +
-                              ", and the cluster only " + std::to_string(marker.revision) +
-                              ", so the nodes' disks were set back",
+      throw needs_replace(schema.place() + " is at revision " + std::to_string(stored.revision) +
+                              ", but the cluster is only at " + std::to_string(marker.revision) +
+                              ", so the nodes' disks must have been rolled back",
                           stored);
     }
     stored.revision = 0;
@@ -126,7 +126,7 @@ RoundResult Exporter::export_round(Schema& schema, const Claim& claim, bool is_f
   }
   const size_t copies = export_keys(cluster_, schema, stored, options_.namespaces, marker);
   if (cluster_id_of(cluster_) != claim.cluster_id)
-    throw Failure::passing("the endpoints lead to another cluster than at the start; nothing was written");
+    throw Failure::passing("the endpoints now point to a different cluster; nothing was written");
   ChangedRows changed = schema.commit(marker.revision, options_.namespaces);
   metrics_.complete_at = began;
   metrics_.revision = marker.revision;

@@ -40,8 +40,8 @@ class Progress {
 void warn_if_collection(const std::string& ns, const picojson::value& item) {
   static bool has_warned = false;
   if (!item.contains("type") || std::exchange(has_warned, true)) return;
-  print_warning("the namespace " + ns +
-                " has Redis collections; their rows have a content type but no value");
+  print_warning("namespace " + ns +
+                " contains Redis collections; their rows have a content type but no value");
 }
 
 // Changes that wait for PostgreSQL. Only the last of each key counts: a statement can't change a row twice.
@@ -87,7 +87,7 @@ bool history_reaches(Cluster& cluster, const std::string& ns, uint64_t revision)
 std::set<std::string> follow_changes(Cluster& cluster, Schema& schema, std::set<std::string> namespaces,
                                      uint64_t seen, const Marker& marker) {
   KeyChanges changes(schema);
-  Progress progress("applying changes of keys");
+  Progress progress("applying key changes");
   const auto take = [&](const std::string& ns, const picojson::value& item, bool is_deleted) {
     changes.add(ns, item, is_deleted);
     progress.add(1);
@@ -97,8 +97,8 @@ std::set<std::string> follow_changes(Cluster& cluster, Schema& schema, std::set<
     if (seen == marker.revision) break;
     const size_t dropped = std::erase_if(namespaces, [&](const std::string& ns) {
       if (history_reaches(cluster, ns, seen)) return false;
-      print_error("the history of the namespace " + ns + " doesn't reach back to revision " +
-                  std::to_string(seen) + ", so all its keys are compared");
+      print_error("the history of namespace " + ns + " does not go back to revision " + std::to_string(seen) +
+                  "; comparing all keys");
       return true;
     });
     // Then it is the marker's own history that was cut.
@@ -110,7 +110,7 @@ std::set<std::string> follow_changes(Cluster& cluster, Schema& schema, std::set<
 
 void copy_namespace(Cluster& cluster, Schema& schema, const std::string& ns, uint64_t revision) {
   const bool had_keys = schema.has_keys(ns);
-  Progress progress("copying the keys of " + ns);
+  Progress progress("copying keys from " + ns);
   const bool is_complete =
       read_pages(cluster, list_path(ns, revision) + "&limit=1000", [&](const picojson::array& items) {
         RowList rows;
@@ -126,12 +126,13 @@ void copy_namespace(Cluster& cluster, Schema& schema, const std::string& ns, uin
         return true;
       });
   if (!is_complete) {
-    throw Failure::passing("the namespace " + ns + " changed by more than its history holds while it was " +
-                           "copied; give it a longer one: patronusctl namespace set " + ns +
-                           " --history 256MiB");
+    throw Failure::passing(
+        "namespace " + ns +
+        " overflowed its history during the copy; increase the history size: patronusctl namespace set " +
+        ns + " --history 256MiB");
   }
   if (had_keys) schema.remove_other_keys(ns);
-  if (!had_keys && progress.count() == 0) print_warning("the namespace " + ns + " has no keys");
+  if (!had_keys && progress.count() == 0) print_warning("namespace " + ns + " has no keys");
 }
 
 }  // namespace
@@ -141,8 +142,8 @@ size_t export_keys(Cluster& cluster, Schema& schema, const ExportState& stored,
   std::set<std::string> known;
   for (const std::string& ns : stored.namespaces) {
     if (!wanted.contains(ns)) {
-      print_warning("--namespace doesn't name " + ns +
-                    " any more, so its rows are deleted from the table keys");
+      print_warning("namespace " + ns +
+                    " is no longer listed in --namespace; deleting its rows from the keys table");
       schema.remove_other_keys(ns);
     } else if (stored.revision != 0) {
       known.insert(ns);

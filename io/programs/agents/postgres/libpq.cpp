@@ -13,8 +13,7 @@ namespace {
 [[noreturn]] void fail_to_load() {
   const std::string cause = ::dlerror();  // NOLINT(concurrency-mt-unsafe): glibc has a text for each thread
   throw Failure::lasting(
-      "this needs PostgreSQL's client library; install it, in Debian with apt-get install libpq5 (" + cause +
-          ")",
+      "the PostgreSQL client library is required; on Debian, run apt-get install libpq5 (" + cause + ")",
       kError);
 }
 

@@ -66,7 +66,7 @@ Marker ExportLock::write_marker(Cluster& cluster) {
   request.body = "{}";
   const HttpReply reply = cluster.ask(request.query("fencing_token", shown(token_)));
   if (reply.status == 404 || reply.status == 412)
-    throw Failure::passing("the lock " + key + " was lost; nothing was written", kConflict);
+    throw Failure::passing("lost lock " + key + "; nothing was written", kConflict);
   if (reply.status != 200 && reply.status != 201) throw failure_of(reply);
   return {std::string(kExportNamespace), name_, integer_of(json_of(reply), "mod_revision")};
 }

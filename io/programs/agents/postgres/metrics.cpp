@@ -21,7 +21,7 @@ namespace {
 
 int listen_at(const Address& address) {
   const auto failure = [&](const std::string& cause) {
-    return Failure::lasting("--metrics-addr: can't listen at " + address.text() + ": " + cause, kError);
+    return Failure::lasting("--metrics-addr: can't listen on " + address.text() + ": " + cause, kError);
   };
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -60,7 +60,7 @@ std::string read_request_head(int client) {
 std::string response_to(std::string_view head, const ExportMetrics& metrics) {
   const bool is_scrape = head.starts_with("GET /metrics ") || head.starts_with("GET /metrics?");
   const std::string body =
-      is_scrape ? metrics.text(std::chrono::steady_clock::now()) : "only GET /metrics is served here\n";
+      is_scrape ? metrics.text(std::chrono::steady_clock::now()) : "only GET /metrics is supported\n";
   return std::string(is_scrape ? "HTTP/1.1 200 OK" : "HTTP/1.1 404 Not Found") +
          "\r\nContent-Type: text/plain; version=0.0.4\r\nConnection: close\r\nContent-Length: " +
          std::to_string(body.size()) + "\r\n\r\n" + body;
@@ -75,12 +75,13 @@ std::string ExportMetrics::text(Time now) const {
     out += "# HELP " + name + " " + help + "\n# TYPE " + name + " " + type + "\n" + name + " " +
            std::to_string(value) + "\n";
   };
-  add("lag_seconds", "gauge", "PostgreSQL has every change that is older than this.",
+  add("lag_seconds", "gauge", "Export lag in seconds. All older changes are in PostgreSQL.",
       std::chrono::duration<double>(now - complete_at.load()).count());
-  add("active", "gauge", "1 if this exporter writes, 0 if it waits or fails.", is_active ? 1 : 0);
-  add("revision", "gauge", "The revision that PostgreSQL has.", revision.load());
-  add("copies_total", "counter", "Namespaces that were read whole.", copies.load());
-  add("failures_total", "counter", "Attempts that failed.", failures.load());
+  add("active", "gauge", "1 if this exporter is active, 0 if it is on standby or failing.",
+      is_active ? 1 : 0);
+  add("revision", "gauge", "Latest revision exported to PostgreSQL.", revision.load());
+  add("copies_total", "counter", "Total number of full namespace copies.", copies.load());
+  add("failures_total", "counter", "Total number of failed export attempts.", failures.load());
   return out;
 }
 

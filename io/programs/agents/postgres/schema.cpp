@@ -30,7 +30,7 @@ std::string machine_name() {
 }
 
 Failure superseded(const ExportState& state) {
-  return Failure::passing("the exporter on " + state.exporter + " has taken over, with fencing token " +
+  return Failure::passing("the exporter on " + state.exporter + " took over with fencing token " +
                               std::to_string(state.fencing_token) + "; nothing was written",
                           kConflict);
 }
@@ -55,8 +55,8 @@ void Schema::create(const std::string& cluster_id) {
   const bool has_schema = !found.row.empty();
   if (has_schema && found.row[0] != "0") return;
   if (has_schema && !found.row[1].empty()) {
-    throw Failure::lasting("the " + place() + " has tables that no export has made (" + found.row[1] +
-                               "); name another one with --schema",
+    throw Failure::lasting(place() + " contains tables that were not created by an export (" + found.row[1] +
+                               "); use a different --schema",
                            kConflict);
   }
   // CREATE SCHEMA IF NOT EXISTS would need the right to create schemas even if this one exists.
@@ -95,10 +95,10 @@ bool Schema::add_columns(const ExportTable& wanted, std::span<const Column> colu
     database_.run("ALTER TABLE " + table + " " + additions);
     return true;
   }
-  print_warning("the " + std::string(wanted.name) + " in the " + place() + " are exported without " + names +
+  print_warning("table " + std::string(wanted.name) + " in " + place() + " is exported without " + names +
                 (present == 0
-                     ? "; to add these columns, export once as the table's owner"
-                     : "; to add these columns, rename your own column that has one of these names"));
+                     ? "; to add these columns, run the export once as the table owner"
+                     : "; to add these columns, rename the existing column with the conflicting name"));
   return false;
 }
 
@@ -111,11 +111,10 @@ ExportState Schema::read_state(std::string_view locking) {
       "exported_at) - exported_at)) FROM " +
       state_table() + std::string(locking));
   if (result.count != 1 || result.row[0] != kSchemaFormat) {
-    throw Failure::lasting(
-        "the table export_state in the " + place() +
-            " was changed by hand or by a newer patronusctl; use that program, or drop the "
-            "schema to start again",
-        kConflict);
+    throw Failure::lasting("table export_state in " + place() +
+                               " was modified manually or by a newer patronusctl; use that version, or drop "
+                               "the schema to start over",
+                           kConflict);
   }
   const std::vector<std::string>& row = result.row;
   const std::vector<std::string> namespaces = list_items(row[6]);
@@ -166,7 +165,7 @@ ExportState Schema::begin(const Claim& claim) {
   database_.run("BEGIN ISOLATION LEVEL READ COMMITTED; SET LOCAL application_name = '" +
                 std::string(kSessionName) + std::to_string(claim.fencing_token) + "'");
   ExportState state = read_state(" FOR UPDATE");
-  if (state.id != claim.state_id) throw Failure::passing("the " + place() + " was created anew");
+  if (state.id != claim.state_id) throw Failure::passing(place() + " was recreated");
   if (state.cluster_id != claim.cluster_id || state.fencing_token != claim.fencing_token)
     throw superseded(state);
   return state;

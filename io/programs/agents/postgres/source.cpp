@@ -32,7 +32,7 @@ void take_event(const WatchEvent& event, const std::set<std::string>& namespaces
   if (event.name != "put" && event.name != "delete") return;
   const auto parsed = json::parse(event.data, {.bytes_max = limits::kCtlAnswerBytesMax});
   const auto* item = std::get_if<picojson::value>(&parsed);
-  if (item == nullptr) throw Failure::passing("the cluster has sent a change that is no valid JSON");
+  if (item == nullptr) throw Failure::passing("the cluster sent a change that is not valid JSON");
   const std::string ns = text_of(*item, "namespace");
   if (namespaces.contains(ns)) take(ns, *item, event.name == "delete");
 }
@@ -69,20 +69,20 @@ HttpReply watch_until(Cluster& cluster, const std::set<std::string>& namespaces,
 Failure failure_of(const HttpReply& reply) {
   if (reply.status == 0) return Failure::passing(reply.error);
   std::string detail = problem_of(reply).detail;
-  if (detail.empty()) detail = "the node answers " + std::to_string(reply.status);
+  if (detail.empty()) detail = "the node returned status " + std::to_string(reply.status);
   if (reply.status == 401 || reply.status == 403) {
     return Failure::lasting(detail +
-                                "; the export needs an administrator's login, or PATRONUS_TOKEN from "
+                                "; the export requires an administrator login, or a PATRONUS_TOKEN from "
                                 "patronusctl token add export --role admin",
                             kNotAllowed);
   }
   const bool has_no_quorum = reply.status == 503 || reply.status == 504;
-  return Failure::passing("the cluster: " + detail, has_no_quorum ? kNoQuorum : kError);
+  return Failure::passing("cluster error: " + detail, has_no_quorum ? kNoQuorum : kError);
 }
 
 uint64_t integer_of(const picojson::value& object, const std::string& field) {
   if (!object.is<picojson::object>() || !object.get(field).is<int64_t>())
-    throw Failure::passing("the cluster has sent a response without " + field);
+    throw Failure::passing("the cluster's response is missing the field " + field);
   return static_cast<uint64_t>(object.get(field).get<int64_t>());
 }
 
@@ -91,7 +91,7 @@ std::string cluster_id_of(Cluster& cluster) {
   if (reply.status != 200) throw failure_of(reply);
   std::string id = reply->cluster_id;
   if (id.empty() || id.find_first_not_of("0123456789abcdef") != std::string::npos)
-    throw Failure::passing("the node belongs to no cluster yet", kNoQuorum);
+    throw Failure::passing("the node has not joined a cluster yet", kNoQuorum);
   return id;
 }
 
@@ -104,7 +104,7 @@ bool read_pages(Cluster& cluster, const std::string& path, const TakePage& take)
     const picojson::value page = json_of(reply);
     // Taken for an empty list, it would delete all rows.
     if (!page.get("items").is<picojson::array>())
-      throw Failure::passing("the response to GET " + path + " is no list");
+      throw Failure::passing("the response to GET " + path + " is not a list");
     if (!take(array_of(page, "items")) || !page.get("cursor").is<std::string>()) return true;
     cursor = "&cursor=" + percent_encoded(text_of(page, "cursor"));
   }
@@ -121,7 +121,7 @@ uint64_t read_changes(Cluster& cluster, const std::set<std::string>& namespaces,
     if (reply.status == kCompacted) break;
     if (!reply.was_streamed) throw failure_of(reply);
     if (std::exchange(was_in_vain, seen == before) && was_in_vain)
-      throw Failure::passing("the cluster ends the stream of changes before it has sent any");
+      throw Failure::passing("the cluster closed the change stream without sending any changes");
   }
   return seen;
 }

@@ -125,7 +125,7 @@ KeyBytes bytes_in(const picojson::value& item, const std::string& name) {
     return {text, text.find('\0') == std::string::npos};
   }
   std::optional<std::string> bytes = json::base64_decode(json::text_of(item, name + "_base64"));
-  if (!bytes) throw Failure::passing("the cluster has sent an item without a " + name);
+  if (!bytes) throw Failure::passing("the cluster sent an item without a " + name);
   return {std::move(*bytes), false};
 }
 

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view kUrlExample = "postgres://USER@HOST:5432/DATABASE";
 constexpr std::string_view kEncodingAdvice =
-    "in a password write @ as %40, / as %2F, & as %26, % as %25 and a blank as %20, or set PGPASSWORD "
+    "in the password, encode @ as %40, / as %2F, & as %26, % as %25 and a space as %20, or set PGPASSWORD "
     "instead";
 
 // libpq ends the user and the password at the first '@', unless a '/' comes before it.
@@ -55,13 +55,13 @@ std::optional<std::string> syntax_fault(const std::string& url) {
     const bool has_ports = has_valid_ports(options);
     pq.free_options(options);
     if (has_ports) return std::nullopt;
-    return "a port is no number; the form is postgres://USER:PASSWORD@HOST:PORT/DATABASE";
+    return "invalid port number; expected postgres://USER:PASSWORD@HOST:PORT/DATABASE";
   }
   std::string message(trimmed(error == nullptr ? "out of memory" : error));
   pq.free_memory(error);
   if (!may_have_password(url)) return message;
   if (url.find("://") == std::string::npos)
-    return without_input(message) + "; put a password with blanks in single quotes";
+    return without_input(message) + "; enclose the password in single quotes if it contains spaces";
   return without_input(message) + "; " + std::string(kEncodingAdvice);
 }
 
@@ -71,10 +71,10 @@ std::optional<std::string> url_fault(const std::string& url) {
   const bool is_url = url.starts_with("postgres://") || url.starts_with("postgresql://");
   const size_t scheme_end = url.find("://");
   if (!is_url && url.find('=') >= std::min(scheme_end, url.size()))
-    return "the URL must begin with postgres:// or postgresql://, as in " + std::string(kUrlExample);
+    return "the URL must start with postgres:// or postgresql://, as in " + std::string(kUrlExample);
   if (is_url && has_stray_at_sign(std::string_view(url).substr(scheme_end + 3)))
-    return "the URL has an @ that doesn't end the user and password; " + std::string(kEncodingAdvice);
-  if (const std::optional<std::string> fault = syntax_fault(url)) return "the URL is invalid: " + *fault;
+    return "the URL contains an unexpected @; " + std::string(kEncodingAdvice);
+  if (const std::optional<std::string> fault = syntax_fault(url)) return "invalid URL: " + *fault;
   return std::nullopt;
 }
 

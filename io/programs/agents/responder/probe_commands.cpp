@@ -26,7 +26,8 @@ int show_key(Cluster& cluster, const ProbeKeyGiven& given) {
         cluster, key,
         {{"site", key->site}, {"key generation", shown(key->key_generation)}, {"key", key->key}});
   or_stop(write_file(given.file, key->key + "\n", kPrivate, IfThere::kReplace));
-  if (cluster.format() == Format::kTable) print_line("wrote the key of site " + id + " to " + given.file);
+  if (cluster.format() == Format::kTable)
+    print_line("wrote the probe key for site " + id + " to " + given.file);
   return kOk;
 }
 
@@ -39,33 +40,33 @@ int respond_to_probes(const Connection& connection, const ProbeResponder& given)
 void add_probe_commands(const Verb& top) {
   auto& given = top.keep<ProbeResponder>();
   const auto simulated = [](const Option& option) {
-    return option.with_default().under("A simulated line, for demonstrations");
+    return option.with_default().under("Uplink simulation (for demos)");
   };
   top.add("probe-responder",
-          "Responds to probes at a site, and forwards the probes that are meant for other sites. Runs until "
+          "Respond to probes at a site and forward probes addressed to other sites. Runs until "
           "SIGTERM; SIGUSR1 prints its counters.",
           {respond_to_probes, given},
-          {Option("--site", given.site,
-                  "the site's id, which site probe-key prints; the responder can't look up a name")
+          {Option("--site", given.site, "site ID, as printed by site probe-key; site names are not accepted")
                .required(),
            Option("--key-file", given.key_file,
-                  "file of the site's key, as patronusctl site probe-key ID --out FILE writes it")
+                  "probe key file, as written by patronusctl site probe-key ID --out FILE")
                .required(),
            Option("--listen", given.listen,
-                  "where nodes and other sites' responders reach it, such as 0.0.0.0:7700")
+                  "listen address for probes from nodes and other sites, such as 0.0.0.0:7700")
                .required(),
-           simulated({"--delay", given.delay, "the simulated delay of each datagram that it sends"}),
-           simulated({"--jitter", given.jitter, "the largest random addition to the delay"}),
-           simulated({"--loss", given.loss_pct, "how many of 100 datagrams get lost"}).range(0, 100),
-           simulated({"--outage", given.outage, "for how long the line is down each time"}),
-           simulated({"--outage-every", given.outage_every, "how often it goes down"})});
+           simulated({"--delay", given.delay, "delay added to each outgoing datagram"}),
+           simulated({"--jitter", given.jitter, "maximum random extra delay"}),
+           simulated({"--loss", given.loss_pct, "packet loss in percent"}).range(0, 100),
+           simulated({"--outage", given.outage, "duration of each outage"}),
+           simulated({"--outage-every", given.outage_every, "interval between outages"})});
 
   auto& key = top.keep<ProbeKeyGiven>();
-  top.group("site", "Sites, and what their responders need.")
+  top.group("site", "Manage sites, their agents and their probe responders.")
       .add("probe-key",
-           "The key that a site's responder needs. Anybody who has it can respond to probes as that site.",
+           "Print the key for a site's probe responder. Anyone with this key can respond to probes as that "
+           "site.",
            {show_key, key},
-           {{"ID", key.site, "the site's name or id"},
+           {{"ID", key.site, "site name or ID"},
             {"--out", key.file,
              "write the key to this file, readable only by its owner, instead of printing it"}});
 }

@@ -95,7 +95,7 @@ class Process final {
 
   void say_ready(const std::string& site) {
     if (format_ == Format::kTable) {
-      say("answers probes of site " + site + " on " + socket_.bound().text());
+      say("answers probes for site " + site + " on " + socket_.bound().text());
       return;
     }
     std::string text;
@@ -145,14 +145,14 @@ std::optional<LineFaults> line_faults(const ProbeResponder& given) {
         std::tuple("--outage-every", &given.outage_every, &faults.outage_every)}) {
     const std::optional<Duration> parsed = parse_duration(*text);
     if (!parsed || *parsed > kLineTimeMax) {
-      print_error(std::string(name) + " '" + *text +
-                  "' is no duration up to an hour; use for example 500ms or 30s");
+      print_error("invalid " + std::string(name) + " '" + *text +
+                  "': expected a duration of up to 1h, such as 500ms or 30s");
       return std::nullopt;
     }
     *duration = *parsed;
   }
   if (faults.outage <= faults.outage_every) return faults;
-  print_error("--outage is longer than --outage-every; the line is down for the one in each of the other");
+  print_error("--outage (the outage duration) must not exceed --outage-every (the interval)");
   return std::nullopt;
 }
 
@@ -161,9 +161,9 @@ std::optional<LineFaults> line_faults(const ProbeResponder& given) {
 int run_probe_responder(const ProbeResponder& given, Format format) {
   const std::optional<Address> where = parse_address(given.listen, "0.0.0.0");
   if (!where)
-    throw Stop{kUsage, "--listen '" + given.listen + "' is no address; use for example 0.0.0.0:7700"};
+    throw Stop{kUsage, "invalid --listen '" + given.listen + "': expected an address such as 0.0.0.0:7700"};
   if (given.site.empty() || given.site.size() > limits::kTableIdBytesMax)
-    throw Stop{kUsage, "--site '" + given.site + "' is no site's id; patronusctl site list shows them"};
+    throw Stop{kUsage, "invalid --site '" + given.site + "': expected a site ID; see patronusctl site list"};
   const std::optional<LineFaults> faults = line_faults(given);
   if (!faults) return kUsage;
   ReadFile file = read_small_file(given.key_file);
@@ -171,8 +171,8 @@ int run_probe_responder(const ProbeResponder& given, Format format) {
   std::optional<std::string> key = sdwan::read_probe_key(file.content, given.site);
   auth::wipe(file.content);
   if (!key)
-    throw Stop{kError, "--key-file " + given.key_file + " holds no key of site " + given.site +
-                           "; patronusctl site probe-key " + given.site + " gives it"};
+    throw Stop{kError, "--key-file " + given.key_file + " does not contain the key for site " + given.site +
+                           "; get it with patronusctl site probe-key " + given.site};
   Process process(given.site, std::move(*key), *where, *faults, format);
   return process.run(given.site);
 }

@@ -98,7 +98,7 @@ Outcome RouteKeeper::outcome_of(size_t pair) const {
   const auto& path = wanted_.pairs[pair].path;
   if (share.networks.empty())
     return {share.is_restricted ? RouteState::kNotAllowed : RouteState::kNothingToRoute, "", share.note};
-  if (!path) return {RouteState::kNothingToRoute, "", "no path is usable, so the routes stay as they are"};
+  if (!path) return {RouteState::kNothingToRoute, "", "no usable path; keeping the current routes"};
   if (!error_.empty()) return {RouteState::kFailed, "", error_};
   for (const Network& network : share.networks) {
     const auto error = route_errors_.find(network);
@@ -116,7 +116,7 @@ RouterProgress RouteKeeper::apply() {
     BatchResult result = target_.apply(batch);
     progress.log = std::move(result.log);
     if (!result.error.empty() && result.error != error_)
-      progress.log.push_back("can't route: " + result.error);
+      progress.log.push_back("can't apply routes: " + result.error);
     if (batch.is_complete || result.error != error_) needs_all_outcomes_ = true;
     error_ = std::move(result.error);
     if (batch.is_complete) route_errors_.clear();

@@ -14,12 +14,12 @@ namespace patronus::ctl::routing {
 Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
                             const std::vector<balancer::Interface>& interfaces) {
   if (!path.tunnel.empty()) return NextHop{"", path.tunnel};
-  const std::string line = "the line " + path.line;
+  const std::string line = "uplink " + path.line;
   if (!is_plain_device_name(path.interface))
-    return Error::invalid("the interface of " + line + " has a name that ip can't take");
+    return Error::invalid("the interface name of " + line + " is not supported by the ip command");
   if (!path.gateway.empty()) {
     const auto gateway = Network::parse_address(path.gateway);
-    if (!gateway) return Error::invalid("the gateway of " + line + " is no IP address");
+    if (!gateway) return Error::invalid("the gateway of " + line + " is not a valid IP address");
     if (network.is_v6 && !gateway->is_v6)
       return Error::invalid("an IPv6 network can't be routed over the IPv4 gateway of " + line);
     if (!gateway->is_v6) return NextHop{gateway->address_text(), path.interface};
@@ -28,15 +28,16 @@ Result<NextHop> next_hop_of(const Network& network, const PathInUse& path,
     const balancer::Interface* beside = balancer::interface_beside(interfaces, *gateway);
     if (beside == nullptr || Network::parse("fe80::/10")->contains(*gateway) ||
         !is_plain_device_name(beside->name))
-      return Error::invalid("no single interface leads to the gateway of " + line +
-                            "; set the line's interface too");
+      return Error::invalid("can't determine the interface for the gateway of " + line +
+                            "; set the uplink's interface explicitly");
     return NextHop{gateway->address_text(), beside->name, true};
   }
   if (path.interface.empty())
-    return Error::invalid(line + " has no gateway and no interface; set one of them for this site");
+    return Error::invalid(line + " has neither a gateway nor an interface; set one of them for this site");
   const auto peer = Network::parse_address(path.peer_address);
   if (!peer && is_automatic(path.peer_line)) return NextHop{"", path.interface};
-  if (!peer) return Error::invalid("the name of the peer's line " + path.peer_line + " is not resolved yet");
+  if (!peer)
+    return Error::invalid("the host name of peer uplink " + path.peer_line + " has not been resolved yet");
   if (peer->is_v6 != network.is_v6) return NextHop{"", path.interface};
   return NextHop{peer->address_text(), path.interface, true};
 }
@@ -145,7 +146,7 @@ BatchResult KernelTable::apply(const RouteBatch& batch) {
   for (const Network& network : batch.exceptions) exceptions[network] = {};
   replace_routes(exceptions, result);
   if (!result.route_errors.empty())
-    return {"can't keep the route to " + result.route_errors.begin()->first.text() + ": " +
+    return {"can't preserve the route to " + result.route_errors.begin()->first.text() + ": " +
                 result.route_errors.begin()->second,
             {},
             std::move(result.log)};

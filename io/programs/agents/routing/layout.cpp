@@ -40,12 +40,11 @@ class PrefixMap {
 PrefixMap<std::string_view> untouchable_networks(const Wanted& wanted, const MachineNetworks& machine) {
   PrefixMap<std::string_view> all;
   for (const Network& network : wanted.own_networks)
-    all.add(network.masked(), "is in this site's own networks");
+    all.add(network.masked(), "belongs to this site's own networks");
   for (const Network& network : machine.connected) all.add(network.masked(), "is directly connected");
-  for (const Network& address : machine.cluster) all.add(address, "is an address of the cluster");
+  for (const Network& address : machine.cluster) all.add(address, "is a cluster address");
   for (const std::string& text : wanted.peer_addresses) {
-    if (const auto address = Network::parse_address(text))
-      all.add(*address, "is the address of a peer's line");
+    if (const auto address = Network::parse_address(text)) all.add(*address, "is a peer's uplink address");
   }
   return all;
 }
@@ -83,7 +82,7 @@ void take_network(const Network& network, const WantedPair& pair, PrefixMap<cons
     taken.add(network, &pair);
     share.networks.push_back(network);
   } else if (earlier->second != &pair && share.note.empty()) {
-    share.note = network.text() + " follows the policy " + earlier->second->policy_name + " to " +
+    share.note = network.text() + " is already routed by policy " + earlier->second->policy_name + " to " +
                  earlier->second->peer_name;
   }
 }
@@ -126,9 +125,9 @@ RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
       const Network network = given.masked();
       const std::vector<Network> parts = allowed_parts(network, machine.allowed);
       if (parts.empty()) {
-        restrict_share(share, network.text() + " is outside the networks of --route");
+        restrict_share(share, network.text() + " is outside the networks allowed by --route");
       } else if (parts.front() != network) {
-        restrict_share(share, "of " + network.text() + ", --route allows only " + networks_text(parts));
+        restrict_share(share, "--route restricts " + network.text() + " to " + networks_text(parts));
       }
       for (const Network& part : parts) {
         if (const auto* kept = untouchable.around(part)) {
@@ -153,7 +152,7 @@ RouteLayout lay_out(const Wanted& wanted, const MachineNetworks& machine) {
     PairShare& share = layout.shares[static_cast<size_t>(summary->second - wanted.pairs.data())];
     if (!share.note.empty()) continue;
     share.hides_route = true;
-    share.note = summary->first.text() + " hides this machine's static route to " + route.text() +
+    share.note = summary->first.text() + " shadows this machine's static route to " + route.text() +
                  "; to keep that route, add its network to this site";
   }
   return layout;

@@ -25,16 +25,19 @@ std::vector<std::string> checked_allowed_networks(const std::vector<std::string>
   for (const std::string& list : given) {
     for (const std::string& text : list_items(list)) {
       const auto network = Network::parse(text);
-      if (!network) throw Stop{kUsage, "--route: " + text + " is no network such as 10.0.0.0/8 or fd00::/8"};
+      if (!network)
+        throw Stop{kUsage, "--route: invalid network '" + text +
+                               "': expected a prefix such as 10.0.0.0/8 or fd00::/8"};
       if (*network != network->masked())
-        throw Stop{kUsage, "--route: " + text + " is an address within a network; did you mean " +
-                               network->masked().text() + "?"};
+        throw Stop{kUsage,
+                   "--route: " + text + " has host bits set; did you mean " + network->masked().text() + "?"};
       networks.push_back(*network);
     }
   }
-  if (networks.empty() && !given.empty()) throw Stop{kUsage, "--route needs a network, such as 10.0.0.0/8"};
+  if (networks.empty() && !given.empty())
+    throw Stop{kUsage, "--route requires a network, such as 10.0.0.0/8"};
   if (networks.size() > kAllowedNetworksMax)
-    throw Stop{kUsage, "--route takes at most " + std::to_string(kAllowedNetworksMax) + " networks"};
+    throw Stop{kUsage, "--route accepts at most " + std::to_string(kAllowedNetworksMax) + " networks"};
   std::sort(networks.begin(), networks.end());
   std::vector<std::string> texts;
   const Network* last = nullptr;
@@ -52,8 +55,7 @@ std::string checked_route_program(const std::string& given) {
   if (path.empty()) path = given;
   path = std::filesystem::absolute(path, error).lexically_normal().string();
   if (!std::filesystem::is_regular_file(path, error))
-    throw Stop{kUsage, "--route-program: there is no file " + path +
-                           "; the option takes a program without arguments"};
+    throw Stop{kUsage, "--route-program: no such file " + path + "; specify a program without arguments"};
   if (::access(path.c_str(), X_OK) != 0)
     throw Stop{kUsage, "--route-program: " + path + " is not executable"};
   return path;
@@ -63,24 +65,22 @@ std::string checked_route_program(const std::string& given) {
 
 void add_routing_options(const Verb& verb, RoutingOptions& options) {
   const auto routing = [](const Option& option) {
-    return option.under("Routing, which is off without --route");
+    return option.under("Routing (disabled without --route)");
   };
   verb.with(
       {routing({"--route", options.networks,
-                "turn routing on, but only for the policies' networks that lie within these, such as "
-                "10.0.0.0/8,fd00::/8"})
+                "enable routing for policy networks within these ranges, such as 10.0.0.0/8,fd00::/8"})
            .repeated()
            .type_name("NETWORKS"),
        routing({"--wireguard", options.wireguard,
-                "create an encrypted tunnel for each path to a site that has joined with this option too"}),
+                "create an encrypted tunnel for each path to a site that also joined with this option"}),
        routing({"--route-program", options.program,
-                "give the routes to this program as JSON, instead of setting them in Linux"})
+                "pass routes to this program as JSON instead of installing them in the kernel"})
            .type_name("PATH"),
-       routing({"--dry-run", options.dry_run, "log what would be routed, and change no route"}),
-       routing({"--route-table", options.table_number, "the number of the agent's own routing table"})
-           .with_default(),
+       routing({"--dry-run", options.dry_run, "log route changes without applying them"}),
+       routing({"--route-table", options.table_number, "number of the agent's routing table"}).with_default(),
        routing({"--rule-priority", options.rule_priority,
-                "the priority of the ip rule that selects the agent's routing table"})
+                "priority of the ip rule that selects the agent's routing table"})
            .with_default()});
 }
 
@@ -88,38 +88,37 @@ RoutingOptions checked(RoutingOptions options) {
   options.networks = checked_allowed_networks(options.networks);
   if (options.networks.empty() && (options.dry_run || !options.program.empty()))
     throw Stop{kUsage, std::string(options.dry_run ? "--dry-run" : "--route-program") +
-                           " needs --route with the networks that may be routed, such as --route 10.0.0.0/8"};
+                           " requires --route with the allowed networks, such as --route 10.0.0.0/8"};
   if (options.wireguard && !options.uses_kernel())
-    throw Stop{
-        kUsage,
-        options.networks.empty()
-            ? "--wireguard needs --route with the networks that may be routed, such as --route 10.0.0.0/8"
-            : "--wireguard sets the routes itself, so it can't be combined with --dry-run or "
-              "--route-program"};
+    throw Stop{kUsage,
+               options.networks.empty()
+                   ? "--wireguard requires --route with the allowed networks, such as --route 10.0.0.0/8"
+                   : "--wireguard manages its own routes and can't be combined with --dry-run or "
+                     "--route-program"};
   if (options.wireguard && find_program("wg").empty())
-    throw Stop{kError, "--wireguard needs the program wg; install the package wireguard-tools"};
+    throw Stop{kError, "--wireguard requires the wg command; install the wireguard-tools package"};
   const int64_t table = options.table_number;
   if (table < 1 || table > kTableNumberMax || (table >= 253 && table <= 255))
-    throw Stop{kUsage, "--route-table must be from 1 to " + std::to_string(kTableNumberMax) +
-                           ", but not 253 to 255, which are Linux's own tables"};
+    throw Stop{kUsage, "--route-table must be between 1 and " + std::to_string(kTableNumberMax) +
+                           ", excluding 253 to 255, which are reserved by Linux"};
   if (options.rule_priority < 1 || options.rule_priority > kRulePriorityMax)
-    throw Stop{kUsage, "--rule-priority must be from 1 to " + std::to_string(kRulePriorityMax) +
-                           ", so that the rule comes before that of the main table"};
+    throw Stop{kUsage, "--rule-priority must be between 1 and " + std::to_string(kRulePriorityMax) +
+                           ", so that the rule takes precedence over the main table"};
   if (!options.program.empty()) {
     options.program = checked_route_program(options.program);
   } else if (!options.networks.empty() && find_program("ip").empty()) {
-    throw Stop{kError, "--route needs the program ip; install the package iproute2"};
+    throw Stop{kError, "--route requires the ip command; install the iproute2 package"};
   }
   return options;
 }
 
 std::string describe(const RoutingOptions& options) {
-  if (options.networks.empty()) return "routing is off; --route NETWORKS turns it on";
+  if (options.networks.empty()) return "routing is disabled; enable it with --route NETWORKS";
   std::string text = options.dry_run ? "dry run of routes within " : "routes within ";
   for (const std::string& network : options.networks) text += network + ", ";
-  if (options.wireguard) text += "through WireGuard, ";
+  if (options.wireguard) text += "over WireGuard, ";
   return text + (options.program.empty() ? "in table " + std::to_string(options.table_number)
-                                         : "by " + options.program);
+                                         : "via " + options.program);
 }
 
 }  // namespace patronus::ctl::routing

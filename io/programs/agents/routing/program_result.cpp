@@ -16,8 +16,8 @@ ProgramResult run_with_input(const std::vector<std::string>& command, std::strin
                                    .is_isolated = true,
                                    .is_stopping = &is_stopping});
   if (!ended.ok()) return {ended.message()};
-  const std::string how = ended->signal != 0 ? " was ended by signal " + std::to_string(ended->signal)
-                                             : " ended with code " + std::to_string(ended->code);
+  const std::string how = ended->signal != 0 ? " was terminated by signal " + std::to_string(ended->signal)
+                                             : " exited with code " + std::to_string(ended->code);
   return {ended->code == 0 ? "" : command.front() + how, std::move(ended->output)};
 }
 

@@ -43,10 +43,10 @@ std::string program_input(const RouteBatch& batch) {
 
 BatchResult RouteProgram::apply(const RouteBatch& batch) {
   const std::string input = program_input(batch);
-  if (options_.dry_run) return {.log = {"dry run: " + options_.program + " would get " + input}};
+  if (options_.dry_run) return {.log = {"dry run: " + options_.program + " would receive " + input}};
   const ProgramResult result = run_({options_.program}, input + "\n");
   if (!result.error.empty()) return {.error = failure_of(result)};
-  return {.log = {options_.program + " took " + std::to_string(batch.routes.size()) +
+  return {.log = {options_.program + " accepted " + std::to_string(batch.routes.size()) +
                   (batch.routes.size() == 1 ? " route" : " routes")}};
 }
 

@@ -146,7 +146,7 @@ class Router::Threads {
       // The last lines have the errors.
       progress.log.erase(progress.log.begin(), progress.log.end() - kLogLinesPerBatchMax);
       progress.log.insert(progress.log.begin(),
-                          std::to_string(lines - kLogLinesPerBatchMax) + " lines about routes are left out");
+                          std::to_string(lines - kLogLinesPerBatchMax) + " route log lines omitted");
     }
     worker_.publish([&](Shared& shared) {
       std::move(progress.outcomes.begin(), progress.outcomes.end(),

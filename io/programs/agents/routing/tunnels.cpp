@@ -89,7 +89,7 @@ std::string Tunnels::create(const std::string& name) const {
   const std::string program = find_program("wireguard-go");
   if (program.empty())
     return "can't create " + name + ": " + refused.begin()->second +
-           " If the kernel has no WireGuard, install wireguard-go";
+           " If the kernel does not support WireGuard, install wireguard-go";
   const ProgramResult started = run_({program, name}, "");
   return started.error.empty() ? "" : failure_of(started);
 }
@@ -165,7 +165,7 @@ std::string Tunnels::configure(const std::string& name, const Wanted& wanted, co
     if (call.empty()) continue;
     call.insert(call.begin(), {find_program("wg"), "set", name});
     const ProgramResult done = run_(call, "");
-    if (!done.error.empty()) return "can't set up " + name + " at UDP port " + port + ": " + failure_of(done);
+    if (!done.error.empty()) return "can't set up " + name + " on UDP port " + port + ": " + failure_of(done);
   }
   return "";
 }

@@ -86,7 +86,7 @@ class SiteAgent {
     loop_.run();
     save_state();
     save_plan();
-    if (!state_.is_revoked) log_line("stops, and leaves its routes in place");
+    if (!state_.is_revoked) log_line("stopping; routes are left in place");
     return state_.is_revoked ? kNotAllowed : kOk;
   }
 
@@ -126,9 +126,9 @@ class SiteAgent {
       if (!std::exchange(state_.has_reported, true)) review();
     }
     if (!received.revoked) return;
-    log_line("stops, since the cluster no longer accepts this agent: " + *received.revoked);
-    log_line("its routes stay; " + directory_.command("leave") + " removes them, and " +
-             directory_.command("join") + " with a new invitation lets it in again");
+    log_line("stopping because the cluster no longer accepts this agent: " + *received.revoked);
+    log_line("routes are left in place; run " + directory_.command("leave") + " to remove them, or " +
+             directory_.command("join") + " with a new invitation to rejoin");
     state_.is_revoked = true;
     loop_.stop();
   }
@@ -225,7 +225,7 @@ routing::RoutingOptions take_over_routes(const routing::RoutingOptions& earlier,
                              earlier.table_number == present.table_number &&
                              earlier.program == present.program && (present.wireguard || !earlier.wireguard);
   if (const auto error = is_same_place ? std::nullopt : routing::remove_routes(earlier).failure())
-    log_line("the routes of the earlier options stay: " + error->message);
+    log_line("can't remove the routes from the previous configuration: " + error->message);
   return present;
 }
 
@@ -235,12 +235,12 @@ int run_site_agent(const Directory& directory) {
   std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   if (!self || self->site.empty() || self->site.size() > limits::kTableIdBytesMax)
     throw Stop{kError,
-               "this machine has joined as no site; run " + directory.command("join") + " INVITATION"};
+               "this machine has not joined a site; run " + directory.command("join") + " INVITATION"};
   const std::optional<File> lock = directory.try_lock();
-  if (!lock) throw Stop{kConflict, "an agent already runs with the directory '" + directory.path + "'"};
+  if (!lock) throw Stop{kConflict, "an agent is already running in directory '" + directory.path + "'"};
   let_writes_fail();
   ignore_stray_signals();
-  log_line("is the agent of site " + self->site_name + "; " + routing::describe(self->routing));
+  log_line("running as the agent for site " + self->site_name + "; " + routing::describe(self->routing));
   RunState before = directory.state();
   before.routing = take_over_routes(before.routing, self->routing);
   return SiteAgent(directory, std::move(*self), before).run();

@@ -43,7 +43,7 @@ Enrolment pending_claim(const Directory& directory, const auth::SiteInvitationTe
   }
   std::string random(kSiteCredentialBytes, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(random.data()), static_cast<int>(random.size())) != 1)
-    throw Stop{kError, "OpenSSL made no random number"};
+    throw Stop{kError, "OpenSSL failed to generate random bytes"};
   self.credential = json::base64url_encode(random);
   or_stop(write_file(directory.claim_file(), contract::to_json(self), kPrivate, IfThere::kReplace));
   return self;
@@ -69,12 +69,12 @@ HttpReply send_claim(const auth::SiteInvitationText& invitation, const contract:
     }
     if (may_have_answered && round == kClaimRounds)
       throw Stop{kNoQuorum,
-                 "the cluster can't take the claim now; run the same command again later" + failures};
+                 "the cluster can't process the join request right now; run the same command again later" +
+                     failures};
     if (!may_have_answered)
       throw Stop{
           kError,
-          "this machine can't reach the cluster; --endpoint https://HOST:PORT names another address of it" +
-              failures};
+          "can't reach the cluster; use --endpoint https://HOST:PORT to try a different address" + failures};
     std::this_thread::sleep_for(kClaimPause);
   }
 }
@@ -108,7 +108,7 @@ Enrolment claim_site(const Directory& directory, const auth::SiteInvitationText&
   }
   const Answer<contract::PlannedSite> answer(send_claim(invitation, claim, timeout));
   if (answer.status != 200) throw refusal_of(answer);
-  if (answer->id.empty()) throw Stop{kError, "what has answered is no node of a Patronus cluster"};
+  if (answer->id.empty()) throw Stop{kError, "the server that responded is not a Patronus node"};
   self.site = answer->id;
   self.site_name = answer->name;
   or_stop(invitation.authorities.empty() ? remove_file(directory.authorities_file())

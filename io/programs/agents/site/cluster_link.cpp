@@ -72,10 +72,9 @@ std::unique_ptr<HttpClient> client_of_cluster(const std::string& authorities_fil
 }
 
 std::string failure_at(const std::string& endpoint, const HttpReply& reply) {
-  if (reply.status == 0) return endpoint + " does not answer: " + reply.error;
+  if (reply.status == 0) return endpoint + " is unreachable: " + reply.error;
   const std::string detail = problem_of(reply).detail;
-  return endpoint +
-         (detail.empty() ? " answers with the status " + std::to_string(reply.status) : ": " + detail);
+  return endpoint + (detail.empty() ? " returned status " + std::to_string(reply.status) : ": " + detail);
 }
 
 ClusterLink::ClusterLink(Enrolment self, std::string authorities_file, std::function<void()> notify)
@@ -174,8 +173,7 @@ std::optional<contract::PlanChanges> ClusterLink::poll_until_answered(contract::
 }
 
 std::string ClusterLink::text_of(const Attempt& attempt) const {
-  return self_.endpoints[attempt.endpoint] +
-         (attempt.way.device.empty() ? "" : " through " + attempt.way.device);
+  return self_.endpoints[attempt.endpoint] + (attempt.way.device.empty() ? "" : " via " + attempt.way.device);
 }
 
 std::string ClusterLink::way_text() {
@@ -195,7 +193,7 @@ void ClusterLink::leave_metered_way() {
 }
 
 void ClusterLink::note_success(const Target& target, Duration took) {
-  log_line("reaches the cluster at " + text_of(target.attempt));
+  log_line("connected to the cluster at " + text_of(target.attempt));
   chooser_.succeeded();
   failed_rounds_ = 0;
   refused_since_.reset();
@@ -214,8 +212,10 @@ bool ClusterLink::note_failure(const Target& target, const HttpReply& reply) {
   if (is_refused && !refused_since_) {
     refused_since_ = LinkClock::now();
     if (!is_revoked)
-      log_line("is refused, and goes on with the last plan until it joins with a new invitation; " +
-               failure_at(self_.endpoints[target.attempt.endpoint], reply));
+      log_line(
+          "rejected by the cluster; using the last known plan until the agent rejoins with a new "
+          "invitation; " +
+          failure_at(self_.endpoints[target.attempt.endpoint], reply));
   }
   const bool stays_refused = is_refused && LinkClock::now() - *refused_since_ >= kRefusedAfter;
   std::unique_lock lock(mutex_);
@@ -232,7 +232,7 @@ bool ClusterLink::note_failure(const Target& target, const HttpReply& reply) {
       reply.status != 0 || reply.system_error == ECONNREFUSED || reply.system_error == ECONNRESET;
   if (chooser_.failed(was_reached, std::move(lines))) return true;
   if (++failed_rounds_ == 2 && !is_refused)
-    log_line("can't reach the cluster, and goes on with the last plan; " +
+    log_line("can't reach the cluster, using the last known plan; " +
              failure_at(self_.endpoints[target.attempt.endpoint], reply));
   connect_timeout_ = std::min(2 * connect_timeout_, kConnectTimeoutMax);
   // At random, so that the agents of all sites don't come back at once.
@@ -257,7 +257,7 @@ void ClusterLink::run_reports() {
       const std::string refusal =
           reply.status / 100 == 4 && reply.status != 401 ? problem_of(reply).detail : "";
       if (std::exchange(logged, refusal) != refusal && !refusal.empty())
-        log_line("the cluster refuses a report: " + refusal);
+        log_line("the cluster rejected a report: " + refusal);
       lock.lock();
     }
     report_.reset();

@@ -48,7 +48,7 @@ std::optional<Enrolment> read_enrolment(const std::string& file) {
   const std::string text = content_of(read_small_file(file), ::geteuid() == 0 ? "" : "; run this as root");
   auto self = contract::from_json<Enrolment>(std::string_view(text));
   if (self.credential.empty() || self.endpoints.empty())
-    throw Stop{kError, "'" + file + "' is damaged; delete it, and join again with a new invitation"};
+    throw Stop{kError, "'" + file + "' is corrupt; delete it and rejoin with a new invitation"};
   return self;
 }
 

@@ -34,7 +34,7 @@ class FileWriter {
         const auto error = write_file(path, content(), kPrivate, IfThere::kReplace).failure();
         if (!error) failing.erase(path);
         if (error && failing.insert(path).second)
-          log_line(error->message + "; a restart would begin with older content");
+          log_line(error->message + "; the agent would load stale data after a restart");
       }
     }
   }

@@ -44,7 +44,7 @@ Result<> InsideSocket::open_family(bool is_v6) {
              sizeof(limits::kProbeSocketBytes));
   const sockaddr_storage any = socket_address({.is_v6 = is_v6}, kInsidePort);
   if (::bind(socket.fd(), reinterpret_cast<const sockaddr*>(&any), sizeof(any)) != 0)
-    return Error::failed("can't listen at UDP port " + std::to_string(kInsidePort) + ": " +
+    return Error::failed("can't listen on UDP port " + std::to_string(kInsidePort) + ": " +
                          std::generic_category().message(errno));
   family = {std::move(socket), std::make_unique<uv::Handle<uv_poll_t>>()};
   uv_poll_init(loop_, family.poll->get(), family.socket.fd());

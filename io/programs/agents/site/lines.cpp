@@ -12,11 +12,11 @@ namespace patronus::ctl::agent {
 
 void Lines::follow(const contract::PlannedSite& site) {
   const bool has_new_key = std::exchange(key_, site.probe_key) != site.probe_key;
-  if (has_new_key && !lines_.empty()) log_line("the site has a new probe key");
+  if (has_new_key && !lines_.empty()) log_line("received a new probe key for the site");
   std::erase_if(lines_, [&](const auto& line) {
     if (std::ranges::find(site.lines, line.first, &contract::PlannedLine::address) != site.lines.end())
       return false;
-    log_line("line " + line.first + " is no longer one of the site");
+    log_line("uplink " + line.first + " was removed from the site");
     return true;
   });
   // All sockets that move are closed first, since one line may take the place of another.
@@ -31,7 +31,7 @@ void Lines::follow(const contract::PlannedSite& site) {
     line.placement = found != nullptr ? std::optional(*found) : std::nullopt;
     line.device_number = number;
     if (found == nullptr)
-      set_state(line, {planned.address, false, "doesn't answer probes: " + place.message()});
+      set_state(line, {planned.address, false, "is not listening for probes: " + place.message()});
   }
   for (auto& [address, line] : lines_) {
     if (line.placement && !line.socket) open(site.id, address, line);
@@ -40,23 +40,24 @@ void Lines::follow(const contract::PlannedSite& site) {
 
 void Lines::open(const std::string& site, const std::string& address, Line& line) {
   std::optional<std::string> key = sdwan::read_probe_key(key_, site);
-  if (!key) return set_state(line, {address, false, "doesn't answer probes: the plan has no probe key"});
+  if (!key)
+    return set_state(line, {address, false, "is not listening for probes: the plan has no probe key"});
   auto socket = std::make_unique<ResponderSocket>(loop_, site, std::move(*key), line.placement->address);
   if (const auto error = socket->open(line.placement->device).failure()) {
     const bool is_in_use = error->message.ends_with(uv_strerror(UV_EADDRINUSE));
     const std::string why =
         is_in_use ? "UDP port " + std::to_string(line.placement->address.port) +
-                        " is in use; stop the program that ss -lunp shows, such as a probe-responder"
+                        " is in use; find the process (such as a probe-responder) with ss -lunp and stop it"
                   : error->message;
-    return set_state(line, {address, false, "doesn't answer probes: " + why});
+    return set_state(line, {address, false, "is not listening for probes: " + why});
   }
   socket->on_peer_answer(on_peer_answer_);
   line.socket = std::move(socket);
-  set_state(line, {address, true, "answers probes at " + line.placement->text()});
+  set_state(line, {address, true, "is listening for probes on " + line.placement->text()});
 }
 
 void Lines::set_state(Line& line, LineState state) {
-  if (state != line.state) log_line("line " + state.address + " " + state.text);
+  if (state != line.state) log_line("uplink " + state.address + " " + state.text);
   line.state = std::move(state);
 }
 

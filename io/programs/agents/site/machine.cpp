@@ -52,16 +52,16 @@ MachineState look_at_machine(const std::vector<Network>& own_networks,
   for (const Network& network : own_networks) {
     if (std::ranges::count(machine.inside, network) > 0) continue;
     if (!network.is_v6 && kernel_setting("ipv4/ip_forward") == 0)
-      machine.forwarding[0] = "IP forwarding is off; set net.ipv4.ip_forward=1";
+      machine.forwarding[0] = "IP forwarding is disabled; set net.ipv4.ip_forward=1";
     if (network.is_v6 && kernel_setting("ipv6/conf/all/forwarding") == 0)
-      machine.forwarding[1] = "IPv6 forwarding is off; set net.ipv6.conf.all.forwarding=1";
+      machine.forwarding[1] = "IPv6 forwarding is disabled; set net.ipv6.conf.all.forwarding=1";
   }
   // Linux takes the higher of the two values, of which 1 is strict and 2 is loose.
   const int everywhere = kernel_setting("ipv4/conf/all/rp_filter");
   for (const std::string& device : devices) {
     if (machine.filter.empty() &&
         std::max(everywhere, kernel_setting("ipv4/conf/" + device + "/rp_filter")) == 1)
-      machine.filter = "the strict reverse path filter on " + device +
+      machine.filter = "strict reverse path filtering on " + device +
                        " breaks failover; set net.ipv4.conf.all.rp_filter=2";
   }
   return machine;
@@ -71,7 +71,7 @@ MachineState look_at_machine(const std::vector<Network>& own_networks,
 void create_tunnel_key(const std::string& file) {
   std::string key(kTunnelKeyBytes, '\0');
   if (RAND_priv_bytes(reinterpret_cast<unsigned char*>(key.data()), static_cast<int>(key.size())) != 1)
-    throw Stop{kError, "OpenSSL made no random number"};
+    throw Stop{kError, "OpenSSL failed to generate random bytes"};
   or_stop(write_file(file, json::base64_encode(key) + "\n", kPrivate, IfThere::kReplace));
 }
 
@@ -85,9 +85,9 @@ std::string public_tunnel_key(const std::string& file) {
   size_t size = key.size();
   if (!pair ||
       EVP_PKEY_get_raw_public_key(pair.get(), reinterpret_cast<unsigned char*>(key.data()), &size) != 1)
-    throw Stop{
-        kError,
-        "'" + file + "' has no WireGuard key; delete it if it exists, and run patronusctl site join again"};
+    throw Stop{kError, "'" + file +
+                           "' does not contain a WireGuard key; delete it if it exists, and run patronusctl "
+                           "site join again"};
   return json::base64_encode(key);
 }
 

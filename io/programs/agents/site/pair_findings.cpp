@@ -78,10 +78,10 @@ bool Pairs::judge(size_t index, Instant now) {
   if (!entry.is_silent && should_answer && liveness_.is_silent(index, now)) {
     entry.is_silent = true;
     if (entry.has_answered && pair.verdicts && !pair.verdicts->is_own) fallen_silent_.insert(entry.id());
-    log_line("policy " + pair.policy_name + " to " + pair.peer_name + " has no path that answers");
+    log_line("policy " + pair.policy_name + " to " + pair.peer_name + ": all paths are down");
   } else if (entry.is_silent && liveness_.is_steady(index)) {
     entry.is_silent = false;
-    log_line("policy " + pair.policy_name + " to " + pair.peer_name + " has a path that answers again");
+    log_line("policy " + pair.policy_name + " to " + pair.peer_name + ": connectivity restored");
   }
   reports_.take(entry.id(), proof_of(index, now));
   if (!pair.selected_path.empty() && !pair.is_second_choice) entry.within_limits_at = now;
@@ -97,21 +97,19 @@ Proof Pairs::proof_by_probes(size_t index, Instant now) const {
   const Entry& entry = entries_[index];
   const contract::PlannedPair& pair = entry.planned;
   const TunnelPlan::Peer* tunnel = carriers_.tunnel_of(pair);
-  if (tunnel != nullptr && !tunnel->obstacle.empty())
-    return {kMissing, "there is no tunnel: " + tunnel->obstacle};
+  if (tunnel != nullptr && !tunnel->obstacle.empty()) return {kMissing, "no tunnel: " + tunnel->obstacle};
   const size_t ways = probes_.ways_inside(pair);
-  if (entry.is_silent && liveness_.is_silent(index, now))
-    return {kMissing, "no probe comes back over any path"};
+  if (entry.is_silent && liveness_.is_silent(index, now)) return {kMissing, "no probe responses on any path"};
   if (ways == 0)
     return {kGiven,
-            "only the lines are probed; probing the route needs an up-to-date agent with an address in its "
-            "site's networks at both ends"};
+            "only the uplinks are probed; route probing requires an up-to-date agent at both ends, each with "
+            "an address in its site's networks"};
   const Duration patience = kProofPatience + 2 * liveness_.interval();
   for (size_t way = 0; way < ways; ++way) {
     if (entry.confirmed[way] && now - *entry.confirmed[way] < patience) continue;
     if (now - entry.taken_at < patience) return {kPending};
-    if (tunnel != nullptr) return {kMissing, "no probe comes back through the tunnel"};
-    return {kMissing, "no probe comes back from " + carriers_.inside_of(pair)[way].address_text() +
+    if (tunnel != nullptr) return {kMissing, "no probe responses through the tunnel"};
+    return {kMissing, "no probe responses from " + carriers_.inside_of(pair)[way].address_text() +
                           ", UDP port " + std::to_string(kInsidePort) + ", over this route"};
   }
   return {};
@@ -131,7 +129,7 @@ Proof Pairs::proof_of(size_t index, Instant now) {
     if (!text.empty()) proof.text = text + (proof.text.empty() ? "" : "; ") + proof.text;
   };
   if (self_.routing.wireguard && carriers_.tunnel_of(pair) == nullptr)
-    remark("the agent doesn't encrypt this, since " + pair.peer_name + " has joined without --wireguard");
+    remark("traffic is not encrypted because " + pair.peer_name + " joined without --wireguard");
   remark(machine.filter);
   const std::vector<Network> networks =
       pair.selected_path == entry.path ? std::vector<Network>() : planned_networks(pair.networks);
@@ -198,11 +196,11 @@ void Pairs::describe(RunState& state) const {
         shown.state = states[static_cast<size_t>(view->state) - 1];
         shown.reason = view->message;
         if (view->state == RouteState::kLeftDeadLine && shown.reason.empty())
-          shown.reason = "the selected path doesn't answer";
+          shown.reason = "the selected path is down";
       }
       if (entry.is_silent && shown.state != "unconfirmed")
-        shown.reason = "no path answers" + (shown.reason.empty() ? "" : "; " + shown.reason);
-      if (shown.reason.empty() && pair.is_second_choice) shown.reason = "no path keeps the policy's limits";
+        shown.reason = "all paths are down" + (shown.reason.empty() ? "" : "; " + shown.reason);
+      if (shown.reason.empty() && pair.is_second_choice) shown.reason = "no path meets the policy's limits";
     }
   }
 }

@@ -15,7 +15,7 @@ namespace patronus::ctl::agent {
 namespace {
 
 constexpr size_t kPairsLoggedAtStart = 100;
-constexpr std::string_view kAsSelected = "as the cluster has selected";
+constexpr std::string_view kAsSelected = "as selected by the cluster";
 
 bool has_same_routes(const contract::PlannedPair& a, const contract::PlannedPair& b) {
   const auto lasting = [](const contract::PlannedPair& pair) {
@@ -96,8 +96,8 @@ void Pairs::follow_all() {
   liveness_.follow(all, now);
   survey_.keep_only([this](uint64_t token) { return liveness_.find(token).has_value(); });
   if (!has_begun_ || entries_.size() != before.size())
-    log_line("follows " + std::to_string(entries_.size()) + (entries_.size() == 1 ? " pair" : " pairs") +
-             " of sites");
+    log_line("monitoring " + std::to_string(entries_.size()) +
+             (entries_.size() == 1 ? " site pair" : " site pairs"));
   detours_.clear();
   const bool is_quiet = !std::exchange(has_begun_, true) && entries_.size() > kPairsLoggedAtStart;
   for (size_t index = 0; index < entries_.size(); ++index) {
@@ -189,9 +189,8 @@ void Pairs::take_switches() {
   for (const Liveness::Switch& change : liveness_.take_switches()) {
     const contract::PlannedPair& planned = entries_[change.pair].planned;
     const contract::PlannedPath& left = planned.paths[change.from];
-    const std::string why = change.is_return
-                                ? "which is selected and answers"
-                                : "since " + left.line + " > " + left.peer_line + " doesn't answer";
+    const std::string why = change.is_return ? "the selected path, which is up"
+                                             : "because " + left.line + " > " + left.peer_line + " is down";
     if (take_path(change.pair, why))
       router_.switch_path({planned.policy, planned.peer},
                           carriers_.in_use(planned, planned.paths[change.to]));

@@ -32,7 +32,7 @@ Result<Placement> at_own_address(const std::string& device, const std::vector<ba
         return Placement{{ip, kAutomaticLinePort}, device};
     }
   }
-  return Error::invalid("its interface " + device + " is missing or has no address");
+  return Error::invalid("interface " + device + " is missing or has no address");
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
                              const std::vector<balancer::Interface>& here) {
   if (is_automatic(line.address)) return at_own_address(line.address.substr(kAutomaticLine.size()), here);
   const std::optional<Address> endpoint = parse_address(line.address);
-  if (!endpoint) return Error::invalid("this is no address with a port");
+  if (!endpoint) return Error::invalid("invalid address: expected HOST:PORT");
   const Address own{ip, endpoint->port};
   if (own.is_loopback()) return Placement{own};
   // Routers keep addresses on the loopback device, through which nothing arrives.
@@ -54,16 +54,17 @@ Result<Placement> place_line(const contract::PlannedLine& line, const std::strin
   if (!line.interface.empty()) {
     const bool is_ready =
         std::ranges::any_of(here, [&](const auto& one) { return one.name == line.interface; });
-    if (!is_ready) return Error::invalid("its interface " + line.interface + " is missing or has no address");
+    if (!is_ready) return Error::invalid("interface " + line.interface + " is missing or has no address");
     return behind_nat(any, line.interface, here);
   }
   if (const balancer::Interface* beside = gateway ? balancer::interface_beside(here, *gateway) : nullptr)
     return behind_nat(any, beside->name, here);
-  if (gateway) return Error::invalid("no interface is in the network of its gateway " + line.gateway);
+  if (gateway) return Error::invalid("no interface is on the same network as gateway " + line.gateway);
   if (is_only_line) return Placement{any};
-  if (ip.empty()) return Error::invalid("its name isn't resolved");
+  if (ip.empty()) return Error::invalid("the host name has not been resolved");
   return Error::invalid(
-      "this machine doesn't have that address; behind NAT, give the endpoint an interface or a gateway");
+      "the address is not assigned to this machine; if it is behind NAT, set the uplink's interface or "
+      "gateway");
 }
 
 }  // namespace patronus::ctl::agent

@@ -38,7 +38,7 @@ void install_service(bool has_tunnels) {
   if (has_tunnels) or_stop(make_directory(kDropIns, 0755));
   or_stop(has_tunnels ? write_file(kTunnelDropIn, kTunnelSettings, kPublic, IfThere::kReplace)
                       : remove_file(kTunnelDropIn));
-  systemctl({"daemon-reload"}, "systemd can't be told about the service: ");
+  systemctl({"daemon-reload"}, "can't reload the systemd configuration: ");
   if (systemctl_agrees({"cat", kSiteService})) return;
   std::error_code ignored;
   const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", ignored);
@@ -52,22 +52,22 @@ void install_service(bool has_tunnels) {
   if (from == std::string::npos || !is_lasting || shell_quoted(program) != program.string()) {
     throw Stop{
         kError,
-        "the service patronus-site isn't installed; install the package patronus, or unpack the tarball "
+        "the patronus-site service is not installed; install the patronus package, or unpack the tarball "
         "with tar -xf FILE -C /usr/local --strip-components 1"};
   }
   unit.replace(from, unit.find('\n', from + 1) - from, "\nExecStart=" + program.string() + " site agent");
   or_stop(write_file(kCopiedUnit, std::string(kCopyHeading) + unit, kPublic, IfThere::kRefuse));
-  systemctl({"daemon-reload"}, "systemd can't be told about the service: ");
+  systemctl({"daemon-reload"}, "can't reload the systemd configuration: ");
 }
 
 void restart_service() {
-  systemctl({"enable", kSiteService}, "the service can't be enabled: ");
-  systemctl({"restart", kSiteService}, "the agent doesn't start: ");
+  systemctl({"enable", kSiteService}, "can't enable the service: ");
+  systemctl({"restart", kSiteService}, "can't start the agent: ");
 }
 
 void remove_service() {
   if (!systemctl_agrees({"cat", kSiteService})) return;
-  systemctl({"disable", "--now", kSiteService}, "the service can't be stopped: ");
+  systemctl({"disable", "--now", kSiteService}, "can't stop the service: ");
   // That of a revoked agent has failed.
   (void)systemctl_agrees({"reset-failed", kSiteService});
   or_stop(remove_file(kTunnelDropIn));

@@ -68,18 +68,18 @@ Enrolment enrolment_for(const Connection& connection, const JoinGiven& given,
     invitation->endpoints = usable_endpoints(has_endpoints ? connection.endpoints : invitation->endpoints);
     if (!authorities.empty()) invitation->authorities = authorities;
     if (self && !is_revoked)
-      print_warning("this machine has been the agent of site " + self->site_name + " so far");
+      print_warning("this machine was previously the agent for site " + self->site_name);
     return claim_site(directory, *invitation, given.site, routing, connection.request_timeout());
   }
-  if (!self) throw Stop{kUsage, "give the invitation that patronusctl site invite prints"};
+  if (!self) throw Stop{kUsage, "an invitation is required; create one with patronusctl site invite"};
   if (!names_site(given.site, *self))
-    throw Stop{kConflict, "this machine is the agent of site " + self->site_name + "; run " +
+    throw Stop{kConflict, "this machine is already the agent for site " + self->site_name + "; run " +
                               directory.command("leave") + " first"};
   if (has_endpoints) self->endpoints = usable_endpoints(connection.endpoints);
   if (!authorities.empty())
     or_stop(write_file(directory.authorities_file(), authorities, kPrivate, IfThere::kReplace));
   if (self->routing != routing)
-    print_warning("the options change; so far: " + routing::describe(self->routing));
+    print_warning("changing the routing options; previously: " + routing::describe(self->routing));
   self->routing = routing;
   return std::move(*self);
 }
@@ -114,9 +114,9 @@ void tell_joined(Format format, const Directory& directory, const Enrolment& sel
     return print_line(text);
   }
   Rows rows{{"site", self.site_name}};
-  for (const LineState& line : lines) rows.emplace_back("line", line.address + " " + line.text);
+  for (const LineState& line : lines) rows.emplace_back("uplink", line.address + " " + line.text);
   if (state && lines.empty())
-    rows.emplace_back("line", "none yet; the agent opens each endpoint that the site gets");
+    rows.emplace_back("uplink", "none yet; the agent picks up uplinks as they are added to the site");
   rows.emplace_back("routing", routing::describe(self.routing));
   print_rows(rows);
   for (const std::string& problem : state ? state->problems : std::vector<std::string>()) {
@@ -124,10 +124,10 @@ void tell_joined(Format format, const Directory& directory, const Enrolment& sel
   }
   if (state)
     return print_line(
-        "The service patronus-site follows the cluster from here on; journalctl -u patronus-site shows what "
-        "it does.");
-  print_line(directory.try_lock() ? "No service was installed. Start the agent, and keep it running:"
-                                  : "Restart the running agent, so that it takes this over:");
+        "The patronus-site service now keeps this machine in sync with the cluster. Run journalctl -u "
+        "patronus-site to view its logs.");
+  print_line(directory.try_lock() ? "No service was installed. Start the agent and keep it running:"
+                                  : "Restart the running agent to apply the changes:");
   print_line("  " + directory.command("agent"));
 }
 
@@ -137,7 +137,7 @@ int join_as_site(const Connection& connection, const JoinGiven& given) {
   std::optional<auth::SiteInvitationText> invitation;
   if (!given.invitation.empty()) invitation = read_invitation(given.invitation);
   if (directory.path == kSiteDirectory && ::geteuid() != 0)
-    throw Stop{kError, "run this as root, or give --dir DIRECTORY to run an agent without the service"};
+    throw Stop{kError, "run this as root, or pass --dir DIRECTORY to run an agent without the service"};
   // What can fail on this machine comes before the claim, which uses up the invitation.
   if (has_service(directory)) install_service(routing.wireguard);
   or_stop(make_directory(directory.path));
@@ -161,13 +161,13 @@ int leave_as_site(const Directory& directory, Format format) {
   const std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   if (!self)
     throw Stop{kError,
-               "this machine has joined as no site: there is no '" + directory.enrolment_file() + "'"};
+               "this machine has not joined a site: '" + directory.enrolment_file() + "' does not exist"};
   if (has_service(directory)) remove_service();
   const std::optional<File> lock = directory.try_lock();
   if (!lock)
-    throw Stop{kConflict, "an agent still runs with the directory '" + directory.path + "'; stop it first"};
+    throw Stop{kConflict, "an agent is still running in directory '" + directory.path + "'; stop it first"};
   const RunState state = directory.state();
-  or_stop(routing::remove_routes(state.routing), "the routes can't be removed: ");
+  or_stop(routing::remove_routes(state.routing), "can't remove the routes: ");
   for (const std::string& file :
        {directory.plan_file(), directory.state_file(), directory.claim_file(), directory.key_file(),
         directory.authorities_file(), directory.enrolment_file()})
@@ -176,8 +176,8 @@ int leave_as_site(const Directory& directory, Format format) {
   if (format == Format::kJson) {
     json::Writer(text).begin_object().field("site", self->site).field("name", self->site_name).finish();
   } else {
-    text = "This machine is no longer the agent of site " + for_terminal(self->site_name) + ".";
-    if (!state.is_revoked) text += " Tell the cluster with patronusctl site revoke " + self->site;
+    text = "This machine is no longer the agent for site " + for_terminal(self->site_name) + ".";
+    if (!state.is_revoked) text += " To revoke its access, run patronusctl site revoke " + self->site;
   }
   print_line(text);
   return kOk;
@@ -191,37 +191,33 @@ void add_site_machine_commands(const Verb& top) {
   auto& join = top.keep<agent::JoinGiven>();
   const Verb join_verb = verbs.add(
       "join",
-      "Makes this machine the agent of a site, and starts the service patronus-site. Run it again to change "
-      "the "
-      "options: those that are left out get their defaults. --endpoint and --ca replace what the invitation "
-      "says "
-      "about the cluster.",
+      "Set up this machine as a site's agent and start the patronus-site service. Run it again to change "
+      "options; omitted options revert to their defaults. --endpoint and --ca override the values in the "
+      "invitation.",
       {agent::join_as_site, join},
       {Option("INVITATION", join.invitation,
-              "the invitation that site invite printed, a file that contains it, or - for standard input; "
-              "needed only the first time")
+              "invitation from site invite, a file containing it, or - for standard input; required only the "
+              "first time")
            .required(false),
        {"--site", join.site,
-        "the site's name or id [the invitation's only site, or the one with an address of this machine]"},
+        "site name or ID [the only site in the invitation, or the site matching this machine's address]"},
        Option("--dir", join.directory.path,
-              "the directory for the agent's files; if you change it, no service is installed")
+              "agent state directory; no service is installed for a non-default directory")
            .with_default()});
   routing::add_routing_options(join_verb, join.routing);
 
   auto& directory = top.keep<agent::Directory>();
   const Option directory_option =
-      Option("--dir", directory.path, "the directory that was given to site join").with_default();
+      Option("--dir", directory.path, "agent state directory, as passed to site join").with_default();
   verbs.add("agent",
-            "A site's agent: responds to probes on all its lines, and routes as its policies say. The "
-            "service patronus-site runs it. Exit code 5 if the agent is revoked.",
+            "Run the site agent, which responds to probes on all uplinks and routes traffic according to the "
+            "site's policies. Used by the patronus-site service. Exits with code 5 if the agent is revoked.",
             {agent::be_site_agent, directory}, {directory_option});
   verbs.add("status",
-            "Shows the lines, tunnels and routes of the agent on this machine, also without the cluster. "
-            "Exit code 1 if "
-            "the agent doesn't run.",
+            "Show the local agent's uplinks, tunnels and routes, even if the cluster is unreachable. Exits "
+            "with code 1 if the agent is not running.",
             {agent::show_site_status, directory}, {directory_option});
-  verbs.add("leave",
-            "Stops the agent on this machine, and removes its routes, its tunnels and its credential.",
+  verbs.add("leave", "Stop the agent on this machine and remove its routes, tunnels and credential.",
             {agent::leave_as_site, directory}, {directory_option});
 }
 

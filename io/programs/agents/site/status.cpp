@@ -43,11 +43,10 @@ void print_section(const std::vector<std::string>& names, const Table& rows) {
 void print_site_status(const SiteStatus& status) {
   const RunState& state = status.state;
   Rows head{{"site", status.name},
-            {"agent", status.is_running  ? "runs"
-                      : state.is_revoked ? "is revoked"
-                                         : "doesn't run; what follows is its last state"},
-            {"cluster",
-             state.cluster.empty() ? "not reached; the agent goes on with its last plan" : state.cluster},
+            {"agent", status.is_running  ? "running"
+                      : state.is_revoked ? "revoked"
+                                         : "not running; showing the last known state"},
+            {"cluster", state.cluster.empty() ? "unreachable; using the last known plan" : state.cluster},
             {"routing", routing::describe(state.routing)}};
   for (const std::string& problem : state.problems) head.emplace_back("problem", problem);
   print_rows(head);
@@ -58,7 +57,7 @@ void print_site_status(const SiteStatus& status) {
                      : *line.works ? "up"
                                    : "down",
                      or_dash(line.gateway), line.text});
-  print_section({"LINE", "STATE", "GATEWAY", "DETAILS"}, lines);
+  print_section({"UPLINK", "STATE", "GATEWAY", "DETAILS"}, lines);
   Table tunnels;
   for (const routing::TunnelState& tunnel : state.tunnels)
     tunnels.push_back(
@@ -83,7 +82,7 @@ int show_site_status(const Directory& directory, Format format) {
   const std::optional<Enrolment> self = read_enrolment(directory.enrolment_file());
   if (!self)
     throw Stop{kError,
-               "this machine has joined as no site; run " + directory.command("join") + " INVITATION"};
+               "this machine has not joined a site; run " + directory.command("join") + " INVITATION"};
   const SiteStatus status{self->site, self->site_name, !directory.try_lock(), directory.state()};
   if (format == Format::kJson) {
     print_line(contract::to_json(status));

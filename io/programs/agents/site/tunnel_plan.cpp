@@ -92,7 +92,7 @@ TunnelPlan plan_tunnels(const contract::PlanCopy& plan) {
     if (owner == owners.end()) {
       peer.obstacle = pair.peer_name + " has no agent";
     } else if (owner->second->peer != pair.peer) {
-      peer.obstacle = pair.peer_name + " has the WireGuard key of " + owner->second->peer_name;
+      peer.obstacle = pair.peer_name + " has the same WireGuard key as " + owner->second->peer_name;
     }
     for (const Network& network : planned_networks(pair.networks)) {
       if (std::ranges::count(peer.networks, network) == 0) peer.networks.push_back(network);
