@@ -39,8 +39,8 @@ namespace patronus {
 namespace {
 
 void on_broken_assertion(const char* expression, const char* reason, const char* file, int line) {
-  log_plain("patronusd: " + std::string(file) + ":" + std::to_string(line) + ": broken assertion: " + reason +
-            " (" + expression + "); the node stops to protect its data");
+  log_plain("patronusd: " + std::string(file) + ":" + std::to_string(line) + ": assertion failed: " + reason +
+            " (" + expression + "); stopping the node to protect its data");
   flush_log();
   std::abort();
 }
@@ -150,7 +150,7 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   const uint64_t entries = log.extents.empty() ? 0 : log.extents.last().value - log.extents.first().value + 1;
   log_line(LogLevel::kInfo, "recovery",
            std::to_string(entries) + " entries, term " + std::to_string(log.hard.term.value) +
-               ", the checkpoint holds all up to entry " + std::to_string(data.state.store.applied().value));
+               ", checkpoint at entry " + std::to_string(data.state.store.applied().value));
   uv::Server server(loaded.config, std::move(loaded.certificates), std::move(data), std::move(database),
                     random_word(), kProgramVersion);
   server.watch_settings(std::move(sources));
@@ -159,8 +159,9 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   if (server.quarantines()) {
     const QuarantineResult aside = quarantine(loaded.config.data_dir, *server.quarantines());
     if (!aside.failure.empty())
-      leave(fail(loaded.config.data_dir + " must be set aside, but " + aside.failure));
-    log_line(LogLevel::kWarn, "rebuild", "set aside as " + aside.name + "; begins with nothing");
+      leave(fail("can't quarantine " + loaded.config.data_dir + ": " + aside.failure));
+    log_line(LogLevel::kWarn, "rebuild",
+             "quarantined the data as " + aside.name + "; starting with an empty data directory");
   }
   if (server.is_told_to_stop()) leave(exit_code);
   // Start the program again in the same process: the supervisor sees no exit, and all state is fresh.
@@ -172,26 +173,28 @@ int serve(uv::NodeSettings&& loaded, uv::SettingSources&& sources, char** argv) 
   }
   environment.push_back(nullptr);
   execve("/proc/self/exe", argv, environment.data());
-  leave(fail(std::string("can't start itself again: ") + std::strerror(errno)));
+  leave(fail(std::string("can't restart the process: ") + std::strerror(errno)));
 }
 
 int run(int argc, char** argv) {
   CLI::App app(
-      "patronusd: runs one node of a Patronus cluster.\n"
-      "Settings come from flags, then the environment (also PATRONUS_X_FILE), then --config, then defaults.",
+      "patronusd: run one node of a Patronus cluster.\n"
+      "Settings are read from flags, then the environment (including PATRONUS_X_FILE), then --config, then "
+      "defaults.",
       "patronusd");
   app.set_version_flag("--version", std::string("patronusd ") + kProgramVersion);
   std::string config_file;
-  CLI::Option* config = app.add_option("--config", config_file, "a file of lines PATRONUS_X=value");
+  CLI::Option* config =
+      app.add_option("--config", config_file, "configuration file with PATRONUS_X=value lines");
   bool is_dev = false;
   CLI::Option* dev_flag = app.add_flag("--dev", is_dev,
                                        "run a single node for development, reachable only from this machine, "
-                                       "with an administrator and a token. It needs no setting and is not "
-                                       "for production. Its data is temporary unless --data-dir is given")
+                                       "with an administrator and a token. Requires no configuration and is "
+                                       "not for production use. Data is temporary unless --data-dir is given")
                               ->excludes(config);
   bool no_password = false;
   app.add_flag("--no-password", no_password,
-               "with --dev: Redis and etcd clients on this machine need no token for the namespaces redis, "
+               "with --dev: allow local Redis and etcd clients without a token in the namespaces redis, "
                "redis-1 to redis-15, and etcd")
       ->needs(dev_flag);
   std::map<std::string, std::string> flags;
@@ -202,7 +205,7 @@ int run(int argc, char** argv) {
     if (error.get_exit_code() == 0) {
       const int code = app.exit(error);
       if (std::cout.flush().good()) return code;
-      std::fputs("patronusd: the output can't be written\n", stderr);
+      std::fputs("patronusd: can't write to standard output\n", stderr);
       return EXIT_FAILURE;
     }
     std::fprintf(stderr, "patronusd: %s; see patronusd --help\n", error.what());

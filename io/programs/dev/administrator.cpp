@@ -24,7 +24,7 @@ constexpr size_t kPasswordBytes = 12;
 
 std::string failure(const std::string& what, const curl::Reply& response) {
   return "can't " + what + ": " +
-         (response.status == 0 ? "the node doesn't respond"
+         (response.status == 0 ? "the node is not responding"
                                : contract::from_json<contract::Problem>(response.body).detail);
 }
 
@@ -33,7 +33,7 @@ Result<> create_first_user(const Address& node, auth::Crypto& crypto, const std:
   const curl::Reply status = send_request(node, contract::kGetStatus.path);
   const std::optional<ClusterId> cluster =
       backup::parse_cluster_id(contract::from_json<contract::ClusterStatus>(status.body).cluster_id);
-  if (!cluster) return Error::failed(failure("read the cluster's id", status));
+  if (!cluster) return Error::failed(failure("read the cluster ID", status));
   std::string id;
   Writer out(id);
   encode(out, *cluster);

@@ -65,7 +65,7 @@ void replace_environment(const Directory& directory, bool no_password) {
   for (const Setting& setting : settings()) {
     for (const std::string& variable : {setting.variable(), setting.variable() + "_FILE"}) {
       if (std::getenv(variable.c_str()) == nullptr) continue;
-      report(variable + " is ignored: with --dev, only flags are settings");
+      report(variable + " is ignored: --dev reads settings from flags only");
       ::unsetenv(variable.c_str());
     }
   }
@@ -87,7 +87,7 @@ Result<> add_defaults(Flags& flags, const Directory& directory, PortClaims& port
     const std::optional<Address> address = ports.claim(first);
     if (!address)
       return Error::failed("port " + std::to_string(first) +
-                           " of 127.0.0.1 and the ports after it are all in use");
+                           " and the following ports on 127.0.0.1 are all in use");
     flags[setting] = address->text();
   }
   return {};
@@ -117,13 +117,12 @@ void print_welcome(const Config& config, const Directory& directory, const Crede
   const std::string endpoint = "http://" + config.listen_plain->text();
   const std::string token = credentials.token.empty() ? "TOKEN" : credentials.token;
   std::string text =
-      "Patronus runs in development mode, which is not for production: one node, no TLS, this machine "
-      "only.\n\n";
+      "Patronus is running in development mode (one node, no TLS, local access only). Do not use it in "
+      "production.\n\n";
   text += "  dashboard    " + endpoint + "\n";
   text += std::string("  user         ") + kAdminEmail + "\n";
-  text += "  password     " +
-          (credentials.password.empty() ? "(you have changed it)" : credentials.password) + "\n";
-  text += "  token        " + (credentials.token.empty() ? "(you have revoked it)" : token) + "\n";
+  text += "  password     " + (credentials.password.empty() ? "(changed)" : credentials.password) + "\n";
+  text += "  token        " + (credentials.token.empty() ? "(revoked)" : token) + "\n";
   const std::string login = config.needs_no_password ? "" : kTokenUser + (":" + token);
   if (config.listen_redis)
     text +=
@@ -132,12 +131,12 @@ void print_welcome(const Config& config, const Directory& directory, const Crede
     text += "  etcd         etcdctl --endpoints " + config.listen_etcd->text() +
             (login.empty() ? "" : " --user " + login) + "\n";
   text += "  data         " + directory.path() +
-          (directory.is_temporary() ? ", deleted at the end; --data-dir DIR keeps it" : "") + "\n\n";
+          (directory.is_temporary() ? ", deleted on exit; use --data-dir DIR to keep it" : "") + "\n\n";
   if (config.needs_no_password)
-    text += "Every program and user of this machine can use the Redis databases and etcd's keys.\n";
+    text += "Any user or program on this machine can access the Redis databases and etcd keys.\n";
   text += "Try it: patronusctl " +
           (is_registered ? "" : "--endpoint " + endpoint + " --token " + token + " ") +
-          "state put demo greeting hello\nCtrl-C stops the node.\n";
+          "state put demo greeting hello\nPress Ctrl-C to stop the node.\n";
   std::fputs(text.c_str(), stdout);
   std::fflush(stdout);
 }
@@ -147,7 +146,7 @@ int exit_code_of_node(int code) {
   constexpr int kBySignal = 128;
   if (code <= kBySignal) return code;
   if (code == kBySignal + SIGINT) return 0;
-  return report("the node was ended by signal " + std::to_string(code - kBySignal));
+  return report("the node was terminated by signal " + std::to_string(code - kBySignal));
 }
 
 int supervise(Child& node, const Signals& signals, const Config& config, const Directory& directory) {
@@ -164,7 +163,7 @@ int supervise(Child& node, const Signals& signals, const Config& config, const D
   if (!config.needs_no_password) revoke_no_password_token(address, credentials.token);
   const auto registration = Registration::add(address.port, "http://" + address.text(), credentials.token);
   if (!registration.ok())
-    report("patronusctl won't find this node without options: " + registration.message());
+    report("patronusctl won't discover this node automatically: " + registration.message());
   print_welcome(config, directory, credentials, registration.ok());
   while (true) {
     if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);
@@ -184,8 +183,8 @@ bool needs_no_password(const Config& config) {
 int run_dev_node(Flags flags, bool no_password) {
   if (const std::optional<std::string> flag = refused_flag(flags)) {
     return report(*flag +
-                      " can't be used with --dev, which runs one node for this machine only; for a cluster "
-                      "use patronusctl setup",
+                      " can't be used with --dev, which runs a single local node; to set up a cluster, use "
+                      "patronusctl setup",
                   kExitUsage);
   }
   const Signals signals;
@@ -204,11 +203,11 @@ int run_dev_node(Flags flags, bool no_password) {
   // The administrator's password must not go to another program that listens there.
   if (!is_free(*read.config.listen_plain))
     return report("can't listen on " + read.config.listen_plain->text() +
-                  "; name a free port, or leave out --listen-plain");
+                  "; choose a free port, or omit --listen-plain");
 
   std::error_code error;
   ChildCommand command{std::filesystem::read_symlink("/proc/self/exe", error).string()};
-  if (error) return report("can't find its own program in /proc: " + error.message());
+  if (error) return report("can't locate the patronusd executable in /proc: " + error.message());
   for (const auto& [name, value] : flags) command.insert(command.end(), {flag_of(name), value});
   auto started = Child::start(command, {.output_bytes_max = 0});
   if (!started.ok()) return report(started.message());

@@ -38,18 +38,18 @@ Result<Directory> Directory::open(const std::optional<std::string>& path) {
   std::string chosen;
   if (!path) {
     const std::filesystem::path temporary = std::filesystem::temp_directory_path(error);
-    if (error)
-      return Error::not_found("there is no directory for temporary files; set TMPDIR, or use --data-dir");
+    if (error) return Error::not_found("no temporary directory is available; set TMPDIR, or use --data-dir");
     chosen = (temporary / "patronus-dev-XXXXXX").string();
     if (::mkdtemp(chosen.data()) == nullptr)
       return file_error("create a directory in", temporary.string())
           .suffixed("; set TMPDIR, or use --data-dir");
   } else if (path->empty()) {
-    return Error::failed("--data-dir is empty; name a directory, or leave it out for temporary data");
+    return Error::failed(
+        "--data-dir is empty; specify a directory, or omit the flag to use a temporary directory");
   } else {
     chosen = std::filesystem::absolute(*path, error).lexically_normal().string();
     if (!error) std::filesystem::create_directories(chosen, error);
-    if (error) return Error::failed("--data-dir '" + *path + "' can't be created: " + error.message());
+    if (error) return Error::failed("can't create --data-dir '" + *path + "': " + error.message());
   }
   Directory directory(std::move(chosen), !path);
   TRY(directory.prepare());
@@ -61,10 +61,10 @@ Result<> Directory::prepare() const {
   if (std::filesystem::exists(secret_file(), error)) return {};
   if (has_other_content(path_))
     return Error::failed("--data-dir '" + path_ +
-                         "' has files that patronusd --dev did not make; name a new or empty directory");
+                         "' contains files not created by patronusd --dev; use a new or empty directory");
   std::string secret(limits::kClusterSecretBytesMin, '\0');
   if (RAND_bytes(reinterpret_cast<unsigned char*>(secret.data()), static_cast<int>(secret.size())) != 1)
-    return Error::failed("the system gives no random numbers for a cluster secret");
+    return Error::failed("can't generate random bytes for the cluster secret");
   return replace_file(path_, kSecretName, format_cluster_secret(secret) + "\n");
 }
 

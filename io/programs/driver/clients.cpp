@@ -14,9 +14,9 @@ namespace {
 
 std::string holder_of(const ConnectionTable::Shortage& shortage, const StateView& state) {
   const std::string& name = shortage.application;
-  if (name.empty()) return "a client at " + shortage.address + " that has not logged in";
-  if (const ApiToken* token = state.api_token(name)) return "the token " + token->name;
-  return (state.accounts().user(name) != nullptr ? "the user " : "the application ") + name;
+  if (name.empty()) return "an unauthenticated client at " + shortage.address;
+  if (const ApiToken* token = state.api_token(name)) return "API token " + token->name;
+  return (state.accounts().user(name) != nullptr ? "user " : "application ") + name;
 }
 
 }  // namespace
@@ -54,7 +54,7 @@ void Driver::follow_shortage() {
   if (process_.max_fds > 0 && process_.open_fds + limits::kDescriptorsSpare > process_.max_fds) {
     shortage = std::to_string(static_cast<uint64_t>(process_.open_fds)) + " of " +
                std::to_string(static_cast<uint64_t>(process_.max_fds)) +
-               " files that the process may have open are open; raise the limit (ulimit -n, LimitNOFILE=)";
+               " file descriptors are in use; raise the limit (ulimit -n, LimitNOFILE=)";
   }
   if (shortage == shortage_) return;
   shortage_ = shortage;

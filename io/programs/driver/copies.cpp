@@ -28,7 +28,7 @@ void Driver::start_wanted_snapshot() {
   } else if (now_.mono >= snapshot_->deadline) {
     SnapshotAnswer late;
     late.ticket = snapshot_->ticket;
-    late.failure = "no checkpoint of the state was done in time; the disk is full or slow";
+    late.failure = "timed out waiting for a checkpoint; the disk is full or slow";
     snapshot_.reset();
     dispatcher_.snapshot_answered(std::move(late), now_);
   }

@@ -22,7 +22,8 @@ void Driver::drain(Duration grace) {
 bool Driver::drain_for_operator(bool on, const std::string& by) {
   if (draining_ || (!on && node_.is_leaving())) return false;
   now_ = ports_.now();
-  ports_.log({NoticeKind::kOperator, by + (on ? " drains this node" : " takes this node in again")});
+  ports_.log(
+      {NoticeKind::kOperator, by + (on ? " started draining this node" : " returned this node to service")});
   step(Drain{on});
   services_.cluster.maintenance_ends = on ? now_.mono + limits::kNodeMaintenanceMax : Instant{};
   // At once, since the operator may stop the node next.

@@ -289,7 +289,7 @@ void Driver::report_search() {
                      links_.namesake(now_.mono)};
   // The peer still looks linked, but flush() is about to disconnect and redial it.
   if (sought.waits_for.empty() && !to_redial_.empty())
-    sought.waits_for = "node " + to_redial_.front() + " is dialled again";
+    sought.waits_for = "reconnecting to node " + to_redial_.front();
   if (sought == sought_) return;
   sought_ = sought;
   step(std::move(sought));

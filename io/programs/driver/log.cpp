@@ -111,7 +111,7 @@ std::optional<size_t> Driver::log_space() const {
 
 void Driver::check_log_health() {
   if (writing_ && now_.mono - writing_since_ > kLogWritePatience) {
-    report(ComponentReport{"wal", false, "a write to the log takes longer than five seconds"});
+    report(ComponentReport{"wal", false, "a log write is taking longer than five seconds"});
   }
 }
 

@@ -38,7 +38,7 @@ void Driver::use_settings() {
   settings_told_ = std::move(texts);
   clients_.trust(values.trusted_proxies);
   ports_.settings_changed(values);
-  ports_.log({NoticeKind::kSettings, "this node works with " + changes});
+  ports_.log({NoticeKind::kSettings, "applied settings: " + changes});
 }
 
 void Driver::reload(OwnSettings own, std::vector<auth::ClusterSecret> secrets) {

@@ -38,7 +38,7 @@ std::string replay_path(const std::string& directory) { return snapshots_place(d
 Result<> read_exactly(const File& file, uint64_t offset, size_t count, std::string& bytes) {
   TRY(file.read_at(offset, count, bytes));
   return bytes.size() == count ? Result<>()
-                               : Error::failed("can't read " + file.path() + ": it ends too early");
+                               : Error::failed("can't read " + file.path() + ": unexpected end of file");
 }
 
 // The file has no name any more, so its space is freed with the source, also after a crash.
@@ -75,27 +75,27 @@ class ArchiveWorkers::NodeMachine final : public archive::Machine {
     std::error_code error;
     const uint64_t bytes = std::filesystem::file_size(checkpoint_path(owner_.directory_), error);
     if (!error && has_less_room(owner_.directory_, bytes + std::min(bytes, kArchiveDiskReserve)))
-      return Error::no_room("the disk of " + owner_.directory_ +
-                            " lacks the space for a copy of the state, " + rounded_size(bytes));
+      return Error::no_room("not enough disk space in " + owner_.directory_ + " for a copy of the state (" +
+                            rounded_size(bytes) + ")");
     auto promise = std::make_shared<std::promise<Result<archive::BaseSource>>>();
     auto copied = promise->get_future();
     owner_.checkpoints_.copy(
         path, [path, promise](const SnapshotMade& made) { promise->set_value(source_of(path, made)); });
     while (copied.wait_for(kCancelPoll) != std::future_status::ready) {
-      if (stop_) return Error::cancelled("it was cancelled");
+      if (stop_) return Error::cancelled("the operation was cancelled");
     }
     return copied.get();
   }
 
   Result<> write_snapshot(std::string_view bytes) override {
-    if (stop_) return Error::cancelled("it was cancelled");
+    if (stop_) return Error::cancelled("the operation was cancelled");
     if (!snapshot_.is_open()) {
       std::error_code ignored;
       std::filesystem::create_directory(snapshots_place(owner_.directory_), ignored);
       snapshot_ = TRY(File::open(replay_path(owner_.directory_), O_WRONLY | O_CREAT | O_TRUNC));
     }
     if (has_less_room(owner_.directory_, std::min(written_ + bytes.size(), kArchiveDiskReserve)))
-      return Error::no_room("the disk of " + owner_.directory_ + " lacks the space for the snapshot");
+      return Error::no_room("not enough disk space in " + owner_.directory_ + " for the snapshot");
 
     TRY(snapshot_.write_at(written_, bytes));
     written_ += bytes.size();
@@ -188,7 +188,7 @@ class ArchiveWorkers::Lane {
     }
     if (!objects_)
       return {job.ticket,
-              Error::denied("Google Cloud needs an HMAC key; give one with patronusctl backup set")};
+              Error::denied("Google Cloud requires an HMAC key; provide one with patronusctl backup set")};
     archive::ReadAhead objects(*objects_, [&] { return backup::open_objects(job.target, access); });
     NodeMachine machine(owner_, job.ticket, stop_, objects);
     return archive::run(job, objects, machine);

@@ -37,12 +37,12 @@ class LogOutput {
  public:
   std::string node;
   std::atomic<LogLevel> least = LogLevel::kInfo;
-  uv::LineWriter writer{
-      STDERR_FILENO, limits::kLogQueueBytesMax, [this](uint64_t lines) {
-        return line(
-            LogLevel::kWarn, "log",
-            std::to_string(lines) + " lines are missing here: nobody took the log in, or its disk was full");
-      }};
+  uv::LineWriter writer{STDERR_FILENO, limits::kLogQueueBytesMax, [this](uint64_t lines) {
+                          return line(
+                              LogLevel::kWarn, "log",
+                              std::to_string(lines) +
+                                  " log lines were dropped: the log output was blocked or its disk was full");
+                        }};
 
   std::string line(LogLevel level, std::string_view event, std::string_view text,
                    std::string_view request_id = {}) const {

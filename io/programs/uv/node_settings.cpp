@@ -16,8 +16,8 @@ NodeSettings read_node_settings(const SettingSources& from, WithCertificates cer
   if (!from.file.empty()) read_config_file(from.file, sources, read.errors);
   if (from.file.empty() && sources.flags.empty() && sources.environment.empty() && read.errors.empty()) {
     read.errors.emplace_back(
-        "there is no setting. To try Patronus on this machine, run patronusd --dev. For a node of a cluster, "
-        "patronusctl setup writes a file for --config");
+        "no configuration found. To try Patronus on this machine, run patronusd --dev. For a cluster node, "
+        "run patronusctl setup to generate a file for --config");
     return read;
   }
   sources.host_name = host_name();
@@ -34,7 +34,7 @@ NodeSettings read_node_settings(const SettingSources& from, WithCertificates cer
   if (lacks_node_authority(read.config)) {
     read.warnings.push_back(
         read.config.node_authority->variable + "=" + read.config.node_authority->path +
-        " is not there; machines can join with a token only if the cluster has it from before");
+        " does not exist; machines can join with a token only if the cluster already has this CA");
   }
   return read;
 }

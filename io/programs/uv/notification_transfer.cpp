@@ -17,7 +17,7 @@ namespace patronus::uv {
 namespace {
 
 constexpr const char* kLinkLocalTarget =
-    "its host has a link-local or metadata address, to which nodes send nothing";
+    "the host has a link-local or metadata address, which is not allowed";
 
 bool environment_names_proxy() {
   constexpr std::array kNames{"https_proxy", "HTTPS_PROXY", "http_proxy", "all_proxy", "ALL_PROXY"};
@@ -40,24 +40,24 @@ std::string notification_failure(const curl::Reply& reply, bool is_mail) {
     case curl::Failure::kLinkLocal:
       return kLinkLocalTarget;
     case curl::Failure::kUnreachable:
-      return "its host can't be resolved, or takes no connection on that port";
+      return "the host can't be resolved or is not accepting connections on that port";
     case curl::Failure::kTimedOut:
-      return "it did not respond in time";
+      return "the request timed out";
     case curl::Failure::kUnverified:
       return reply.certificate_expired
-                 ? "its certificate has expired"
-                 : "its certificate is not for this host, or not from a trusted authority; "
-                   "add the target with --target-ca FILE for a private one";
+                 ? "the server's certificate has expired"
+                 : "the server's certificate does not match the host or is not signed by a trusted CA; for a "
+                   "private CA, add the target with --target-ca FILE";
     case curl::Failure::kNoStartTls:
-      return "the mail server offers no STARTTLS, so the password is not sent; try smtps://";
+      return "the mail server does not support STARTTLS, so the password was not sent; try smtps://";
     case curl::Failure::kLoginDenied:
-      return "the mail server refused the user or the password";
+      return "the mail server rejected the username or password";
     default:
       break;
   }
   if (is_mail && reply.head_status >= 400)
-    return "the mail server refused the mail with code " + std::to_string(reply.head_status) +
-           "; check the login, the sender and the recipients";
+    return "the mail server rejected the message with code " + std::to_string(reply.head_status) +
+           "; check the credentials, sender and recipients";
   return std::string("the request failed: ") + reply.cause;
 }
 

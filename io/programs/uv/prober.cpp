@@ -31,7 +31,7 @@ sdwan::EngineOptions Prober::open_sockets(Duration interval, size_t rate) {
     if (interval == Duration{0} || *slot) continue;
     auto socket = std::make_unique<UdpSocket>(loop_, received);
     if (const auto failed = socket->open({host, 0}).failure()) {
-      log_line(LogLevel::kInfo, "probes", "no probes are sent from " + failed->message);
+      log_line(LogLevel::kInfo, "probes", "can't send probes from " + failed->message);
     } else {
       *slot = std::move(socket);
     }

@@ -143,7 +143,7 @@ bool can_confine_scripts() {
 
 void run_script_child() {
   if (!bind_to_parent()) {
-    std::fputs("patronusd: this argument is only for a node's own use\n", stderr);
+    std::fputs("patronusd: this argument is for internal use only\n", stderr);
     ::_exit(kExitUsage);
   }
   ::prctl(PR_SET_NAME, "patronus-lua");

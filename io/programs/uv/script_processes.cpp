@@ -74,8 +74,8 @@ int spawn_script_child(int socket, pid_t& pid) {
 std::string how_script_child_ended(pid_t pid) {
   siginfo_t info{};
   if (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0)
-    return "it has ended";
-  return (info.si_code == CLD_EXITED ? "it has exited with code " : "it has got signal ") +
+    return "exited";
+  return (info.si_code == CLD_EXITED ? "exited with code " : "killed by signal ") +
          std::to_string(info.si_status);
 }
 
@@ -135,7 +135,7 @@ void ScriptProcesses::start(uint64_t process, Child& child) {
   }
   if (error != 0) {
     child.pid = 0;
-    child.failure = std::string("it can't start: ") + std::generic_category().message(error);
+    child.failure = std::string("failed to start: ") + std::generic_category().message(error);
     return;
   }
   child.poll = std::make_unique<Handle<uv_poll_t>>();
@@ -187,7 +187,7 @@ bool ScriptProcesses::receive(uint64_t process) {
   while (rest.size() >= kScriptHeaderBytes) {
     const size_t size = script_message_size(rest);
     if (size > scripts::kMessageBytesMax) {
-      lose(process, "it has sent too long a message");
+      lose(process, "sent an oversized message");
       return false;
     }
     if (rest.size() < kScriptHeaderBytes + size) break;

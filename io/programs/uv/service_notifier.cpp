@@ -105,8 +105,8 @@ bool ServiceNotifier::send(const std::string& message) const {
 }
 
 std::string service_status(const Status& status) {
-  if (status.draining) return "draining: balancers send new clients to other nodes";
-  if (status.ready) return status.leader == status.id ? "ready, leads" : "ready, follows " + status.leader;
+  if (status.draining) return "draining: load balancers are sending new clients to other nodes";
+  if (status.ready) return status.leader == status.id ? "ready, leader" : "ready, following " + status.leader;
   std::string why;
   for (const ComponentView& component : status.components) {
     if (component.allows_ready()) continue;

@@ -21,7 +21,7 @@ namespace patronus::uv {
 namespace {
 
 constexpr int64_t kDay = 24 * 60 * 60;
-constexpr const char* kRemedy = "; use the node-ca.pem that patronusctl tls init makes";
+constexpr const char* kRemedy = "; use the node-ca.pem created by patronusctl tls init";
 
 std::string fingerprint(const X509* certificate) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
@@ -60,7 +60,7 @@ std::optional<api::NodeAuthority> load_authority(const Config& config, std::vect
   }
   const X509* root = signer_of(authority.certificate.get(), *roots);
   if (root == nullptr) {
-    errors.push_back(file.text() + " was not signed by the authority in " + trusted.text() + kRemedy);
+    errors.push_back(file.text() + " was not signed by the CA in " + trusted.text() + kRemedy);
     return std::nullopt;
   }
   api::NodeAuthority loaded;
@@ -73,9 +73,9 @@ std::optional<api::NodeAuthority> load_authority(const Config& config, std::vect
   if (loaded.key.size() > limits::kWrappedPlainBytesMax ||
       loaded.certificate.size() + loaded.roots.size() > limits::kJoinRecordBytesMax) {
     errors.push_back(file.text() + " or " + trusted.text() +
-                     " is too large for the cluster to keep: the key takes " +
-                     std::to_string(limits::kWrappedPlainBytesMax) + " bytes at most, all certificates " +
-                     std::to_string(limits::kJoinRecordBytesMax) + kRemedy);
+                     " is too large to store in the cluster: the limit is " +
+                     std::to_string(limits::kWrappedPlainBytesMax) + " bytes for the key and " +
+                     std::to_string(limits::kJoinRecordBytesMax) + " bytes for all certificates" + kRemedy);
     return std::nullopt;
   }
   return loaded;
@@ -96,15 +96,15 @@ bool is_revoked(const X509* authority, X509* certificate, const std::string& lis
 }  // namespace
 
 Result<auth::NodeIssuer::Issued> TlsNodeIssuer::issue(const Asked& asked) {
-  const auto signer = TRY(
-      tls::parse_authority(asked.key, asked.authority).prefixed("the cluster's authority can't be used: "));
+  const auto signer =
+      TRY(tls::parse_authority(asked.key, asked.authority).prefixed("can't use the cluster CA: "));
   const auto key = TRY(tls::parse_signing_request(asked.request).prefixed("certificate_request "));
   for (const std::string& name : asked.names) {
     if (!tls::is_alternative_name(name))
-      return Error::invalid("names has '" + name + "', which is neither a host name nor an address");
+      return Error::invalid("names contains '" + name + "', which is not a valid host name or IP address");
   }
 
-  if (asked.node.empty() && asked.names.empty()) return Error::invalid("names has no name");
+  if (asked.node.empty() && asked.names.empty()) return Error::invalid("names must not be empty");
   tls::Request request;
   request.common_name = asked.node.empty() ? asked.names.front() : asked.node;
   request.node = asked.node;
@@ -112,28 +112,28 @@ Result<auth::NodeIssuer::Issued> TlsNodeIssuer::issue(const Asked& asked) {
   request.validity.not_before = asked.now - tls::kBackdatedSeconds;
   request.validity.not_after =
       std::min(asked.now + kNodeCertificateDays * kDay, tls::not_after(signer.certificate.get()));
-  if (request.validity.not_after <= asked.now)
-    return Error::failed("the cluster's authority for nodes has expired");
+  if (request.validity.not_after <= asked.now) return Error::failed("the cluster's node CA has expired");
   const auto certificate =
-      TRY(tls::issue_for(signer, request, key.get()).prefixed("OpenSSL made no certificate: "));
+      TRY(tls::issue_for(signer, request, key.get()).prefixed("OpenSSL failed to issue the certificate: "));
   return Issued{tls::to_pem(certificate.get()), request.validity.not_after};
 }
 
 Result<std::vector<std::string>> TlsNodeIssuer::check(const Renewal& renewal) {
-  const auto authorities =
-      TRY(tls::parse_certificates(renewal.authority).prefixed("the cluster's authority "));
+  const auto authorities = TRY(tls::parse_certificates(renewal.authority).prefixed("the cluster CA "));
   const auto parsed = TRY(tls::parse_certificates(renewal.certificate).prefixed("certificate "));
   X509* authority = authorities.front().get();
   X509* certificate = parsed.front().get();
   const bool is_ours = X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
   ERR_clear_error();
-  if (!is_ours) return Error::denied("certificate was not issued by this cluster's authority for nodes");
+  if (!is_ours) return Error::denied("certificate was not issued by this cluster's node CA");
   TRY(tls::parse_signing_request(renewal.request, X509_get0_pubkey(certificate))
           .prefixed("certificate_request "));
   tls::CertificateInfo info = tls::describe(certificate);
-  if (!info.node.empty() || info.names.empty()) return Error::denied("certificate is not a load balancer's");
+  if (!info.node.empty() || info.names.empty())
+    return Error::denied("certificate does not belong to a load balancer");
   if (info.not_after <= renewal.now) return Error::denied("certificate has expired");
-  if (is_revoked(authority, certificate, renewal.revocations)) return Error::denied("certificate is revoked");
+  if (is_revoked(authority, certificate, renewal.revocations))
+    return Error::denied("certificate has been revoked");
   return std::move(info.names);
 }
 

@@ -48,8 +48,8 @@ WebAnswer WebClient::perform(const Job& job) const {
   const auto failure = [&](std::string why) { return WebAnswer{request.ticket, 0, "", "", std::move(why)}; };
   const auto left =
       std::chrono::duration_cast<std::chrono::milliseconds>(job.deadline - std::chrono::steady_clock::now());
-  if (left.count() <= 0) return failure("earlier requests have taken all the time");
-  if (!has_library_) return failure("libcurl can't start");
+  if (left.count() <= 0) return failure("timed out waiting for earlier requests");
+  if (!has_library_) return failure("can't initialise libcurl");
   if (request.is_notification) return send_notification(request, left, worker_.is_stopping());
   curl::Request sent{
       .url = request.url,
@@ -64,7 +64,7 @@ WebAnswer WebClient::perform(const Job& job) const {
   if (!request.form.empty()) sent.body = request.form;
   curl::Reply reply = curl::Client().ask(sent);
   if (reply.failure == curl::Failure::kBodyRefused)
-    return failure("the answer has more than " + std::to_string(limits::kWebAnswerBytesMax) + " bytes");
+    return failure("the response exceeds " + std::to_string(limits::kWebAnswerBytesMax) + " bytes");
   if (reply.failure != curl::Failure::kNone) return failure(std::move(reply.error));
   return {.ticket = request.ticket,
           .status = reply.status,

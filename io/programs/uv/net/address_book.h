@@ -36,8 +36,8 @@ class AddressBook {
   struct Entry {
     std::vector<std::string> answered;  // the last answer that had addresses
     std::string reached;
-    std::string failure = "no answer has come yet";  // of the last look-up
-    uint64_t used = 0;                               // in uses_
+    std::string failure = "no DNS response yet";  // of the last look-up
+    uint64_t used = 0;                            // in uses_
     std::vector<Found> waiting;
     // Both are null until the name is asked for.
     std::unique_ptr<NameLookUp> look_up;

@@ -32,7 +32,7 @@ namespace {
 
 std::string failure_of(int status) {
   if (status == EAI_AGAIN) return "temporary failure";
-  return status == EAI_NONAME ? "unknown node or service" : ::gai_strerror(status);
+  return status == EAI_NONAME ? "name or service not known" : ::gai_strerror(status);
 }
 
 NameAnswer resolve(const Address& name) {

@@ -63,7 +63,7 @@ Result<> TcpStreams::listen(ListenPort listen_port, const Address& address, bool
   const std::string host = address.host == "localhost" ? "127.0.0.1" : address.host;
   const bool numeric = uv_ip4_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in*>(&where)) == 0 ||
                        uv_ip6_addr(host.c_str(), address.port, reinterpret_cast<sockaddr_in6*>(&where)) == 0;
-  if (!numeric) return Error::failed("'" + address.text() + "' can't be listened on; give an IP address");
+  if (!numeric) return Error::failed("can't listen on '" + address.text() + "': expected an IP address");
   int code = uv_tcp_bind(&listening->tcp, reinterpret_cast<const sockaddr*>(&where), 0);
   if (code == 0) {
     code = uv_listen(reinterpret_cast<uv_stream_t*>(&listening->tcp), kBacklog,
@@ -73,7 +73,7 @@ Result<> TcpStreams::listen(ListenPort listen_port, const Address& address, bool
                        if (status == UV_EMFILE || status == UV_ENFILE) at->owner->free_descriptor();
                      });
   }
-  if (code != 0) return Error::failed("'" + address.text() + "' can't be listened on: " + error_name(code));
+  if (code != 0) return Error::failed("can't listen on '" + address.text() + "': " + error_name(code));
   return {};
 }
 

@@ -43,7 +43,7 @@ void TcpStreams::dial(ConnId conn, const std::string& text, size_t attempt) {
 }
 
 void TcpStreams::look_up(Stream* stream, const Address& name, size_t attempt) {
-  listener_.on_dial_progress(stream->conn, name.host + " is still being looked up");
+  listener_.on_dial_progress(stream->conn, "still resolving " + name.host);
   stream->name = name;
   names_.find(name, [this, conn = stream->conn, attempt](const NameAnswer& answer) {
     // The stream is gone if the driver has stopped waiting.
@@ -59,11 +59,11 @@ void TcpStreams::resolved(Stream* stream, const NameAnswer& answer, size_t attem
       places.push_back(*place);
   }
   if (places.empty()) {
-    listener_.on_dial_progress(stream->conn, "its name has no address: " + answer.failure);
+    listener_.on_dial_progress(stream->conn, "DNS lookup failed: " + answer.failure);
     return ended(stream, LinkEnd::kTimeout);
   }
   if (!answer.failure.empty()) {
-    stream->progress = "its name has no address now (" + answer.failure + "), so the last known is used";
+    stream->progress = "DNS lookup failed (" + answer.failure + "), using the last known address";
   }
   std::rotate(places.begin(), places.begin() + static_cast<std::ptrdiff_t>(attempt % places.size()),
               places.end());
@@ -82,7 +82,7 @@ void TcpStreams::connect_next(Stream* stream) {
   const sockaddr_storage place = socket_address(stream->place).value_or(sockaddr_storage{});
   if (stream->name) {
     stream->progress += (stream->progress.empty() ? "" : ", ") + stream->place.host + ": ";
-    listener_.on_dial_progress(stream->conn, stream->progress + "no answer");
+    listener_.on_dial_progress(stream->conn, stream->progress + "no response");
   }
   stream->connecting.data = stream;
   const int code =

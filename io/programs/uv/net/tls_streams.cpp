@@ -18,7 +18,7 @@ Instant mono_now() { return Instant{static_cast<int64_t>(uv_hrtime())}; }
 
 std::string name_of_unknown(ListenPort listen_port, const Remote& remote) {
   const std::string from = remote.ip.empty() ? "an unknown address" : remote.ip;
-  return (listen_port == ListenPort::kPeer   ? "what dialled the peer port from "
+  return (listen_port == ListenPort::kPeer   ? "an unidentified peer at "
           : listen_port == ListenPort::kHttp ? "an HTTPS client at "
           : listen_port == ListenPort::kEtcd ? "an etcd client at "
                                              : "a Redis client at ") +
@@ -314,7 +314,7 @@ void TlsStreams::on_ended(ConnId conn, LinkEnd how) {
 void TlsStreams::fail(ConnId conn) {
   const Stream& stream = *find(conn);
   const std::string& failure = stream.session.failure();
-  complain(stream.who + " " + (failure.empty() ? "takes no answers of TLS in" : failure));
+  complain(stream.who + " " + (failure.empty() ? "is not reading TLS responses" : failure));
   ++failures_;
   const bool known = stream.is_known();
   forget(conn);
@@ -348,14 +348,14 @@ std::string TlsStreams::proven_key(ConnId conn) const {
 void TlsStreams::make_room_for_handshake() {
   if (arrivals_.size() < handshakes_max_) return;
   complain("more than " + std::to_string(handshakes_max_) +
-           " TLS handshakes are under way; the oldest of the address with the most is dropped");
+           " TLS handshakes are in progress; dropping the oldest handshake from the busiest address");
   reset(*handshakes_.first_to_go());
 }
 
 void TlsStreams::drop_late_handshakes() {
   const Instant now = mono_now();
   while (!arrivals_.empty() && arrivals_.begin()->second->deadline <= now) {
-    complain(arrivals_.begin()->second->who + " does not finish its TLS handshake");
+    complain(arrivals_.begin()->second->who + " did not complete the TLS handshake in time");
     close(arrivals_.begin()->first);
   }
 }

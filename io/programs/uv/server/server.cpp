@@ -95,7 +95,7 @@ DriverOptions driver_options(const Config& config, wal::Recovered&& recovered, S
 
 [[noreturn]] void bark() {
   log_line(LogLevel::kError, "watchdog",
-           "the event loop has made no progress for ten seconds; the process ends itself");
+           "the event loop has made no progress for ten seconds; terminating the process");
   flush_log();
   std::abort();
 }
@@ -136,10 +136,10 @@ Server::Server(const Config& config, Certificates&& certificates, OpenedData&& d
   outage_file_ = std::make_unique<NoteFile>(
       loop_.get(), directory_.path,
       NoteFile::Kind{kOutageFile, "notify",
-                     "after a restart this node can't resolve the outage that it has reported"});
+                     "after a restart, this node won't be able to mark its reported outage as resolved"});
   outage_note_ = outage_file_->read();
   NoteFile addresses(loop_.get(), directory_.path,
-                     {kAddressFile, "name", "after a restart this node needs DNS"});
+                     {kAddressFile, "name", "this node will depend on DNS after a restart"});
   names_ = std::make_unique<AddressBook>(
       loop_.get(), addresses.read(),
       [addresses](std::string text) mutable { addresses.write(std::move(text)); });
@@ -349,11 +349,12 @@ void Server::quarantine(const std::string& reason, const ClusterId& cluster) {
 // Nothing is lost when the process ends, since the new one reads the log.
 void Server::force_new_cluster(const ClusterId& cluster) {
   if (const auto failed = write_founding_note(directory_.path, cluster).failure()) {
-    log_line(LogLevel::kError, "fatal", failed->message + "; no cluster is founded, the node stops");
+    log_line(LogLevel::kError, "fatal", failed->message + "; no cluster was created, stopping the node");
     exit_code_ = 1;
   } else {
-    log_line(LogLevel::kWarn, "recovery",
-             "an operator has given the cluster up; this node goes on alone as " + cluster.hex());
+    log_line(
+        LogLevel::kWarn, "recovery",
+        "an operator abandoned the cluster; this node continues as single-node cluster " + cluster.hex());
     begins_again_ = true;
   }
   loop_.stop();
@@ -364,10 +365,10 @@ void Server::on_log_done() {
     if (room->full) {
       log_line(LogLevel::kError, "disk_full",
                room->reason +
-                   "; what is left of the log is soon used up, and then writes are refused: make room on the "
-                   "disk, or let the process open more files");
+                   "; writes will be rejected once the remaining log space runs out: free up disk space or "
+                   "raise the open file limit");
     } else {
-      log_line(LogLevel::kInfo, "disk_full", "there is room for the log again");
+      log_line(LogLevel::kInfo, "disk_full", "disk space for the log is available again");
     }
     driver_->log_is_full(room->full);
     needs_flush_ = true;
@@ -376,7 +377,7 @@ void Server::on_log_done() {
   if (!done) return;
   if (!done->error.empty()) {
     // The content of the disk is unknown now, so this node must not answer, vote or write any more.
-    fail_at_once(done->error + "; the log can't be trusted any more, the node stops");
+    fail_at_once(done->error + "; the log can no longer be trusted, stopping the node");
   }
   driver_->log_written(done->took);
   needs_flush_ = true;
@@ -402,7 +403,8 @@ void Server::on_transfers_done() {
       if (failure.empty()) {
         begins_again_ = true;
       } else {
-        log_line(LogLevel::kError, "fatal", failure + "; the disk can't be trusted any more, the node stops");
+        log_line(LogLevel::kError, "fatal",
+                 failure + "; the disk can no longer be trusted, stopping the node");
         exit_code_ = 1;
       }
       loop_.stop();

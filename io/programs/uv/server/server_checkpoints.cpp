@@ -33,7 +33,7 @@ void Server::on_checkpoint_done() {
   const std::optional<CheckpointWriter::Done> done = checkpoint_store_->take_done();
   if (!done) return;
   if (!done->error.empty()) {
-    fail_at_once(done->error + "; the disk can't be trusted any more, the node stops");
+    fail_at_once(done->error + "; the disk can no longer be trusted, stopping the node");
   }
   driver_->checkpoint_taken(done->is_lost);
   needs_flush_ = true;

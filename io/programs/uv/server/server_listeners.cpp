@@ -43,12 +43,12 @@ bool Server::listen() {
   }
   if (config_.listen_etcd)
     open(ListenPort::kEtcd, *config_.listen_etcd, config_.https_tls.has_value(), "PATRONUS_ETCD_ADDR",
-         "etcd's gRPC API");
+         "the etcd gRPC API");
   const bool secure = config_.peer_tls.has_value();
   open(ListenPort::kPeer, config_.peer_address, secure, "PATRONUS_PEER_ADDR",
        secure ? "peers with TLS" : "peers without TLS");
   if (all) {
-    log_line(LogLevel::kInfo, "start", "serves " + listen_ports + ", keeps its log in " + directory_.path);
+    log_line(LogLevel::kInfo, "start", "serving " + listen_ports + "; storing the log in " + directory_.path);
   }
   redis_listener_.is_switched = !config_.has_own_redis_address;
   etcd_listener_.is_switched = !config_.has_own_etcd_address;
@@ -83,7 +83,7 @@ void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener,
   needs_flush_ = true;
   if (listener.open_port != 0) {
     log_line(LogLevel::kInfo, "listen",
-             setting + ": closes port " + std::to_string(std::exchange(listener.open_port, 0)));
+             setting + ": closing port " + std::to_string(std::exchange(listener.open_port, 0)));
     streams_->stop_listening(listen_port);
     streams_->disconnect_all(listen_port);
     driver_->serve_at(listen_port, {});
@@ -96,13 +96,12 @@ void Server::switch_listener(ListenPort listen_port, SwitchedListener& listener,
   if (const auto error = streams_->listen(listen_port, address, secure).failure()) {
     streams_->stop_listening(listen_port);
     if (std::exchange(listener.error, error->message) != error->message)
-      log_line(LogLevel::kError, "listen",
-               setting + ": " + error->message + "; the node tries again every second");
+      log_line(LogLevel::kError, "listen", setting + ": " + error->message + "; retrying every second");
     return;
   }
   listener.error.clear();
   listener.open_port = listener.wanted_port;
-  log_line(LogLevel::kInfo, "listen", setting + ": serves " + address.text());
+  log_line(LogLevel::kInfo, "listen", setting + ": listening on " + address.text());
   driver_->serve_at(listen_port, for_clients(config_, address));
 }
 

@@ -45,8 +45,9 @@ std::optional<std::string> lost_secret(Driver& driver, const std::vector<auth::C
   if (!auth::opens_signing_key(active, driver.node().store().accounts()) ||
       std::ranges::any_of(secrets, is_active))
     return std::nullopt;
-  return "the settings lack the cluster secret that is in use (" + fingerprint +
-         "); put it back, and add a new one as a further line. Don't restart the node before";
+  return "the configuration is missing the active cluster secret (" + fingerprint +
+         "); restore it, and add any new secret on a separate line. Don't restart the node until this is "
+         "fixed";
 }
 
 }  // namespace
@@ -68,12 +69,12 @@ void Server::take_settings(const NodeSettings& read) {
   needs_flush_ = true;
   if (!read.errors.empty()) {
     for (const std::string& error : read.errors)
-      log_line(LogLevel::kError, "reload", error + "; no setting was changed");
+      log_line(LogLevel::kError, "reload", error + "; no settings were changed");
     return driver_->note_reload({{}, read.errors.front()});
   }
   std::vector<auth::ClusterSecret> secrets = cluster_secrets_of(read.config);
   if (const std::optional<std::string> error = lost_secret(*driver_, secrets)) {
-    log_line(LogLevel::kError, "reload", *error + "; no setting was changed");
+    log_line(LogLevel::kError, "reload", *error + "; no settings were changed");
     return driver_->note_reload({{}, *error});
   }
   driver_->reload(read.config.live, std::move(secrets));
@@ -81,12 +82,12 @@ void Server::take_settings(const NodeSettings& read) {
     std::string names;
     for (const std::string& one : driver_->secrets().fingerprints())
       names += (names.empty() ? "" : ", ") + one;
-    log_line(LogLevel::kInfo, "reload", "the fingerprints of this node's cluster secrets are " + names);
+    log_line(LogLevel::kInfo, "reload", "cluster secret fingerprints on this node: " + names);
     prober_->derive_keys_again();
   }
   std::vector<std::string> pending = restart_only_changes(config_, read.config);
   for (const std::string& variable : pending)
-    log_line(LogLevel::kWarn, "reload", variable + " has changed, which takes effect when the node restarts");
+    log_line(LogLevel::kWarn, "reload", variable + " has changed; restart the node to apply it");
   driver_->note_reload({std::move(pending), ""});
 }
 

@@ -52,8 +52,9 @@ void Server::end_service() {
   // Ignore SIGHUP until the restarted program handles it, since the default would end the process.
   std::signal(SIGHUP, SIG_IGN);
   if (begins_again_ && !draining_)
-    service_.before_restart(quarantines_ ? "starts again with an empty data directory, which other nodes fill"
-                                         : "starts again with another state");
+    service_.before_restart(quarantines_
+                                ? "restarting with an empty data directory to resync from other nodes"
+                                : "restarting to load a new state");
 }
 
 void Server::refresh_service() {
@@ -74,8 +75,7 @@ void Server::on_hang_up() {
   // A stopping node needs no new certificates, and must not report READY=1.
   if (draining_) return;
   log_line(LogLevel::kInfo, "reload",
-           "SIGHUP received; reads the settings again, and certificates and revoked ones if their files have "
-           "changed");
+           "SIGHUP received; reloading settings and any changed certificates and revocation lists");
   service_.reloading();
   reloader_->look_for_operator([this] {
     if (!draining_) service_.ready();

@@ -21,10 +21,10 @@ void Server::start_signals() {
     handle(one.number, [this, one] { on_signal(one.name); });
   for (const NamedSignal one : kStraySignals) {
     handle(one.number, [one] {
-      log_line(
-          LogLevel::kWarn, "signal",
-          std::string(one.name) +
-              " received and ignored; SIGHUP reads settings and certificates again, SIGTERM stops the node");
+      log_line(LogLevel::kWarn, "signal",
+               std::string(one.name) +
+                   " received and ignored; use SIGHUP to reload settings and certificates, or SIGTERM to "
+                   "stop the node");
     });
   }
 }
@@ -37,21 +37,21 @@ void Server::end_signals() {
 
 void Server::on_signal(const char* name) {
   if (std::exchange(draining_, true)) {
-    log_line(LogLevel::kWarn, "stop", std::string(name) + " received again; stops at once");
+    log_line(LogLevel::kWarn, "stop", std::string(name) + " received again; stopping immediately");
     loop_.stop();
     return;
   }
   service_.stopping(config_.drain_grace + limits::kDrainTimeout + kCloseMargin, "draining");
   log_line(LogLevel::kInfo, "drain",
            std::string(name) +
-               " received; hands over leadership, gives load balancers time to notice, finishes the requests "
-               "under way, and stops");
+               " received; transferring leadership, waiting for load balancers and finishing in-flight "
+               "requests before stopping");
   driver_->drain(config_.drain_grace);
   needs_flush_ = true;
 }
 
 void Server::drained() {
-  log_line(LogLevel::kInfo, "stop", "has left the cluster in good order");
+  log_line(LogLevel::kInfo, "stop", "graceful shutdown complete");
   loop_.stop();
 }
 

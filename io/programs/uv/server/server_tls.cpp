@@ -25,10 +25,10 @@ void Server::use_certificate(LoadedCertificate&& one, const std::string& variabl
                              void (TlsStreams::*take)(TlsStreams::Context)) {
   (streams_.get()->*take)(one.context);
   if (one.context->not_after() <= now().wall.unix_ms / 1000) {
-    log_line(
-        LogLevel::kError, "certificate",
-        variable +
-            " has expired and is used because there is no other; issue a new one with patronusctl tls renew");
+    log_line(LogLevel::kError, "certificate",
+             variable +
+                 " has expired but remains in use because no other certificate is available; issue a new one "
+                 "with patronusctl tls renew");
   }
   reloader_->add(std::move(one.watch), [this, take](const tls::CertificateWatch::Found& found) {
     log_line(found.is_error ? LogLevel::kError : LogLevel::kInfo, "certificate", found.line);
@@ -59,8 +59,9 @@ void Server::warn_of_own_revocation() {
   const std::optional<int64_t> at = lists && own ? lists->revoked_at(own->certificate()) : std::nullopt;
   if (!at) return;
   log_line(LogLevel::kError, "revocation",
-           "this node's own certificate in " + config_.peer_tls->certificate.variable + " was revoked on " +
-               rfc3339_seconds(*at) + " and other nodes refuse it; issue another with patronusctl tls renew");
+           "this node's certificate in " + config_.peer_tls->certificate.variable + " was revoked on " +
+               rfc3339_seconds(*at) +
+               " and is rejected by other nodes; issue a new one with patronusctl tls renew");
 }
 
 void Server::add_tls_figures(ProcessFigures& figures) const {
