@@ -73,9 +73,9 @@ std::optional<std::string> cluster_secret_fault(std::string_view secret) {
   if (secret.size() >= limits::kClusterSecretBytesMin && secret.size() <= limits::kClusterSecretBytesMax) {
     return std::nullopt;
   }
-  return "the cluster secret has " + std::to_string(secret.size()) + " bytes; it must have from " +
+  return "the cluster secret is " + std::to_string(secret.size()) + " bytes long; it must be " +
          std::to_string(limits::kClusterSecretBytesMin) + " to " +
-         std::to_string(limits::kClusterSecretBytesMax) + ", and be the same on every node";
+         std::to_string(limits::kClusterSecretBytesMax) + " bytes long and identical on every node";
 }
 
 void OpensslCrypto::FreeMac::operator()(EVP_MAC* mac) const { EVP_MAC_free(mac); }

@@ -80,21 +80,20 @@ Result<Network> parse_proxy_block(std::string_view text) {
   if (!address) {
     return Error::invalid(
         quoted +
-        " is not an IP address or block of addresses; write for example 192.0.2.7, 10.0.0.0/8 or "
-        "fd00::/8");
+        " is not an IP address or CIDR block; expected a value such as 192.0.2.7, 10.0.0.0/8 or fd00::/8");
   }
   if (slash == std::string_view::npos) return *address;
   const uint32_t bits = address->full_length();
   const std::optional<uint32_t> length = parse_number(text.substr(slash + 1), bits);
   if (!length) {
-    return Error::invalid(quoted + " has no valid length after the slash; it must be a number from 0 to " +
+    return Error::invalid(quoted + " has an invalid prefix length; expected a number from 0 to " +
                           std::to_string(bits));
   }
   address->length = static_cast<uint8_t>(*length);
   const Network network = address->masked();
   if (network == *address) return network;
   const std::string as_typed = network.unmapped() == network ? "" : "::ffff:";
-  return Error::invalid(quoted + " has bits set after the first " + std::to_string(*length) + "; write " +
+  return Error::invalid(quoted + " has host bits set beyond /" + std::to_string(*length) + "; use " +
                         as_typed + network.unmapped().address_text() + "/" + std::to_string(*length));
 }
 
@@ -111,7 +110,7 @@ Result<TrustedProxies> TrustedProxies::parse(std::string_view text) {
   for (const std::string& item : list_items(text)) {
     if (proxies.blocks_.size() >= limits::kTrustedProxiesMax) {
       return Error::invalid("more than " + std::to_string(limits::kTrustedProxiesMax) +
-                            " addresses; write blocks such as 10.0.0.0/8 instead");
+                            " addresses; use CIDR blocks such as 10.0.0.0/8 instead");
     }
     proxies.add(TRY(parse_proxy_block(item)));
   }

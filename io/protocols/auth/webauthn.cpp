@@ -45,15 +45,15 @@ Result<Ceremony> read_ceremony(Ceremony::Kind kind, const RelyingParty& site, st
       json::parse(client_data, {.depth_max = 4, .members_max = 64});
   const auto* client = std::get_if<picojson::value>(&parsed);
   if (client == nullptr || json::text_of(*client, "type") != (creates ? "webauthn.create" : "webauthn.get"))
-    return Error::invalid("the browser's data are not those of this step");
+    return Error::invalid("the browser's client data does not match this operation");
   if (json::text_of(*client, "origin") != site.origin || json::is_true(*client, "crossOrigin"))
-    return Error::invalid("the passkey was used on another page than " + site.origin);
+    return Error::invalid("the passkey was used on an origin other than " + site.origin);
   if (authenticator_data.size() < (creates ? kIdAt : kModelAt))
-    return Error::invalid("the authenticator's data are too short");
+    return Error::invalid("the authenticator data is too short");
   if (authenticator_data.substr(0, kFlagsAt) != sha256(site.id))
-    return Error::invalid("the passkey is for another site than " + site.id);
+    return Error::invalid("the passkey belongs to a site other than " + site.id);
   const uint32_t flags = big_endian(authenticator_data.substr(kFlagsAt, 1));
-  if ((flags & kUserPresent) == 0) return Error::invalid("nobody has touched the authenticator");
+  if ((flags & kUserPresent) == 0) return Error::invalid("the authenticator did not confirm user presence");
   Ceremony ceremony{json::text_of(*client, "challenge"), (flags & kUserVerified) != 0,
                     big_endian(authenticator_data.substr(kUsesAt, 4)), "",
                     std::string(authenticator_data) + sha256(client_data)};
@@ -62,7 +62,7 @@ Result<Ceremony> read_ceremony(Ceremony::Kind kind, const RelyingParty& site, st
   ceremony.passkey_id = authenticator_data.substr(kIdAt, size);
   if ((flags & kHasPasskey) == 0 || size == 0 || size > limits::kPasskeyIdBytesMax ||
       ceremony.passkey_id.size() != size)
-    return Error::invalid("the authenticator's data have no passkey");
+    return Error::invalid("the authenticator data does not contain a passkey");
   return ceremony;
 }
 

@@ -92,7 +92,7 @@ class Transfer {
   bool has_connected() const;
 
   const Request& request_;
-  Reply reply_{.error = "another endpoint answered first", .failure = Failure::kOther};
+  Reply reply_{.error = "another endpoint responded first", .failure = Failure::kOther};
   bool has_ended_ = false;
   bool has_refused_address_ = false;
   std::string_view unsent_mail_;
@@ -118,7 +118,7 @@ Transfer::Transfer(const Request& request) : request_(request) {
   if (const std::string& ip = request.server_address; !ip.empty())
     fill(connect_to_, {"::" + (ip.find(':') == std::string::npos ? ip : "[" + ip + "]") + ":"});
   if (!curl_) {
-    reply_ = {.error = "libcurl could not be started", .failure = Failure::kNoLibrary};
+    reply_ = {.error = "can't initialise libcurl", .failure = Failure::kNoLibrary};
     return;
   }
   curl_easy_setopt(curl(), CURLOPT_NOSIGNAL, 1L);

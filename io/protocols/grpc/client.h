@@ -44,7 +44,7 @@ class Client {
     std::string output;
     bool is_output_ended = false;
     std::string input;
-    Status told{Code::kUnavailable, "the call has ended without a status of gRPC"};
+    Status told{Code::kUnavailable, "the call ended without a gRPC status"};
     std::optional<Status> status;
   };
 

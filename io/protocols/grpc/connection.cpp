@@ -241,8 +241,8 @@ void Connection::note(Event::Kind kind, CallId id) {
 
 void Connection::begin(CallId id, Call& call) {
   if (call.head_bytes > limits::kGrpcHeaderBytesMax) {
-    return finish(id, {Code::kResourceExhausted, "the metadata has more than " +
-                                                     std::to_string(limits::kGrpcHeaderBytesMax) + " bytes"});
+    return finish(id, {Code::kResourceExhausted,
+                       "the metadata exceeds " + std::to_string(limits::kGrpcHeaderBytesMax) + " bytes"});
   }
   if (!call.is_grpc && is_http_path(call.head.method)) {
     // curl and browsers then ask again.
@@ -250,7 +250,7 @@ void Connection::begin(CallId id, Call& call) {
     return check(nghttp2_submit_rst_stream(session_.get(), NGHTTP2_FLAG_NONE, id, NGHTTP2_HTTP_1_1_REQUIRED));
   }
   if (!call.is_post || !call.is_grpc)
-    return finish(id, {Code::kInvalidArgument, "this port speaks gRPC; JSON needs HTTP/1.1"});
+    return finish(id, {Code::kInvalidArgument, "this port serves gRPC; JSON requests require HTTP/1.1"});
   note(Event::Kind::kBegan, id);
 }
 
@@ -261,10 +261,10 @@ void Connection::take_data(CallId id, std::string_view data) {
   input_bytes_ += data.size();
   const std::string_view input = call->input.rest();
   if (input.size() >= kFrameHeadBytes && frame_size(input) > limits::kGrpcMessageBytesMax) {
-    finish(id, {Code::kResourceExhausted,
-                "a message has at most " + std::to_string(limits::kGrpcMessageBytesMax) + " bytes"});
+    finish(id, {Code::kResourceExhausted, "the message exceeds the limit of " +
+                                              std::to_string(limits::kGrpcMessageBytesMax) + " bytes"});
   } else if (input.size() > limits::kGrpcCallInputMax || input_bytes_ > limits::kGrpcInputMax) {
-    finish(id, {Code::kUnavailable, "too many messages of this connection are waiting"});
+    finish(id, {Code::kUnavailable, "too many pending messages on this connection"});
   }
 }
 
@@ -289,7 +289,8 @@ std::optional<std::string> Connection::take_message(CallId id) {
     return std::nullopt;
   }
   if (input.front() != '\0') {
-    finish(id, {Code::kUnimplemented, "messages must not be compressed; turn the client's compression off"});
+    finish(id, {Code::kUnimplemented,
+                "compressed messages are not supported; disable compression in the client"});
     return std::nullopt;
   }
   std::string message(input.substr(kFrameHeadBytes, frame_size(input)));

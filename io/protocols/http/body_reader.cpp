@@ -36,7 +36,7 @@ bool BodyReader::allow(size_t bytes_max, size_t so_far) {
 }
 
 Refusal BodyReader::too_large() const {
-  return {413, "body_too_large", "the body is larger than " + std::to_string(bytes_max_) + " bytes"};
+  return {413, "body_too_large", "the request body exceeds " + std::to_string(bytes_max_) + " bytes"};
 }
 
 BodyReader::Result BodyReader::read(std::string_view& data, std::string& body) {
@@ -70,16 +70,16 @@ void BodyReader::take_byte(char c, const std::string& body) {
     case State::kExtension:
       return take_extension(c, body);
     case State::kSizeLf:
-      if (c != '\n') return refuse(bad_request("the size of a chunk does not end in CR LF"));
+      if (c != '\n') return refuse(bad_request("the chunk size line is not terminated by CRLF"));
       size_digits_ = 0;
       state_ = left_ > 0 ? State::kChunk : State::kTrailer;
       return;
     case State::kChunkCr:
-      if (c != '\r') return refuse(bad_request("a chunk does not end where its size says"));
+      if (c != '\r') return refuse(bad_request("the chunk data does not match the declared size"));
       state_ = State::kChunkLf;
       return;
     case State::kChunkLf:
-      if (c != '\n') return refuse(bad_request("a chunk does not end in CR LF"));
+      if (c != '\n') return refuse(bad_request("the chunk data is not terminated by CRLF"));
       state_ = State::kSize;
       return;
     case State::kTrailer:
@@ -95,18 +95,17 @@ void BodyReader::take_byte(char c, const std::string& body) {
 void BodyReader::take_size(char c, const std::string& body) {
   const int digit = hex_value(c);
   if (digit >= 0) {
-    if (++size_digits_ > kSizeDigitsMax)
-      return refuse(bad_request("the size of a chunk has too many digits"));
+    if (++size_digits_ > kSizeDigitsMax) return refuse(bad_request("the chunk size has too many digits"));
     // Sixteen digits always fit into 64 bits.
     left_ = (size_digits_ == 1 ? 0 : left_ << 4U) | static_cast<uint64_t>(digit);
     return;
   }
-  if (size_digits_ == 0) return refuse(bad_request("a chunk does not begin with its size"));
+  if (size_digits_ == 0) return refuse(bad_request("missing chunk size"));
   if (c == ';' || c == ' ' || c == '\t') {
     state_ = State::kExtension;
     return take_extension(c, body);
   }
-  if (c != '\r') return refuse(bad_request("an invalid character in the size of a chunk"));
+  if (c != '\r') return refuse(bad_request("invalid character in chunk size"));
   end_size(body);
 }
 
@@ -116,13 +115,12 @@ void BodyReader::take_extension(char c, const std::string& body) {
   if (c == '\r') {
     const bool is_valid = is_chunk_extension(line_);
     line_.clear();
-    return is_valid ? end_size(body) : refuse(bad_request("a malformed chunk extension"));
+    return is_valid ? end_size(body) : refuse(bad_request("malformed chunk extension"));
   }
-  if (c == '\n') return refuse(bad_request("the size of a chunk does not end in CR LF"));
+  if (c == '\n') return refuse(bad_request("the chunk size line is not terminated by CRLF"));
   if (++extension_bytes_ > limits_.header_bytes_max) {
-    return refuse(
-        {413, "body_too_large",
-         "the chunk extensions are larger than " + std::to_string(limits_.header_bytes_max) + " bytes"});
+    return refuse({413, "body_too_large",
+                   "the chunk extensions exceed " + std::to_string(limits_.header_bytes_max) + " bytes"});
   }
   line_.push_back(c);
 }
@@ -135,14 +133,14 @@ void BodyReader::end_size(const std::string& body) {
 void BodyReader::take_trailer(char c) {
   if (++trailer_bytes_ > limits_.header_bytes_max) {
     return refuse({431, "headers_too_large",
-                   "the trailers are larger than " + std::to_string(limits_.header_bytes_max) + " bytes"});
+                   "the trailers exceed " + std::to_string(limits_.header_bytes_max) + " bytes"});
   }
   if (c != '\n') {
     line_.push_back(c);
     return;
   }
   std::string_view line = line_;
-  if (!line.ends_with('\r')) return refuse(bad_request("a trailer line does not end in CR LF"));
+  if (!line.ends_with('\r')) return refuse(bad_request("a trailer line is not terminated by CRLF"));
   line.remove_suffix(1);
   if (line.empty()) {
     state_ = State::kDone;
@@ -150,7 +148,7 @@ void BodyReader::take_trailer(char c) {
   }
   if (++trailer_count_ > limits_.header_count_max) {
     return refuse({431, "headers_too_large",
-                   "there are more than " + std::to_string(limits_.header_count_max) + " trailers"});
+                   "the request has more than " + std::to_string(limits_.header_count_max) + " trailers"});
   }
   if (std::optional<Refusal> refusal = check_field_line(line, trailer_count_ == 1)) {
     return refuse(*std::move(refusal));

@@ -151,10 +151,11 @@ void Connection::on_time(Instant now) {
   if (unwritten_ > 0 && now >= progress_at_ + limits_.write_timeout) return abandon();
   if (is_stopped_) return;
   if (phase_ == Phase::kBody) {
-    return fail(now, {408, "timeout", "the body took too long to arrive"}, request_.method == Method::kHead);
+    return fail(now, {408, "timeout", "timed out reading the request body"},
+                request_.method == Method::kHead);
   }
   if (has_partial_head()) {
-    return fail(now, {408, "timeout", "the headers took too long to arrive"}, head_.is_head_method());
+    return fail(now, {408, "timeout", "timed out reading the request headers"}, head_.is_head_method());
   }
   stop();
 }
@@ -200,7 +201,7 @@ size_t Connection::pump(Instant now, std::string_view data) {
       stop();
     } else {
       const bool is_head = phase_ == Phase::kHead ? head_.is_head_method() : request_.method == Method::kHead;
-      fail(now, bad_request("the connection ended in the middle of a request"), is_head);
+      fail(now, bad_request("the connection was closed in the middle of a request"), is_head);
     }
     return size;
   }
@@ -310,7 +311,7 @@ std::optional<Refusal> Connection::begin_request(std::string_view data, Framing&
   if (auto refusal = parse_head(data.substr(0, head_.size()), request_)) return refusal;
   // If the two parsers disagree about the head, refuse it: request smuggling depends on such differences.
   if (request_.target != head_.target(data) || request_.headers.size() != head_.header_count()) {
-    return bad_request("the head is ambiguous");
+    return bad_request("ambiguous request headers");
   }
   if (auto refusal = check_headers(request_, is_http10_, limits_, framing)) return refusal;
   request_.keep_alive = framing.keep_alive;

@@ -82,13 +82,14 @@ Refusal refusal_of(const llhttp_t& parser) {
     case HPE_INVALID_CONSTANT:
       return {501, "method_not_implemented", "the method is not implemented"};
     case HPE_INVALID_TRANSFER_ENCODING:
-      return {501, "transfer_coding_not_implemented", "the only transfer coding served is a single chunked"};
+      return {501, "transfer_coding_not_implemented",
+              "unsupported Transfer-Encoding: expected a single chunked coding"};
     case HPE_INVALID_CONTENT_LENGTH:
       return bad_request("Content-Length is not a number");
     case HPE_UNEXPECTED_CONTENT_LENGTH:
-      return bad_request("Content-Length twice, or together with Transfer-Encoding");
+      return bad_request("Content-Length must not be repeated or combined with Transfer-Encoding");
     default:
-      return bad_request(std::string("the head is malformed: ") +
+      return bad_request(std::string("malformed request headers: ") +
                          (parser.reason != nullptr ? parser.reason : "unknown reason"));
   }
 }
@@ -105,7 +106,7 @@ std::optional<Refusal> parse_head(std::string_view head, Request& request) {
   // llhttp stops after the head if the client offers an upgrade. The offer is ignored, so this is the normal
   // end.
   if (error != HPE_OK && error != HPE_PAUSED_UPGRADE) return refusal_of(parser);
-  if (!reading.is_complete) return bad_request("the head is malformed");
+  if (!reading.is_complete) return bad_request("malformed request headers");
   return std::nullopt;
 }
 

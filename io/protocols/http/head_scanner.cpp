@@ -47,21 +47,21 @@ HeadScanner::Result HeadScanner::scan(std::string_view data) {
 bool HeadScanner::check_size(size_t line_bytes) {
   if (line_count_ == 0) {
     if (line_bytes <= limits_.target_bytes_max + kRequestLineRest) return true;
-    return refuse({414, "target_too_long", "the request line is longer than is allowed"});
+    return refuse({414, "target_too_long", "the request line is too long"});
   }
   if (header_bytes_ + line_bytes <= limits_.header_bytes_max) return true;
   return refuse({431, "headers_too_large",
-                 "the headers are larger than " + std::to_string(limits_.header_bytes_max) + " bytes"});
+                 "the request headers exceed " + std::to_string(limits_.header_bytes_max) + " bytes"});
 }
 
 bool HeadScanner::check_line(std::string_view line) {
-  if (!line.ends_with('\r')) return refuse(bad_request("a line of the head does not end in CR LF"));
+  if (!line.ends_with('\r')) return refuse(bad_request("a request or header line is not terminated by CRLF"));
   line.remove_suffix(1);
-  if (line.find('\r') != std::string_view::npos) return refuse(bad_request("a CR without LF in the head"));
+  if (line.find('\r') != std::string_view::npos) return refuse(bad_request("bare CR in request headers"));
   if (line_count_ == 0) return check_request_line(line);
   if (line_count_ > limits_.header_count_max) {
     return refuse({431, "headers_too_large",
-                   "there are more than " + std::to_string(limits_.header_count_max) + " headers"});
+                   "the request has more than " + std::to_string(limits_.header_count_max) + " headers"});
   }
   std::optional<Refusal> refusal = check_field_line(line, line_count_ == 1);
   return !refusal || refuse(*std::move(refusal));
@@ -73,13 +73,14 @@ bool HeadScanner::check_request_line(std::string_view line) {
   const std::string_view method = line.substr(0, method_size_);
   is_head_method_ = method == "HEAD";
   if (!all_bytes(line, [](uint8_t c) { return c >= 0x20 && c < 0x7F; })) {
-    return refuse(bad_request("a control or non-ASCII character in the request line"));
+    return refuse(bad_request("control or non-ASCII character in request line"));
   }
-  if (!is_token(method)) return refuse(bad_request("an invalid character in the method"));
+  if (!is_token(method)) return refuse(bad_request("invalid character in request method"));
   if (method_size_ == line.size()) return refuse(bad_request("the request line has no target"));
   const std::string_view rest = line.substr(method_size_ + 1);
   target_size_ = std::min(rest.find(' '), rest.size());
-  if (target_size_ == 0) return refuse(bad_request("the request line has no target, or a space too many"));
+  if (target_size_ == 0)
+    return refuse(bad_request("the request line has no target or contains an extra space"));
   if (target_size_ > limits_.target_bytes_max) {
     return refuse(
         {414, "target_too_long",
@@ -106,7 +107,7 @@ bool HeadScanner::check_version(std::string_view version) {
                           is_digit(version[5]) && (version.size() == 6 || version[6] == '.') &&
                           (version.size() == 6 || (version.size() == 8 && is_digit(version[7])));
   if (!is_version) return refuse(bad_request("the HTTP version in the request line is malformed"));
-  return refuse({505, "version_not_supported", "only HTTP/1.1 and HTTP/1.0 are served here"});
+  return refuse({505, "version_not_supported", "only HTTP/1.1 and HTTP/1.0 are supported"});
 }
 
 bool HeadScanner::refuse(Refusal refusal) {

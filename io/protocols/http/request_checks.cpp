@@ -21,13 +21,15 @@ struct Seen {
 };
 
 Refusal unknown_coding() {
-  return {501, "transfer_coding_not_implemented", "the only transfer coding served is a single chunked"};
+  return {501, "transfer_coding_not_implemented",
+          "unsupported Transfer-Encoding: expected a single chunked coding"};
 }
 
 std::optional<Refusal> check_host(const std::string& value, Seen& seen) {
   if (++seen.hosts > 1) return bad_request("more than one Host header");
   // The host may be empty if the target's URI has none (RFC 9112 section 3.2); some health checks send that.
-  if (!parse_authority(value)) return bad_request("the Host header is not a host with an optional port");
+  if (!parse_authority(value))
+    return bad_request("invalid Host header: expected a host with an optional port");
   return std::nullopt;
 }
 
@@ -43,9 +45,10 @@ std::optional<Refusal> check_length(const std::string& value, const Limits& limi
   if (framing.content_length > std::max(limits.body_bytes_max, limits.judged_body_bytes_max)) {
     const std::string for_files = limits.judged_body_bytes_max == 0
                                       ? ""
-                                      : ", or for an import " + std::to_string(limits.judged_body_bytes_max);
-    return Refusal{413, "body_too_large",
-                   "the body is larger than " + std::to_string(limits.body_bytes_max) + " bytes" + for_files};
+                                      : " (" + std::to_string(limits.judged_body_bytes_max) + " for imports)";
+    return Refusal{
+        413, "body_too_large",
+        "the request body exceeds " + std::to_string(limits.body_bytes_max) + " bytes" + for_files};
   }
   return std::nullopt;
 }
@@ -64,7 +67,7 @@ std::optional<Refusal> check_header(const Header& header, bool is_http10, const 
   if (name == "host") return check_host(value, seen);
   if (name == "content-length") return check_length(value, limits, seen, framing);
   if (name == "transfer-encoding") {
-    if (is_http10) return bad_request("Transfer-Encoding in an HTTP/1.0 request");
+    if (is_http10) return bad_request("Transfer-Encoding is not allowed in HTTP/1.0 requests");
     if (++seen.transfer_encodings > 1 || !equals_ignoring_case(value, "chunked")) return unknown_coding();
     framing.is_chunked = true;
   } else if (name == "connection") {
@@ -75,7 +78,7 @@ std::optional<Refusal> check_header(const Header& header, bool is_http10, const 
       is_known = is_known && (one.empty() || equals_ignoring_case(one, "100-continue"));
     });
     if (!is_known) {
-      return Refusal{417, "expectation_failed", "the only expectation that can be met is 100-continue"};
+      return Refusal{417, "expectation_failed", "unsupported Expect header: only 100-continue is supported"};
     }
     // Ignore it from HTTP/1.0 clients, which don't understand interim responses.
     framing.expects_continue = !is_http10 && !value.empty();
@@ -94,7 +97,7 @@ std::optional<Refusal> check_headers(const Request& request, bool is_http10, con
   }
   if (seen.hosts == 0 && !is_http10) return bad_request("the Host header is missing");
   if (seen.content_lengths > 0 && seen.transfer_encodings > 0) {
-    return bad_request("both Content-Length and Transfer-Encoding");
+    return bad_request("Content-Length must not be combined with Transfer-Encoding");
   }
   framing.keep_alive = !seen.close && (!is_http10 || seen.keep_alive);
   return std::nullopt;

@@ -43,19 +43,19 @@ std::string_view trim(std::string_view text) {
 
 std::optional<Refusal> check_field_line(std::string_view line, bool is_first) {
   if (line.starts_with(' ') || line.starts_with('\t')) {
-    return bad_request(is_first ? "white space before the first header"
+    return bad_request(is_first ? "unexpected whitespace before the first header"
                                 : "obsolete line folding in a header");
   }
   const size_t colon = line.find(':');
-  if (colon == std::string_view::npos) return bad_request("a header line without a colon");
+  if (colon == std::string_view::npos) return bad_request("missing colon in header line");
   const std::string_view name = line.substr(0, colon);
-  if (name.empty()) return bad_request("a header without a name");
+  if (name.empty()) return bad_request("empty header name");
   if (name.ends_with(' ') || name.ends_with('\t')) {
-    return bad_request("white space between a header's name and its colon");
+    return bad_request("unexpected whitespace between header name and colon");
   }
-  if (!is_token(name)) return bad_request("an invalid character in a header's name");
+  if (!is_token(name)) return bad_request("invalid character in header name");
   if (!all_bytes(line.substr(colon + 1), [](uint8_t c) { return !((c < 0x20 && c != '\t') || c == 0x7F); }))
-    return bad_request("an invalid character in the value of header " + std::string(name));
+    return bad_request("invalid character in the value of header " + std::string(name));
   return std::nullopt;
 }
 

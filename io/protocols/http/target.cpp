@@ -26,10 +26,10 @@ std::optional<Refusal> decode(std::string_view text, Part part, std::string& out
   std::string spaced(text);
   if (part == Part::kQuery) std::replace(spaced.begin(), spaced.end(), '+', ' ');
   std::optional<std::string> decoded = percent_decoded(spaced);
-  if (!decoded) return bad_target("a malformed percent escape in the request target");
-  if (decoded->find('\0') != std::string::npos) return bad_target("a NUL in the request target");
+  if (!decoded) return bad_target("invalid percent-encoding in request target");
+  if (decoded->find('\0') != std::string::npos) return bad_target("NUL byte in request target");
   out = std::move(*decoded);
-  if (!json::is_valid_utf8(out)) return bad_target("the request target is not UTF-8 once decoded");
+  if (!json::is_valid_utf8(out)) return bad_target("the decoded request target is not valid UTF-8");
   return std::nullopt;
 }
 
@@ -39,7 +39,7 @@ std::optional<Refusal> parse_path(std::string_view path, std::vector<std::string
   size_t begin = 1;
   while (begin < path.size()) {
     const size_t end = std::min(path.find('/', begin), path.size());
-    if (end == begin) return bad_target("an empty segment in the path");
+    if (end == begin) return bad_target("the path contains an empty segment");
     const std::string_view written(&path[begin], end - begin);
     std::string& decoded = segments.emplace_back(written);
     if (has_escapes) {
@@ -48,7 +48,7 @@ std::optional<Refusal> parse_path(std::string_view path, std::vector<std::string
     const std::string_view segment = decoded;
     // Check this after decoding, or "%2e%2e" would work where ".." is refused.
     if (segment.starts_with('.') && (segment == "." || segment == ".."))
-      return bad_target("a dot segment in the path");
+      return bad_target("the path contains a dot segment");
     begin = end + 1;
   }
   return std::nullopt;
@@ -75,11 +75,10 @@ std::optional<Refusal> reduce_to_origin_form(std::string& target) {
   const Url url(target);
   if (url.scheme.empty()) return bad_target("the request target does not begin with a slash");
   if (!equals_ignoring_case(url.scheme, "http") && !equals_ignoring_case(url.scheme, "https")) {
-    return bad_target("the request target is of another scheme than http and https");
+    return bad_target("the request target must use the http or https scheme");
   }
   const std::optional<Authority> authority = parse_authority(url.authority);
-  if (url.login || !authority || authority->host.empty())
-    return bad_target("the request target names no valid host");
+  if (url.login || !authority || authority->host.empty()) return bad_target("invalid host in request target");
   target = (url.rest.starts_with('/') ? "" : "/") + url.rest;
   return std::nullopt;
 }
@@ -89,13 +88,14 @@ std::optional<Refusal> reduce_to_origin_form(std::string& target) {
 std::optional<Refusal> parse_target(Request& request) {
   if (request.method == Method::kOptions && request.target == "*") return std::nullopt;
   if (!all_bytes(request.target, [](uint8_t c) { return c > 0x20 && c < 0x7F; })) {
-    return bad_target("a control or non-ASCII character in the request target");
+    return bad_target("control or non-ASCII character in request target");
   }
   if (!request.target.starts_with('/')) {
     if (auto refusal = reduce_to_origin_form(request.target)) return refusal;
   }
   const std::string_view target = request.target;
-  if (target.find('#') != std::string_view::npos) return bad_target("a fragment in the request target");
+  if (target.find('#') != std::string_view::npos)
+    return bad_target("the request target must not contain a fragment");
   const size_t question = target.find('?');
   const std::string_view path = target.substr(0, question);
   if (auto refusal = parse_path(path, request.segments)) return refusal;

@@ -67,14 +67,14 @@ bool has_second_factor(const Claims& claims) {
 std::string why_not(const Settings& settings, const Person& person, const std::string& domain) {
   std::string groups;
   for (const std::string& one : person.groups) groups += (groups.empty() ? "" : ", ") + one;
-  std::string text = person.email + " may not use this site";
+  std::string text = person.email + " is not allowed to access this site";
   if (settings.has_role_groups()) {
-    text += groups.empty() ? "; the provider names no groups in the claim " + settings.groups_claim
-                           : "; none of the groups " + cited(groups) + " gives a role";
+    text += groups.empty() ? "; the provider returned no groups in the claim " + settings.groups_claim
+                           : "; none of the groups " + cited(groups) + " grants a role";
   }
   if (!settings.domains.empty()) {
-    text += domain.empty() ? "; the provider vouches for no domain of this account"
-                           : "; the domain " + cited(domain) + " is not admitted";
+    text += domain.empty() ? "; the provider did not report a verified domain for this account"
+                           : "; the domain " + cited(domain) + " is not allowed";
   }
   return text;
 }
@@ -116,20 +116,19 @@ bool add_userinfo(Claims& claims, const Claims& userinfo) {
 Result<Person> admit(const Settings& settings, const Provider& provider, const Claims& claims) {
   if (has_too_many_groups(settings, claims)) {
     return Error::denied(
-        "the account has too many groups for the provider to name them; in Entra, emit only the groups "
-        "that "
-        "are assigned to the application, or use app roles with the claim roles");
+        "the account belongs to too many groups for the provider to list; in Entra, emit only the groups "
+        "assigned to the application, or use app roles with the roles claim");
   }
   Person person{address_in(settings, claims), std::string(trimmed(text_claim(claims, "name"))),
                 group_names(groups_in(claims, settings.groups_claim)), std::nullopt};
   if (!is_address(person.email))
-    return Error::denied("the provider names no email address for this account in the claim " +
+    return Error::denied("the provider returned no email address for this account in the claim " +
                          settings.email_claim);
   // Applications get the address, and may take it for the user.
   const bool is_meant =
       settings.email_claim == "email" || provider_address(text_claim(claims, "email")) == person.email;
   if (is_meant && !is_verified(claims).value_or(true) && !settings.accept_unverified_email)
-    return Error::denied("the provider has not verified the address " + person.email);
+    return Error::denied("the provider has not verified the email address " + person.email);
   // An administrator who has named another claim trusts it.
   person.is_email_doubtful = settings.email_claim == "email" &&
                              (text_claim(claims, "email").empty() || !is_verified(claims).value_or(false));

@@ -44,14 +44,15 @@ Result<Provider> read_metadata(const Settings& settings, std::string_view text) 
   const Claims metadata = object_in(text);
   const std::string issuer = text_claim(metadata, "issuer");
   if (issuer.empty())
-    return Error::invalid(metadata_request(settings).url + " is no metadata of an OpenID Connect provider");
+    return Error::invalid(metadata_request(settings).url +
+                          " did not return valid OpenID Connect provider metadata");
   if (issuer.find("{tenantid}") != std::string::npos)
     return Error::invalid(
-        "this issuer stands for all tenants of Entra; use "
+        "this is Entra's multi-tenant issuer; use "
         "https://login.microsoftonline.com/TENANT-ID/v2.0");
   if (without_slash(issuer) != without_slash(settings.issuer) || issuer.size() > limits::kIssuerBytesMax)
-    return Error::invalid("the provider calls itself " + cited(issuer) +
-                          "; if that is the right one, set it as the issuer");
+    return Error::invalid("the provider reports its issuer as " + cited(issuer) +
+                          "; if this is correct, set it as the issuer");
   Provider provider{issuer, "", "", "", "", metadata};
   for (const auto& [name, url] : {std::pair{"authorization_endpoint", &provider.authorization_endpoint},
                                   {"token_endpoint", &provider.token_endpoint},
@@ -61,7 +62,7 @@ Result<Provider> read_metadata(const Settings& settings, std::string_view text) 
     if (url->empty() && url == &provider.userinfo_endpoint) continue;
     if (!is_safe_url(*url) || (issuer.starts_with("https:") && !url->starts_with("https:")))
       return Error::invalid("the provider's " + std::string(name) + " is " + cited(*url) +
-                            ", which is no URL with https://");
+                            ", which is not a valid https:// URL");
   }
   return provider;
 }
@@ -181,12 +182,12 @@ bool refuses_code(const WebAnswer& answer) {
 
 std::string failure_of(const WebAnswer& answer) {
   if (answer.status == 0) return "failed: " + answer.error;
-  std::string text = "answered " + std::to_string(answer.status);
+  std::string text = "returned status " + std::to_string(answer.status);
   const Claims body = object_in(answer.body);
   for (const std::string name : {"error", "error_description"}) {
     if (!text_claim(body, name).empty()) text += ", " + cited(text_claim(body, name));
   }
-  return answer.location.empty() ? text : text + ", and leads to " + cited(answer.location);
+  return answer.location.empty() ? text : text + ", redirecting to " + cited(answer.location);
 }
 
 }  // namespace patronus::oidc

@@ -43,7 +43,7 @@ void read_values(json::Fields& in, Settings& settings) {
     settings.*text = without_stray_spaces(in.optional_string(field, {.bytes_max = bytes_max}).value_or(""));
     if ((settings.*text).empty()) settings.*text = standard.*text;
     if (for_terminal(settings.*text, field == "ca" ? "\r\n\t" : "") != settings.*text)
-      in.error(field, "has a control character");
+      in.error(field, "must not contain control characters");
   }
   for (const auto& [field, on] : kSwitchSettings) {
     if (in.has(field)) settings.*on = in.optional_bool(field).value_or(false);
@@ -64,7 +64,8 @@ void read_values(json::Fields& in, Settings& settings) {
   const std::string role = ascii_lower(in.optional_string("default_role").value_or("member"));
   const auto* found =
       std::ranges::find(kRoleGroups, role, [](const auto& one) { return role_text(one.role); });
-  if (found == kRoleGroups.end()) return in.error("default_role", "is member, viewer, operator or admin");
+  if (found == kRoleGroups.end())
+    return in.error("default_role", "must be member, viewer, operator or admin");
   settings.default_role = found->role;
 }
 
@@ -73,13 +74,15 @@ void check_addresses(json::Fields& in, Settings& settings) {
   constexpr std::string_view kMetadata = "/.well-known/openid-configuration";
   if (settings.issuer.ends_with(kMetadata)) settings.issuer.resize(settings.issuer.size() - kMetadata.size());
   if (!is_safe_url(settings.issuer) || settings.issuer.find('?') != std::string::npos)
-    in.error("issuer", "is not the provider's URL; use for example https://accounts.google.com");
+    in.error("issuer", "must be the provider's URL, such as https://accounts.google.com");
   if (!settings.ca.empty() && settings.ca.find("-----BEGIN CERTIFICATE-----") == std::string::npos)
-    in.error("ca", "has no certificate in PEM form");
+    in.error("ca", "does not contain a PEM certificate");
   if (settings.ca.find("PRIVATE KEY-----") != std::string::npos)
-    in.error("ca", "has a private key; give only the authority's certificate");
+    in.error("ca", "contains a private key; provide only the CA certificate");
   if (settings.proxy.find('@') != std::string::npos)
-    in.error("proxy", "can't have a password; put such a proxy into https_proxy in each node's environment");
+    in.error("proxy",
+             "must not contain a password; for an authenticated proxy, set https_proxy in each node's "
+             "environment");
 }
 
 }  // namespace
@@ -101,14 +104,16 @@ void read_settings(json::Fields& in, Settings& settings) {
   read_values(in, settings);
   check_addresses(in, settings);
   if (settings.client_id.empty())
-    in.error("client_id", "is missing; the provider shows it for the application");
+    in.error("client_id", "is required; see the application's settings at the provider");
   for (std::string& domain : settings.domains) {
     domain = provider_address(domain.starts_with('@') ? domain.substr(1) : domain);
     if (domain.empty() || domain.find_first_of("@/*, ") != std::string::npos)
-      in.error("domains", "has '" + domain + "'; each is one whole domain, such as example.org");
+      in.error("domains",
+               "contains '" + domain + "'; each entry must be a full domain name, such as example.org");
   }
   if (!settings.has_role_groups() && settings.domains.empty() && !settings.admit_all)
-    in.error("admit_all", "is off, and neither a group nor a domain is named, so nobody could log in");
+    in.error("admit_all",
+             "is off and no groups or domains are configured, so no user would be able to log in");
   if (settings.default_role == UserRole::kAdmin && settings.admit_all)
     in.error("default_role", "can't be admin while admit_all is on");
 }

@@ -21,12 +21,12 @@ CheckedToken signed_claims(std::string_view token, const Provider& provider) {
   const size_t last = token.rfind('.');
   const Claims header = part_of(token.substr(0, first));
   if (std::ranges::count(token, '.') != 2 || header.is<picojson::null>() || header.contains("crit"))
-    return TokenFault{"is no signed JWT; if the provider encrypts it, turn that off"};
+    return TokenFault{"is not a signed JWT; if the provider encrypts it, disable encryption"};
   const std::string name = text_claim(header, "alg");
   const Algorithm* algorithm = algorithm_named(name);
   if (algorithm == nullptr)
-    return TokenFault{"has the algorithm " + cited(name) +
-                      "; let the provider use one with a public key, such as RS256"};
+    return TokenFault{"uses the unsupported algorithm " + cited(name) +
+                      "; configure the provider to use a public-key algorithm such as RS256"};
   std::string signature = json::base64url_decode(token.substr(last + 1)).value_or("");
   if (name.starts_with("ES")) signature = auth::der_signature(signature);
   const std::string id = text_claim(header, "kid");
@@ -35,7 +35,7 @@ CheckedToken signed_claims(std::string_view token, const Provider& provider) {
            auth::kind_of_key(key.der) == algorithm->key &&
            auth::is_signed_by(key.der, token.substr(0, last), signature, algorithm->signing);
   });
-  if (!is_signed) return TokenFault{"is signed with no key that the provider publishes", true};
+  if (!is_signed) return TokenFault{"is not signed with any of the provider's published keys", true};
   return part_of(token.substr(first + 1, last - first - 1));
 }
 
@@ -50,21 +50,22 @@ std::optional<std::string> common_fault(const Claims& claims, const Recipient& t
                                         std::optional<int64_t> life) {
   const std::string issuer = text_claim(claims, "iss");
   const bool is_googles = to.provider.issuer == kGoogle && issuer == "accounts.google.com";
-  if (issuer != to.provider.issuer && !is_googles) return "is of another issuer, " + cited(issuer);
+  if (issuer != to.provider.issuer && !is_googles) return "has the unexpected issuer " + cited(issuer);
   const Texts audience = texts_in(claim(claims, "aud"));
   const std::string party = text_claim(claims, "azp");
   if (!has_text(audience, to.client_id) || (party != to.client_id && (!party.empty() || audience.size() > 1)))
-    return "is for another audience than the client " + std::string(to.client_id);
+    return "has an audience that does not match client " + std::string(to.client_id);
   const std::optional<double> issued = seconds_claim(claims, "iat");
   std::optional<double> end = seconds_claim(claims, "exp");
   if (issued && life && !end) end = *issued + static_cast<double>(*life);
-  if (!issued || !end) return "lacks iat or exp";
+  if (!issued || !end) return "is missing the iat or exp claim";
   const double now = static_cast<double>(to.wall_ms) / 1000;
   if (*end + limits::kProviderClockSeconds <= now)
-    return "has expired; compare the clocks of the provider and the nodes";
+    return "has expired; check for clock skew between the provider and the nodes";
   if (std::max(*issued, seconds_claim(claims, "nbf").value_or(0)) > now + limits::kProviderClockSeconds)
-    return "is not valid yet; compare the clocks of the provider and the nodes";
-  if (text_claim(claims, "sub").size() > limits::kSubjectBytesMax) return "has a sub of more than 255 bytes";
+    return "is not valid yet; check for clock skew between the provider and the nodes";
+  if (text_claim(claims, "sub").size() > limits::kSubjectBytesMax)
+    return "has a sub claim longer than 255 bytes";
   return std::nullopt;
 }
 
@@ -75,8 +76,8 @@ CheckedToken check_id_token(std::string_view token, const Recipient& to, std::st
   const auto* claims = std::get_if<Claims>(&checked);
   if (claims == nullptr) return checked;
   if (auto fault = common_fault(*claims, to, std::nullopt)) return TokenFault{std::move(*fault)};
-  if (text_claim(*claims, "nonce") != nonce) return TokenFault{"has the nonce of another login"};
-  if (text_claim(*claims, "sub").empty()) return TokenFault{"has no sub"};
+  if (text_claim(*claims, "nonce") != nonce) return TokenFault{"has a nonce that does not match this login"};
+  if (text_claim(*claims, "sub").empty()) return TokenFault{"is missing the sub claim"};
   return checked;
 }
 
@@ -90,7 +91,7 @@ CheckedToken check_userinfo(std::string_view body, const Recipient& to) {
   const Texts audience = texts_in(claim(*claims, "aud"));
   if ((!issuer.empty() && issuer != to.provider.issuer) ||
       (!audience.empty() && !has_text(audience, to.client_id)))
-    return TokenFault{"is of another issuer, or for another client"};
+    return TokenFault{"has the wrong issuer or audience"};
   return checked;
 }
 
@@ -102,9 +103,10 @@ CheckedToken check_logout_token(std::string_view token, const Recipient& to) {
   if (auto fault = common_fault(*claims, to, limits::kLogoutTokenSeconds))
     return TokenFault{std::move(*fault)};
   const Claims& event = claim(claim(*claims, "events"), "http://schemas.openid.net/event/backchannel-logout");
-  if (!event.is<picojson::object>() || claims->contains("nonce")) return TokenFault{"is about no logout"};
+  if (!event.is<picojson::object>() || claims->contains("nonce"))
+    return TokenFault{"is not a valid logout event"};
   if (text_claim(*claims, "sub").empty() && text_claim(*claims, "sid").empty())
-    return TokenFault{"has neither sub nor sid"};
+    return TokenFault{"has neither a sub nor a sid claim"};
   return checked;
 }
 

@@ -68,7 +68,8 @@ std::optional<std::string_view> RequestReader::take_line(std::string_view what) 
 bool RequestReader::read_line_command() {
   const std::optional<std::string_view> line = take_line("inline request");
   if (!line) return false;
-  if (refuses_browsers_ && is_of_browser(*line)) return fail("this port is for Redis clients without TLS");
+  if (refuses_browsers_ && is_of_browser(*line))
+    return fail("this port only accepts Redis clients without TLS");
   std::optional<std::vector<std::string>> words = split_words(*line);
   if (!words) return fail("unbalanced quotes in request");
   typed_ = std::move(*words);

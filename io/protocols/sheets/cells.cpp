@@ -256,14 +256,14 @@ Result<double> NumberColumn::read(std::string_view cell) const {
   char mark = last_single_mark(parts.digits);
   if (has_thousands_ && is_ambiguous(parts) && mark != column_mark_ && mark != usual_mark_) {
     if (column_mark_ == 0) {
-      return Error::invalid(shown(cell) + " is ambiguous; write " +
-                            replaced(parts.digits, std::string(1, mark), "") + " if '" + mark +
-                            "' separates thousands, or " + parts.digits + "0 if it is the decimal mark");
+      return Error::invalid(
+          shown(cell) + " is ambiguous; write " + replaced(parts.digits, std::string(1, mark), "") + " if '" +
+          mark + "' is a thousands separator, or " + parts.digits + "0 if it is a decimal separator");
     }
     mark = 0;
   }
   const std::optional<double> value = value_of(parts, mark);
-  if (!value) return Error::invalid(shown(cell) + " is no number");
+  if (!value) return Error::invalid(shown(cell) + " is not a valid number");
   return *value;
 }
 

@@ -55,7 +55,7 @@ std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
     if (byte >= 0x80 && json::utf8_sequence(text, at) > 1)
       return wrong_encoding(text, at, "is UTF-8, but other parts of the file are not");
     if (byte >= 0x80 && (point == 0 || is_implausible(text, at)))
-      return wrong_encoding(text, at, "is neither UTF-8, UTF-16 nor Windows-1252");
+      return wrong_encoding(text, at, "is not valid UTF-8, UTF-16 or Windows-1252");
     json::append_utf8(file.text, point);
   }
   return file;
@@ -66,15 +66,17 @@ std::variant<FileText, Fault> from_windows_1252(std::string_view text) {
 std::variant<FileText, Fault> text_of_file(std::string_view bytes) {
   // Excel keeps an encrypted .xlsx in the container of .xls, as a stream named EncryptedPackage in UTF-16.
   if (bytes.starts_with("\xD0\xCF\x11\xE0")) {
-    return Fault{0, "",
-                 bytes.find("E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k"sv) != std::string_view::npos
-                     ? "is protected by a password; save a copy without the password"
-                     : "is a workbook of Excel 97-2003 (.xls); save it as .xlsx or as \"CSV UTF-8\""};
+    return Fault{
+        0, "",
+        bytes.find("E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k"sv) != std::string_view::npos
+            ? "password-protected files are not supported; save a copy without the password"
+            : "Excel 97-2003 workbooks (.xls) are not supported; save the file as .xlsx or as \"CSV UTF-8\""};
   }
-  if (bytes.starts_with("\x1F\x8B")) return Fault{0, "", "is compressed; unpack it first"};
+  if (bytes.starts_with("\x1F\x8B"))
+    return Fault{0, "", "compressed files are not supported; decompress the file first"};
   std::string text = plain_text(with_mark(bytes));
   if (const size_t zero = text.find('\0'); zero != std::string::npos)
-    return wrong_encoding(text, zero, "has a zero byte, so it is no text in UTF-8 or UTF-16");
+    return wrong_encoding(text, zero, "contains a NUL byte and is not valid UTF-8 or UTF-16 text");
   if (text.ends_with('\x1A')) text.pop_back();  // DOS's end of file
   if (json::is_valid_utf8(text)) return FileText{std::move(text)};
   return from_windows_1252(text);

@@ -198,28 +198,29 @@ std::optional<Fault> header_fault(const Header& header, std::span<const Column> 
   const bool needs_several = required.find(',') != kNowhere;
   if (header.known < (needs_several ? 2U : 1U)) {
     return Fault{0, "",
-                 "has no header row with the column" + std::string(needs_several ? "s " : " ") + required +
+                 "no header row found with the column" + std::string(needs_several ? "s " : " ") + required +
                      std::string(hint)};
   }
   for (size_t i = 0; i < columns.size(); ++i) {
     const auto count = std::ranges::count(header.columns, i);
     const std::string name(columns[i].name);
-    if (count > 1) return Fault{header.row.number, name, "two columns have this meaning; remove one"};
+    if (count > 1) return Fault{header.row.number, name, "multiple columns map to this field; keep only one"};
     if (count == 0 && columns[i].is_required)
-      return Fault{header.row.number, name, "this column is missing; the file needs " + required};
+      return Fault{header.row.number, name, "missing column; the file must include " + required};
   }
   return std::nullopt;
 }
 
 // Why a cell can't be used; empty if it can.
 std::string cell_fault(const GridCell& cell) {
-  if (cell.text.size() > limits::kSheetCellBytesMax) return shown(cell.text) + " is far too long";
+  if (cell.text.size() > limits::kSheetCellBytesMax) return shown(cell.text) + " is too long";
   if (cell.kind == CellKind::kDate)
-    return "the spreadsheet has made a date or a time of this cell; format the column as text, and type it "
-           "again";
-  if (cell.kind == CellKind::kError) return "has the error " + shown(cell.text);
+    return "the spreadsheet converted this cell to a date or time; format the column as text and re-enter "
+           "the value";
+  if (cell.kind == CellKind::kError) return "the cell contains the error " + shown(cell.text);
   if (cell.kind == CellKind::kFormula)
-    return "is a formula whose result isn't in the file; open the file in a spreadsheet program and save it";
+    return "the cell contains a formula with no saved result; open the file in a spreadsheet program and "
+           "save it";
   return {};
 }
 
@@ -251,7 +252,9 @@ class SheetBuilder {
            std::ranges::equal(row.cells, header_.row.cells, {}, &GridCell::text, &GridCell::text);
   }
 
-  Fault too_many_rows() const { return {0, "", "has more than " + std::to_string(rows_max_) + " rows"}; }
+  Fault too_many_rows() const {
+    return {0, "", "exceeds the limit of " + std::to_string(rows_max_) + " rows"};
+  }
 
   // False once there are enough.
   bool take_samples(const GridRow& row) {
@@ -299,14 +302,13 @@ class SheetBuilder {
         unknown.push_back(shown(heading));
       } else if (sheet.notes.size() < kHeadingsShown) {
         const GridCell& rival = header_.row.cells[static_cast<size_t>(used - header_.columns.begin())];
-        sheet.notes.push_back("the column " + shown(heading) + " was ignored, since " + shown(rival.text) +
+        sheet.notes.push_back("ignored column " + shown(heading) + " because " + shown(rival.text) +
                               " was read as " + std::string(columns_[*used].name));
       }
     }
-    if (unknown.size() == 1)
-      sheet.notes.push_back("the column " + unknown[0] + " is unknown, and was ignored");
+    if (unknown.size() == 1) sheet.notes.push_back("ignored unknown column " + unknown[0]);
     if (unknown.size() < 2) return;
-    std::string note = "these columns are unknown, and were ignored: " + unknown[0];
+    std::string note = "ignored unknown columns: " + unknown[0];
     for (size_t i = 1; i < std::min(unknown.size(), kHeadingsShown); ++i) note += ", " + unknown[i];
     if (unknown.size() > kHeadingsShown)
       note += " and " + std::to_string(unknown.size() - kHeadingsShown) + " more";
@@ -339,7 +341,7 @@ std::string Fault::place() const {
 
 std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Column> columns, size_t rows_max,
                                       const Choices& choices) {
-  if (trimmed(file.text).empty()) return Fault{0, "", "is empty"};
+  if (trimmed(file.text).empty()) return Fault{0, "", "no data found"};
   auto [header, records, separator] = find_header(file.text, columns, choices);
   SheetBuilder rows(header, columns, rows_max, choices);
   if (choices.is_preview) {
@@ -351,25 +353,26 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
   std::vector<std::string>& notes = rows.sheet.notes;
   rows.sheet.separator = separator;
   if (file.was_windows_1252)
-    notes.emplace(notes.begin(), "the file is not UTF-8, and was read as Windows-1252");
+    notes.emplace(notes.begin(), "the file is not valid UTF-8 and was read as Windows-1252");
   bool has_short_row = false;
   for (GridRow row; records.next(row);) {
     if (row.number > limits::kSheetRecordsMax) return rows.too_many_rows();
     if (records.has_bad_quote())
       return Fault{row.number, "",
-                   R"(a cell begins with ", but doesn't end with one; write "" for a " within it)"};
+                   R"(a quoted cell is missing its closing quote; use "" for a literal " inside a cell)"};
     if (rows.skips(row)) continue;
     // Even an empty cell too many may show that a decimal comma has shifted the others.
     const size_t width = header.columns.size();
     if (row.cells.size() > width) {
       return Fault{row.number, "",
-                   "has " + std::to_string(row.cells.size()) + " cells, but the header has " +
-                       std::to_string(width) + "; put a text or number with '" + separator +
-                       "' in double quotes, and remove separators at the end of the row"};
+                   "found " + std::to_string(row.cells.size()) + " cells, but the header has " +
+                       std::to_string(width) + "; enclose values containing '" + separator +
+                       "' in double quotes, and remove trailing separators"};
     }
     if (row.cells.size() < width && !std::exchange(has_short_row, true)) {
-      notes.push_back("row " + std::to_string(row.number) +
-                      " is the first with fewer cells than the header; missing cells count as empty");
+      notes.push_back(
+          "row " + std::to_string(row.number) +
+          " is the first row with fewer cells than the header; missing cells are treated as empty");
     }
     if (std::optional<Fault> fault = rows.add(row)) return std::move(*fault);
   }
@@ -378,7 +381,7 @@ std::variant<Sheet, Fault> read_sheet(const FileText& file, std::span<const Colu
 
 std::variant<Sheet, Fault> read_sheet(Grid grid, std::span<const Column> columns, size_t rows_max,
                                       const Choices& choices) {
-  if (grid.empty()) return Fault{0, "", "is empty"};
+  if (grid.empty()) return Fault{0, "", "no data found"};
   const Header header = find_header(grid, columns, choices);
   if (std::optional<Fault> fault = header_fault(header, columns, ""); fault && !choices.is_preview)
     return std::move(*fault);

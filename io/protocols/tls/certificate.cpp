@@ -130,16 +130,16 @@ Result<std::vector<Certificate>> parse_certificates(std::string_view pem) {
   }
   const unsigned long last = ERR_peek_last_error();
   const bool at_the_end = ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE;
-  if (!at_the_end) return Error::invalid("holds a certificate that can't be read: " + take_openssl_error());
+  if (!at_the_end) return Error::invalid("contains an unreadable certificate: " + take_openssl_error());
   ERR_clear_error();
-  if (certificates.empty()) return Error::invalid("holds no certificate in PEM form");
+  if (certificates.empty()) return Error::invalid("does not contain a PEM certificate");
   return certificates;
 }
 
 Result<PrivateKey> parse_private_key(std::string_view pem) {
   // Without this check OpenSSL's error would be "unsupported".
   if (pem.find("PRIVATE KEY-----") == std::string_view::npos) {
-    return Error::invalid("holds no private key in PEM form");
+    return Error::invalid("does not contain a PEM private key");
   }
   ERR_clear_error();
   const BioHandle in = reading_bio(pem);
@@ -147,12 +147,12 @@ Result<PrivateKey> parse_private_key(std::string_view pem) {
   PrivateKey key(in ? PEM_read_bio_PrivateKey(in.get(), nullptr, refuse_passphrase, &asked) : nullptr);
   if (!key) {
     const std::string reason = take_openssl_error();
-    if (asked) return Error::invalid("holds a key behind a passphrase; give one without");
-    return Error::invalid("holds a private key that can't be read: " + reason);
+    if (asked) return Error::invalid("contains a passphrase-protected key; provide an unencrypted key");
+    return Error::invalid("contains an unreadable private key: " + reason);
   }
   const int kind = EVP_PKEY_get_base_id(key.get());
   if (kind != EVP_PKEY_EC && kind != EVP_PKEY_RSA) {
-    return Error::invalid("holds a key that is neither EC nor RSA");
+    return Error::invalid("contains an unsupported key type; expected EC or RSA");
   }
   return key;
 }

@@ -26,7 +26,7 @@ std::optional<std::string> Complaints::admit(const std::string& text, Instant no
   --tokens_;
   said_[text] = now;
   std::string line = text;
-  if (held_back_ > 0) line += " (" + std::to_string(held_back_) + " such lines were held back before)";
+  if (held_back_ > 0) line += " (" + std::to_string(held_back_) + " similar messages suppressed)";
   held_back_ = 0;
   return line;
 }

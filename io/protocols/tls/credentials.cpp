@@ -5,7 +5,7 @@
 namespace patronus::tls {
 namespace {
 
-constexpr const char* kRemedy = "; use the files that patronusctl tls init and tls issue make";
+constexpr const char* kRemedy = "; use the files created by patronusctl tls init and tls issue";
 
 std::string read_certificates(const NamedFile& file, std::vector<Certificate>& into) {
   std::string pem;
@@ -32,15 +32,15 @@ std::string check_node(const CredentialFiles& files, const X509* certificate) {
   if (node == files.node || (files.is_replica && node == kAnyReplica)) return "";
   if (files.is_replica)
     return files.certificate.text() +
-           " is not for replicas; use the one that patronusctl tls issue --replicas makes";
+           " is not a replica certificate; use the certificate created by patronusctl tls issue --replicas";
   if (node == kAnyReplica)
     return files.certificate.text() +
-           " is for replicas, which never vote; set PATRONUS_ROLE=replica, or use the one that patronusctl "
-           "tls issue --node " +
-           files.node + " makes";
-  const std::string whose = node ? "is the certificate of node " + *node : "names no node";
-  return files.certificate.text() + " " + whose + ", this is " + files.node +
-         "; use the one that patronusctl tls issue --node " + files.node + " makes";
+           " is a certificate for replicas, which never vote; set PATRONUS_ROLE=replica, or use the "
+           "certificate created by patronusctl tls issue --node " +
+           files.node;
+  const std::string whose = node ? "was issued for node " + *node : "contains no node ID";
+  return files.certificate.text() + " " + whose + ", but this is node " + files.node +
+         "; use the certificate created by patronusctl tls issue --node " + files.node;
 }
 
 std::string read_all(const CredentialFiles& files, Credentials& into) {
@@ -50,8 +50,8 @@ std::string read_all(const CredentialFiles& files, Credentials& into) {
   ERR_clear_error();
   if (X509_check_private_key(own, into.key.get()) != 1) {
     ERR_clear_error();
-    return files.key.text() + " is not the key of the certificate in " + files.certificate.text() +
-           "; use the two files that were made together";
+    return files.key.text() + " does not match the certificate in " + files.certificate.text() +
+           "; use a key and certificate that were issued together";
   }
   if (std::string error = check_node(files, own); !error.empty()) return error;
   if (files.authority.path.empty()) return "";
@@ -68,8 +68,8 @@ Result<std::vector<Certificate>> read_authorities(const NamedFile& file) {
   if (std::string error = read_certificates(file, authorities); !error.empty()) return Error::invalid(error);
   for (const Certificate& one : authorities) {
     if (X509_check_ca(one.get()) == 0) {
-      return Error::invalid(file.text() + " holds a certificate that is no authority's" +
-                            "; use the ca.crt that patronusctl tls init makes");
+      return Error::invalid(file.text() +
+                            " contains a non-CA certificate; use the ca.crt created by patronusctl tls init");
     }
   }
   return authorities;

@@ -14,24 +14,23 @@ namespace {
 std::string explain_alert(int alert) {
   switch (alert) {
     case SSL_AD_CERTIFICATE_EXPIRED:
-      return "does not take this node's certificate: it has expired, by the other end's clock";
+      return "rejected this node's certificate: expired according to the remote clock";
     case SSL_AD_UNKNOWN_CA:
-      return "does not take this node's certificate: it does not know the authority that signed it";
+      return "rejected this node's certificate: signed by an unknown CA";
     case SSL_AD_CERTIFICATE_REQUIRED:
-      return "demands a certificate and this node shows none";
+      return "requires a certificate, but this node did not present one";
     case SSL_AD_CERTIFICATE_REVOKED:
-      return "does not take this node's certificate: it was revoked; issue another with patronusctl tls "
-             "renew";
+      return "rejected this node's certificate as revoked; issue a new one with patronusctl tls renew";
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
     case SSL_AD_CERTIFICATE_UNKNOWN:
-      return "does not take this node's certificate";
+      return "rejected this node's certificate";
     case SSL_AD_PROTOCOL_VERSION:
-      return "speaks no version of TLS that this node speaks; 1.2 and 1.3 are";
+      return "has no TLS version in common with this node, which supports 1.2 and 1.3";
     case SSL_AD_HANDSHAKE_FAILURE:
-      return "finds no cipher, or no certificate, that it would take";
+      return "found no acceptable cipher or certificate";
     default:
-      return std::string("ends the connection with a TLS alert: ") + SSL_alert_desc_string_long(alert);
+      return std::string("closed the connection with a TLS alert: ") + SSL_alert_desc_string_long(alert);
   }
 }
 
@@ -44,76 +43,76 @@ std::string clipped(const std::string& name) {
 }  // namespace
 
 std::string explain_error(unsigned long error) {
-  if (error == 0) return "broke TLS off";
+  if (error == 0) return "aborted the TLS connection";
   const int reason = ERR_GET_REASON(error);
   if (ERR_GET_LIB(error) != ERR_LIB_SSL) {
     const char* text = ERR_reason_error_string(error);
-    return std::string("sends what is no TLS: ") + (text == nullptr ? "unreadable" : text);
+    return std::string("sent data that is not valid TLS: ") + (text == nullptr ? "unreadable" : text);
   }
   if (reason > SSL_AD_REASON_OFFSET) return explain_alert(reason - SSL_AD_REASON_OFFSET);
   switch (reason) {
     case SSL_R_HTTP_REQUEST:
     case SSL_R_HTTPS_PROXY_REQUEST:
-      return "speaks plain HTTP where TLS is spoken; use https://";
+      return "sent a plain HTTP request to a TLS port; use https://";
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_NO_PROTOCOLS_AVAILABLE:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
     case SSL_R_RECORD_LENGTH_MISMATCH:
-      return "sends what is no TLS";
+      return "sent data that is not valid TLS";
     case SSL_R_UNSUPPORTED_PROTOCOL:
     case SSL_R_VERSION_TOO_LOW:
     case SSL_R_INAPPROPRIATE_FALLBACK:
-      return "offers TLS below 1.2 only";
+      return "only supports TLS versions older than 1.2";
     case SSL_R_NO_SHARED_CIPHER:
     case SSL_R_NO_SUITABLE_KEY_SHARE:
     case SSL_R_NO_SHARED_GROUPS:
     case SSL_R_NO_SHARED_SIGNATURE_ALGORITHMS:
-      return "offers no cipher or group that this node takes";
+      return "offered no cipher or group that this node supports";
     case SSL_R_NO_APPLICATION_PROTOCOL:
-      return "offers no HTTP/1.1 (ALPN)";
+      return "did not offer HTTP/1.1 (ALPN)";
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
-      return "shows no certificate";
+      return "did not present a certificate";
     case SSL_R_EXCESSIVE_MESSAGE_SIZE:
-      return "sends a handshake message that is too large";
+      return "sent an oversized handshake message";
     default: {
       const char* text = ERR_reason_error_string(error);
-      return std::string("breaks the rules of TLS: ") + (text == nullptr ? "unknown" : text);
+      return std::string("violated the TLS protocol: ") + (text == nullptr ? "unknown" : text);
     }
   }
 }
 
 std::string explain_refusal(int verify_error, const X509* certificate) {
-  if (certificate == nullptr) return "shows no certificate";
+  if (certificate == nullptr) return "did not present a certificate";
   const CertificateInfo info = describe(certificate);
   const std::string whose = " (" + clipped(info.subject) + ")";
   switch (verify_error) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
-      return "shows a certificate that expired on " + rfc3339_seconds(info.not_after) + whose;
+      return "presented a certificate that expired on " + rfc3339_seconds(info.not_after) + whose;
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      return "shows a certificate that is not valid before " + rfc3339_seconds(info.not_before) + whose +
-             "; are the clocks right?";
+      return "presented a certificate that is not valid before " + rfc3339_seconds(info.not_before) + whose +
+             "; check the system clocks";
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return "shows a certificate of another authority" + whose + ", issued by " + clipped(info.issuer);
+      return "presented a certificate from an unknown CA" + whose + ", issued by " + clipped(info.issuer);
     case X509_V_ERR_INVALID_PURPOSE:
-      return "shows a certificate that is not meant for nodes" + whose;
+      return "presented a certificate that is not valid for node authentication" + whose;
     case X509_V_ERR_CERT_REJECTED:
-      return "shows a certificate that names no node" + whose;
+      return "presented a certificate without a node ID" + whose;
     default:
-      return std::string("shows a certificate that is not accepted: ") +
-             X509_verify_cert_error_string(verify_error) + whose;
+      return std::string("presented an invalid certificate: ") + X509_verify_cert_error_string(verify_error) +
+             whose;
   }
 }
 
 std::string explain_revocation(const X509* certificate, int64_t at) {
   const CertificateInfo info = describe(certificate);
   const std::string whose = info.node.empty() ? "a certificate (" + clipped(info.subject) + ")"
-                                              : "the certificate of " + owner_of(info.node);
-  return "shows " + whose + " that was revoked on " + rfc3339_seconds(at) + " (serial " +
+                                              : "a certificate for " + owner_of(info.node);
+  return "presented " + whose + " that was revoked on " + rfc3339_seconds(at) + " (serial " +
          clipped(info.serial) + ")";
 }
 

@@ -218,14 +218,14 @@ Result<KeyAndCertificate> make_client_certificate(const std::string& common_name
 
 Result<Authority> parse_authority(std::string_view key_pem, std::string_view certificate_pem) {
   auto certificates = TRY(parse_certificates(certificate_pem).prefixed("the certificate "));
-  auto key = TRY(parse_private_key(key_pem).prefixed("the key's file "));
+  auto key = TRY(parse_private_key(key_pem).prefixed("the key file "));
   Authority authority{std::move(key), std::move(certificates.front())};
   ERR_clear_error();
   const bool match = X509_check_private_key(authority.certificate.get(), authority.key.get()) == 1;
   ERR_clear_error();
-  if (!match) return Error::invalid("the key is not that of the certificate");
+  if (!match) return Error::invalid("the private key does not match the certificate");
   if (X509_check_ca(authority.certificate.get()) != 1) {
-    return Error::invalid("the certificate is no authority's");
+    return Error::invalid("the certificate is not a CA certificate");
   }
   return authority;
 }

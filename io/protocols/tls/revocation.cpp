@@ -35,13 +35,11 @@ bool has_critical_extension(const X509_CRL* list) {
 
 // Why the list can't be used; empty if it can.
 std::string check(const X509_CRL* list) {
-  if (X509_CRL_get0_nextUpdate(list) == nullptr)
-    return "holds a list that does not say when the next one is due";
-  if (has_critical_extension(list))
-    return "holds a list with a critical extension, which this version does not know";
+  if (X509_CRL_get0_nextUpdate(list) == nullptr) return "contains a CRL without a next update time";
+  if (has_critical_extension(list)) return "contains a CRL with an unsupported critical extension";
   const int entries = sk_X509_REVOKED_num(entries_of(list));
   if (entries > 0 && static_cast<size_t>(entries) > limits::kTlsRevokedMax) {
-    return "holds a list of more than " + std::to_string(limits::kTlsRevokedMax) + " certificates";
+    return "contains a CRL with more than " + std::to_string(limits::kTlsRevokedMax) + " certificates";
   }
   return "";
 }
@@ -80,9 +78,9 @@ Result<std::vector<Crl>> parse_lists(std::string_view pem) {
   const unsigned long last = ERR_peek_last_error();
   const bool at_the_end = ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE;
   if (!at_the_end)
-    return Error::invalid("holds a list of revoked certificates that can't be read: " + take_openssl_error());
+    return Error::invalid("contains an unreadable certificate revocation list: " + take_openssl_error());
   ERR_clear_error();
-  if (lists.empty()) return Error::invalid("holds no list of revoked certificates (X509 CRL) in PEM form");
+  if (lists.empty()) return Error::invalid("does not contain a PEM certificate revocation list (X509 CRL)");
   return lists;
 }
 
@@ -103,7 +101,7 @@ Result<std::shared_ptr<const RevocationLists>> RevocationLists::make(
       return is_list_of(authority.get(), list.get());
     });
     if (!known) {
-      return Error::invalid("holds a list that none of the authorities signed; it is issued by " +
+      return Error::invalid("contains a CRL that is not signed by a trusted CA; its issuer is " +
                             text_of(X509_CRL_get_issuer(list.get())));
     }
   }
@@ -142,8 +140,8 @@ std::string RevocationLists::older_than(const RevocationLists& before) const {
       const std::optional<int64_t> number = number_of(list.get());
       const std::optional<int64_t> other_number = number_of(other.get());
       if (!number || !other_number || *number >= *other_number) continue;
-      return "holds list " + std::to_string(*number) + ", which is older than list " +
-             std::to_string(*other_number) + " that was read before";
+      return "contains CRL number " + std::to_string(*number) +
+             ", which is older than the previously loaded CRL number " + std::to_string(*other_number);
     }
   }
   return "";

@@ -7,7 +7,7 @@
 namespace patronus::tls {
 namespace {
 
-constexpr const char* kListRemedy = "; use the ca.crl that patronusctl tls init, tls revoke and tls crl make";
+constexpr const char* kListRemedy = "; use the ca.crl created by patronusctl tls init, tls revoke or tls crl";
 constexpr int64_t kRemindEvery = int64_t{24} * 60 * 60;
 
 }  // namespace
@@ -25,7 +25,7 @@ Result<std::shared_ptr<const RevocationLists>> RevocationWatch::read() const {
   auto made = RevocationLists::make(std::move(*lists), authorities);
   if (!made.ok()) {
     return Error::invalid(files_.lists.text() + " " + made.message() +
-                          "; use the ca.crl of the authority in " + files_.authority.text());
+                          "; use the ca.crl issued by the CA in " + files_.authority.text());
   }
   return made;
 }
@@ -44,7 +44,7 @@ std::optional<RevocationWatch::Found> RevocationWatch::look(int64_t now, AskedBy
     const std::string older = (*fresh)->older_than(*in_use_);
     if (!older.empty()) {
       outcome = Error::invalid(files_.lists.text() + " " + older +
-                               "; use the newest, or restart the node to take this one all the same");
+                               "; use the latest CRL, or restart the node to load this one anyway");
     }
   }
   if (outcome.ok()) {
@@ -52,13 +52,13 @@ std::optional<RevocationWatch::Found> RevocationWatch::look(int64_t now, AskedBy
     in_use_ = *outcome;
     reminded_at_.reset();
     return Found{in_use_,
-                 files_.lists.text() + " has changed and is used from now on; it revokes " +
-                     std::to_string(in_use_->revoked_count()) + ", and the next is due on " +
-                     rfc3339_seconds(in_use_->next_update()),
+                 files_.lists.text() +
+                     " was reloaded; revoked certificates: " + std::to_string(in_use_->revoked_count()) +
+                     ", next update due on " + rfc3339_seconds(in_use_->next_update()),
                  false};
   }
   if (!changes_.refused()) return std::nullopt;
-  return Found{nullptr, outcome.message() + "; what was read before stays in use", true};
+  return Found{nullptr, outcome.message() + "; keeping the previous CRL", true};
 }
 
 // An expired list stays in use. Its next update only limits the age of copies. If nodes refused all peers
@@ -68,8 +68,8 @@ std::optional<RevocationWatch::Found> RevocationWatch::remind(int64_t now) {
   if (reminded_at_ && now - *reminded_at_ < kRemindEvery) return std::nullopt;
   reminded_at_ = now;
   return Found{nullptr,
-               files_.lists.text() + " ran out on " + rfc3339_seconds(in_use_->next_update()) +
-                   " and stays in use: what it revokes is refused; sign another with patronusctl tls crl",
+               files_.lists.text() + " expired on " + rfc3339_seconds(in_use_->next_update()) +
+                   " but is still enforced; sign a new CRL with patronusctl tls crl",
                true};
 }
 

@@ -61,14 +61,15 @@ bool has_signed(const Certificate& issuer, const Certificate& certificate) {
 Result<> order_chain(std::vector<Certificate>& chain, EVP_PKEY* key) {
   const auto own = std::ranges::find_if(
       chain, [&](const Certificate& one) { return X509_check_private_key(one.get(), key) == 1; });
-  if (own == chain.end()) return Error::invalid("the key belongs to no certificate in the chain");
+  if (own == chain.end())
+    return Error::invalid("the private key does not match any certificate in the chain");
   std::rotate(chain.begin(), own, own + 1);
   for (auto next = chain.begin() + 1; next != chain.end(); ++next) {
     const auto issuer =
         std::find_if(next, chain.end(), [&](const Certificate& one) { return has_signed(one, *(next - 1)); });
     if (issuer == chain.end()) {
-      return Error::invalid("the chain has a certificate (" + printable(describe(next->get()).subject) +
-                            ") that doesn't continue it: the next issuer is " +
+      return Error::invalid("the chain contains an unrelated certificate (" +
+                            printable(describe(next->get()).subject) + "): expected the issuer " +
                             printable(describe((next - 1)->get()).issuer));
     }
     std::rotate(next, issuer, issuer + 1);
@@ -87,13 +88,13 @@ void drop_repeated(std::vector<Certificate>& chain) {
 
 Result<> check_server_certificate(X509* certificate, int64_t now_s) {
   if (not_after(certificate) <= now_s)
-    return Error::invalid("the certificate has expired, at " + rfc3339_seconds(not_after(certificate)));
+    return Error::invalid("the certificate expired on " + rfc3339_seconds(not_after(certificate)));
   if (not_before(certificate) > now_s + kServedClockSkewSeconds)
     return Error::invalid("the certificate is not valid before " + rfc3339_seconds(not_before(certificate)));
   if (X509_check_purpose(certificate, X509_PURPOSE_SSL_SERVER, 0) != 1)
-    return Error::invalid("the certificate is not for a TLS server");
+    return Error::invalid("the certificate is not valid for TLS server authentication");
   if (served_info_of(certificate).names.empty())
-    return Error::invalid("the certificate has no subject alternative name, so clients refuse it");
+    return Error::invalid("the certificate has no subject alternative name, so clients will reject it");
   return {};
 }
 
@@ -109,7 +110,7 @@ bool is_too_weak(const Certificate& certificate) {
 
 Result<Served> check_served_texts(const std::string& chain_pem, const std::string& key_text, int64_t now_s) {
   auto chain = TRY(parse_certificates(chain_pem).prefixed("the chain "));
-  const auto parsed_key = TRY(parse_private_key(key_text).prefixed("the key's file "));
+  const auto parsed_key = TRY(parse_private_key(key_text).prefixed("the key file "));
 
   if (chain.size() > kServedCertificatesMax)
     return Error::invalid("the chain has more than " + std::to_string(kServedCertificatesMax) +
@@ -120,7 +121,7 @@ Result<Served> check_served_texts(const std::string& chain_pem, const std::strin
   TRY(check_server_certificate(chain.front().get(), now_s));
   if (std::ranges::any_of(chain, is_too_weak))
     return Error::invalid(
-        "the chain has an RSA key below 2,048 bits or a signature with SHA-1, which HAProxy refuses");
+        "the chain contains an RSA key shorter than 2,048 bits or a SHA-1 signature, which HAProxy rejects");
   Served served{"", key_pem(key), served_info_of(chain.front().get())};
   for (const Certificate& one : chain) served.chain += to_pem(one.get());
   return served;

@@ -94,7 +94,7 @@ Session::Session(const Context& context, Side side, std::shared_ptr<const Revoca
       revoked_(std::move(revoked)) {
   BIO* bio = ssl_ ? BIO_new(Access::method()) : nullptr;
   if (bio == nullptr) {
-    failure_ = "can't be served: there is no memory left for TLS";
+    failure_ = "can't be served: out of memory for TLS";
     return;
   }
   BIO_set_data(bio, this);

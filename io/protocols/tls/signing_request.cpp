@@ -67,10 +67,11 @@ Result<PrivateKey> parse_signing_request(std::string_view pem, const EVP_PKEY* e
   const bool is_signed =
       is_expected && is_strong(key.get()) && X509_REQ_verify(request.get(), key.get()) == 1;
   ERR_clear_error();
-  if (!request) return Error::invalid("is no certificate request (PKCS #10) in PEM form");
+  if (!request) return Error::invalid("is not a valid PEM certificate request (PKCS #10)");
   if (!key || !is_strong(key.get()))
-    return Error::invalid("is for a key that is neither EC on P-256 or P-384 nor RSA from 2,048 bits");
-  if (!is_expected) return Error::invalid("is for another key than certificate");
+    return Error::invalid(
+        "has an unsupported key: expected EC P-256, EC P-384, or RSA with at least 2,048 bits");
+  if (!is_expected) return Error::invalid("does not match the key of the certificate");
   if (!is_signed) return Error::invalid("is not signed with its own key");
   return key;
 }

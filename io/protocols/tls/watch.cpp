@@ -9,11 +9,11 @@ namespace {
 std::string check_dates(const CredentialFiles& files, const X509* certificate, int64_t now) {
   if (not_after(certificate) <= now) {
     return files.certificate.text() + " expired on " + rfc3339_seconds(not_after(certificate)) +
-           "; issue another with patronusctl tls renew";
+           "; issue a new one with patronusctl tls renew";
   }
   if (not_before(certificate) > now) {
     return files.certificate.text() + " is not valid before " + rfc3339_seconds(not_before(certificate)) +
-           "; look whether the clocks are right";
+           "; check the system clocks";
   }
   return "";
 }
@@ -45,11 +45,11 @@ std::optional<CertificateWatch::Found> CertificateWatch::look(int64_t now, Asked
   if (outcome.ok()) {
     changes_.taken();
     const std::string until = rfc3339_seconds((*outcome)->not_after());
-    return Found{std::move(*outcome),
-                 files_.certificate.text() + " has changed and is used from now on, until " + until, false};
+    return Found{std::move(*outcome), files_.certificate.text() + " was reloaded; valid until " + until,
+                 false};
   }
   if (!changes_.refused()) return std::nullopt;
-  return Found{nullptr, outcome.message() + "; the certificate read before stays in use", true};
+  return Found{nullptr, outcome.message() + "; keeping the previous certificate", true};
 }
 
 }  // namespace patronus::tls

@@ -43,7 +43,7 @@ void Connection::feed(std::string_view bytes) {
   input_ = {};
   if (wslay_event_get_read_enabled(context_.get()) == 0) is_closing_ = true;
   if (wslay_event_get_queued_msg_count(context_.get()) > kPongsWaitingMax)
-    close(CloseCode::kPolicy, "too many pings; read the responses");
+    close(CloseCode::kPolicy, "too many pings with unread pongs");
 }
 
 void Connection::send(std::string_view text) { queue(WSLAY_TEXT_FRAME, text); }

@@ -37,15 +37,15 @@ std::string accept_key(const std::string& key) {
 
 std::variant<http::Response, http::Refusal> accept(const http::Request& request) {
   if (!lists(request, "upgrade", "websocket") || !lists(request, "connection", "upgrade"))
-    return http::Refusal{426, "upgrade_required", "this path is a WebSocket"};
+    return http::Refusal{426, "upgrade_required", "this path requires a WebSocket connection"};
   if (request.list("sec-websocket-version") != kVersion)
-    return http::Refusal{426, "upgrade_required", "the only WebSocket version here is 13"};
+    return http::Refusal{426, "upgrade_required", "only WebSocket version 13 is supported"};
   const std::optional<std::string> key = request.list("sec-websocket-key");
   const std::optional<std::string> nonce = key ? json::base64_decode(*key) : std::nullopt;
   if (!nonce || nonce->size() != kKeyBytes)
-    return http::Refusal{400, "bad_header", "Sec-WebSocket-Key is not 16 bytes in base64"};
+    return http::Refusal{400, "bad_header", "Sec-WebSocket-Key must be 16 base64-encoded bytes"};
   const std::string accepted = accept_key(*key);
-  if (accepted.empty()) return http::Refusal{500, "internal", "OpenSSL has no SHA-1"};
+  if (accepted.empty()) return http::Refusal{500, "internal", "SHA-1 is not available in OpenSSL"};
   http::Response response;
   response.status = 101;
   response.headers.push_back({"Upgrade", "websocket"});

@@ -91,8 +91,7 @@ size_t period_of(std::string_view password) {
 }
 
 std::optional<std::string> guessing_fault(std::string_view password, const PasswordOwner& owner) {
-  constexpr std::string_view kInstead =
-      "; choose for example several words that have nothing to do with each other";
+  constexpr std::string_view kInstead = "; try several unrelated words";
   const std::string folded = lower(password);
   const size_t period = period_of(folded);
   if (period < limits::kPasswordCharactersMin) {
@@ -101,10 +100,10 @@ std::optional<std::string> guessing_fault(std::string_view password, const Passw
   }
   const size_t own = own_characters(folded, words_of(owner));
   if (own >= limits::kPasswordOwnCharactersMin) return std::nullopt;
-  return "is too easy to guess: besides common words, your name and address, and sequences such as 1234, it "
-         "has " +
+  return "is too easy to guess: excluding common words, your name and email address, and sequences such as "
+         "1234, it has only " +
          std::to_string(own) + " of the " + std::to_string(limits::kPasswordOwnCharactersMin) +
-         " different characters that it needs" + std::string(kInstead);
+         " distinct characters required" + std::string(kInstead);
 }
 
 }  // namespace
@@ -115,17 +114,17 @@ std::optional<std::string> password_fault(std::string_view password, const Passw
     return (static_cast<unsigned char>(c) & 0xC0U) != 0x80U;
   });
   if (static_cast<size_t>(characters) < limits::kPasswordCharactersMin) {
-    return "is too short: choose at least " + std::to_string(limits::kPasswordCharactersMin) +
+    return "is too short: use at least " + std::to_string(limits::kPasswordCharactersMin) +
            " characters, for example several words";
   }
   if (password.size() > limits::kPasswordBytesMax) {
-    return "is too long: choose at most " + std::to_string(limits::kPasswordBytesMax) + " bytes";
+    return "is too long: use at most " + std::to_string(limits::kPasswordBytesMax) + " bytes";
   }
-  if (!json::is_valid_utf8(password)) return "is not valid UTF-8: choose any characters encoded as UTF-8";
+  if (!json::is_valid_utf8(password)) return "must be valid UTF-8";
   if (password.find('\0') != std::string_view::npos) {
-    return "contains a NUL character: choose any other characters";
+    return "must not contain a NUL character";
   }
-  if (lower(password) == lower(owner.email)) return "is the email address: choose something else";
+  if (lower(password) == lower(owner.email)) return "must not be the same as the email address";
   return guessing_fault(password, owner);
 }
 

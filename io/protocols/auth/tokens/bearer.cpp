@@ -34,18 +34,18 @@ std::optional<std::string_view> credentials_of(std::string_view header, std::str
 Result<BearerToken> read_bearer(std::string_view header) {
   const std::optional<std::string_view> credentials = credentials_of(header, "bearer");
   if (!credentials) {
-    return Error::invalid("the Authorization header must be of the scheme Bearer: \"Bearer <access token>\"");
+    return Error::invalid("the Authorization header must use the Bearer scheme: \"Bearer <access token>\"");
   }
   header = *credentials;
   if (header.empty())
-    return Error::invalid("the Authorization header has no token: write \"Bearer <access token>\"");
+    return Error::invalid("the Authorization header has no token: expected \"Bearer <access token>\"");
   if (header.size() > limits::kTokenBytesMax) {
     return Error::invalid("the token in the Authorization header is longer than " +
                           std::to_string(limits::kTokenBytesMax) + " bytes");
   }
   if (!is_token68(header)) {
     return Error::invalid(
-        "the Authorization header must have exactly one token, without spaces, commas or quotes");
+        "the Authorization header must contain exactly one token, without spaces, commas or quotes");
   }
   return BearerToken{header};
 }

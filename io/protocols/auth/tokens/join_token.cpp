@@ -10,7 +10,7 @@ namespace patronus::auth {
 namespace {
 
 constexpr const char* kNoToken =
-    "is not a join token; copy the whole line that patronusctl node invite prints";
+    "is not a valid join token; copy the entire line printed by patronusctl node invite";
 
 }  // namespace
 

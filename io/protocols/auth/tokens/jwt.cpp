@@ -35,10 +35,10 @@ std::optional<Parts> split(std::string_view text) {
 Result<picojson::value> read_part(std::string_view part, const std::string& what,
                                   const json::ParseLimits& limits) {
   const std::optional<std::string> bytes = json::base64url_decode(part);
-  if (!bytes) return Error::invalid("the token's " + what + " is not base64url without padding");
+  if (!bytes) return Error::invalid("the token's " + what + " is not valid unpadded base64url");
   auto parsed = json::parse(*bytes, limits);
   if (const auto* error = std::get_if<json::Error>(&parsed)) {
-    return Error::invalid("the token's " + what + " is not JSON as it should be: " + error->reason);
+    return Error::invalid("the token's " + what + " is not valid JSON: " + error->reason);
   }
   return std::get<picojson::value>(std::move(parsed));
 }
@@ -60,7 +60,7 @@ std::optional<std::string> read_header(std::string_view part, std::string& kid) 
   const bool has_typ = header.has("typ");  // a null value still counts as present
   if (!header.finish()) return complaint(header, "header");
   if (alg != "EdDSA") return "the token's alg must be EdDSA";
-  if (has_typ && typ != "JWT") return "the token's typ must be JWT where it has one";
+  if (has_typ && typ != "JWT") return "the token's typ must be JWT if present";
   return std::nullopt;
 }
 
@@ -106,15 +106,15 @@ Result<ParsedToken> parse_token(std::string_view text) {
     return Error::invalid("the token is longer than " + std::to_string(limits::kTokenBytesMax) + " bytes");
   }
   const std::optional<Parts> parts = split(text);
-  if (!parts) return Error::invalid("the token must have three parts with dots between them");
+  if (!parts) return Error::invalid("the token must have three dot-separated parts");
   const auto& [header, payload, signature] = *parts;
   ParsedToken token;
   if (auto reason = read_header(header, token.kid)) return Error::invalid(*std::move(reason));
   if (auto reason = read_claims(payload, token.claims)) return Error::invalid(*std::move(reason));
   auto bytes = json::base64url_decode(signature);
-  if (!bytes) return Error::invalid("the token's signature is not base64url without padding");
+  if (!bytes) return Error::invalid("the token's signature is not valid unpadded base64url");
   if (bytes->size() != kSignatureBytes) {
-    return Error::invalid("the token's signature must have " + std::to_string(kSignatureBytes) + " bytes");
+    return Error::invalid("the token's signature must be " + std::to_string(kSignatureBytes) + " bytes long");
   }
   token.signature = *std::move(bytes);
   token.signing_input = text.substr(0, text.size() - signature.size() - 1);

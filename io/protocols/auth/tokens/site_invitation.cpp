@@ -60,8 +60,7 @@ Result<SiteInvitationText> parse_site_invitation(std::string_view text) {
                 [](char c) { return std::string_view(" \t\r\n'\"").find(c) != std::string_view::npos; });
   if (!word.starts_with(kSiteInvitationPrefix))
     return Error::invalid(
-        "is not one for a site; copy the word that patronusctl site invite prints, which begins with "
-        "site1_");
+        "is not valid; copy the string that starts with site1_ from the output of patronusctl site invite");
   const std::string bytes = json::base64url_decode(word.substr(kSiteInvitationPrefix.size())).value_or("");
   Reader in(bytes);
   SiteInvitationText invitation{in.text(kSiteInvitationSecretBytes), {}};
@@ -73,7 +72,7 @@ Result<SiteInvitationText> parse_site_invitation(std::string_view text) {
   if (!in.done() || checksum != invitation_checksum(bytes.substr(0, bytes.size() - sizeof(checksum))) ||
       invitation.secret.size() != kSiteInvitationSecretBytes || invitation.endpoints.empty())
     return Error::invalid(
-        "is incomplete or mistyped; copy the whole word that patronusctl site invite prints");
+        "is incomplete or mistyped; copy the entire string printed by patronusctl site invite");
   return invitation;
 }
 

@@ -100,10 +100,10 @@ struct Package::Parser {
     package.meter_.add(kXmlElementWork + count * kXmlAttributeWork);
     package.attributes_ += count;
     if (package.attributes_ > limits::kWorkbookAttributesMax)
-      package.refuse_as_too_large(std::to_string(limits::kWorkbookAttributesMax) + " attributes of XML");
+      package.refuse_as_too_large(std::to_string(limits::kWorkbookAttributesMax) + " XML attributes");
     if (++parser.depth > limits::kWorkbookDepthMax) package.refuse_as_damaged();
     if (++package.elements_ > limits::kWorkbookElementsMax)
-      package.refuse_as_too_large(std::to_string(limits::kWorkbookElementsMax) + " elements of XML");
+      package.refuse_as_too_large(std::to_string(limits::kWorkbookElementsMax) + " XML elements");
     parser.text.clear();
     if (!package.refusal_) parser.handlers.begin(without_prefix(name), XmlAttributes(attributes));
   }
@@ -152,7 +152,8 @@ Package::Package(std::string_view bytes, WorkMeter& meter) : zip_(new Zip{{bytes
             UNZ_OK ||
         unzGetFilePos64(archive, &position) != UNZ_OK)
       refuse_as_damaged();
-    if ((info.flag & 1U) != 0) refuse("is protected by a password; save a copy without the password");
+    if ((info.flag & 1U) != 0)
+      refuse("password-protected files are not supported; save a copy without the password");
     if (count > limits::kWorkbookPartsMax) refuse_as_too_large(std::to_string(count - 1) + " parts");
     zip_->parts.emplace(ascii_lower(name.data()), position);
   }
@@ -181,7 +182,7 @@ void Package::read(std::string_view part, const XmlHandlers& handlers) {
     unpacked_bytes_ += bytes;
     if (unpacked_bytes_ > limits::kWorkbookUnpackedBytesMax)
       refuse_as_too_large(std::to_string(limits::kWorkbookUnpackedBytesMax / limits::kMiB) +
-                          " MiB when unpacked");
+                          " MiB uncompressed");
     if (size < 0 || !parser.parse(piece.data(), size)) refuse_as_damaged();
   }
   if (unzCloseCurrentFile(archive) != UNZ_OK) refuse_as_damaged();
@@ -192,11 +193,11 @@ void Package::refuse(std::string reason) {
 }
 
 void Package::refuse_as_damaged() {
-  refuse("is a damaged or incomplete workbook; open it in a spreadsheet program and save it again");
+  refuse("corrupt or incomplete workbook; open it in a spreadsheet program and save it again");
 }
 
 void Package::refuse_as_too_large(const std::string& limit) {
-  refuse("has more than " + limit + "; save the sheet as \"CSV UTF-8\", or split it");
+  refuse("exceeds the limit of " + limit + "; save the sheet as \"CSV UTF-8\", or split it");
 }
 
 }  // namespace patronus::sheets

@@ -55,11 +55,11 @@ using SheetTabs = std::vector<SheetTab>;
 
 std::string main_part(Package& package) {
   std::string part = Relations(package, "").part("officeDocument");
-  const std::string advice = "; save it as .xlsx or as \"CSV UTF-8\"";
-  if (package.has("content.xml")) package.refuse("is an OpenDocument file (.ods)" + advice);
-  if (part.ends_with(".bin")) package.refuse("is a binary workbook (.xlsb)" + advice);
+  const std::string advice = "; save the file as .xlsx or as \"CSV UTF-8\"";
+  if (package.has("content.xml")) package.refuse("OpenDocument files (.ods) are not supported" + advice);
+  if (part.ends_with(".bin")) package.refuse("binary workbooks (.xlsb) are not supported" + advice);
   if (!package.has(part))
-    package.refuse("is a zip archive, but no .xlsx workbook; unpack it, or" + advice.substr(1));
+    package.refuse("this zip archive is not an .xlsx workbook; extract it, or" + advice.substr(1));
   return part;
 }
 
@@ -77,7 +77,7 @@ SheetTabs tabs_of(Package& package, const std::string& workbook, const Relations
           {std::string(attributes["name"]), std::move(part), !state.empty() && state != "visible"});
   };
   package.read(workbook, {begin});
-  if (tabs.empty()) package.refuse("has no sheet with cells; is it a workbook?");
+  if (tabs.empty()) package.refuse("no worksheets found; check that the file is a workbook");
   return tabs;
 }
 
@@ -120,10 +120,9 @@ std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_vie
     std::erase_if(chosen, [&](const SheetTab& tab) { return folded(trimmed(tab.name)) != wanted; });
   }
   if (chosen.empty())
-    return Fault{0, "", "has no sheet " + shown(sheet_name) + "; it has " + tab_names(tabs)};
+    return Fault{0, "", "sheet " + shown(sheet_name) + " not found; available sheets: " + tab_names(tabs)};
   if (chosen.size() > 1 && !package.refusal())
-    return Fault{0, "",
-                 "has several sheets that fit: " + tab_names(chosen) + "; name one with the option sheet"};
+    return Fault{0, "", "multiple sheets match: " + tab_names(chosen) + "; select one with the sheet option"};
 
   Grid grid = book.read(chosen.front().part, limits::kSheetRecordsMax);
   if (package.refusal()) return Fault{0, "", *package.refusal()};
@@ -131,10 +130,10 @@ std::variant<Sheet, Fault> read_workbook(std::string_view bytes, std::string_vie
   if (tabs.size() == 1) return read;
   const std::string name = shown(chosen.front().name);
   if (auto* fault = std::get_if<Fault>(&read)) {
-    fault->reason += " (in the sheet " + name + ")";
+    fault->reason += " (in sheet " + name + ")";
   } else if (sheet_name.empty()) {
-    std::get<Sheet>(read).notes.push_back("of " + std::to_string(tabs.size()) + " sheets, only " + name +
-                                          " was read");
+    std::get<Sheet>(read).notes.push_back("the workbook has " + std::to_string(tabs.size()) +
+                                          " sheets; only " + name + " was read");
   }
   return read;
 }

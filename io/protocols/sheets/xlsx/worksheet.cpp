@@ -189,7 +189,7 @@ void Worksheets::read_strings(std::string_view part) {
     rich.end(element, text);
     if (element == "si") strings_.push_back(rich.take());
     if (strings_.size() > limits::kWorkbookStringsMax)
-      package_.refuse_as_too_large(std::to_string(limits::kWorkbookStringsMax) + " different texts");
+      package_.refuse_as_too_large(std::to_string(limits::kWorkbookStringsMax) + " unique strings");
   };
   package_.read(part, {[&](std::string_view element, const XmlAttributes&) { rich.begin(element); }, end});
 }
