@@ -104,7 +104,7 @@ void File::close_in_steps() {
 Result<> File::read_all(std::string& into, size_t size_max) {
   into.clear();
   struct stat info{};
-  if (::fstat(fd_, &info) != 0) return file_error("look at", path_);
+  if (::fstat(fd_, &info) != 0) return file_error("stat", path_);
   return read_at(0, std::min(size_max, static_cast<size_t>(info.st_size)), into);
 }
 
@@ -137,7 +137,7 @@ Result<> replace_file(const std::string& directory, const std::string& name, std
 
 Result<std::optional<std::string>> read_if_there(const std::string& path, size_t bytes_max) {
   if (::access(path.c_str(), F_OK) != 0) {
-    if (errno != ENOENT) return file_error("look for", path);
+    if (errno != ENOENT) return file_error("access", path);
     return std::optional<std::string>();
   }
   File opened = TRY(File::open(path, O_RDONLY));

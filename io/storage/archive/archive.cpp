@@ -111,9 +111,9 @@ Result<> Archive::load(const std::string& path, std::string& plain) {
   Result<std::optional<std::string>> read = objects_.read(name, limits::kArchiveObjectBytesMax);
   was_unreachable_ = !read.ok();
   if (was_unreachable_) return read.error();
-  if (!*read) return Error::not_found("the object " + name + " is missing");
+  if (!*read) return Error::not_found("object " + name + " is missing");
   last_secret_ = secret_of(**read);
-  return unseal(keys_, name, **read, plain).prefixed("the object " + name + " ");
+  return unseal(keys_, name, **read, plain).prefixed("object " + name + " ");
 }
 
 Result<Segment> Archive::load(const SegmentName& name) {
@@ -121,8 +121,8 @@ Result<Segment> Archive::load(const SegmentName& name) {
   TRY(load(name.path(), plain));
   std::optional<Segment> segment = deserialized<Segment>(plain);
   if (!segment || !is_consecutive(*segment) || segment->name(name.writer) != name)
-    return Error::unsupported("the object " + full_name(name.path()) +
-                              " has no entries that this version of Patronus can read");
+    return Error::unsupported("object " + full_name(name.path()) +
+                              " contains no entries that this version of Patronus can read");
   return std::move(*segment);
 }
 
@@ -131,8 +131,8 @@ Result<Manifest> Archive::load(const BaseName& name) {
   TRY(load(name.path(), plain));
   const std::optional<Manifest> manifest = deserialized<Manifest>(plain);
   if (!manifest || manifest->end.index != name.index)
-    return Error::unsupported("the object " + full_name(name.path()) +
-                              " is no base that this version of Patronus can read");
+    return Error::unsupported("object " + full_name(name.path()) +
+                              " is not a base snapshot that this version of Patronus can read");
   return *manifest;
 }
 

@@ -52,14 +52,14 @@ class AzureObjects : public Objects {
     const std::optional<std::string> bytes = json::base64_decode(key);
     key_ = bytes.value_or("");
     if (!is_azure_account(target.account)) {
-      usable_ = Error::invalid(target_.url() + " has an account's name that none can have");
+      usable_ = Error::invalid(target_.url() + " has an invalid account name");
     } else if (endpoint.find_first_of("?#") != std::string::npos) {
-      usable_ = Error::invalid(target_.url() + " has an endpoint with more than a path");
+      usable_ = Error::invalid(target_.url() + " has an endpoint with a query or fragment");
     } else if (key.empty()) {
-      usable_ = Error::denied(target_.url() + " needs LITESTREAM_AZURE_ACCOUNT_KEY");
+      usable_ = Error::denied(target_.url() + " requires LITESTREAM_AZURE_ACCOUNT_KEY");
     } else if (key_.empty()) {
       usable_ = Error::invalid(
-          "the account's key (LITESTREAM_AZURE_ACCOUNT_KEY) is no key: base64, as Azure shows it");
+          "invalid account key (LITESTREAM_AZURE_ACCOUNT_KEY): expected base64, as shown by Azure");
     }
   }
 
@@ -187,7 +187,7 @@ Result<ListPage> parse_azure_page(std::string_view xml) {
   const std::optional<XmlElement> root = parse_xml(xml);
   const XmlElement* blobs = root && root->name == "EnumerationResults" ? root->child("Blobs") : nullptr;
   if (blobs == nullptr || blobs->text.find_first_not_of(" \t\r\n") != std::string::npos)
-    return Error::invalid("the answer is no list of blobs");
+    return Error::invalid("the response is not a blob listing");
   ListPage page;
   for (const XmlElement& one : blobs->children) {
     std::optional<std::string> name = blob_name(one.child("Name"));
@@ -199,12 +199,12 @@ Result<ListPage> parse_azure_page(std::string_view xml) {
     } else if (name && bytes && one.name == "Blob") {
       page.listing.objects.push_back({std::move(*name), *bytes});
     } else {
-      return Error::invalid("the list of blobs is damaged");
+      return Error::invalid("the blob listing is malformed");
     }
   }
   // The last page has an empty NextMarker. A response without one is incomplete.
   const XmlElement* marker = root->child("NextMarker");
-  if (marker == nullptr || !marker->children.empty()) return Error::invalid("the list of blobs is cut short");
+  if (marker == nullptr || !marker->children.empty()) return Error::invalid("the blob listing is truncated");
   page.continuation = marker->text;
   return page;
 }

@@ -100,7 +100,7 @@ class FileObjects : public Objects {
     struct stat about{};
     if (!file.is_open() || ::fstat(file.fd(), &about) != 0) return file_error("read", path);
     if (std::cmp_greater(about.st_size, bytes_max))
-      return Error::failed(path + " is too long: more than " + std::to_string(bytes_max) + " bytes");
+      return Error::failed(path + " exceeds the size limit of " + std::to_string(bytes_max) + " bytes");
     std::string bytes;
     TRY(file.read_all(bytes, bytes_max));
     return std::optional<std::string>(std::move(bytes));

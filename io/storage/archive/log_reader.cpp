@@ -59,8 +59,8 @@ Result<std::optional<Segment>> LogReader::read_listed(Index next) {
   if (segments_.empty()) return std::optional<Segment>();
   const SegmentName& later = *segments_.begin();
   resumes_at_ = later.first;
-  return Error::not_found("the entries " + std::to_string(next.value) + " to " +
-                          std::to_string(later.first.value - 1) + " are missing, before the object " +
+  return Error::not_found("entries " + std::to_string(next.value) + " to " +
+                          std::to_string(later.first.value - 1) + " are missing before object " +
                           archive_.full_name(later.path()));
 }
 

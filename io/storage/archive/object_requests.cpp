@@ -60,12 +60,12 @@ std::string digest_of(std::FILE* file, const EVP_MD* kind) {
 Result<Upload> with_digest(Upload upload, const std::string& name, const EVP_MD* kind) {
   // Such an object could not be downloaded again.
   if (upload.bytes > limits::kBackupObjectBytesMax)
-    return Error::failed(name + " is too large for a target: more than " +
+    return Error::failed(name + " exceeds the backup object size limit of " +
                          std::to_string(limits::kBackupObjectBytesMax / limits::kMiB) + " MiB");
   upload.digest = digest_of(upload.file.get(), kind);
   if (upload.digest.empty()) {
     if (std::ferror(upload.file.get()) != 0) return file_error("read", name);
-    return Error::failed("OpenSSL can't make the digest of " + name + " that the target wants");
+    return Error::failed("OpenSSL can't compute the digest of " + name + " required by the target");
   }
   upload.md5 = kind == EVP_md5() ? upload.digest : digest_of(upload.file.get(), EVP_md5());
   return upload;
@@ -242,8 +242,8 @@ Result<> ObjectRequests::run(const ObjectRequest& request, uint64_t bytes_max,
   }
   if (status == 404 && request.method == "DELETE") return {};
   std::string fault = reply.error;
-  if (reply.status != 0 || status >= 300) fault = "the answer's status is " + std::to_string(status);
-  if (bytes > bytes_max) fault = "the answer is too long: more than " + std::to_string(bytes_max) + " bytes";
+  if (reply.status != 0 || status >= 300) fault = "the server returned status " + std::to_string(status);
+  if (bytes > bytes_max) fault = "the response exceeds " + std::to_string(bytes_max) + " bytes";
   if (reply.failure == curl::Failure::kGivenUp) fault = "the request was cancelled";
   const std::optional<XmlElement> body = parse_xml(reply.body);
   region_hint_ = said(reply.header("x-amz-bucket-region"), body, "Region");
@@ -303,7 +303,7 @@ Result<Listing> list_pages(const Target& target, const std::string& folder, cons
               [](const Object& a, const Object& b) { return a.name < b.name; });
     return all;
   }
-  return Error::failed(target.url() + ": there is too much in " + (folder.empty() ? "it" : folder));
+  return Error::failed(target.url() + ": too many objects in " + (folder.empty() ? "the target" : folder));
 }
 
 std::optional<uint64_t> number_of(const XmlElement* element) {

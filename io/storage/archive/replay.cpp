@@ -34,7 +34,7 @@ class Follower {
     const Manifest manifest = TRY(archive_.load(base));
     const bool continues = at_.index == base.index;
     if (continues && !agrees_with(manifest.end))
-      return Error::corrupt("the log leads to another state than the base " +
+      return Error::corrupt("the replayed log does not match base snapshot " +
                             archive_.full_name(base.path()));
     if (!continues) store_.reset();
     TRY(read_parts(base, manifest, builds_state && !store_));
@@ -54,8 +54,7 @@ class Follower {
       ++objects_;
       TRY(take(*segment, point));
       if (at_.index != segment->entries.back().index) break;
-      if (hooks_.progress)
-        hooks_.progress("has read the log up to " + moment_text(at_.index, stamp_.wall_ms));
+      if (hooks_.progress) hooks_.progress("read the log up to " + moment_text(at_.index, stamp_.wall_ms));
     }
     return {};
   }
@@ -75,8 +74,7 @@ class Follower {
   // Adds the last time that can be restored to an error.
   Error with_last_good(const Error& fault) const {
     if (!good_ || archive_.was_unreachable()) return fault;
-    return fault.suffixed("; the last time that can be restored before that is " +
-                          moment_text(good_, good_wall_ms_));
+    return fault.suffixed("; the last restorable point before that is " + moment_text(good_, good_wall_ms_));
   }
   void forget() {
     store_.reset();
@@ -106,7 +104,7 @@ class Follower {
     paths.reserve(manifest.parts);
     for (uint64_t i = 0; i < manifest.parts; ++i) paths.push_back(base.part_path(i));
     archive_.expect(paths);
-    const std::string subject = "the base " + archive_.full_name(base.path()) + " can't be used: ";
+    const std::string subject = "can't use base snapshot " + archive_.full_name(base.path()) + ": ";
     std::string part;
     uint64_t bytes = 0;
     for (const std::string& path : paths) {
@@ -115,21 +113,21 @@ class Follower {
       ++objects_;
       bytes += part.size();
       if (hooks_.progress)
-        hooks_.progress("has read " + rounded_size(bytes) + " of " + rounded_size(base.bytes) +
-                        " of the base");
+        hooks_.progress("read " + rounded_size(bytes) + " of " + rounded_size(base.bytes) +
+                        " of the base snapshot");
     }
     TRY(decoder.finish().prefixed(subject));
     if (decoder.snapshot() != manifest.snapshot)
-      return Error::corrupt(subject + "its parts are those of another state");
+      return Error::corrupt(subject + "its parts belong to a different snapshot");
     if (!builds_state) return {};
-    if (!loader) return Error::corrupt(subject + "it has no rows");
+    if (!loader) return Error::corrupt(subject + "it contains no rows");
     store_.emplace(TRY(std::move(*loader).finish(manifest.end.state_hash).prefixed(subject)));
     if (hooks_.prepare) hooks_.prepare(*store_);
     return {};
   }
 
   Error broken_chain() const {
-    return Error::corrupt("the chain of hashes breaks at revision " + std::to_string(at_.index.value));
+    return Error::corrupt("the hash chain is broken at revision " + std::to_string(at_.index.value));
   }
 
   Result<> take(const Segment& segment, const Point& point) {
@@ -155,8 +153,8 @@ class Follower {
         entry.kind == EntryKind::kCommand ? protocol_of_command(entry.payload.view()) : protocol::kOldest;
     if (version > protocol::kNewest) {
       note_good();
-      return Error::unsupported("revision " + std::to_string(entry.index.value) + " is of cluster version " +
-                                std::to_string(version) + ", which needs a later version of Patronus");
+      return Error::unsupported("revision " + std::to_string(entry.index.value) + " uses cluster version " +
+                                std::to_string(version) + ", which requires a newer version of Patronus");
     }
     if (store_) {
       (void)store_->apply(entry);
@@ -200,16 +198,16 @@ Result<size_t> take_newest_base(Archive& archive, const std::vector<BaseName>& b
                                 const ReplayHooks& hooks, Follower& follower, std::string& passed_over) {
   for (size_t i = bases.size(); i-- > 0;) {
     if (!has_memory_for(bases[i], hooks))
-      return Error::failed(
-          "the state needs about " + rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
-          " of memory, and this machine has less free; use patronusctl backup restore --from on another "
-          "one");
+      return Error::failed("the state needs about " +
+                           rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
+                           " of memory, more than is free on this machine; run patronusctl backup restore "
+                           "--from on another machine");
     Result<> done = follower.take_base(bases[i], true);
     if (done.ok()) return i;
     if (archive.was_unreachable()) return done.error();
     if (passed_over.empty()) passed_over = done.message();
   }
-  return Error::corrupt(passed_over + "; no earlier base can be used, so nothing can be restored");
+  return Error::corrupt(passed_over + "; no earlier base snapshot is usable, so nothing can be restored");
 }
 
 bool is_up_to(const BaseName& base, const Point& point) {
@@ -223,8 +221,8 @@ Result<> check_undisputed(const Archive& archive, Index index) {
     return Error::failed(
         "two clusters, one a copy of the other, have written to the archive after revision " +
         std::to_string(dispute.after.value) +
-        ", so later data may be the copy's. Restore that revision, or accept either's data "
-        "by deleting the object " +
+        ", so later data may come from the copy. Restore that revision, or accept data from either cluster "
+        "by deleting object " +
         archive.full_name(marker_path(kDisputedMarker, dispute.after)));
   }
   return {};
@@ -237,8 +235,8 @@ bool was_pruned(Archive& archive, const BaseName& base) {
 }
 
 Error missing_log(const Archive& archive, Index after, const BaseName& base) {
-  return Error::not_found("the entries " + std::to_string(after.value + 1) + " to " +
-                          std::to_string(base.index.value) + " are missing, before the base " +
+  return Error::not_found("entries " + std::to_string(after.value + 1) + " to " +
+                          std::to_string(base.index.value) + " are missing before base snapshot " +
                           archive.full_name(base.path()));
 }
 
@@ -252,12 +250,12 @@ Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks&
                         const std::function<Result<>(std::string_view)>& write) {
   const std::vector<BaseName> bases = TRY(archive.bases());
   if (bases.empty())
-    return Error::not_found("the archive of cluster " + archive.cluster().hex() + " has no base");
+    return Error::not_found("the archive of cluster " + archive.cluster().hex() + " has no base snapshot");
   // An earlier base may have a later time, if the clock was set back.
   std::vector<BaseName> starts = bases;
   std::erase_if(starts, [&](const BaseName& base) { return !is_up_to(base, point); });
   if (starts.empty())
-    return Error::not_found("the archive begins later, at " +
+    return Error::not_found("the requested point is before the start of the archive at " +
                             moment_text(bases.front().index, bases.front().stamp.wall_ms));
 
   Follower follower(archive, hooks);
@@ -281,9 +279,10 @@ Result<Replayed> replay(Archive& archive, const Point& point, const ReplayHooks&
   if (!done.ok() && !follower.is_at_last_good(point))
     return follower.with_last_good(done.error().prefixed(passed_over.empty() ? "" : passed_over + ", and "));
   if (point.revision && !is_reached)
-    return Error::not_found("the archive ends earlier, at " +
+    return Error::not_found("the requested revision is past the end of the archive at " +
                             moment_text(follower.index(), follower.wall_ms()));
-  if (!passed_over.empty() && hooks.warn) hooks.warn(passed_over + "; an earlier base was used instead");
+  if (!passed_over.empty() && hooks.warn)
+    hooks.warn(passed_over + "; an earlier base snapshot was used instead");
 
   follower.finish_long_writes();
   if (hooks.finish) hooks.finish(*follower.store());
@@ -297,7 +296,7 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
   Result<std::vector<BaseName>> listed = archive.bases();
   if (!listed.ok()) return {.was_unreachable = true, .detail = listed.message()};
   std::vector<BaseName>& bases = *listed;
-  if (bases.empty()) return {.detail = "the archive has no base"};
+  if (bases.empty()) return {.detail = "the archive has no base snapshot"};
   if (const auto dispute = check_undisputed(archive, Index{UINT64_MAX}).failure())
     return {.detail = dispute->message};
   size_t first = bases.size() - 1;
@@ -326,7 +325,7 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
               .objects = follower.objects(),
               .detail = follower.with_last_good(done.error()).message,
               .is_corrupt = done.is(ErrorKind::kCorrupt)};
-    gap = "; it has a known gap before " + rfc3339(next->stamp.wall_ms);
+    gap = "; the archive has a known gap before " + rfc3339(next->stamp.wall_ms);
     follower.forget();
   }
   const std::string span = " from " + moment_text(bases[first].index, bases[first].stamp.wall_ms) + " to " +
@@ -336,8 +335,8 @@ Verification verify(Archive& archive, size_t bases_max, const ReplayHooks& hooks
           false,
           follower.index(),
           follower.objects(),
-          replays ? "a replay" + span + " gives the hashes that the cluster had" + gap
-                  : "all objects" + span + " are intact; they were not replayed, to spare memory" + gap};
+          replays ? "a replay" + span + " matches the cluster's hashes" + gap
+                  : "all objects" + span + " are intact; replay was skipped to save memory" + gap};
 }
 
 }  // namespace patronus::archive

@@ -70,7 +70,7 @@ FoundKeys assume_role(ObjectRequests& requests, const Target& target, const std:
   request.authorities = trimmed_variable("AWS_CA_BUNDLE");
   if (signer != nullptr) signer->sign(request, service.region, "sts");
   std::string answer;
-  TRY(requests.perform(request, answer).prefixed("the role " + role + " is refused: "));
+  TRY(requests.perform(request, answer).prefixed("can't assume role " + role + ": "));
   const std::optional<XmlElement> root = parse_xml(answer);
   const XmlElement* result = root ? root->child(action + "Result") : nullptr;
   const XmlElement* keys = result != nullptr ? result->child("Credentials") : nullptr;
@@ -79,7 +79,7 @@ FoundKeys assume_role(ObjectRequests& requests, const Target& target, const std:
   };
   const S3Credentials found{text("AccessKeyId"), text("SecretAccessKey"), text("SessionToken")};
   return are_complete(found) ? FoundKeys(found)
-                             : Error::denied("the answer for the role " + role + " has no keys");
+                             : Error::denied("the response for role " + role + " contains no credentials");
 }
 
 Result<> ask_nearby(ObjectRequests& requests, const char* method, const std::string& url,
@@ -99,7 +99,7 @@ FoundKeys keys_at(ObjectRequests& requests, const std::string& url, std::vector<
   const std::variant<picojson::value, json::Error> parsed = json::parse(answer);
   const auto* keys = std::get_if<picojson::value>(&parsed);
   if (keys == nullptr || !keys->is<picojson::object>() || !keys->contains("SecretAccessKey"))
-    return Error::denied(url + " has no keys");
+    return Error::denied(url + " returned no credentials");
   return S3Credentials{json::text_of(*keys, "AccessKeyId"), json::text_of(*keys, "SecretAccessKey"),
                        keys->contains("Token") ? json::text_of(*keys, "Token") : ""};
 }
@@ -164,11 +164,10 @@ S3Credentials s3_keys_in_environment() {
 Result<S3Credentials> find_s3_credentials(const Target& target, const Access& access) {
   if (const Credentials& given = access.credentials; !given.key.empty() || !given.secret.empty()) {
     if (given.key.empty() || given.secret.empty())
-      return Error::denied("it needs both the id of an access key and its secret");
+      return Error::denied("both an access key ID and a secret access key are required");
     // The id becomes part of a header, and libcurl ends it at a colon.
     if (std::any_of(given.key.begin(), given.key.end(), [](char c) { return c <= ' ' || c == ':'; }))
-      return Error::denied(
-          "the id of its access key has a blank, a colon or another character that no id can have");
+      return Error::denied("the access key ID contains a space, a colon or another invalid character");
     return S3Credentials{given.key, given.secret, ""};
   }
   if (S3Credentials keys = s3_keys_in_environment(); are_complete(keys)) return keys;
@@ -191,14 +190,15 @@ Result<S3Credentials> find_s3_credentials(const Target& target, const Access& ac
   if (are_complete(keys_of(profile))) return keys_of(profile);
   for (const char* way : {"role_arn", "credential_process", "sso_start_url", "sso_session"}) {
     if (profile.contains(way))
-      return Error::denied("the profile " + name + " has " + way +
-                           ", but neither keys nor a source_profile with keys");
+      return Error::denied("profile " + name + " sets " + way +
+                           " but has neither keys nor a source_profile with keys");
   }
   FoundKeys role = role_of_machine(requests);
   if (!role.ok()) {
     return Error::denied(
-        "it needs LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, or keys in the profile " + name +
-        ", or a role of this machine (" + role.message() + ")");
+        "no credentials found: set LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY, add keys to "
+        "profile " +
+        name + ", or attach a role to this machine (" + role.message() + ")");
   }
   return role;
 }

@@ -168,24 +168,25 @@ class S3Objects : public Objects {
 
 Result<ListPage> parse_s3_page(std::string_view xml) {
   const std::optional<XmlElement> root = parse_xml(xml);
-  if (!root || root->name != "ListBucketResult") return Error::invalid("the answer is no list of objects");
+  if (!root || root->name != "ListBucketResult")
+    return Error::invalid("the response is not an object listing");
   ListPage page;
   for (const XmlElement& one : root->children) {
     if (one.name == "Contents") {
       const XmlElement* key = one.child("Key");
       const std::optional<uint64_t> bytes = number_of(one.child("Size"));
-      if (key == nullptr || !bytes) return Error::invalid("the list of objects is damaged");
+      if (key == nullptr || !bytes) return Error::invalid("the object listing is malformed");
       page.listing.objects.push_back({key->text, *bytes});
     } else if (one.name == "CommonPrefixes") {
       const XmlElement* prefix = one.child("Prefix");
-      if (prefix == nullptr) return Error::invalid("the list of objects is damaged");
+      if (prefix == nullptr) return Error::invalid("the object listing is malformed");
       page.listing.folders.push_back(prefix->text);
     }
   }
   const XmlElement* truncated = root->child("IsTruncated");
   if (truncated != nullptr && truncated->text == "true") {
     const XmlElement* token = root->child("NextContinuationToken");
-    if (token == nullptr || token->text.empty()) return Error::invalid("the list of objects is cut short");
+    if (token == nullptr || token->text.empty()) return Error::invalid("the object listing is truncated");
     page.continuation = token->text;
   }
   return page;

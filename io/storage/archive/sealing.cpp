@@ -133,7 +133,7 @@ std::string secret_of(std::string_view sealed) {
 }
 
 Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view sealed, std::string& plain) {
-  constexpr const char* kDamaged = "is damaged";
+  constexpr const char* kDamaged = "is corrupt";
   Reader in(sealed);
   const std::string_view magic = in.raw(kSealMagic.size());
   const uint32_t format = in.u32();
@@ -143,13 +143,13 @@ Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view se
   if (in.u32() != checksum || !in.ok() || magic != kSealMagic || !is_node_id(std::string(secret)))
     return Error::corrupt(kDamaged);
   if (format != kSealFormat)
-    return Error::unsupported("has format " + std::to_string(format) +
-                              ", which this version of Patronus does not know");
+    return Error::unsupported("uses format " + std::to_string(format) +
+                              ", which this version of Patronus does not support");
   const std::string_view head = sealed.substr(0, in.position());
   const auto key = std::ranges::find(keys, secret, &Key::secret);
   if (key == keys.end())
-    return Error::denied("is encrypted with another cluster secret, whose fingerprint is " +
-                         std::string(secret));
+    return Error::denied("is encrypted with a different cluster secret (fingerprint " + std::string(secret) +
+                         ")");
 
   const std::string_view nonce = in.raw(kGcmNonceBytes);
   const std::string_view wrapped = in.raw(kKeyBytes + kGcmTagBytes);
@@ -160,7 +160,7 @@ Result<> unseal(const KeyRing& keys, std::string_view place, std::string_view se
   auth::wipe(*object_key);
   if (!frame) return Error::corrupt(kDamaged);
   if (written_to != place)
-    return Error::corrupt("was swapped: it has the content of " + std::string(written_to));
+    return Error::corrupt("was swapped: it holds the contents of " + std::string(written_to));
   if (!decompress(*frame, plain)) return Error::corrupt(kDamaged);
   return {};
 }

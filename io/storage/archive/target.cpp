@@ -63,9 +63,8 @@ bool is_name(std::string_view name) {
 Result<> read_span(std::string_view key, const std::string& value, Duration least, Duration& into) {
   const std::optional<Duration> span = parse_duration(value);
   if (!span || *span < least)
-    return Error::invalid(std::string(key) + "=" + value +
-                          " is no time, or too short; use for example 24h, at least " +
-                          format_duration(least));
+    return Error::invalid(std::string(key) + "=" + value + " is invalid: expected a duration of " +
+                          format_duration(least) + " or more, such as 24h");
   into = *span;
   return {};
 }
@@ -74,7 +73,8 @@ Result<> read_parameter(std::string_view key, const std::string& value, Target& 
   const bool is_s3 = target.kind == TargetKind::kS3;
   if (key == "name") {
     if (!is_name(value))
-      return Error::invalid("name=" + value + " is no name; use small letters, digits, '-' and '_'");
+      return Error::invalid("name=" + value +
+                            " is not a valid name; use lowercase letters, digits, '-' and '_'");
     target.name = value;
   } else if (key == "retention") {
     return read_span(key, value, std::chrono::minutes(1), target.retention);
@@ -84,19 +84,20 @@ Result<> read_parameter(std::string_view key, const std::string& value, Target& 
     return read_span(key, value, std::chrono::milliseconds(100), target.sync_interval);
   } else if (key == "endpoint" && target.kind != TargetKind::kFile) {
     if (!value.starts_with("http://") && !value.starts_with("https://"))
-      return Error::invalid("endpoint=" + value + " is no URL; use for example http://127.0.0.1:9000");
+      return Error::invalid("endpoint=" + value +
+                            " is invalid: expected a URL such as http://127.0.0.1:9000");
     target.endpoint = value;
     while (target.endpoint.ends_with('/')) target.endpoint.pop_back();
   } else if (key == "region" && is_s3) {
     if (!is_name(value))
-      return Error::invalid("region=" + value + " is no region; use for example eu-central-1");
+      return Error::invalid("region=" + value + " is invalid: expected a region such as eu-central-1");
     target.region = value;
   } else if (key == "force-path-style" && is_s3) {
     const std::optional<bool> is_on = parse_switch(value);
-    if (!is_on) return Error::invalid("force-path-style is true or false");
+    if (!is_on) return Error::invalid("force-path-style must be true or false");
     target.force_path_style = *is_on;
   } else {
-    return Error::invalid("there is no parameter " + std::string(key) + " of " +
+    return Error::invalid("unknown parameter " + std::string(key) + " for " +
                           std::string(word_of(target.kind)) + " targets");
   }
   return {};
@@ -112,8 +113,9 @@ Result<> read_query(std::string_view query, Target& target) {
     const std::string_view key = pair.substr(0, equals);
     const std::optional<std::string> value =
         equals == std::string_view::npos ? std::nullopt : decoded(pair.substr(equals + 1));
-    if (!value) return Error::invalid("'" + std::string(pair) + "' is no parameter; use name=value");
-    if (!seen.emplace(key).second) return Error::invalid(std::string(key) + " is there twice");
+    if (!value)
+      return Error::invalid("'" + std::string(pair) + "' is not a valid parameter; expected name=value");
+    if (!seen.emplace(key).second) return Error::invalid(std::string(key) + " is specified more than once");
     TRY(read_parameter(key, *value, target));
   }
   return {};
@@ -122,35 +124,34 @@ Result<> read_query(std::string_view query, Target& target) {
 Result<> read_place(std::string_view place, Target& target) {
   const std::optional<std::string> plain = decoded(place);
   if (!plain)
-    return Error::invalid(
-        "it holds characters that a target can't have; a dollar sign that starts no variable is written "
-        "%24");
+    return Error::invalid("the URL contains invalid characters; write a literal dollar sign as %24");
   const size_t slash = plain->find('/');
   std::string host = plain->substr(0, slash);
   std::string path = slash == std::string::npos ? "" : plain->substr(slash + 1);
   while (path.ends_with('/')) path.pop_back();
   if (!path.empty() && !is_plain_path(path))
-    return Error::invalid("its path has a segment that is empty, '.' or '..'");
+    return Error::invalid("the path contains an empty, '.' or '..' segment");
   if (target.kind == TargetKind::kFile) {
     if (!host.empty() || path.empty())
-      return Error::invalid("a file target is an absolute path: file:///var/backups/patronus");
+      return Error::invalid("expected an absolute path, such as file:///var/backups/patronus");
     target.path = "/" + path;
     return {};
   }
   const size_t at = host.find('@');
   if (target.kind == TargetKind::kAzure) {
     if (at == std::string::npos || at == 0)
-      return Error::invalid("it names no account: abs://account@container/prefix");
+      return Error::invalid("missing account name; expected abs://account@container/prefix");
     target.account = host.substr(0, at);
     host.erase(0, at + 1);
     if (target.account.find(':') != std::string::npos)
-      return Error::invalid("a key is no part of it; use LITESTREAM_AZURE_ACCOUNT_KEY");
+      return Error::invalid("the URL must not contain a key; use LITESTREAM_AZURE_ACCOUNT_KEY");
   } else if (at != std::string::npos) {
     return Error::invalid(
-        "keys are no part of it; use LITESTREAM_ACCESS_KEY_ID and LITESTREAM_SECRET_ACCESS_KEY");
+        "the URL must not contain credentials; use LITESTREAM_ACCESS_KEY_ID and "
+        "LITESTREAM_SECRET_ACCESS_KEY");
   }
   if (host.empty() || host.find_first_of("@: ") != std::string::npos)
-    return Error::invalid("it names no bucket");
+    return Error::invalid("missing or invalid bucket name");
   target.bucket = host;
   target.path = path;
   return {};
@@ -208,7 +209,7 @@ Result<Target> parse_target(std::string_view url) {
                                     [&](const Scheme& one) { return one.word == word; });
   if (scheme == std::end(kSchemes))
     return Error::invalid("'" + std::string(word.empty() ? url.substr(0, 40) : word) +
-                          "' is no target of backups; use " + std::string(kExamples));
+                          "' is not a valid backup target; use " + std::string(kExamples));
   Target target;
   target.kind = scheme->kind;
   target.name = scheme->word;
@@ -217,12 +218,10 @@ Result<Target> parse_target(std::string_view url) {
   target.sync_interval = limits::kBackupSyncInterval;
   const std::string rest = parts.without_scheme();
   const size_t mark = rest.find('?');
-  Result<> done = url.size() > limits::kBackupTargetBytesMax ? Error::invalid("it is too long")
+  Result<> done = url.size() > limits::kBackupTargetBytesMax ? Error::invalid("the URL is too long")
                                                              : read_place(rest.substr(0, mark), target);
   if (done.ok() && mark != std::string_view::npos) done = read_query(rest.substr(mark + 1), target);
-  if (!done.ok())
-    return done.error().prefixed("a target of backups that begins with " + std::string(word) +
-                                 ":// is wrong: ");
+  if (!done.ok()) return done.error().prefixed("invalid " + std::string(word) + ":// backup target: ");
   return target;
 }
 
@@ -233,19 +232,19 @@ Result<std::vector<Target>> parse_targets(std::string_view text) {
   for (const std::string& url : list_items(text)) {
     Target target = TRY(parse_target(url));
     if (targets.size() == limits::kBackupTargetsMax)
-      return Error::invalid("there are more than " + std::to_string(limits::kBackupTargetsMax) +
-                            " targets of backups");
+      return Error::invalid("at most " + std::to_string(limits::kBackupTargetsMax) +
+                            " backup targets are allowed");
     if (target.name == word_of(target.kind)) {
       for (int n = 2; names.contains(target.name); ++n)
         target.name = std::string(word_of(target.kind)) + "-" + std::to_string(n);
     }
     if (!names.insert(target.name).second)
-      return Error::invalid("two targets of backups have the name " + target.name);
+      return Error::invalid("two backup targets are named " + target.name);
     if (!places.insert(target.place()).second)
-      return Error::invalid("two targets of backups lead to the same place: " + target.url());
+      return Error::invalid("two backup targets point to the same location: " + target.url());
     targets.push_back(std::move(target));
   }
-  if (targets.empty()) return Error::invalid("there is no target of backups; use " + std::string(kExamples));
+  if (targets.empty()) return Error::invalid("no backup target specified; use " + std::string(kExamples));
   return targets;
 }
 

@@ -56,7 +56,7 @@ struct Running {
     if (task.needs_copies) {
       const backup::Listing listed = TRY(objects.list(job.cluster.hex()));
       if (std::ranges::count(listed.folders, job.node) == 0)
-        return Error::not_found("the node does not see the copies of its database there");
+        return Error::not_found("the node can't find its database backups in the target");
     }
     Coverage found = TRY(survey(archive, task.known, job.node));
     if (task.part_bytes && !found.bases.empty())

@@ -20,8 +20,8 @@ Result<CheckpointEnd> end_of(const BaseSource& source) {
   std::string start;
   TRY(source.read(0, std::min<uint64_t>(kSnapshotStartBytes, source.snapshot.bytes), start));
   snapshot::Decoder decoder([](std::string_view, std::string_view) { return Result<>(); });
-  TRY(decoder.feed(start).prefixed("the copy of the state is damaged: "));
-  if (!decoder.end()) return Error::corrupt("the copy of the state is damaged: it has no head");
+  TRY(decoder.feed(start).prefixed("the copy of the state is corrupt: "));
+  if (!decoder.end()) return Error::corrupt("the copy of the state is corrupt: missing header");
   return *decoder.end();
 }
 
@@ -71,7 +71,7 @@ Result<bool> is_intact(Archive& archive, const BaseName& base, size_t part_bytes
 Result<BaseName> store_base(Archive& archive, const BaseSource& source, bool follows_gap, size_t part_bytes) {
   const CheckpointEnd end = TRY(end_of(source));
   if (end.base.configuration->cluster_id != archive.cluster())
-    return Error::failed("the node's checkpoint is of another cluster");
+    return Error::failed("the node's checkpoint belongs to a different cluster");
   const uint64_t bytes = source.snapshot.bytes;
   BaseName name{end.base.index, end.base.stamp, bytes, follows_gap, archive.keys().front().secret};
   Manifest manifest{source.snapshot, 0, {end.base.index, end.base.term, end.state_hash}};
@@ -83,7 +83,7 @@ Result<BaseName> store_base(Archive& archive, const BaseSource& source, bool fol
     TRY(archive.store(path, part));
     TRY(archive.load(path, stored));
     if (stored != part)
-      return Error::corrupt("the object " + archive.full_name(path) + " differs from what was written");
+      return Error::corrupt("object " + archive.full_name(path) + " differs from what was written");
   }
   TRY(archive.store(name.path(), serialized(manifest)));
   return name;

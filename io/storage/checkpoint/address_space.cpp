@@ -28,11 +28,10 @@ std::optional<std::string> address_space_fault(size_t map_bytes) {
   }
   rlimit limit{};
   const bool is_limited = ::getrlimit(RLIMIT_AS, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY;
-  return "can't reserve " + in_gib(wanted) + " of addresses" +
+  return "can't reserve " + in_gib(wanted) + " of address space" +
          (is_limited ? ": this process is limited to " + in_gib(limit.rlim_cur) : std::string()) +
-         "; remove the limit (ulimit -v, prlimit --as, LimitAS=), which counts addresses and not memory, and "
-         "limit "
-         "memory by a control group (MemoryMax=)";
+         "; remove the limit (ulimit -v, prlimit --as, LimitAS=), which applies to address space rather than "
+         "memory, and limit memory with a cgroup (MemoryMax=) instead";
 }
 
 size_t checkpoint_map_bytes() {

@@ -69,11 +69,12 @@ bool is_damage(int code) {
 
 // Some errors mean a full disk. LMDB reports a write that a full disk cut short as EIO (mdb_page_flush).
 Error CheckpointStore::error(std::string_view what, int code) const {
-  if (code == kDamagedRun) return damaged("a block of its rows is missing or has a wrong checksum");
+  if (code == kDamagedRun) return damaged("a row block is missing or has an invalid checksum");
   if (code == kDamagedDescription)
-    return {ErrorKind::kCorrupt, "the checkpoint " + path_ + " does not say what it holds"};
+    return {ErrorKind::kCorrupt, "the checkpoint " + path_ + " has missing or invalid metadata"};
   if (code == kLaterDescription)
-    return {ErrorKind::kUnsupported, "a later version of patronusd has written the checkpoint " + path_};
+    return {ErrorKind::kUnsupported,
+            "the checkpoint " + path_ + " was written by a newer version of patronusd"};
   const bool full =
       code == MDB_MAP_FULL || code == ENOSPC || code == EDQUOT || code == EMFILE || code == ENFILE ||
       (code == EIO && (has_less_room(path_, limits::kCheckpointSpareBytes) || is_over_quota(path_)));
@@ -116,7 +117,7 @@ bool CheckpointStore::has_own_lock() const {
 
 Error CheckpointStore::replaced() const {
   return {is_reader_ ? ErrorKind::kCorrupt : ErrorKind::kFailed,
-          "the checkpoint " + path_ + " does not fit its lock file; it may just have been replaced"};
+          "the checkpoint " + path_ + " does not match its lock file; it may have just been replaced"};
 }
 
 Result<> CheckpointStore::open_files(unsigned flags, bool may_crash) {
@@ -132,8 +133,8 @@ Result<> CheckpointStore::open_files(unsigned flags, bool may_crash) {
   // LMDB would crash when it reads pages after the end of the file. Usually nobody reads them: the node ended
   // between a commit and lengthen_file(), and only free pages are missing. Another process finds out.
   if ((flags & MDB_RDONLY) != 0 || !check_readable(path_, map_bytes_).ok())
-    return Error::corrupt("the checkpoint " + path_ + " is cut short");
-  if (const int code = lengthen_file(environment)) return error("lengthen", code);
+    return Error::corrupt("the checkpoint " + path_ + " is truncated");
+  if (const int code = lengthen_file(environment)) return error("extend", code);
   return {};
 }
 
@@ -141,7 +142,7 @@ Result<> CheckpointStore::open_files(unsigned flags, bool may_crash) {
 Result<> CheckpointStore::lengthen() {
   const int code = lengthen_file(environment_.get());
   if (code == 0) return {};
-  const Error failed = error("lengthen", code);
+  const Error failed = error("extend", code);
   return failed.kind == ErrorKind::kNoRoom ? Result<>() : failed;
 }
 
@@ -229,7 +230,7 @@ Result<> CheckpointStore::start(bool read_only, Transaction& transaction) {
   if (!environment_) TRY(reopen());
   MDB_txn* begun = nullptr;
   if (const int code = mdb_txn_begin(environment_.get(), nullptr, read_only ? MDB_RDONLY : 0U, &begun))
-    return error("begin with", code);
+    return error("start a transaction on", code);
   transaction.reset(begun);
   return {};
 }
@@ -385,7 +386,7 @@ Result<> check_readable(const std::string& path, size_t map_bytes) {
   while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
   }
   if (WIFEXITED(status) && WEXITSTATUS(status) == 0) return {};
-  return Error::corrupt("the checkpoint " + path + " is damaged so badly that reading it ends a process");
+  return Error::corrupt("the checkpoint " + path + " is corrupt: reading it crashes the process");
 }
 
 }  // namespace patronus

@@ -63,7 +63,7 @@ class CheckpointStore {
   Result<> read(const ReadRow& row, const ReadProgress& progress = {});
   // The error to return if the content is wrong for this reason.
   Error damaged(const std::string& reason) const {
-    return {ErrorKind::kCorrupt, "the checkpoint " + path_ + " is damaged: " + reason};
+    return {ErrorKind::kCorrupt, "the checkpoint " + path_ + " is corrupt: " + reason};
   }
 
   // Writes a checkpoint: begin(), write() for each piece, commit(). Commit makes all of it durable, or

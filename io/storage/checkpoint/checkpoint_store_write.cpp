@@ -239,7 +239,7 @@ Result<> CheckpointStore::copy_to(CheckpointStore& other, const std::function<bo
   Result<> done = other.begin();
   const auto copy = [&](std::string_view key, std::string_view value) -> Result<> {
     if (done.ok()) done = other.write({{std::string(key), RowValue{std::string(value), {}}}});
-    if (done.ok() && stop()) done = Error::failed("the node stops");
+    if (done.ok() && stop()) done = Error::failed("the node is shutting down");
     return done;
   };
   const Result<> walked = read(copy);

@@ -155,7 +155,7 @@ void CheckpointWriter::rewrite() {
   if (failed_ || worker_.is_stopping()) return;
   rewrite_from_ = std::chrono::steady_clock::now() + limits::kRewriteRetry;
   worker_.publish([&](Shared& shared) {
-    shared.warning = done.message() + "; the checkpoint store keeps its size, and is rewritten later";
+    shared.warning = done.message() + "; the checkpoint store was not compacted and will be rewritten later";
   });
 }
 
@@ -186,7 +186,7 @@ Result<> CheckpointWriter::try_again(const std::optional<CheckpointEnd>& end) {
 
 void CheckpointWriter::complain(const std::string& error) {
   worker_.publish([&](Shared& shared) {
-    shared.complaint = error + "; the checkpoint is tried again, until then the log grows";
+    shared.complaint = error + "; the checkpoint will be retried, and the log will grow until it succeeds";
     // Requests for a copy of the state fail now; they must not wait for free space.
     if (const auto snapshot = std::exchange(shared.wanted_snapshot, std::nullopt)) {
       shared.saved.emplace();

@@ -31,7 +31,7 @@ std::variant<Store, StateFault> build(CheckpointStore& checkpoint_store, const C
   Result<Store> built = std::move(loader).finish(about.end.state_hash);
   if (!built.ok()) {
     return StateFault{StateFault::Kind::kDamaged, BootVerdict::kFits,
-                      "the checkpoint is damaged: " + built.message()};
+                      "the checkpoint is corrupt: " + built.message()};
   }
   return std::move(*built);
 }

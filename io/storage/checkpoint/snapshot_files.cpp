@@ -53,7 +53,7 @@ Result<SnapshotInfo> save_snapshot(CheckpointStore& checkpoint_store, const std:
   const std::string id = snapshot_id(snapshot);
   TRY(keep_snapshot(directory, unnamed, id));
   const std::optional<SnapshotInfo> info = look_at(directory, id);
-  if (!info) return Error::failed("the snapshot " + path_of(directory, id) + " is gone already");
+  if (!info) return Error::failed("the snapshot " + path_of(directory, id) + " no longer exists");
   return *info;
 }
 

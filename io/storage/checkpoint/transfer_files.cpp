@@ -80,7 +80,7 @@ class Installation {
   }
   // Call this after the last row. Checks the state and makes the checkpoint store durable.
   Result<> finish(Incarnation incarnation, const CheckpointEnd& end) {
-    if (!loader_) return Error::corrupt("it has no rows");
+    if (!loader_) return Error::corrupt("it contains no rows");
     TRY(flush());
     TRY(std::move(*loader_).finish(end.state_hash));
     stored_ = checkpoint_store_.commit(incarnation, end, true);
@@ -119,8 +119,9 @@ Installed of_the_disk(const Error& error) {
 }
 
 Result<> check_fit(const CheckpointEnd& end, const ClusterId& cluster, Index checkpoint_store) {
-  if (end.base.configuration->cluster_id != cluster) return Error::invalid("it is of another cluster");
-  if (end.base.index <= checkpoint_store) return Error::invalid("the checkpoint holds as much already");
+  if (end.base.configuration->cluster_id != cluster)
+    return Error::invalid("it belongs to a different cluster");
+  if (end.base.index <= checkpoint_store) return Error::invalid("it is not newer than the local checkpoint");
   return {};
 }
 
@@ -166,10 +167,10 @@ TransferPaths transfer_paths(const std::string& directory) {
 Result<Snapshot> write_transfer_copy(CheckpointStore& checkpoint_store, const std::string& path,
                                      const std::function<bool()>& stop) {
   const auto failure = [](std::string why, ErrorKind kind = ErrorKind::kFailed) {
-    return Error{kind, "can't give the state away: " + std::move(why)};
+    return Error{kind, "can't create a copy of the state: " + std::move(why)};
   };
   const std::optional<CheckpointInfo> about = TRY(checkpoint_store.about());
-  if (!about) return failure("nothing of it is in the checkpoint yet");
+  if (!about) return failure("the checkpoint is still empty");
   const std::string unfinished = path + ".new";
   Result<File> opened = File::open(unfinished, O_WRONLY | O_CREAT | O_TRUNC);
   if (!opened.ok()) return failure(opened.message());
@@ -180,7 +181,7 @@ Result<Snapshot> write_transfer_copy(CheckpointStore& checkpoint_store, const st
   const auto add = [&](std::string_view key, std::string_view value) -> Result<> {
     TRY(copy.add(key, value, bytes));
     outcome = output.take(bytes, false);
-    if (outcome.ok() && bytes.empty() && stop()) outcome = Error::cancelled("the node stops");
+    if (outcome.ok() && bytes.empty() && stop()) outcome = Error::cancelled("the node is shutting down");
     return outcome;
   };
   Result<> done = checkpoint_store.read(add);
@@ -215,10 +216,10 @@ Arrival install_arrived(const std::string& directory, Incarnation incarnation, c
   if (unusable != nullptr && must) {
     (void)remove_file(fresh);
     (void)remove_file(fresh + "-lock");
-    return {"the snapshot can't be restored: " + unusable->reason, false};
+    return {"can't restore the snapshot: " + unusable->reason, false};
   }
   if (unusable != nullptr) {
-    complain("the state that was fetched is not used: " + unusable->reason);
+    complain("discarding the fetched snapshot: " + unusable->reason);
     done = remove_file(fresh);
   } else {
     done = rename_file(fresh, checkpoint_store);

@@ -68,11 +68,12 @@ void Database::abandon() {
 }
 
 Result<> Database::begin(bool all) {
-  if (const int code = begin_.step(); code != SQLITE_DONE) return error("begin with", code);
+  if (const int code = begin_.step(); code != SQLITE_DONE) return error("start a transaction on", code);
   all_ = all;
   next_digest_ = all ? 0 : digest_.value_or(0);
   if (!all) return {};
-  if (const int code = forget_seen_.step(); code != SQLITE_DONE) return undo(error("begin with", code));
+  if (const int code = forget_seen_.step(); code != SQLITE_DONE)
+    return undo(error("start a transaction on", code));
   return {};
 }
 
@@ -161,7 +162,7 @@ Result<> Database::derive() {
       sites_.insert(key.substr(1, key.find('\0', 1) - 1));
     if (!value) continue;
     std::optional<SqlRow> row;
-    if (!sql_row_of(key, *value, row)) return Error::corrupt("a row of " + path_ + " makes no sense");
+    if (!sql_row_of(key, *value, row)) return Error::corrupt("invalid row in " + path_);
     if (!row) continue;
     if (const int code = insert(row->table, row->columns)) return error("write", code);
   }
@@ -179,7 +180,7 @@ Result<> Database::derive_endpoints(const std::string& id) {
   if (const int code = find(key, value)) return error("read", code);
   if (!value) return {};
   const std::optional<Site> site = decode_site_row(key, *value);
-  if (!site) return Error::corrupt("a site in " + path_ + " makes no sense");
+  if (!site) return Error::corrupt("invalid site record in " + path_);
   for (size_t i = 0; i < site->fields.endpoints.size(); ++i) {
     const std::string place = EndpointTable::key_of({id, site->fields.endpoints[i].address});
     if (const int code = find(place, value)) return error("read", code);

@@ -20,7 +20,7 @@ class Check {
   Result<> structure() {
     std::string answer;
     if (const int code = sqlite::ask(connection_, "PRAGMA integrity_check(1)", answer)) return failed(code);
-    return answer == "ok" ? Result<>() : damaged("is damaged: " + answer);
+    return answer == "ok" ? Result<>() : damaged("is corrupt: " + answer);
   }
 
   Result<> rows(const std::optional<uint64_t>& digest) {
@@ -31,10 +31,10 @@ class Check {
     int code = all.step();
     for (; code == SQLITE_ROW; code = all.step()) {
       sum += row_digest(all.blob(0), all.blob(1));
-      if (!expect(all.blob(0), all.blob(1))) return damaged("has a row of the state that makes no sense");
+      if (!expect(all.blob(0), all.blob(1))) return damaged("contains an invalid state row");
     }
     if (code != SQLITE_DONE) return failed(code);
-    if (digest && sum != *digest) return damaged("has other rows than were written to it");
+    if (digest && sum != *digest) return damaged("contains rows that differ from those written");
     for (const auto& [place, columns] : endpoints_)
       expected_[static_cast<size_t>(SqlTable::kEndpoints)] += hash_of(SqlTable::kEndpoints, columns);
     return {};
@@ -53,7 +53,7 @@ class Check {
     }
     if (code != SQLITE_DONE) return failed(code);
     if (sum == expected_[static_cast<size_t>(table)]) return {};
-    return damaged("has a table " + name + " that is not what the rows of the state say");
+    return damaged("has a table " + name + " that is inconsistent with the state rows");
   }
 
  private:

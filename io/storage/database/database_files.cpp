@@ -58,13 +58,14 @@ std::optional<std::string> fault_of(const std::string& path, bool was_ours) {
   switch (failed->kind) {
     case ErrorKind::kUnsupported:
       return "can't be used: " + failed->message +
-             "; use another file, or the version of patronusd that made it";
+             "; use another file, or the version of patronusd that created it";
     case ErrorKind::kFailed:
-      return "can't be used: " + failed->message + "; use a writable place, or off for no database";
+      return "can't be used: " + failed->message +
+             "; use a writable path, or set it to off to disable the database";
     case ErrorKind::kCorrupt:
       if (was_ours || holds_nothing(path)) return std::nullopt;
       return "can't be used: " + failed->message +
-             ", and no node has had its database there; use another file";
+             ", and no node has used this path before; use another file";
     default:
       return std::nullopt;
   }
@@ -91,21 +92,22 @@ Result<DatabaseLock> DatabaseLock::take(const std::string& path) {
   const std::string named = "PATRONUS_DB_PATH='" + path + "' ";
   std::error_code error;
   if (fs::is_directory(path, error))
-    return Error::failed(named + "is a directory; name a file in it, such as " + path + "/dashboard.db");
+    return Error::failed(named + "is a directory; specify a file inside it, such as " + path +
+                         "/dashboard.db");
   fs::create_directories(directory_of(path), error);
   if (error) {
     return Error::failed(named + "can't be used: can't create " + directory_of(path).string() + ": " +
-                         error.message() + "; use a writable place, or off for no database");
+                         error.message() + "; use a writable path, or set it to off to disable the database");
   }
   const std::string lock_path = path + ".lock";
   const bool was_ours = fs::exists(lock_path, error);
   Result<File> opened = File::open(lock_path, O_RDWR | O_CREAT);
   if (!opened.ok())
     return Error::failed(named + "can't be used: " + opened.message() +
-                         "; use a writable place, or off for no database");
+                         "; use a writable path, or set it to off to disable the database");
   DatabaseLock lock(std::move(*opened));
   if (!lock.file_.try_lock())
-    return Error::failed(named + "is in use by another process; give each node a file of its own");
+    return Error::failed(named + "is in use by another process; give each node its own file");
   std::optional<std::string> fault = fault_of(path, was_ours);
   if (!fault) return lock;
   // Else the lock file would say later that this file belongs to a node.
@@ -128,7 +130,7 @@ DatabaseQuarantine quarantine_database(const std::string& path) {
   for (size_t i = 0; i < from.size(); ++i) {
     if (fs::symlink_status(from[i], error).type() == fs::file_type::not_found) continue;
     fs::rename(from[i], to[i], error);
-    if (error) return {"", "can't set " + from[i].string() + " aside: " + error.message()};
+    if (error) return {"", "can't quarantine " + from[i].string() + ": " + error.message()};
     any = true;
   }
   if (!any) return {};

@@ -74,7 +74,7 @@ Result<> Database::look(const std::string& path, bool& is_there) {
   if (!is_there) {
     // SQLite would apply an old WAL to the new database.
     if (!exists(path + "-wal") && !exists(path + "-shm")) return {};
-    return Error::corrupt("the database " + path + " is gone, and has left " + path + "-wal");
+    return Error::corrupt("the database " + path + " is missing, but " + path + "-wal still exists");
   }
   Result<File> opened = File::open(path, O_RDONLY);
   if (!opened.ok())
@@ -84,14 +84,14 @@ Result<> Database::look(const std::string& path, bool& is_there) {
   if (read < 0) return Error::corrupt(file_error("read", path).message);
   header.resize(static_cast<size_t>(read));
   if (header.size() < kHeaderBytes || !header.starts_with(kMagic))
-    return Error::corrupt("what is in " + path + " is no database");
+    return Error::corrupt(path + " is not a valid SQLite database");
   if (big_endian(header, kApplicationAt) == 0 && holds_nothing(path))
-    return Error::corrupt("an empty database has taken the place of " + path);
+    return Error::corrupt(path + " was replaced by an empty database");
   if (big_endian(header, kApplicationAt) != kDatabaseApplication)
-    return Error::unsupported(path + " is the database of another program");
+    return Error::unsupported(path + " is a database that belongs to another application");
   if (const uint32_t version = big_endian(header, kVersionAt); version != kDatabaseVersion) {
-    return Error::unsupported(path + " has tables of version " + std::to_string(version) +
-                              ", and this patronusd knows version " + std::to_string(kDatabaseVersion));
+    return Error::unsupported(path + " has schema version " + std::to_string(version) +
+                              ", but this patronusd supports version " + std::to_string(kDatabaseVersion));
   }
   return {};
 }
@@ -158,7 +158,7 @@ Result<> Database::connect() {
       },
       wal_frames_.get());
   if (!identity_ || identity_of(path_) != identity_)
-    return Error::failed("the database " + path_ + " was replaced while it was opened");
+    return Error::failed("the database " + path_ + " was replaced while it was being opened");
   return {};
 }
 
@@ -207,7 +207,7 @@ Result<> Database::read_header(std::string& header, uint64_t& size) const {
   code = file->pMethods->xFileSize(file, &bytes);
   if (code == SQLITE_OK)
     code = file->pMethods->xRead(file, header.data(), static_cast<int>(header.size()), 0);
-  if (code == SQLITE_IOERR_SHORT_READ) return Error::corrupt("the database " + path_ + " is cut short");
+  if (code == SQLITE_IOERR_SHORT_READ) return Error::corrupt("the database " + path_ + " is truncated");
   if (code != SQLITE_OK) return database_error(path_, "read", code, sqlite3_errstr(code));
   size = static_cast<uint64_t>(bytes);
   return {};
@@ -215,21 +215,21 @@ Result<> Database::read_header(std::string& header, uint64_t& size) const {
 
 Result<> Database::check() {
   const std::optional<Identity> now = identity_of(path_);
-  if (!now) return Error::corrupt("the database " + path_ + " is gone");
+  if (!now) return Error::corrupt("the database " + path_ + " is missing");
   if (now != identity_) {
-    return Error::corrupt("another file has taken the place of the database " + path_);
+    return Error::corrupt("the database " + path_ + " was replaced by another file");
   }
   std::string header;
   uint64_t size = 0;
   TRY(read_header(header, size));
   if (constant_part(header) != header_)
-    return Error::corrupt("the header of the database " + path_ + " is damaged");
+    return Error::corrupt("the header of the database " + path_ + " is corrupt");
   const uint64_t pages = big_endian(header, kPagesAt);
   const bool is_whole = pages > 0 && size >= pages * kPageBytes;
   suspicions_ = is_whole ? 0 : suspicions_ + 1;
   if (suspicions_ < limits::kDatabaseSuspicions) return {};
-  return Error::corrupt("the database " + path_ + " is cut short: it has " + std::to_string(size) +
-                        " bytes of " + std::to_string(pages * kPageBytes));
+  return Error::corrupt("the database " + path_ + " is truncated: found " + std::to_string(size) +
+                        " bytes, expected " + std::to_string(pages * kPageBytes));
 }
 
 uint64_t Database::bytes() const {

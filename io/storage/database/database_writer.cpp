@@ -118,9 +118,10 @@ void DatabaseWriter::give_up(const Error& error) {
   if (!aside.failure.empty())
     return answer(DatabaseReport{state, opening_, error.message + "; " + aside.failure});
   worker_.locked([](Shared& shared) { ++shared.figures.rebuilt; });
-  answer(Quarantine{error.message + "; " +
-                    (aside.name.empty() ? "nothing was left of it" : "set aside as " + aside.name) +
-                    ", and made again from the state"});
+  answer(
+      Quarantine{error.message + "; " +
+                 (aside.name.empty() ? "no files were left to quarantine" : "quarantined as " + aside.name) +
+                 "; rebuilding it from the replicated state"});
   const Clock::time_point now = Clock::now();
   const bool is_soon =
       last_quarantine_ != Clock::time_point{} && now - last_quarantine_ < limits::kDatabasePauseMin + pause_;

@@ -48,7 +48,8 @@ Result<std::optional<ClusterId>> read_founding_note(const std::string& directory
   const ClusterId cluster = decode<ClusterId>(in);
   const uint32_t expected = crc32c(std::string_view(*bytes).substr(0, in.position()));
   if (known && in.u32() == expected && in.done() && cluster) return std::optional<ClusterId>(cluster);
-  return Error::corrupt(path + " is damaged; remove it, and say again that this node shall found a cluster");
+  return Error::corrupt(
+      path + " is corrupt; remove it and repeat the command that creates a new cluster on this node");
 }
 
 Result<> remove_founding_note(const std::string& directory) { return remove(directory, kName); }

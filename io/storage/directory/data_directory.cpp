@@ -18,17 +18,17 @@ struct Distrust {
 using Attempt = std::variant<OpenedData, Distrust, std::string>;
 
 Error no_trust(const std::string& path, const std::string& reason, const std::string& instead) {
-  return Error::corrupt(reason + "; this node can't trust " + path + " and does not start: " + instead);
+  return Error::corrupt(reason + "; this node can't trust " + path + " and will not start: " + instead);
 }
 
 std::string how_to_migrate(const std::string& path) {
-  return "the first release of Patronus (0.0.1) wrote " + path +
-         ", and this one takes its data from a snapshot. Nothing was changed. 1. Start the cluster with that "
-         "release, stop its clients, and run `patronusctl snapshot save FILE`. 2. Stop all nodes, and move "
-         "their "
-         "data directories and databases away. 3. With this release, run `patronusctl snapshot restore FILE "
+  return path +
+         " was written by the first release of Patronus (0.0.1) and must be migrated with a snapshot. "
+         "Nothing was changed. 1. Start the cluster with that release, stop its clients, and run "
+         "`patronusctl snapshot save FILE`. 2. Stop all nodes and move their data directories and databases "
+         "elsewhere. 3. With this release, run `patronusctl snapshot restore FILE "
          "--keep-sessions --data-dir " +
-         path + "` on one node, start it, and then the others";
+         path + "` on one node, start that node, then start the others";
 }
 
 bool is_whole_without_checkpoint(const wal::Recovered& recovered) {
@@ -54,16 +54,16 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
   if (recovered.verdict == wal::Verdict::kCorrupt) {
     if (wal::is_of_first_release(recovered.newer_format.value_or(0))) return how_to_migrate(how.path);
     if (recovered.newer_format) return "the log in " + how.path + " can't be read: " + recovered.reason;
-    const std::string reason = "the log in " + how.path + " is damaged (" + recovered.reason + ")";
+    const std::string reason = "the log in " + how.path + " is corrupt (" + recovered.reason + ")";
     return Distrust{reason, false,
                     recovered.hard.cluster_id ? recovered.hard.cluster_id : cluster_of_checkpoint(how)};
   }
   // Its checksum is right, so the disk isn't to blame, and the node must not start as if it had no epoch:
   // then nobody would notice a disk that was rolled back.
   if (!decode_epochs(recovered.hard.record.view()))
-    return "this version of patronusd can't read the record of disk epochs in " + how.path +
-           "; start the version that wrote it, or move the directory away: then the other nodes send "
-           "this one everything again";
+    return "this version of patronusd can't read the disk epoch record in " + how.path +
+           "; start the version that wrote it, or move the directory elsewhere to resync this node from the "
+           "others";
   if (recovered.verdict == wal::Verdict::kTorn) how.say(recovered.reason);
   const bool begins_from_it = founds && recovered.hard.cluster_id != *founds;
   const Arrival arrival = install_arrived(how.path, recovered.incarnation, recovered.hard.cluster_id,
@@ -72,7 +72,7 @@ Attempt attempt(const OpenData& how, LogDirectory& directory, const std::optiona
   std::variant<LoadedState, StateFault> state = load_state(directory, how.map_bytes, how.progress);
   if (auto* fault = std::get_if<StateFault>(&state)) {
     if (fault->kind == StateFault::Kind::kNewer)
-      return fault->reason + "; it is too late to undo the upgrade, so start that version again";
+      return fault->reason + "; the upgrade can no longer be rolled back, so restart with that version";
     if (fault->kind == StateFault::Kind::kUnreadable)
       return fault->reason + "; check the disk and its free space";
     const ClusterId cluster =
@@ -94,9 +94,9 @@ Result<> take_founding_note(const OpenData& how, OpenedData& opened) {
   const wal::Recovered& recovered = opened.directory.recovered;
   if (recovered.hard.cluster_id != *opened.forces_new_cluster) {
     if (opened.state.store.applied() || !recovered.entries.empty()) return {};
-    return Error::failed(
-        how.path +
-        " shall begin a cluster and has nothing of one; restore the snapshot again, into an empty one");
+    return Error::failed(how.path +
+                         " is marked to start a new cluster but contains no cluster data; restore the "
+                         "snapshot again into an empty directory");
   }
   opened.forces_new_cluster.reset();
   return remove_founding_note(how.path);
@@ -135,14 +135,14 @@ Result<OpenedData> open_data(const OpenData& how) {
     const auto& distrust = std::get<Distrust>(result);
     if (!distrust.checkpoint_alone && !how.has_peers)
       return no_trust(how.path, distrust.reason,
-                      "no other node has what it holds; check the disk, restore the directory from a copy");
+                      "no other node has this data; check the disk and restore the directory from a backup");
     if (left == 0) return no_trust(how.path, distrust.reason, "check the disk");
     const QuarantineResult aside =
         distrust.checkpoint_alone ? quarantine_checkpoints(how.path) : quarantine(how.path, distrust.cluster);
     if (!aside.failure.empty()) return no_trust(how.path, distrust.reason, aside.failure);
-    how.say(distrust.reason + "; it is set aside as " + aside.name + ", and " +
-            (distrust.checkpoint_alone ? "the state comes from the log, which is whole"
-                                       : "this node begins empty, to be given everything by the others"));
+    how.say(distrust.reason + "; quarantined as " + aside.name + "; " +
+            (distrust.checkpoint_alone ? "rebuilding the state from the log, which is intact"
+                                       : "this node will start empty and resync from the other nodes"));
   }
 }
 

@@ -40,12 +40,12 @@ bool is_file_of_node(const std::string& name) {
 Result<> check_is_of_node(const std::string& directory) {
   std::error_code error;
   if (!std::filesystem::exists(checkpoint_path(directory), error))
-    return Error::failed(directory + " is not the data directory of a node; name the copy by --data-dir");
+    return Error::failed(directory + " is not a node's data directory; specify the copy with --data-dir");
   for (std::filesystem::directory_iterator at(directory, error), end; !error && at != end;
        at.increment(error)) {
     if (!is_file_of_node(at->path().filename().string()))
       return Error::failed(at->path().string() +
-                           " would be deleted with the copy's data; keep it outside the data directory");
+                           " would be deleted with the copy's data; move it out of the data directory");
   }
   return {};
 }
@@ -70,7 +70,7 @@ Result<StateContent> take_state(const RestoreOptions& options) {
   TRY(apply_all(data.directory.recovered.entries, store));
   StateContent content{store.checkpoint_end(), {}};
   if (!content.end.base.configuration)
-    return Error::not_found(options.directory + " has no data of a cluster");
+    return Error::not_found(options.directory + " contains no cluster data");
   // The new cluster remembers the one that it continues. That must be none that exists.
   content.end.base.configuration->cluster_id =
       ClusterId{{options.incarnation.value, options.incarnation.value}};

@@ -55,8 +55,8 @@ QuarantineResult next_quarantine(const std::string& directory) {
     if (!fs::exists(fs::path(directory) / name, error)) return {name, {}};
   }
   return {{},
-          "it was set aside " + std::to_string(limits::kQuarantinedMax) + " times already, in " + directory +
-              "/aside-1 and so on; check the disk, then remove these"};
+          "the data has already been quarantined " + std::to_string(limits::kQuarantinedMax) + " times, in " +
+              directory + "/aside-1 and so on; check the disk, then remove those directories"};
 }
 
 Result<std::optional<Note>> read_note(const std::string& directory) {
@@ -97,7 +97,7 @@ Result<> move_all(const std::string& directory, const std::string& aside) {
   if (error) return Error::failed(text_of("list", directory, error));
   for (const fs::path& path : found) {
     fs::rename(path, to / path.filename(), error);
-    if (error) return Error::failed(text_of("set aside", path, error));
+    if (error) return Error::failed(text_of("quarantine", path, error));
   }
   TRY(sync_directory(to.string()));
   return sync_directory(directory);
@@ -136,7 +136,7 @@ QuarantineResult quarantine_checkpoints(const std::string& directory) {
   const fs::path to = fs::path(directory) / result.name;
   fs::create_directory(to, error);
   if (!error) fs::rename(checkpoint_path(directory), to / "image.mdb", error);
-  if (error) result.failure = text_of("set aside", checkpoint_path(directory), error);
+  if (error) result.failure = text_of("quarantine", checkpoint_path(directory), error);
   if (result.failure.empty()) result.failure = sync_directory(directory).message();
   return result;
 }

@@ -58,9 +58,9 @@ Result<> feed_file(const std::string& path, Decoder& decoder) {
     if (n == 0) break;
     at += n;
     TRY(decoder.feed(std::string_view(piece).substr(0, static_cast<size_t>(n)))
-            .prefixed(path + " is no sound snapshot: "));
+            .prefixed(path + " is not a valid snapshot: "));
   }
-  TRY(decoder.finish().prefixed(path + " is no sound snapshot: "));
+  TRY(decoder.finish().prefixed(path + " is not a valid snapshot: "));
   return {};
 }
 
@@ -88,7 +88,7 @@ Result<Content> read_first_release(const std::string& path) {
   content.summary.snapshot = decoder.snapshot();
   Result<> done = first_release::convert(content.rows, content.end.base.stamp);
   if (done.ok()) done = build(content);
-  if (!done.ok()) return done.error().prefixed(path + " is no sound snapshot: ");
+  if (!done.ok()) return done.error().prefixed(path + " is not a valid snapshot: ");
   return content;
 }
 
@@ -110,11 +110,11 @@ Result<Content> read_all(const std::string& path, bool keep_rows, const StateLoo
   decoding = &decoder;
   TRY(feed_file(path, decoder));
   if (is_of_first_release) return read_first_release(path);
-  if (!loader) done = Error::corrupt("it has no rows");
-  if (!done.ok()) return done.error().prefixed(path + " is no sound snapshot: ");
+  if (!loader) done = Error::corrupt("it contains no rows");
+  if (!done.ok()) return done.error().prefixed(path + " is not a valid snapshot: ");
   content.end = *decoder.end();
   Store store =
-      TRY(std::move(*loader).finish(content.end.state_hash).prefixed(path + " is no sound snapshot: "));
+      TRY(std::move(*loader).finish(content.end.state_hash).prefixed(path + " is not a valid snapshot: "));
   content.summary = summary_of(content.end.base, store);
   content.summary.snapshot = decoder.snapshot();
   if (look) look(store);
@@ -234,21 +234,21 @@ Result<SnapshotSummary> restore_snapshot(const RestoreOptions& options) {
 
 Result<SnapshotSummary> restore_database(DatabaseContent&& database, const NodeId& founder,
                                          const RestoreOptions& options) {
-  TRY(first_release::convert(database.rows, database.stamp).prefixed("the backup can't be restored: "));
+  TRY(first_release::convert(database.rows, database.stamp).prefixed("can't restore the backup: "));
   std::optional<StateContent> snapshot;
   if (!options.file.empty()) {
     snapshot = TRY(read_all(options.file, true));
   }
   StateContent merged =
       TRY(merge_states(std::move(database), std::move(snapshot), founder, options.incarnation)
-              .prefixed("the backup can't be restored: "));
+              .prefixed("can't restore the backup: "));
   return restore_state(std::move(merged), options);
 }
 
 Result<SnapshotSummary> restore_state(StateContent&& state, const RestoreOptions& options) {
   Content content;
   static_cast<StateContent&>(content) = std::move(state);
-  TRY(begin_above(content, options.seen_revision).prefixed("the backup can't be restored: "));
+  TRY(begin_above(content, options.seen_revision).prefixed("can't restore the backup: "));
   return found(content, options);
 }
 

@@ -103,15 +103,15 @@ protocol::Version version_of(const DatabaseContent& database) {
 
 Result<StateContent> merge_states(DatabaseContent&& database, std::optional<StateContent>&& snapshot,
                                   const NodeId& founder, Incarnation incarnation) {
-  if (!database.cluster || !database.index) return Error::failed("the database is of no cluster");
+  if (!database.cluster || !database.index) return Error::failed("the database does not belong to a cluster");
   if (version_of(database) > protocol::kNewest)
-    return Error::unsupported("a later version of patronusd has written the database");
+    return Error::unsupported("the database was written by a newer version of patronusd");
   if (!snapshot && (!is_node_id(founder) || !incarnation))
-    return Error::failed("'" + founder + "' is no node's id");
+    return Error::failed("'" + founder + "' is not a valid node ID");
   if (snapshot && snapshot->end.base.configuration->cluster_id != database.cluster)
-    return Error::failed("database and snapshot are of different clusters");
+    return Error::failed("the database and the snapshot belong to different clusters");
   if (snapshot && snapshot->end.base.index > database.index)
-    return Error::failed("the snapshot is of a later entry than the database");
+    return Error::failed("the snapshot is newer than the database");
   StateContent merged;
   merged.end.base = base_of(database, snapshot, founder, incarnation);
   const bool has_access_keys = version_of(database) >= protocol::kAccessInDatabase;
@@ -121,7 +121,7 @@ Result<StateContent> merge_states(DatabaseContent&& database, std::optional<Stat
   };
   for (auto& row : database.rows) {
     if (row.first.empty() || !is_in_database(row.first))
-      return Error::failed("the database holds a row of the state that does not belong there");
+      return Error::failed("the database contains an unexpected state row");
     merged.rows.push_back(std::move(row));
   }
   std::sort(merged.rows.begin(), merged.rows.end());

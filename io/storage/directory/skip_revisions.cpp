@@ -46,7 +46,7 @@ Result<> write(CheckpointStore& to, const std::string& path, Incarnation incarna
 Error give_up(const std::string& directory, const Error& reason, const std::string& remedy) {
   if (const auto failed = remove_founding_note(directory).failure())
     return reason.suffixed("; " + failed->message);
-  return reason.suffixed("; so this node stays in the lost cluster. " + remedy +
+  return reason.suffixed("; this node remains in the lost cluster. " + remedy +
                          ", then run patronusctl node recover again");
 }
 
@@ -62,8 +62,8 @@ Result<> apply_all(const std::vector<Entry>& entries, Store& store) {
   for (const Entry& entry : entries) {
     if (entry.index <= store.applied()) continue;
     if (!is_known(entry)) {
-      return Error::unsupported("entry " + std::to_string(entry.index.value) +
-                                " of the log was written by a later version of patronusd");
+      return Error::unsupported("log entry " + std::to_string(entry.index.value) +
+                                " was written by a newer version of patronusd");
     }
     (void)store.apply(entry);
   }
@@ -78,15 +78,15 @@ Result<> skip_revisions(OpenedData& data) {
   if (!data.forces_new_cluster || is_prepared) return {};
   const std::string& directory = data.directory.path;
   if (const auto failed = apply_all(log.entries, store).failure())
-    return give_up(directory, *failed, "Start that version here");
+    return give_up(directory, *failed, "Start that version on this node");
   (void)store.finish_long_writes();
   // All rows may change, and the new segment exists beside the old ones for a moment.
   const size_t needed = 2 * store.bytes() + 2 * segment_bytes();
   if (has_less_room(checkpoint_path(directory), needed))
     return give_up(directory,
-                   Error::no_room("the disk of " + directory + " has less than " +
-                                  std::to_string(needed / limits::kMiB) + " MiB left"),
-                   "Free space");
+                   Error::no_room("the disk containing " + directory + " has less than " +
+                                  std::to_string(needed / limits::kMiB) + " MiB free"),
+                   "Free up disk space");
   store.skip_revisions(kRevisionsSkipped);
   if (const auto error =
           write(data.state.checkpoint_store, checkpoint_path(directory), log.incarnation, store).failure())
@@ -95,7 +95,7 @@ Result<> skip_revisions(OpenedData& data) {
                : give_up(directory, *error, "Check the disk and its free space");
   TRY(restart_log(data.directory, store.base()));
   const Result<std::optional<CheckpointInfo>> about = data.state.checkpoint_store.about();
-  if (!about.ok() || !*about) return Error::failed("the checkpoint can't be read again; check the disk");
+  if (!about.ok() || !*about) return Error::failed("can't read back the checkpoint; check the disk");
   return data.state.checkpoint_store.settle(**about);
 }
 

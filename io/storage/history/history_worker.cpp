@@ -108,7 +108,7 @@ void HistoryWorker::flush(int64_t now) {
   for (auto& [track, points] : std::exchange(pending_, {})) records.push_back({track, std::move(points)});
   // The log needs the space more.
   if (has_less_room(path_, spare_bytes_) || is_declared_full(path_))
-    return complain("the disk has little free space, so the node's history is not recorded");
+    return complain("disk space is low, so the node's history is not being recorded");
   if (!open()) return;
   const int64_t monotonic =
       std::chrono::duration_cast<std::chrono::seconds>(Clock::now().time_since_epoch()).count();
@@ -134,10 +134,10 @@ bool HistoryWorker::open() {
 
 void HistoryWorker::fail(const Error& error) {
   if (error.kind != ErrorKind::kCorrupt)
-    return complain("can't write the node's history in " + path_ + ": " + error.message);
+    return complain("can't write the node's history to " + path_ + ": " + error.message);
   file_.reset();
   HistoryFile::remove(path_);
-  complain("the node's history in " + path_ + " was damaged (" + error.message + "); it begins again, empty");
+  complain("the node's history in " + path_ + " was corrupt (" + error.message + "); starting a new history");
 }
 
 void HistoryWorker::complain(std::string text) {

@@ -102,12 +102,12 @@ Result<LogDirectory> lock_directory(const std::string& path) {
   fs::create_directories(path, error);
   if (error)
     return Error::failed("can't create " + path + ": " + error.message() +
-                         "; set PATRONUS_DATA_DIR to a writable place");
+                         "; set PATRONUS_DATA_DIR to a writable directory");
   LogDirectory directory{path, {}, {}};
   directory.lock = TRY(File::open(path + "/LOCK", O_RDWR | O_CREAT));
   if (!directory.lock.try_lock()) {
     return Error::failed("PATRONUS_DATA_DIR='" + path +
-                         "' is in use by another process; give each node a directory of its own");
+                         "' is in use by another process; give each node its own directory");
   }
   return directory;
 }
@@ -120,7 +120,8 @@ Result<> empty_directory(const std::string& path) {
     if (!error) at.increment(error);
   }
   if (!error) return {};
-  return Error::failed("a replica begins empty, but " + path + " can't be emptied: " + error.message());
+  return Error::failed("a replica must start with an empty data directory, but " + path +
+                       " can't be cleared: " + error.message());
 }
 
 Result<> read_log(LogDirectory& directory, Incarnation fresh) {
@@ -145,7 +146,7 @@ Result<std::vector<Entry>> read_entries(const std::string& directory, Incarnatio
   std::string bytes;
   TRY(read_place(directory, extent.place, bytes));
   std::optional<std::vector<Entry>> entries = wal::read_extent(extent, bytes, incarnation);
-  if (!entries) return Error::corrupt(segment_path(directory, extent.place.segment) + " is damaged");
+  if (!entries) return Error::corrupt(segment_path(directory, extent.place.segment) + " is corrupt");
   return std::move(*entries);
 }
 
@@ -165,7 +166,7 @@ Result<LogDirectory> open_log_directory(const std::string& path, Incarnation fre
   LogDirectory directory = TRY(lock_directory(path));
   TRY(read_log(directory, fresh));
   if (directory.recovered.verdict == wal::Verdict::kCorrupt)
-    return Error::corrupt("the log in " + path + " is damaged (" + directory.recovered.reason + ")");
+    return Error::corrupt("the log in " + path + " is corrupt (" + directory.recovered.reason + ")");
   TRY(load_entries(directory, Index{}));
   return directory;
 }

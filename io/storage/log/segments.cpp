@@ -48,9 +48,9 @@ Result<> PreparedSegment::work(uint64_t spare) {
     const bool known = ::statvfs(directory_.c_str(), &disk) == 0;
     const uint64_t free = uint64_t{disk.f_bavail} * disk.f_frsize;
     if (known && free < bytes_ + spare) {
-      return Error::no_room("there are " + std::to_string(free / limits::kMiB) + " MiB free in " +
-                            directory_ + ", and the log's next segment needs " +
-                            std::to_string((bytes_ + spare) / limits::kMiB));
+      return Error::no_room("only " + std::to_string(free / limits::kMiB) + " MiB free in " + directory_ +
+                            ", but the next log segment needs " +
+                            std::to_string((bytes_ + spare) / limits::kMiB) + " MiB");
     }
     TRY(begin());
   }

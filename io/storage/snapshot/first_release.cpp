@@ -117,8 +117,8 @@ Result<> convert(Rows& rows, const Stamp& now) {
   for (auto& [key, value] : rows) {
     Converted bytes = converted(kind_of(key), value, now);
     if (!bytes)
-      return Error::corrupt("a row of kind " + std::to_string(static_cast<int>(kind_of(key))) +
-                            " of the first release makes no sense");
+      return Error::corrupt("invalid row of kind " + std::to_string(static_cast<int>(kind_of(key))) +
+                            " in data from the first release");
     value = std::move(*bytes);
   }
   return {};

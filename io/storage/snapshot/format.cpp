@@ -92,7 +92,7 @@ Result<> Decoder::feed(std::string_view bytes) {
   bool goes_on = true;
   while (goes_on && read_.ok()) {
     if (ended_) {
-      if (!held_.empty()) read_ = Error::corrupt("there is something after its end");
+      if (!held_.empty()) read_ = Error::corrupt("unexpected data after the end marker");
       break;
     }
     goes_on = end_ ? take_block() : take_head();
@@ -113,12 +113,12 @@ bool Decoder::take_head() {
   const uint32_t format = in.u32();
   const uint32_t length = in.u32();
   if (magic != kMagic) {
-    read_ = Error::corrupt("it is not a snapshot");
+    read_ = Error::corrupt("unrecognised file format");
   } else if (format != kFormat && format != kFormatWithVersion) {
-    read_ = Error::unsupported("it is of format " + std::to_string(format) +
-                               ", which this version of patronusd does not know");
+    read_ = Error::unsupported("it uses format " + std::to_string(format) +
+                               ", which this version of patronusd does not support");
   } else if (length > kHeadBytesMax) {
-    read_ = Error::corrupt("its head is damaged");
+    read_ = Error::corrupt("the header is corrupt");
   }
   if (!read_.ok() || in.remaining() < length + 4) return false;
   const std::string_view what = in.raw(length);
@@ -126,12 +126,12 @@ bool Decoder::take_head() {
   const bool whole = in.u32() == expected;
   if (whole) end_ = decode_end(what, format);
   if (!end_) {
-    read_ = Error::corrupt("its head is damaged");
+    read_ = Error::corrupt("the header is corrupt");
     return false;
   }
   if (end_->version > protocol::kNewest) {
-    read_ = Error::unsupported("it is of a cluster at version " + std::to_string(end_->version) +
-                               ", and this program knows up to " + std::to_string(protocol::kNewest));
+    read_ = Error::unsupported("it requires cluster version " + std::to_string(end_->version) +
+                               ", but this program only supports up to " + std::to_string(protocol::kNewest));
     return false;
   }
   chain(in.position());
@@ -145,7 +145,7 @@ bool Decoder::take_block() {
   if (length == 0) {
     if (held_.size() < kEndBytes) return false;
     const uint64_t rows = in.u64();
-    if (rows != rows_ || in.u64() != hash_) read_ = Error::corrupt("its end does not fit what was read");
+    if (rows != rows_ || in.u64() != hash_) read_ = Error::corrupt("the trailer does not match the contents");
     bytes_ += kEndBytes;
     held_.erase(0, kEndBytes);
     ended_ = true;
@@ -154,13 +154,13 @@ bool Decoder::take_block() {
   const uint32_t count = in.u32();
   const uint32_t expected = in.u32();
   if (length > limits::kSnapshotBlockBytesMax) {
-    read_ = Error::corrupt("a block of it is damaged");
+    read_ = Error::corrupt("a data block is corrupt");
     return false;
   }
   if (!in.ok() || in.remaining() < length) return false;
   const std::string_view rows = in.raw(length);
   if (crc32c(rows) != expected) {
-    read_ = Error::corrupt("a block of it is damaged");
+    read_ = Error::corrupt("a data block is corrupt");
     return false;
   }
   read_ = take_rows(rows, count);
@@ -173,16 +173,16 @@ Result<> Decoder::take_rows(std::string_view rows, uint32_t count) {
   for (uint32_t i = 0; i < count; ++i) {
     const std::string_view key = in.bytes(limits::kRowKeyBytesMax);
     const std::string_view value = in.bytes(limits::kSnapshotBlockBytesMax);
-    if (!in.ok()) return Error::corrupt("a block of it does not hold what it says");
+    if (!in.ok()) return Error::corrupt("a data block does not match its header");
     TRY(row_(key, value));
     ++rows_;
   }
-  return in.done() ? Result<>() : Error::corrupt("a block of it does not hold what it says");
+  return in.done() ? Result<>() : Error::corrupt("a data block does not match its header");
 }
 
 Result<> Decoder::finish() const {
   TRY(read_);
-  return ended_ ? Result<>() : Error::corrupt("it is cut short");
+  return ended_ ? Result<>() : Error::corrupt("the file is truncated");
 }
 
 }  // namespace patronus::snapshot

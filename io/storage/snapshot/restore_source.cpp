@@ -19,7 +19,7 @@
 namespace patronus {
 namespace {
 
-constexpr const char* kAboveQuota = "its keys take more than the quota of the state";
+constexpr const char* kAboveQuota = "its keys exceed the cluster's storage quota";
 
 bool needs_third_version(const Tables& tables) {
   static_assert(protocol::kUnknownCosts == protocol::kSiteRouting);
@@ -75,7 +75,7 @@ Result<> RestoreSource::finish() {
   TRY(decoder_.finish());
   if (target_.version < protocol::kSiteRouting && needs_third_version(tables_))
     return Error::unsupported(
-        "it has sites or policies that this cluster can store only once all its nodes are upgraded");
+        "it contains sites or policies that this cluster can't store until all nodes are upgraded");
   TRY(close_piece());
   // Only a state that outgrew its own quota may exceed this one.
   const bool is_too_large =
@@ -88,12 +88,12 @@ size_t RestoreSource::own_quota() const {
 }
 
 Result<> RestoreSource::add(std::string_view key, std::string_view value) {
-  if (key.empty()) return Error::corrupt("a row of it has no key");
+  if (key.empty()) return Error::corrupt("a row has an empty key");
   if (is_key_row(key)) return add_key(key, value);
   if (const ElementName element = ElementName::of(key); collections_.contains(element.collection)) {
     if (target_.version < protocol::kLargeElements && ElementPart::of(element.name))
       return Error::unsupported(
-          "it has large elements, which this cluster can store only once all its nodes are upgraded");
+          "it contains large elements, which this cluster can't store until all nodes are upgraded");
     return put({kStagedElements, key, {}, value});
   }
   if (!is_whole() || !is_staged_table_row(key)) return {};
@@ -102,7 +102,7 @@ Result<> RestoreSource::add(std::string_view key, std::string_view value) {
 }
 
 Result<> RestoreSource::add_settings(std::string_view key, std::string_view value) {
-  constexpr const char* kFault = "the settings of a namespace in it make no sense";
+  constexpr const char* kFault = "it contains invalid namespace settings";
   const std::optional<KeyView> row = decode_key_row(key, value);
   if (!row) return Error::corrupt(kFault);
   if (!is_whole()) {
@@ -119,11 +119,10 @@ Result<> RestoreSource::add_application(std::string_view key, std::string_view v
   const std::optional<KeyView> row = decode_key_row(key, value);
   const std::vector<std::string> namespaces =
       row ? namespaces_of_application(row->key, row->value) : std::vector<std::string>();
-  if (namespaces.empty()) return Error::corrupt("an application in it makes no sense");
+  if (namespaces.empty()) return Error::corrupt("it contains an invalid application record");
   if (target_.version < protocol::kApplications)
     return Error::unsupported(
-        "it has applications, whose keys this cluster can keep private only once all its nodes are "
-        "upgraded");
+        "it contains applications, whose keys this cluster can't keep private until all nodes are upgraded");
   bool is_needed = is_whole();
   for (const std::string& ns : namespaces) {
     if (!selected_keys_.contains(ns)) continue;
@@ -158,13 +157,13 @@ Result<> RestoreSource::add_key(std::string_view key, std::string_view value) {
   }
   const std::optional<KeyView> row = decode_key_row(key, value);
   if (!row || namespace_fault(name.ns) || row->value.size() > limits::kWideValueBytesMax)
-    return Error::corrupt("a key in it makes no sense");
+    return Error::corrupt("it contains an invalid key");
   if (const auto at = cleared_.find(name.ns); at != cleared_.end() && row->mod_revision <= at->second)
     return {};
   if (key_fault(row->key, target_.version) || row->value.size() > key_limits(target_.version).value_bytes ||
       !version_has_type(target_.version, row->type) ||
       (row->is_collection() && !CollectionHead::of(row->head).suits(row->type, target_.version)))
-    return Error::unsupported("it has keys that this cluster can store only once all its nodes are upgraded");
+    return Error::unsupported("it contains keys that this cluster can't store until all nodes are upgraded");
   const int64_t ttl_ms =
       row->expires_lease_ms == 0 ? 0 : row->expires_lease_ms - decoder_.end()->base.stamp.lease_ms;
   // It had expired when the snapshot was taken, and only waited to be removed.
@@ -213,7 +212,7 @@ Result<> RestoreSource::put(const StagedRow& row) {
 
 Result<> RestoreSource::close_piece() {
   if (piece_.count == 0) return {};
-  if (!sum_.add(piece_.rows)) return Error::corrupt("its keys are not in order");
+  if (!sum_.add(piece_.rows)) return Error::corrupt("its keys are out of order");
   if (sum_.cost > staging_limit(target_.quota, target_.version)) return Error::no_room(kAboveQuota);
   staged_bytes_ += piece_.rows.size();
   if (keep_pieces_) {

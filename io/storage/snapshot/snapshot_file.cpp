@@ -32,8 +32,8 @@ std::string KeysLeftOut::text() const {
   std::string text = "not restored, and deleted from the cluster: ";
   const char* separator = "";
   for (const auto& [count, which] : {std::pair(expiring, " with a time to live (TTL) or a lease"),
-                                     std::pair(orphaned, " whose lease has ended"),
-                                     std::pair(misnamed, " whose name is not allowed any more")}) {
+                                     std::pair(orphaned, " with an expired or revoked lease"),
+                                     std::pair(misnamed, " with a name that is no longer allowed")}) {
     if (count > 0) text += std::exchange(separator, ", and ") + keys(count) + which;
   }
   uint64_t named = 0;
@@ -44,8 +44,8 @@ std::string KeysLeftOut::text() const {
   if (named < all()) text += ", " + std::to_string(all() - named) + " in other namespaces";
   if (expiring == 0) return text + ")";
   return text +
-         "). Applications that keep their sessions in such keys log their users out; once the upgrade is "
-         "finished, a restore keeps them";
+         "). Applications that store sessions in these keys will log their users out; once the upgrade is "
+         "finished, restores preserve these keys";
 }
 
 }  // namespace patronus

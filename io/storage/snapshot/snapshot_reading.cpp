@@ -18,7 +18,7 @@ void SnapshotReading::answer(const SnapshotQuery& query, const ReadAt& read, Sna
     at_end_ = false;
     next_.reset();
   } else if (source_ == nullptr || task_ != query.task || id_ != query.id) {
-    out.failure = "the snapshot is read for something else by now";
+    out.failure = "the snapshot is now being read by another operation";
     return;
   }
   if (task_ == SnapshotTask::kCheck) {
@@ -60,7 +60,7 @@ bool SnapshotReading::go_on(const ReadAt& read, size_t bytes_max, SnapshotAnswer
     at_end_ = more.empty();
     Result<> fed = at_end_ ? source_->finish() : source_->feed(more);
     if (fed.ok() && at_end_ && snapshot_id(source_->content().snapshot) != id_)
-      fed = Error::corrupt("its content does not fit its name");
+      fed = Error::corrupt("its contents do not match its ID");
     if (fed.ok()) continue;
     out.damage = fed.message();
     return false;

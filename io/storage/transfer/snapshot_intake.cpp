@@ -46,7 +46,7 @@ void SnapshotIntake::take(const std::string& directory, const SnapshotQuery& que
     return;
   }
   if (bytes_ + query.bytes.size() > limits::kSnapshotUploadBytesMax) {
-    out.damage = "it is larger than any state can be";
+    out.damage = "it exceeds the maximum snapshot size";
     return throw_away();
   }
   Result<> done = file_.write_at(bytes_, query.bytes);
@@ -116,7 +116,7 @@ bool SnapshotIntake::make_way(const std::string& place, const SnapshotQuery& que
     if (!name.ends_with(kIncomingSuffix) || name == query.id + std::string(kIncomingSuffix)) continue;
     if (is_recent(at->path().string())) {
       out.failure = "another snapshot, " + name.substr(0, name.size() - kIncomingSuffix.size()) +
-                    ", is being brought here";
+                    ", is already being uploaded";
       return false;
     }
     (void)::unlink(at->path().c_str());
@@ -135,7 +135,7 @@ void SnapshotIntake::feed(std::string_view bytes, SnapshotAnswer& out) {
 
 void SnapshotIntake::complete(const std::string& directory, SnapshotAnswer& out) {
   if (snapshot_id(decoder_->snapshot()) != id_) {
-    out.damage = "its content does not fit its name";
+    out.damage = "its contents do not match its ID";
     return throw_away();
   }
   Result<> done = file_.sync_data();

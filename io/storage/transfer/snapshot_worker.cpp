@@ -171,7 +171,7 @@ std::optional<SnapshotWorker::Done> SnapshotWorker::execute(const Arrive& arrive
 }
 
 Result<> SnapshotWorker::arrive_now(const Snapshot& snapshot) {
-  if (incoming_ != snapshot) return Error::failed("the state that was fetched is gone");
+  if (incoming_ != snapshot) return Error::failed("the fetched snapshot no longer exists");
   TRY(incoming_file_.sync_data());
   // Open the directory before the rename, which can't be undone.
   const std::string place = paths_.arrived.substr(0, paths_.arrived.rfind('/'));
