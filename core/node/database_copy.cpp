@@ -77,8 +77,9 @@ void DatabaseCopy::on_projected(Now now, const Projected& event, Effects& out) {
   projector_.taken(event.opening, now.mono);
   if (was_filled || !projector_.is_filled()) return;
   lags_ = false;
-  out.emplace_back(Notice{NoticeKind::kDatabase, "the database holds the dashboard's tables as of entry " +
-                                                     std::to_string(projector_.projected().value)});
+  out.emplace_back(
+      Notice{NoticeKind::kDatabase, "populated the dashboard tables in the database up to entry " +
+                                        std::to_string(projector_.projected().value)});
   trust(now);
 }
 

@@ -50,9 +50,10 @@ void LogReader::on_read(Now now, LogRead&& read, Effects& out) {
   failures_ = 0;
   while (log.stored_base() < wanted) raft_.compact_first();
   out.emplace_back(CompactLog{log.needless_on_disk()});
-  out.emplace_back(Notice{NoticeKind::kOperator,
-                          read.failure + "; the log up to entry " + std::to_string(log.stored_base().value) +
-                              " is dropped, and whoever lacks it gets a copy of the state instead"});
+  out.emplace_back(
+      Notice{NoticeKind::kOperator, read.failure + "; discarded the log up to entry " +
+                                        std::to_string(log.stored_base().value) +
+                                        "; nodes that need those entries will receive a snapshot instead"});
 }
 
 }  // namespace patronus

@@ -219,7 +219,7 @@ void Node::handle(Now now, Event&& event, Effects& out) {
       // would lose that state, which in a cluster of one node is the last copy.
       [&](CheckpointDamaged& e) {
         if (checkpointer_.start_rebuild())
-          out.emplace_back(Notice{NoticeKind::kCheckpointFault, e.reason + "; it is rebuilt from memory"});
+          out.emplace_back(Notice{NoticeKind::kCheckpointFault, e.reason + "; rebuilding it from memory"});
       },
       [&](PartWritten& e) { state_transfer_.on_kept(now, e, out); },
       [&](ClientWrite& e) { requests_.on_write(now, e, out); },
@@ -268,9 +268,9 @@ void Node::on_link_up(Now now, PeerIdentity&& peer, Effects& out) {
   comparison_.report_soon();
   if (!raft().log().configuration().empty() && !raft().is_member(id, incarnation) &&
       std::exchange(last_nonmember_, incarnation) != incarnation) {
-    out.emplace_back(
-        Notice{NoticeKind::kFaultyPeer,
-               "node " + id + " is not a member under its data directory " + to_hex(incarnation.value)});
+    out.emplace_back(Notice{
+        NoticeKind::kFaultyPeer,
+        "node " + id + " is not a cluster member with data directory ID " + to_hex(incarnation.value)});
   }
   context_.raft.link_up(now, id, incarnation, out);
   // Messages sent over the previous link may be lost, so the leader gets all pending requests again.

@@ -25,7 +25,7 @@ void note_restored(const Store& store, Index at, Effects& out) {
       what + " were restored from the snapshot of revision " + std::to_string(last->begun.snapshot.value) +
           (last->by.empty() ? "" : " by user " + last->by) + ": " + std::to_string(counts.put) + " put, " +
           std::to_string(counts.deleted) + " deleted, " + std::to_string(counts.unchanged) + " unchanged, " +
-          std::to_string(counts.sessions_ended) + " sessions ended"});
+          std::to_string(counts.sessions_ended) + " sessions revoked"});
 }
 
 }  // namespace
@@ -96,15 +96,15 @@ void Node::apply(Now now, const Entry& entry, Effects& out) {
                             std::move(applied.x_request_id)});
   }
   if (store().version() != version && is_news) {
-    out.emplace_back(
-        Notice{NoticeKind::kVersion, "the cluster is at version " + std::to_string(store().version()) +
-                                         "; programs that don't speak it can't take part any more"});
+    out.emplace_back(Notice{NoticeKind::kVersion,
+                            "the cluster is now at version " + std::to_string(store().version()) +
+                                "; nodes that don't support this version can no longer participate"});
   }
   if (applied.is_malformed && context_.malformed_entries++ == 0) {
     out.emplace_back(
-        Notice{NoticeKind::kDivergence, "entry " + std::to_string(entry.index.value) +
-                                            " of the log is malformed, so every node ignores it; the metric "
-                                            "patronus_malformed_entries_total counts further ones"});
+        Notice{NoticeKind::kDivergence, "log entry " + std::to_string(entry.index.value) +
+                                            " is malformed and is ignored by all nodes; further occurrences "
+                                            "are counted in the metric patronus_malformed_entries_total"});
   }
   if (entry.kind == EntryKind::kLeader) transfer_requests_.leader_applied(entry);
   note_restored(store(), entry.index, out);

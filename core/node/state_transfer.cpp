@@ -9,7 +9,7 @@ namespace patronus {
 namespace {
 
 std::string described(const Snapshot& snapshot) {
-  return "the state of entry " + std::to_string(snapshot.index.value) + " (" +
+  return "the snapshot at entry " + std::to_string(snapshot.index.value) + " (" +
          std::to_string(snapshot.bytes) + " bytes)";
 }
 
@@ -79,7 +79,7 @@ void StateTransfer::offer(Now now, Effects& out) {
 }
 
 void StateTransfer::on_made(Now now, const SnapshotMade& event, Effects& out) {
-  std::string text = event.snapshot ? "can send other nodes " + described(*event.snapshot) : event.failure;
+  std::string text = event.snapshot ? "ready to send " + described(*event.snapshot) : event.failure;
   out.emplace_back(Notice{NoticeKind::kStateTransfer, std::move(text)});
   offers_.made(now.mono, event.snapshot);
 }
@@ -94,13 +94,14 @@ void StateTransfer::on_offer(Now now, const PeerMessage& event, const OfferSnaps
   if (event.from != raft_.leader() || event.message.term != raft_.term() || raft_.is_leader()) return;
   if (!fetch_.offered(offer.snapshot, event.from, store_.applied(), now.mono)) return;
   out.emplace_back(
-      Notice{NoticeKind::kStateTransfer, "fetches " + described(offer.snapshot) + " from " + event.from});
+      Notice{NoticeKind::kStateTransfer, "fetching " + described(offer.snapshot) + " from " + event.from});
 }
 
 void StateTransfer::on_part(Now now, const PeerMessage& event, SnapshotPart&& part, Effects& out) {
   if (!fetch_.under_way() || event.from != fetch_.source()) return;
   if (part.bytes.empty() && part.snapshot == fetch_.snapshot()) {
-    out.emplace_back(Notice{NoticeKind::kStateTransfer, event.from + " no longer has that snapshot"});
+    out.emplace_back(
+        Notice{NoticeKind::kStateTransfer, event.from + " no longer has the requested snapshot"});
     fetch_.abandon(now.mono);
   } else if (fetch_.arrived(part.snapshot, part.offset, part.bytes.size())) {
     out.emplace_back(WritePart{std::move(part)});
@@ -124,7 +125,7 @@ void StateTransfer::fetch(Now now, Effects& out) {
     return;
   }
   if (fetch_.is_whole()) {
-    out.emplace_back(Notice{NoticeKind::kStateTransfer, "restarts from " + described(fetch_.snapshot())});
+    out.emplace_back(Notice{NoticeKind::kStateTransfer, "restarting from " + described(fetch_.snapshot())});
     out.emplace_back(InstallSnapshot{fetch_.snapshot()});
     fetch_.abandon(Instant::never());
     return;

@@ -67,7 +67,7 @@ std::optional<TransferPolicy::Choice> TransferPolicy::roomier_one(Instant now, L
   }
   if (best == nullptr) return std::nullopt;
   next_for_room_ = now + limits::kTransferTimeout;
-  return Choice{best->id, "this node's disk is full, and node " + best->id + " has space"};
+  return Choice{best->id, "this node's disk is full, and node " + best->id + " has free space"};
 }
 
 std::optional<TransferPolicy::Choice> TransferPolicy::faster_one(
@@ -79,7 +79,7 @@ std::optional<TransferPolicy::Choice> TransferPolicy::faster_one(
     if (clearly_faster && (best == nullptr || one.write < best->write)) best = &one;
   }
   if (best == nullptr) return std::nullopt;
-  return Choice{best->id, "a write to the log takes " + said_in_ms(pace) + " here and " +
+  return Choice{best->id, "log writes take " + said_in_ms(pace) + " on this node and " +
                               said_in_ms(best->write) + " on node " + best->id};
 }
 
@@ -96,7 +96,7 @@ std::optional<TransferPolicy::Choice> TransferPolicy::preferred_one(
   if (best->priority >= kZone && priority_ < kZone)
     return Choice{best->id, "node " + best->id + " is in the preferred zone"};
   return Choice{best->id, "node " + best->id + " has priority " + std::to_string(best->priority % kZone) +
-                              ", this one " + std::to_string(priority_ % kZone)};
+                              ", while this node has priority " + std::to_string(priority_ % kZone)};
 }
 
 }  // namespace patronus

@@ -76,9 +76,9 @@ void TransferRequests::on_client(Now now, ClientTransfer& event, Effects& out) {
     out.emplace_back(Reply{event.request, std::move(result), PersistId{}});
     return;
   }
-  out.emplace_back(Notice{NoticeKind::kOperator, event.by + " wants " +
-                                                     (event.target.empty() ? "another node" : event.target) +
-                                                     " to lead instead of " + leader});
+  out.emplace_back(Notice{NoticeKind::kOperator, event.by + " requested a leadership transfer from " +
+                                                     leader + " to " +
+                                                     (event.target.empty() ? "another node" : event.target)});
   pending_.add(std::move(event), leader, raft_.term(), now.mono);
 }
 

@@ -166,10 +166,9 @@ void Upkeep::keep_time(Now now, Effects& out) {
   if (ahead_ms <= limits::kWallCorrectionMinMs || MUTANT(kKeepWrongTime)) return;
   next_time_check_ = now.mono + limits::kExpiryRetry;
   requests_.submit(now, AccountOp{CorrectTimeOp{ahead_ms}}, limits::kExpiryRetry, out);
-  out.emplace_back(Notice{NoticeKind::kOperator,
-                          "the cluster's time is " + std::to_string(ahead_ms / 1000) +
-                              " s ahead of most nodes' clocks; this leader sets it back. No session ends "
-                              "because of it"});
+  out.emplace_back(Notice{NoticeKind::kOperator, "the cluster's time is " + std::to_string(ahead_ms / 1000) +
+                                                     " s ahead of most nodes' clocks; the leader is setting "
+                                                     "it back. No sessions will expire as a result"});
 }
 
 }  // namespace patronus

@@ -33,8 +33,8 @@ void Raft::bootstrap(Now now, const Configuration& configuration, RaftOutput& ou
   clock_.log_changed(last.wall_ms, stamp.wall_ms, now.mono);
   std::string text = "bootstrapped cluster " + configuration.cluster_id.hex();
   if (former) {
-    text += " from entries up to " + std::to_string(last_index.value) + " of cluster " + former.hex() +
-            ", which is abandoned";
+    text +=
+        " from entries up to " + std::to_string(last_index.value) + " of abandoned cluster " + former.hex();
   }
   out.notice(RaftNotice::kBootstrapped, std::move(text));
   // From here on the entry is an ordinary one. The election that follows commits it.

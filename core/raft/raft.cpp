@@ -134,7 +134,7 @@ void Raft::send(const NodeId& to, RaftBody body, PersistId after, RaftOutput& ou
 bool Raft::accepts(const NodeId& from, Incarnation incarnation, const RaftMessage& message, RaftOutput& out) {
   if (!message.cluster_id) return false;
   if (hard_.cluster_id && message.cluster_id != hard_.cluster_id) {
-    out.notice(RaftNotice::kFaultyPeer, "message of another cluster from " + from);
+    out.notice(RaftNotice::kFaultyPeer, "ignored a message from " + from + ": cluster ID mismatch");
     return false;
   }
   // A node that asks for votes or leads is a voter by its own log. This node's log may be behind and not know

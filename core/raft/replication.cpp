@@ -171,7 +171,8 @@ bool Raft::follow(Now now, const NodeId& from, RaftOutput& out) {
 
 void Raft::on(Now now, const NodeId& from, Incarnation, AppendRequest& m, RaftOutput& out) {
   if (is_leader()) {
-    out.notice(RaftNotice::kFaultyPeer, "append of this node's own term from " + from);
+    out.notice(RaftNotice::kFaultyPeer,
+               "ignored an append from " + from + ": this node is the leader of that term");
     return;
   }
   if (!follow(now, from, out)) return;
@@ -221,7 +222,7 @@ void Raft::take_entries(const NodeId& from, AppendRequest& m, RaftOutput& out) {
     });
     const bool falls = news.front().term < log_.term_at(news.front().index.prev());
     if (news.front().index <= commit_ || falls || !valid) {
-      out.notice(RaftNotice::kFaultyPeer, "append from " + from + " contradicts what is committed");
+      out.notice(RaftNotice::kFaultyPeer, "append from " + from + " conflicts with committed entries");
       return;
     }
     const std::span<const Entry> taken = entries_that_fit(news);
@@ -272,7 +273,7 @@ void Raft::on(Now now, const NodeId& from, Incarnation, const AppendResponse& m,
   peer.contact.heard(now.mono, contact_timeout());
   if (m.success) {
     if (m.match > log_.last_index()) {
-      out.notice(RaftNotice::kFaultyPeer, from + " acknowledges entries that were never sent");
+      out.notice(RaftNotice::kFaultyPeer, from + " acknowledged entries that were never sent");
       return;
     }
     if (peer.progress.acknowledged(now.mono, m.match)) {

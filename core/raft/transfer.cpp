@@ -91,9 +91,9 @@ bool Raft::transfer(Now now, const NodeId& target, LeaderCause cause, RaftOutput
     chosen = id;
   }
   if (best == nullptr) return false;
-  out.notice(RaftNotice::kTransferLeadership, "transfers leadership of term " + std::to_string(term().value) +
-                                                  " to " + chosen + " (" + std::string(cause_name(cause)) +
-                                                  ")");
+  out.notice(RaftNotice::kTransferLeadership, "transferring leadership in term " +
+                                                  std::to_string(term().value) + " to " + chosen + " (" +
+                                                  std::string(cause_name(cause)) + ")");
   leader->transfer =
       Transfer{chosen, cause, now.mono + std::min(contact_timeout(), limits::kTransferTimeout), false};
   continue_transfer(now, out);

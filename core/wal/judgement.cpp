@@ -11,42 +11,42 @@ std::string at(Index index) { return "entry " + std::to_string(index.value); }
 
 Judgement judge_without_checkpoint(const wal::Recovered& recovered) {
   if (!recovered.extents.empty() && recovered.extents.first() > Index{1}) {
-    return {BootVerdict::kGap, "the log begins with " + at(recovered.extents.first()) +
-                                   " and there is no checkpoint of the state before it"};
+    return {BootVerdict::kGap,
+            "the log starts at " + at(recovered.extents.first()) + " and no earlier checkpoint exists"};
   }
   const bool was_cut = !recovered.segments.empty() && recovered.segments.front().segment > 1;
   if (recovered.extents.empty() && was_cut)
-    return {BootVerdict::kGap, "the log was cut and there is no checkpoint of the state before it"};
+    return {BootVerdict::kGap, "the log was compacted and no earlier checkpoint exists"};
   return {};
 }
 
 // Both exist and belong to the same data directory.
 Judgement judge_together(const wal::Recovered& recovered, const Base& checkpoint_store) {
   if (recovered.hard.term < checkpoint_store.term) {
-    return {BootVerdict::kCheckpointAhead, "the checkpoint is of a later term than the log"};
+    return {BootVerdict::kCheckpointAhead, "the checkpoint has a later term than the log"};
   }
   if (recovered.extents.empty()) {
     // If the first segment isn't number 1, the whole log was compacted.
     if (recovered.segments.front().segment > 1) return {};
     return {BootVerdict::kCheckpointAhead,
-            "the checkpoint holds " + at(checkpoint_store.index) + " and the log has none"};
+            "the checkpoint is at " + at(checkpoint_store.index) + " but the log is empty"};
   }
   const Index first = recovered.extents.first();
   const Index last = recovered.extents.last();
   if (last < checkpoint_store.index) {
     return {BootVerdict::kCheckpointAhead,
-            "the checkpoint holds " + at(checkpoint_store.index) + " and the log ends with " + at(last)};
+            "the checkpoint is at " + at(checkpoint_store.index) + " but the log ends at " + at(last)};
   }
   if (first > checkpoint_store.index.next()) {
-    return {BootVerdict::kGap, "the checkpoint ends with " + at(checkpoint_store.index) +
-                                   " and the log begins with " + at(first)};
+    return {BootVerdict::kGap,
+            "the checkpoint ends at " + at(checkpoint_store.index) + " but the log starts at " + at(first)};
   }
   const Term term = first > checkpoint_store.index
                         ? std::min(recovered.extents.find(first)->term, checkpoint_store.term)
                         : recovered.extents.find(checkpoint_store.index)->term;
   if (term != checkpoint_store.term) {
     return {BootVerdict::kContradicts,
-            "the log has another " + at(checkpoint_store.index) + " than the checkpoint"};
+            "the log and the checkpoint disagree on " + at(checkpoint_store.index)};
   }
   return {};
 }
@@ -58,10 +58,11 @@ Judgement judge_boot(const wal::Recovered& recovered, const CheckpointOrigin& or
   if (!checkpoint_store.index) return judge_without_checkpoint(recovered);
   if (recovered.verdict == wal::Verdict::kEmpty) {
     return {BootVerdict::kCheckpointAhead,
-            "the checkpoint holds " + at(checkpoint_store.index) + " and the log is gone"};
+            "the checkpoint is at " + at(checkpoint_store.index) + " but the log is missing"};
   }
   if (origin.incarnation != recovered.incarnation)
-    return {BootVerdict::kCheckpointOfAnother, "the checkpoint is of another data directory than the log"};
+    return {BootVerdict::kCheckpointOfAnother,
+            "the checkpoint and the log belong to different data directories"};
   Judgement judgement = judge_together(recovered, checkpoint_store);
   if (origin.installed && judgement.verdict != BootVerdict::kFits) return {BootVerdict::kLogLeftBehind, {}};
   return judgement;

@@ -106,7 +106,7 @@ bool walk(const Source& source, size_t at, Recovered& out) {
     if (!batch || batch->sequence != out.position.sequence || batch->chain_before != out.position.chain)
       return true;
     if (!take_records(batch->payload, {segment.segment, offset, offset + batch->bytes}, source, out)) {
-      out.reason = "impossible records in a valid batch at " + place(segment.segment, offset);
+      out.reason = "inconsistent records in a valid batch at " + place(segment.segment, offset);
       return false;
     }
     offset += batch->bytes;
@@ -122,8 +122,8 @@ Recovered recover_from(const Source& source) {
     const std::optional<uint32_t> format = newer_format(segment.bytes);
     if (!format) continue;
     Recovered newer =
-        corrupt(out, "segment " + std::to_string(segment.segment) + " is of format " +
-                         std::to_string(*format) + ", which this version of patronusd does not know");
+        corrupt(out, "segment " + std::to_string(segment.segment) + " uses format " +
+                         std::to_string(*format) + ", which this version of patronusd does not support");
     newer.newer_format = format;
     return newer;
   }
@@ -131,7 +131,7 @@ Recovered recover_from(const Source& source) {
   const bool from_the_first = source.is_from_the_first();
   const std::optional<SegmentHeader> first = read_segment_header(segments[0].bytes);
   // A segment gets its name only after its header is synced, so no crash leaves one without a header.
-  if (!first) return corrupt(out, "the header of segment " + std::to_string(first_number) + " is damaged");
+  if (!first) return corrupt(out, "the header of segment " + std::to_string(first_number) + " is corrupt");
   out.incarnation = first->incarnation;
   out.position = from_the_first ? first_position(first->incarnation) : first->start;
   const Position begin = out.position;
@@ -142,15 +142,14 @@ Recovered recover_from(const Source& source) {
     const uint64_t number = first_number + i;
     if (!header || header->start.segment != number || segments[i].segment != number ||
         header->incarnation != out.incarnation) {
-      return corrupt(out,
-                     "segment " + std::to_string(number) + " is missing, damaged or another directory's");
+      return corrupt(
+          out, "segment " + std::to_string(number) + " is missing, corrupt or from another data directory");
     }
     // A segment is created once everything before it is synced. A node that stopped before it used the
     // segment may have written more before it since (seed 45306).
     const bool lacks_a_batch = i > 0 && header->start.sequence > out.position.sequence;
     if (lacks_a_batch && !MUTANT(kCutCorruption))
-      return corrupt(
-          out, "a batch that was synced is damaged at " + place(out.position.segment, out.position.offset));
+      return corrupt(out, "a synced batch is corrupt at " + place(out.position.segment, out.position.offset));
     const Position before = out.position;
     out.segments.push_back({number, Index{}});
     if (!walk(source, i, out)) return corrupt(out, out.reason);
@@ -158,8 +157,7 @@ Recovered recover_from(const Source& source) {
   }
   // Older segments are removed only once the next one's first batch, with the hard state, is on disk.
   if (!from_the_first && (out.position == begin || !out.hard.cluster_id)) {
-    return corrupt(out,
-                   "segment " + std::to_string(first_number) + " does not begin as one that comes first");
+    return corrupt(out, "segment " + std::to_string(first_number) + " is not a valid first segment");
   }
   out.segments.resize(stopped_at + 1);
   const SegmentBytes last{segments[stopped_at].segment, source.whole(stopped_at)};
@@ -170,10 +168,10 @@ Recovered recover_from(const Source& source) {
     torn = torn || !all_zero(bytes.substr(std::min(bytes.size(), limits::kWalSegmentHeaderBytes)));
   }
   if (torn && later_batch_exists(source, stopped_at, end, out) && !MUTANT(kCutCorruption)) {
-    return corrupt(out, "a batch that was synced is damaged at " + place(last.segment, end));
+    return corrupt(out, "a synced batch is corrupt at " + place(last.segment, end));
   }
   out.verdict = torn ? Verdict::kTorn : Verdict::kWhole;
-  if (torn) out.reason = "the batch at " + place(last.segment, end) + " was not finished and is cut";
+  if (torn) out.reason = "discarding an incomplete batch at " + place(last.segment, end);
   return out;
 }
 

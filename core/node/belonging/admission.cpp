@@ -60,11 +60,10 @@ void Admission::continue_if_only_survivor(Now now, Effects& out) {
   const bool old_one_is_here =
       joining_node != joining_nodes_.end() && joining_node->second.identity.incarnation == other->incarnation;
   if (!is_empty || !knows_all || old_one_is_here) return;
-  out.emplace_back(
-      Notice{NoticeKind::kOperator,
-             "node " + other->id +
-                 ", the only other voter, has lost its disk and is back with an empty one; this node "
-                 "has everything that was committed, and goes on without the lost disk"});
+  out.emplace_back(Notice{NoticeKind::kOperator,
+                          "node " + other->id +
+                              ", the only other voter, lost its disk and returned with an empty one; this "
+                              "node has all committed entries and is continuing without the lost disk"});
   continue_without_other_voter(raft_, now, out);
 }
 
@@ -109,7 +108,7 @@ void Admission::review(Now now, JoiningNode& joining_node, Effects& out) {
     out.emplace_back(
         Notice{NoticeKind::kFaultyPeer, "node " + who.id +
                                             " can't join: its version is too old for this cluster's state; " +
-                                            "install version " + node_.version + " there"});
+                                            "install version " + node_.version + " on that node"});
   }
 }
 

@@ -21,8 +21,8 @@ void Departure::on_not_member(Now now, const PeerMessage& event, const NotMember
   const bool taken_out = said.removed || by_index;
   if (!taken_out || node_.stops || is_serving(now)) return;
   node_.stops = true;
-  out.emplace_back(Removed{"this node was removed from the cluster, as node " + event.from +
-                           " says; its data directory may be deleted"});
+  out.emplace_back(Removed{"this node was removed from the cluster, according to node " + event.from +
+                           "; its data directory can be deleted"});
 }
 
 // A node that a majority has let catch up has nothing left to forget, and that majority may need it.
@@ -36,8 +36,8 @@ void Departure::on_disk_rolled_back(Now now, const PeerMessage& event, Effects& 
   node_.quarantines = true;
   out.emplace_back(
       Quarantine{"node " + event.from +
-                     " says that this disk was rolled back, for example restored from an old copy: it lacks "
-                     "votes or entries that other nodes rely on",
+                     " reports that this node's disk was rolled back (for example, restored from an old "
+                     "copy): it is missing votes or entries that other nodes rely on",
                  event.message.cluster_id});
 }
 
@@ -51,7 +51,7 @@ void Departure::on_abandoned(Now now, const ClusterAbandoned& event, Effects& ou
   if (node_.stops || node_.quarantines || !is_known) return;
   const std::string what = "cluster " + node_.identity().cluster_id.hex() +
                            " was abandoned and continues as " + event.goes_on_as.hex() +
-                           " without this node, says node " + event.by;
+                           " without this node, according to node " + event.by;
   const bool is_silent =
       node_.heard_leader(now).empty() && now.mono - raft_.last_leader_contact() > 2 * raft_.contact_timeout();
   // It has nothing of the abandoned cluster, so the other one can admit it as it is.
@@ -64,19 +64,21 @@ void Departure::on_abandoned(Now now, const ClusterAbandoned& event, Effects& ou
   }
   if (is_silent) {
     node_.stops = true;
-    out.emplace_back(Stop{what + "; to join it, move this node's data directory away and start it again"});
+    out.emplace_back(
+        Stop{what + "; to join it, move this node's data directory elsewhere and restart the node"});
     return;
   }
   if (!raft_.had_leader_contact()) raft_.abstain();
   if (std::exchange(node_.is_abandoned, true) || node_.heard_leader(now).empty()) return;
-  out.emplace_back(Notice{NoticeKind::kFaultyPeer,
-                          what + "; but here it has a leader, so two clusters are serving: stop one"});
+  out.emplace_back(Notice{
+      NoticeKind::kFaultyPeer,
+      what + "; however, the old cluster still has a leader, so two clusters are serving: stop one of them"});
 }
 
 void Departure::step(Now now, Effects& out) {
   if (boot_.is_replica && !node_.contradictions.empty() && !std::exchange(node_.stops, true))
-    out.emplace_back(
-        Stop{"the leader's log contradicts this replica's; start it again, and it begins empty"});
+    out.emplace_back(Stop{
+        "the leader's log conflicts with this replica's log; restart the replica to resync from scratch"});
   leave_if_removed(out);
   rebuild_if_told(now, out);
 }
@@ -89,7 +91,7 @@ void Departure::leave_if_removed(Effects& out) {
                              !node_.is_member();
   if (node_.stops || !(raft_.is_removed() || state_says_so)) return;
   node_.stops = true;
-  out.emplace_back(Removed{"this node was removed from the cluster; its data directory may be deleted"});
+  out.emplace_back(Removed{"this node was removed from the cluster; its data directory can be deleted"});
 }
 
 bool Departure::others_serve(Now now) const {
@@ -113,8 +115,8 @@ void Departure::rebuild_if_told(Now now, Effects& out) {
   if (!others_serve(now)) return;
   node_.quarantines = true;
   out.emplace_back(Quarantine{node_.diverged_since
-                                  ? "this node's state differs from that of the majority, so it is rebuilt"
-                                  : "an operator has requested that this node discard its data",
+                                  ? "this node's state has diverged from the majority and will be rebuilt"
+                                  : "an operator requested that this node discard its data",
                               raft_.hard_state().cluster_id});
 }
 

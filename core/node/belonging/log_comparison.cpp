@@ -97,7 +97,7 @@ void LogComparison::on_report(Now now, const PeerMessage& event, const LogReport
   }
   note(now, event.from, {event.incarnation, *first, std::max(*first, report.commit), true, now.wall}, out);
   if (report.rebuild && !std::exchange(node_.quarantines, true)) {
-    out.emplace_back(Quarantine{"an operator has chosen the log of node " + event.from + " over this node's",
+    out.emplace_back(Quarantine{"an operator chose the log of node " + event.from + " over this node's log",
                                 raft_.hard_state().cluster_id});
   }
 }
@@ -119,11 +119,12 @@ void LogComparison::note(Now now, const NodeId& id, const Contradiction& found, 
   if (!is_new) return;
   committed_.erase(id);
   next_report_ = now.mono;
-  out.emplace_back(Notice{NoticeKind::kDivergence,
-                          "the log of node " + id + " contradicts this node's from revision " +
-                              std::to_string(found.first.value) +
-                              " on, so disks were rolled back or copied and acknowledged writes may be lost; "
-                              "the two nodes ignore each other, and patronusctl doctor shows the choices"});
+  out.emplace_back(
+      Notice{NoticeKind::kDivergence,
+             "the log of node " + id + " conflicts with this node's log starting at revision " +
+                 std::to_string(found.first.value) +
+                 ": disks were rolled back or copied, and acknowledged writes may be lost; the two nodes are "
+                 "ignoring each other; run patronusctl doctor for recovery options"});
 }
 
 // Only a majority with rolled-back disks could elect such a node. The voter that has the entry can win too.

@@ -12,8 +12,8 @@ bool RollbackGuard::ignores(Now now, const NodeId& from, Incarnation incarnation
   if (!node_.reaches(from, incarnation) || !epochs_.tell(incarnation, now.mono)) return true;
   out.emplace_back(
       Notice{NoticeKind::kFaultyPeer, "the disk of node " + from +
-                                          " was rolled back: it lacks votes or entries that other nodes "
-                                          "rely on, so the node is told to quarantine it"});
+                                          " was rolled back and is missing votes or entries that other nodes "
+                                          "rely on; instructing that node to quarantine it"});
   node_.send(from, DiskRolledBack{}, out);
   return true;
 }
@@ -37,8 +37,8 @@ void RollbackGuard::hear(const PeerMessage& event, const LogReport& report, Effe
     return;
   out.emplace_back(
       Notice{NoticeKind::kFaultyPeer, "node " + event.from +
-                                          " leads although its disk was rolled back; it lacks "
-                                          "nothing that this node knows of, so this node follows"});
+                                          " is the leader although its disk was rolled back; following it "
+                                          "because it has every committed entry known to this node"});
   epochs_.forget();
 }
 

@@ -69,7 +69,7 @@ void StateComparison::judge(Now now, Effects& out) {
     const HashBook::Standing found = standing(member.id);
     if (!found.differs || !differs_since_.try_emplace(member.id, now.mono).second) continue;
     out.emplace_back(Notice{NoticeKind::kDivergence, "the state of node " + member.id +
-                                                         " differs from that of the majority at entry " +
+                                                         " diverges from the majority at entry " +
                                                          std::to_string(found.at.value)});
   }
   const auto own = differs_since_.find(boot_.id);

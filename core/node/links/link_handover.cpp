@@ -32,9 +32,9 @@ std::optional<TransferPolicy::Choice> LinkHandover::review(Instant now, const Le
   }
   if (best == nullptr) return std::nullopt;
   not_before_ = now + limits::kLinkHandoverRetry;
-  return TransferPolicy::Choice{best->id, "a majority responds within " + std::to_string(in_ms(*own)) +
-                                              " ms to this node, and within " +
-                                              std::to_string(in_ms(best_time) + 1) + " ms to node " +
+  return TransferPolicy::Choice{best->id, "quorum round-trip time is " + std::to_string(in_ms(*own)) +
+                                              " ms from this node and at most " +
+                                              std::to_string(in_ms(best_time) + 1) + " ms from node " +
                                               best->id};
 }
 

@@ -127,7 +127,7 @@ void ScriptRuns::on_ended(Now now, const ScriptsEnded& ended, Effects& out) {
   follow_term(out);
   Process* process = process_numbered(ended.process);
   if (process == nullptr) return;
-  out.emplace_back(Notice{NoticeKind::kScripts, "a process for scripts has ended: " + ended.why});
+  out.emplace_back(Notice{NoticeKind::kScripts, "lost a script process: " + ended.why});
   end_process(now, *process, kProcessEnded, out);
 }
 
@@ -168,7 +168,7 @@ void ScriptRuns::step(Now now, Effects& out) {
     if (now.mono < process.deadline) continue;
     const std::string limit = std::to_string(in_ms(lanes_.at(process.application).time_limit())) + " ms";
     out.emplace_back(
-        Notice{NoticeKind::kScripts, "a script of " + process.application + " is ended after " + limit});
+        Notice{NoticeKind::kScripts, "terminated a script from " + process.application + " after " + limit});
     end_process(now, process, "ERR the script was ended after " + limit + "; nothing was done", out);
   }
   auto lane = lanes_.upper_bound(last_begun_);
