@@ -24,21 +24,23 @@ struct AccessItem {
   Time last_used_at = {};
 
   Object table() {
-    return {"AccessItem",
-            {{"holder_kind", holder_kind, one_of("everybody user token personal_token")},
-             {"holder_id", holder_id, kOrNull},
-             {"holder", holder, kOrNull, "A user's email address, or a token's name."},
-             {"application", application, kOrNull},
-             {"resource_kind", resource_kind, one_of("path namespace cluster")},
-             {"resources", resources,
-              "Hosts with a path, or namespaces. A path includes those below it that have no rule of their "
-              "own."},
-             {"access", access, one_of("open read write administer")},
-             {"through", through, "In words: the role, group, grant or token that gives it."},
-             {"conditions", conditions, kOrNull, "In words: the methods, networks and second factor."},
-             {"last_used_at", last_used_at, kOrNull,
-              "When the user last used the web application, accurate to an hour, or when the token was last "
-              "used anywhere. null: no use is recorded."}}};
+    return {
+        "AccessItem",
+        {{"holder_kind", holder_kind, one_of("everybody user token personal_token")},
+         {"holder_id", holder_id, kOrNull},
+         {"holder", holder, kOrNull, "The user's email address or the token's name."},
+         {"application", application, kOrNull},
+         {"resource_kind", resource_kind, one_of("path namespace cluster")},
+         {"resources", resources,
+          "Namespaces, or hosts with a path. A path includes all subpaths that have no rule of their own."},
+         {"access", access, one_of("open read write administer")},
+         {"through", through,
+          "Human-readable description of the role, group, grant or token that provides the access."},
+         {"conditions", conditions, kOrNull,
+          "Human-readable summary of the required methods, networks and second factor."},
+         {"last_used_at", last_used_at, kOrNull,
+          "When the user last accessed the web application (accurate to an hour), or when the token was last "
+          "used anywhere. null if no use has been recorded."}}};
   }
 };
 
@@ -51,11 +53,12 @@ struct UserAccessReport {
 
   Object table() {
     return {{"user", user},
-            {"items", items, "Empty for a user who is disabled."},
+            {"items", items, "Empty for a disabled user."},
             {"cursor", cursor, kOrNull},
-            {"personal_tokens", personal_tokens, "Only on the first page."},
+            {"personal_tokens", personal_tokens, "Included on the first page only."},
             {"created_tokens", created_tokens,
-             "The API tokens that the user has created, also through other tokens. Only on the first page."}};
+             "API tokens created by the user, directly or through other tokens. Included on the first page "
+             "only."}};
   }
 };
 

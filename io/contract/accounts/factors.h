@@ -24,9 +24,10 @@ struct Factors {
   uint64_t recovery_codes = 0;
 
   Object table() {
-    return {
-        "Factors",
-        {{"totp", totp}, {"passkeys", passkeys}, {"recovery_codes", recovery_codes, "How many are unused."}}};
+    return {"Factors",
+            {{"totp", totp},
+             {"passkeys", passkeys},
+             {"recovery_codes", recovery_codes, "Number of unused recovery codes."}}};
   }
 };
 
@@ -36,7 +37,8 @@ struct RecoveryCodes {
   Object table() {
     return {"RecoveryCodes",
             {{"recovery_codes", recovery_codes,
-              "Shown only here. Empty unless they are new, as with the first factor."}}};
+              "Shown only once. Empty unless new codes were generated, such as when the first factor is "
+              "added."}}};
   }
 };
 
@@ -48,9 +50,9 @@ struct TotpSecret {
 
   Object table() {
     return {{"challenge", challenge},
-            {"secret", secret, "In base32, to type into the app."},
+            {"secret", secret, "Base32-encoded secret for manual entry in the authenticator app."},
             {"uri", uri},
-            {"qr_code", qr_code, "Of the URI, as rows in which 1 is dark."}};
+            {"qr_code", qr_code, "QR code for the URI, as rows in which 1 is a dark module."}};
   }
 };
 
@@ -58,7 +60,9 @@ struct NewTotp {
   std::string challenge = {};
   std::string code = {};
 
-  Object table() { return {{"challenge", challenge}, {"code", code, "The app's present one."}}; }
+  Object table() {
+    return {{"challenge", challenge}, {"code", code, "The current code from the authenticator app."}};
+  }
 };
 
 struct NewPasskey {
@@ -68,11 +72,12 @@ struct NewPasskey {
   std::string public_key = {};
 
   Object table() {
-    return {
-        {"name", name, text(1, limits::kPasskeyNameBytesMax)},
-        {"client_data", client_data, "The response's clientDataJSON. This and the next are in base64url."},
-        {"authenticator_data", authenticator_data, "From getAuthenticatorData()."},
-        {"public_key", public_key, "From getPublicKey()."}};
+    return {{"name", name, text(1, limits::kPasskeyNameBytesMax)},
+            {"client_data", client_data,
+             "The clientDataJSON from the response. This field, authenticator_data and public_key are "
+             "base64url-encoded."},
+            {"authenticator_data", authenticator_data, "The result of getAuthenticatorData()."},
+            {"public_key", public_key, "The result of getPublicKey()."}};
   }
 };
 

@@ -22,14 +22,16 @@ struct PersonalToken {
   Time last_used_at = {};
 
   Object table() {
-    return {"PersonalToken",
-            {{"id", id},
-             {"name", name},
-             {"applications", applications, "Those that accept it. Removed applications are left out."},
-             {"second_factor", second_factor, "It satisfies rules that need a second factor."},
-             {"created_at", created_at},
-             {"expires_at", expires_at},
-             {"last_used_at", last_used_at, kOrNull, "Accurate to an hour."}}};
+    return {
+        "PersonalToken",
+        {{"id", id},
+         {"name", name},
+         {"applications", applications,
+          "Applications that accept the token. Removed applications are omitted."},
+         {"second_factor", second_factor, "Whether the token satisfies rules that require a second factor."},
+         {"created_at", created_at},
+         {"expires_at", expires_at},
+         {"last_used_at", last_used_at, kOrNull, "Accurate to an hour."}}};
   }
 };
 
@@ -38,9 +40,10 @@ struct CreatedPersonalToken : PersonalToken {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return {"",
-            {{"token", token, "For Authorization: Bearer, or as the password of Basic authentication."}},
-            &table_of<PersonalToken>()};
+    return {
+        "",
+        {{"token", token, "Use with Authorization: Bearer, or as the password for Basic authentication."}},
+        &table_of<PersonalToken>()};
   }
 };
 
@@ -53,9 +56,9 @@ struct NewPersonalToken {
     return {{"name", name, text(1, limits::kApiTokenNameBytesMax)},
             {"applications", applications,
              list_of(text(1, limits::kAddressBytesMax), limits::kPersonalTokenApplicationsMax),
-             "Their names or hosts."},
+             "Application names or hosts."},
             {"ttl_seconds", ttl_seconds, optional(integer(1, limits::kPersonalTokenSecondsMax)),
-             "30 days by default, which is also the maximum for a user of single sign-on."}};
+             "Defaults to 30 days, which is also the maximum for single sign-on users."}};
   }
 };
 
@@ -63,7 +66,7 @@ struct OpenApplication {
   std::string name = {};
   std::string host = {};
 
-  Object table() { return {{"name", name}, {"host", host, "Its first host."}}; }
+  Object table() { return {{"name", name}, {"host", host, "The application's first host."}}; }
 };
 
 struct PersonalTokens {
@@ -71,7 +74,8 @@ struct PersonalTokens {
   std::vector<OpenApplication> applications = {};
 
   Object table() {
-    return {{"items", items}, {"applications", applications, "The web applications that admit the user."}};
+    return {{"items", items},
+            {"applications", applications, "The web applications that the user can access."}};
   }
 };
 

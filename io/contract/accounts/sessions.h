@@ -24,11 +24,12 @@ struct Session {
   Object table() {
     return {"Session",
             {{"id", id},
-             {"current", current, "The session of this request."},
+             {"current", current, "Whether this is the session making the request."},
              {"created_at", created_at},
              {"last_seen", last_seen},
              {"expires_at", expires_at},
-             {"idle_seconds", idle_seconds, "It ends earlier if it isn't used for so long."},
+             {"idle_seconds", idle_seconds,
+              "Idle timeout. The session expires early if it is inactive for this long."},
              {"address", address},
              {"user_agent", user_agent}}};
   }
@@ -48,7 +49,8 @@ struct Me {
   Object table() {
     return {{"user", user, kOptional},
             {"session", session, kOptional},
-            {"token", token, kOptional, "Of a program, instead of the others."}};
+            {"token", token, kOptional,
+             "Present instead of user and session when the caller uses an API token."}};
   }
 };
 
@@ -65,9 +67,9 @@ struct LoginMethods {
   std::string provider = {};
 
   Object table() {
-    return {{"public_url", public_url, kOrNull, "Passkeys and the provider work only there."},
+    return {{"public_url", public_url, kOrNull, "Passkeys and single sign-on work only at this URL."},
             {"passkeys", passkeys},
-            {"provider", provider, kOrNull, "Its name, for people."}};
+            {"provider", provider, kOrNull, "Display name of the identity provider."}};
   }
 };
 
@@ -75,7 +77,7 @@ struct PasskeyChallenge {
   std::string challenge = {};
   std::string rp_id = {};
 
-  Object table() { return {{"challenge", challenge, "In base64url."}, {"rpId", rp_id}}; }
+  Object table() { return {{"challenge", challenge, "Base64url-encoded."}, {"rpId", rp_id}}; }
 };
 
 struct PasskeyUse {
@@ -87,9 +89,9 @@ struct PasskeyUse {
 
   Object table() {
     return {"PasskeyUse",
-            {{"id", id, "The credential's rawId. All fields are in base64url."},
-             {"user", user, kOptional, "The response's userHandle; needed without a password."},
-             {"client_data", client_data, "Its clientDataJSON."},
+            {{"id", id, "The credential's rawId. All fields are base64url-encoded."},
+             {"user", user, kOptional, "The userHandle from the response. Required for passwordless login."},
+             {"client_data", client_data, "The clientDataJSON from the response."},
              {"authenticator_data", authenticator_data},
              {"signature", signature}}};
   }
@@ -103,10 +105,11 @@ struct Credentials {
   std::optional<PasskeyUse> passkey = {};
 
   Object table() {
-    return {{"email", email, text(limits::kEmailBytesMax)},
-            {"password", password},
-            {"code", code, optional(text(256)), "Of the user's authenticator app, or a recovery code."},
-            {"passkey", passkey, kOptional, "Instead of a code."}};
+    return {
+        {"email", email, text(limits::kEmailBytesMax)},
+        {"password", password},
+        {"code", code, optional(text(256)), "A code from the user's authenticator app, or a recovery code."},
+        {"passkey", passkey, kOptional, "Alternative to code."}};
   }
 };
 
@@ -120,9 +123,9 @@ struct Tokens {
   Object table() {
     return {"Tokens",
             {{"user", user},
-             {"access_token", access_token, "For Authorization: Bearer."},
+             {"access_token", access_token, "Use with Authorization: Bearer."},
              {"token_type", token_type, one_of("Bearer")},
-             {"expires_in", expires_in, "In seconds."},
+             {"expires_in", expires_in, "Lifetime in seconds."},
              {"session_id", session_id}}};
   }
 };
@@ -134,10 +137,11 @@ struct NewDevice {
   int64_t expires_in = 0;
 
   Object table() {
-    return {{"secret", secret, "Only for this program."},
-            {"code", code, "To show to the user."},
-            {"url", url, kOrNull, "Where to enter it: public_url with /#/device."},
-            {"expires_in", expires_in, "In seconds."}};
+    return {
+        {"secret", secret, "Must be kept private to the requesting client."},
+        {"code", code, "The code to display to the user."},
+        {"url", url, kOrNull, "The page where the user enters the code: public_url followed by /#/device."},
+        {"expires_in", expires_in, "Lifetime in seconds."}};
   }
 };
 
@@ -159,7 +163,8 @@ struct Device {
 
   Object table() {
     return {"Device",
-            {{"address", address, "From which the program has asked."}, {"user_agent", user_agent}}};
+            {{"address", address, "The address that the client's request came from."},
+             {"user_agent", user_agent}}};
   }
 };
 
@@ -176,8 +181,8 @@ struct LoginReturn {
   std::string url = {};
 
   Object table() {
-    return {{"challenge", challenge, "From the address of the login page."},
-            {"url", url, "The page to return to, at a host in PATRONUS_APP_HOSTS."}};
+    return {{"challenge", challenge, "The challenge from the login page URL."},
+            {"url", url, "The URL to return to. Its host must be listed in PATRONUS_APP_HOSTS."}};
   }
 };
 

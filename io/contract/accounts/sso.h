@@ -41,32 +41,37 @@ struct SsoFields {
   SsoText proxy = {};
 
   Object table() {
-    return {
-        {"issuer", issuer, kOptional},
-        {"client_id", client_id, kOptional},
-        {"name", name, kOptional, "On the login page."},
-        {"scopes", scopes, kOptional,
-         "Empty: openid, email, profile, and groups if that is used and offered."},
-        {"email_claim", email_claim, kOptional, "The claim with the user's address, such as upn."},
-        {"groups_claim", groups_claim, kOptional},
-        {"admin_groups", admin_groups, kSsoList,
-         "Groups of the provider that give this role. The highest role counts."},
-        {"operator_groups", operator_groups, kSsoList},
-        {"viewer_groups", viewer_groups, kSsoList},
-        {"member_groups", member_groups, kSsoList},
-        {"copied_groups", copied_groups, kSsoList,
-         "GROUP or GROUP=NAME: a login puts its user into that group here, or out."},
-        {"domains", domains, kSsoList, "Admits accounts that the provider has verified for one of these."},
-        {"admit_all", admit_all, kOptional},
-        {"default_role", default_role, optional(kRole), "The first role of a user whom no group gives one."},
-        {"accept_unverified_email", accept_unverified_email, kOptional},
-        {"secret_in_body", secret_in_body, kOptional,
-         "Use client_secret_post, even if client_secret_basic is offered."},
-        {"max_age_seconds", max_age_seconds,
-         optional(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax)),
-         "Of a session."},
-        {"ca", ca, kOptional, "The only authorities to trust for the provider, in PEM."},
-        {"proxy", proxy, kOptional}};
+    return {{"issuer", issuer, kOptional},
+            {"client_id", client_id, kOptional},
+            {"name", name, kOptional, "The name shown on the login page."},
+            {"scopes", scopes, kOptional,
+             "If empty, defaults to openid, email and profile, plus groups if groups are used and the "
+             "provider supports that scope."},
+            {"email_claim", email_claim, kOptional,
+             "The claim that contains the user's email address, such as upn."},
+            {"groups_claim", groups_claim, kOptional},
+            {"admin_groups", admin_groups, kSsoList,
+             "Provider groups that grant this role. The highest matching role applies."},
+            {"operator_groups", operator_groups, kSsoList},
+            {"viewer_groups", viewer_groups, kSsoList},
+            {"member_groups", member_groups, kSsoList},
+            {"copied_groups", copied_groups, kSsoList,
+             "GROUP or GROUP=NAME. At each login, the user is added to or removed from the corresponding "
+             "local group."},
+            {"domains", domains, kSsoList,
+             "Allow accounts that the provider has verified for one of these domains."},
+            {"admit_all", admit_all, kOptional},
+            {"default_role", default_role, optional(kRole),
+             "The initial role for users whose groups grant no role."},
+            {"accept_unverified_email", accept_unverified_email, kOptional},
+            {"secret_in_body", secret_in_body, kOptional,
+             "Use client_secret_post even if the provider supports client_secret_basic."},
+            {"max_age_seconds", max_age_seconds,
+             optional(integer(limits::kProviderSessionSecondsMin, limits::kProviderSessionSecondsMax)),
+             "Maximum session lifetime."},
+            {"ca", ca, kOptional,
+             "PEM-encoded CA certificates for the provider. If set, no other CAs are trusted."},
+            {"proxy", proxy, kOptional}};
   }
 };
 
@@ -80,7 +85,7 @@ struct SsoSettings : SsoFields {
   Object table() {
     return {"SsoSettings",
             {{"has_client_secret", has_client_secret},
-             {"redirect_uri", redirect_uri, kOrNull, "To register at the provider, like the next."},
+             {"redirect_uri", redirect_uri, kOrNull, "Register this URI and logout_uri with the provider."},
              {"logout_uri", logout_uri, kOrNull},
              {"mod_revision", mod_revision}},
             &table_of<SsoFields>()};
@@ -93,7 +98,7 @@ struct SsoChange : SsoFields {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
-            {{"client_secret", client_secret, kOptional, "Empty: the client has none."}},
+            {{"client_secret", client_secret, kOptional, "Empty if the client has no secret."}},
             &table_of<SsoFields>()};
   }
 };
@@ -113,7 +118,7 @@ struct SsoTest {
   bool ok = false;
   std::vector<ProviderCheck> checks = {};
 
-  Object table() { return {{"node", node}, {"ok", ok, "No check has failed."}, {"checks", checks}}; }
+  Object table() { return {{"node", node}, {"ok", ok, "True if no check failed."}, {"checks", checks}}; }
 };
 
 struct ProviderAnswer {
@@ -124,7 +129,7 @@ struct ProviderAnswer {
   std::optional<std::string> error_description = {};
 
   Object table() {
-    return {{"state", state, "All as the provider has sent them to the callback."},
+    return {{"state", state, "Pass all fields exactly as the provider sent them to the callback."},
             {"code", code, kOptional},
             {"iss", iss, kOptional},
             {"error", error, kOptional},

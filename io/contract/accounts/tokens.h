@@ -26,21 +26,22 @@ struct Token {
   Time expires_at = {};
 
   Object table() {
-    return {
-        "Token",
-        {{"id", id},
-         {"name", name},
-         {"role", role, kRole},
-         {"namespaces", namespaces, "Empty: no limit, unless it has a redis_namespace or etcd_namespace."},
-         {"redis_namespace", redis_namespace, kOrNull,
-          "The namespace of its Redis database 0, if it has databases of its own."},
-         {"etcd_namespace", etcd_namespace, kOrNull,
-          "That of its keys of etcd's API, if it has one of its own."},
-         {"hosts", hosts, "Of the applications whose login it passes. null: no such limit."},
-         {"certificates", certificates, kLater, "How many client certificates stand for it."},
-         {"created_at", created_at},
-         {"created_by", created_by, "A user's id."},
-         {"expires_at", expires_at, kOrNull}}};
+    return {"Token",
+            {{"id", id},
+             {"name", name},
+             {"role", role, kRole},
+             {"namespaces", namespaces,
+              "If empty, the token is unrestricted unless it has a redis_namespace or etcd_namespace."},
+             {"redis_namespace", redis_namespace, kOrNull,
+              "The namespace for Redis database 0, if the token has dedicated databases."},
+             {"etcd_namespace", etcd_namespace, kOrNull,
+              "The namespace for the etcd API, if the token has a dedicated one."},
+             {"hosts", hosts, "Application hosts that accept the token for login, or null if unrestricted."},
+             {"certificates", certificates, kLater,
+              "Number of client certificates that authenticate as this token."},
+             {"created_at", created_at},
+             {"created_by", created_by, "The ID of the user who created the token."},
+             {"expires_at", expires_at, kOrNull}}};
   }
 };
 
@@ -49,10 +50,10 @@ struct ListedToken : Token {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return {
-        "",
-        {{"last_used_at", last_used_at, kOrNull, "A use at another node may show five minutes too early."}},
-        &table_of<Token>()};
+    return {"",
+            {{"last_used_at", last_used_at, kOrNull,
+              "May lag by up to five minutes if the token was used on another node."}},
+            &table_of<Token>()};
   }
 };
 
@@ -60,7 +61,7 @@ struct CreatedToken : Token {
   std::string token = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() { return {"", {{"token", token, "For Authorization: Bearer."}}, &table_of<Token>()}; }
+  Object table() { return {"", {{"token", token, "Use with Authorization: Bearer."}}, &table_of<Token>()}; }
 };
 
 struct NewToken {
@@ -73,22 +74,22 @@ struct NewToken {
   std::string expires_at = {};
 
   Object table() {
-    return {
-        {"name", name, text(1, limits::kApiTokenNameBytesMax)},
-        {"role", role, kRole},
-        {"namespaces", namespaces,
-         optional(list_of(text(1, limits::kNamespaceBytesMax), limits::kApiTokenNamespacesMax)),
-         "Permits only keys and locks in these namespaces. Without it: everything that the role permits."},
-        {"redis_namespace", redis_namespace, optional(text(1, limits::kRedisNamespaceBytesMax)),
-         "Gives the token 16 Redis databases of its own: the namespaces NAME and NAME-1 to NAME-15. It "
-         "permits only these, and `namespaces`."},
-        {"etcd_namespace", etcd_namespace, optional(text(1, limits::kNamespaceBytesMax)),
-         "Gives the token a namespace of its own for etcd's API. It permits only that, and the others that "
-         "it names."},
-        {"hosts", hosts, optional(list_of(text(limits::kAddressBytesMax), limits::kApiTokenHostsMax)),
-         "Of the applications whose login it passes. Without it: none for the role member, and otherwise "
-         "all."},
-        {"expires_at", expires_at, optional({.format = kTime.format, .max = 64})}};
+    return {{"name", name, text(1, limits::kApiTokenNameBytesMax)},
+            {"role", role, kRole},
+            {"namespaces", namespaces,
+             optional(list_of(text(1, limits::kNamespaceBytesMax), limits::kApiTokenNamespacesMax)),
+             "Restricts the token to keys and locks in these namespaces. If omitted, the token has all the "
+             "permissions of its role."},
+            {"redis_namespace", redis_namespace, optional(text(1, limits::kRedisNamespaceBytesMax)),
+             "Gives the token 16 dedicated Redis databases: the namespaces NAME and NAME-1 to NAME-15. The "
+             "token is restricted to these and to `namespaces`."},
+            {"etcd_namespace", etcd_namespace, optional(text(1, limits::kNamespaceBytesMax)),
+             "Gives the token a dedicated namespace for the etcd API. The token is restricted to this "
+             "namespace and any others assigned to it."},
+            {"hosts", hosts, optional(list_of(text(limits::kAddressBytesMax), limits::kApiTokenHostsMax)),
+             "Application hosts that accept the token for login. Defaults to none for the member role and to "
+             "all hosts for other roles."},
+            {"expires_at", expires_at, optional({.format = kTime.format, .max = 64})}};
   }
 };
 
@@ -97,7 +98,7 @@ struct TokenCertificate {
 
   Object table() {
     return {{"key", key, since(protocol::kNamespaces, text(limits::kKeyNameBytes, limits::kKeyNameBytes)),
-             "The SHA-256 of its public key's bits, in lower-case hexadecimal."}};
+             "SHA-256 hash of the certificate's public key bits, in lower-case hexadecimal."}};
   }
 };
 

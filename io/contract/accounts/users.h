@@ -36,23 +36,25 @@ struct User {
   std::string username = {};
 
   Object table() {
-    return {"User",
-            {{"id", id},
-             {"email", email},
-             {"name", name},
-             {"username", username, kOrNull,
-              "For applications, as Remote-Username. null: the cluster's upgrade isn't finished."},
-             {"role", role, kRole},
-             {"groups", groups, kLater, "The names of the user's groups."},
-             {"disabled", disabled},
-             {"invited_until", invited_until, kOrNull,
-              "Of a user without a password: when the link to choose one expires."},
-             {"provider", provider, kOrNull, "The issuer of the provider at which the user logs in."},
-             {"factors", factors, later(one_of("totp passkey"))},
-             {"lacks_factor", lacks_factor, kLater,
-              "The role needs a second factor, so the user may only add one."},
-             {"created_at", created_at},
-             {"mod_revision", mod_revision}}};
+    return {
+        "User",
+        {{"id", id},
+         {"email", email},
+         {"name", name},
+         {"username", username, kOrNull,
+          "Passed to applications as Remote-Username. null until the cluster upgrade has finished."},
+         {"role", role, kRole},
+         {"groups", groups, kLater, "The names of the user's groups."},
+         {"disabled", disabled},
+         {"invited_until", invited_until, kOrNull,
+          "When the invitation link expires, for a user who has not set a password."},
+         {"provider", provider, kOrNull, "The issuer of the identity provider that the user logs in with."},
+         {"factors", factors, later(one_of("totp passkey"))},
+         {"lacks_factor", lacks_factor, kLater,
+          "True if the role requires a second factor and the user has none. The user can do nothing else "
+          "until one is added."},
+         {"created_at", created_at},
+         {"mod_revision", mod_revision}}};
   }
 };
 
@@ -74,7 +76,7 @@ struct NewUser {
   Object table() {
     return {{"email", email, kNewEmail},
             {"name", name, kUserName},
-            {"username", username, kNewUsername, "By default it is derived from the email address."},
+            {"username", username, kNewUsername, "Derived from the email address by default."},
             {"role", role, kNewRole},
             {"password", password}};
   }
@@ -89,12 +91,13 @@ struct UserChange {
   std::string username = {};
 
   Object table() {
-    return {{"email", email, optional(kNewEmail)},
-            {"name", name, optional(kUserName)},
-            {"username", username, kNewUsername, "No other user can ever get the earlier one."},
-            {"role", role, optional(kNewRole)},
-            {"disabled", disabled, kOptional},
-            {"password", password, kOptional}};
+    return {
+        {"email", email, optional(kNewEmail)},
+        {"name", name, optional(kUserName)},
+        {"username", username, kNewUsername, "The previous username is never reassigned to another user."},
+        {"role", role, optional(kNewRole)},
+        {"disabled", disabled, kOptional},
+        {"password", password, kOptional}};
   }
 };
 
@@ -121,16 +124,16 @@ struct Invitee {
   Object table() {
     return {{"email", email, kNewEmail},
             {"name", name, kUserName},
-            {"username", username, kNewUsername, "By default it is derived from the email address."},
+            {"username", username, kNewUsername, "Derived from the email address by default."},
             {"role", role, kNewRole},
-            {"ttl_seconds", ttl_seconds, kLinkLife, "Seven days by default."}};
+            {"ttl_seconds", ttl_seconds, kLinkLife, "Defaults to seven days."}};
   }
 };
 
 struct NewLink {
   int64_t ttl_seconds = limits::kInvitationSeconds;
 
-  Object table() { return {{"ttl_seconds", ttl_seconds, kLinkLife, "Seven days by default."}}; }
+  Object table() { return {{"ttl_seconds", ttl_seconds, kLinkLife, "Defaults to seven days."}}; }
 };
 
 struct UserInvitation {
@@ -140,12 +143,12 @@ struct UserInvitation {
   Time expires_at = {};
 
   Object table() {
-    return {
-        "Invitation",
-        {{"user", user},
-         {"token", token, "Shown only here. The link is the dashboard's address with #/invitation/TOKEN."},
-         {"url", url, kOrNull, "The link, if the setting public_url says where the dashboard is."},
-         {"expires_at", expires_at}}};
+    return {"Invitation",
+            {{"user", user},
+             {"token", token,
+              "Shown only once. The invitation link is the dashboard URL followed by #/invitation/TOKEN."},
+             {"url", url, kOrNull, "The invitation link, if public_url is set."},
+             {"expires_at", expires_at}}};
   }
 };
 
@@ -164,7 +167,10 @@ struct Group {
   Index mod_revision = {};
 
   Object table() {
-    return {"Group", {{"name", name}, {"users", users, "Their ids."}, {"mod_revision", mod_revision}}};
+    return {"Group",
+            {{"name", name},
+             {"users", users, "The IDs of the group's members."},
+             {"mod_revision", mod_revision}}};
   }
 };
 
@@ -174,7 +180,7 @@ struct NewGroup {
 
   Object table() {
     return {{"name", name, text(limits::kGroupNameBytesMax)},
-            {"users", users, optional(kUserIds), "Their ids."}};
+            {"users", users, optional(kUserIds), "The IDs of the group's members."}};
   }
 };
 
@@ -186,7 +192,7 @@ struct GroupChange {
   Object table() {
     return {{"name", name, kOptional, "Ignored."},
             {"mod_revision", mod_revision, kOptional, "Ignored; use If-Match."},
-            {"users", users, kUserIds, "The ids of all its users."}};
+            {"users", users, kUserIds, "The IDs of all group members."}};
   }
 };
 
@@ -201,16 +207,18 @@ struct AuditRecord {
   std::string object_name = {};
 
   Object table() {
-    return {"AuditRecord",
-            {{"revision", revision},
-             {"at", at},
-             {"user_id", user_id, kOrNull},
-             {"action", action, "For example site.create."},
-             {"object", object},
-             {"detail", detail},
-             {"user_name", user_name, kOrNull,
-              "The email address or token name for user_id, also after the user or token was removed."},
-             {"object_name", object_name, kOrNull, "The same, if the object is a user or token."}}};
+    return {
+        "AuditRecord",
+        {{"revision", revision},
+         {"at", at},
+         {"user_id", user_id, kOrNull},
+         {"action", action, "The action, for example site.create."},
+         {"object", object},
+         {"detail", detail},
+         {"user_name", user_name, kOrNull,
+          "The email address or token name for user_id, even if the user or token has since been removed."},
+         {"object_name", object_name, kOrNull,
+          "The email address or token name of the object, if it is a user or token."}}};
   }
 };
 

@@ -23,14 +23,18 @@ struct AccessPoint {
 
   Object table() {
     return {"AccessPoint",
-            {{"on", on, "Whether a node that is up listens on this port."},
-             {"url", url, kOrNull, "For a client that takes one address. It has no user or password."},
+            {{"on", on, "Whether any running node is listening on this port."},
+             {"url", url, kOrNull,
+              "URL for clients that accept a single address. Contains no user name or password."},
              {"endpoints", endpoints,
-              "For a client that takes several: the URL of the load balancer, or else those of the nodes."},
+              "URLs for clients that accept multiple addresses: the load balancer URL if there is one, "
+              "otherwise the node URLs."},
              {"nodes", nodes, "The URLs of the nodes."},
-             {"tls", tls, "Whether url needs TLS, and so the certificate of the authority."},
-             {"how_to_turn_on", how_to_turn_on, kOrNull, "For people, while the port is off."},
-             {"advice", advice, kOrNull, "For people: what is still to be done for this port."}}};
+             {"tls", tls, "Whether url uses TLS and therefore requires the CA certificate."},
+             {"how_to_turn_on", how_to_turn_on, kOrNull,
+              "Human-readable instructions for enabling the port, if it is disabled."},
+             {"advice", advice, kOrNull,
+              "Human-readable description of any remaining setup steps for this port."}}};
   }
 };
 
@@ -38,7 +42,7 @@ struct AccessPoints {
   AccessPoint redis = {};
   AccessPoint etcd = {};
 
-  Object table() { return {{"redis", redis}, {"etcd", etcd, "Its gRPC API."}}; }
+  Object table() { return {{"redis", redis}, {"etcd", etcd, "The etcd gRPC API."}}; }
 };
 
 constexpr Route<AccessPoints> kGetAccessPoints{"/api/v1/access-points"};

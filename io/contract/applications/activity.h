@@ -33,18 +33,19 @@ struct ActivityFigures {
         "ActivityFigures",
         {{"requests", requests, "Redis commands, etcd calls and HTTP requests for keys, leases and locks."},
          {"requests_per_second", requests_per_second},
-         {"errors", errors, "Requests that were refused or failed. A missing key is no error."},
+         {"errors", errors, "Rejected or failed requests. A missing key does not count as an error."},
          {"latency_p50_ms", latency_p50_ms,
-          "Estimated from a histogram, without requests that wait by design. null: there were none."},
+          "Estimated from a histogram, excluding blocking requests. null if there were no requests."},
          {"latency_p99_ms", latency_p99_ms},
          {"latency_max_ms", latency_max_ms},
-         {"work_percent", work_percent, "Its part of the work of all applications, from 0 to 100."},
-         {"hits", hits, "Reads by Redis or HTTP that found their key."},
+         {"work_percent", work_percent,
+          "The application's share of the total load from all applications, from 0 to 100."},
+         {"hits", hits, "Redis and HTTP reads that found the key."},
          {"misses", misses},
-         {"evictions", evictions, "Keys that were removed to stay within a quota."},
-         {"slow", slow, "Requests that entered the list of slow commands."},
-         {"largest_bytes", largest_bytes, "Of the largest request or response."},
-         {"connections", connections, "At the end of the period."}}};
+         {"evictions", evictions, "Keys evicted to stay within a quota."},
+         {"slow", slow, "Requests recorded in the slow command log."},
+         {"largest_bytes", largest_bytes, "Size of the largest request or response."},
+         {"connections", connections, "Open connections at the end of the period."}}};
   }
 };
 
@@ -62,9 +63,9 @@ struct Gathered {
 
   Object table() {
     return {"Gathered",
-            {{"nodes", nodes, "The nodes and replicas whose part is included."},
+            {{"nodes", nodes, "The nodes and replicas whose data is included."},
              {"missing_nodes", missing_nodes,
-              "Those that did not respond: they are down, cut off, or of an earlier release."}}};
+              "Nodes that did not respond because they are down, unreachable or running an older release."}}};
   }
 };
 
@@ -76,9 +77,9 @@ struct ActivitySummary : Gathered {
   Object table() {
     return {
         "ActivitySummary",
-        {{"window_seconds", window_seconds, "The figures are of about this many recent seconds."},
-         {"items", items,
-          "The applications with a request or a connection in that time, those with the most work first."}},
+        {{"window_seconds", window_seconds,
+          "Approximate length of the most recent time window that the figures cover."},
+         {"items", items, "Applications with requests or connections in the window, highest load first."}},
         &table_of<Gathered>()};
   }
 };
@@ -88,7 +89,7 @@ struct ActivityBucket : ActivityFigures {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return {"ActivityBucket", {{"time", time, "When the period began."}}, &table_of<ActivityFigures>()};
+    return {"ActivityBucket", {{"time", time, "Start of the period."}}, &table_of<ActivityFigures>()};
   }
 };
 
@@ -105,7 +106,7 @@ struct CommandActivity {
              {"command", command, "A Redis command, or the name of an operation."},
              {"calls", calls},
              {"errors", errors},
-             {"total_ms", total_ms, "The latencies of all calls together."}}};
+             {"total_ms", total_ms, "Total latency of all calls."}}};
   }
 };
 
@@ -118,8 +119,9 @@ struct BusyKey {
     return {"BusyKey",
             {{"namespace", ns},
              {"key", key,
-              "Its first 128 bytes. A backslash or a byte that is not printable UTF-8 is written as \\xHH."},
-             {"requests", requests, "In the last one or two minutes, estimated from a sample."}}};
+              "The first 128 bytes of the key. Backslashes and bytes that are not printable UTF-8 are "
+              "escaped as \\xHH."},
+             {"requests", requests, "Requests in the last one to two minutes, estimated by sampling."}}};
   }
 };
 
@@ -138,12 +140,14 @@ struct ApplicationActivity : Gathered {
     return {"ApplicationActivity",
             {{"name", name},
              {"window_seconds", window_seconds},
-             {"recent", recent, "As in the summary of all applications."},
+             {"recent", recent, "The same figures as in the summary of all applications."},
              {"bucket_seconds", bucket_seconds},
-             {"buckets", buckets, "The last 15 minutes without gaps, oldest first. The last is incomplete."},
-             {"commands", commands, "Since each node started, the most frequent first."},
-             {"busiest_keys", busiest_keys, "Only keys that the caller may read."},
-             {"keys_hidden", keys_hidden, "Keys were left out, since the caller may not read them."}},
+             {"buckets", buckets,
+              "The last 15 minutes without gaps, oldest first. The last bucket is incomplete."},
+             {"commands", commands, "Commands since each node started, most frequent first."},
+             {"busiest_keys", busiest_keys, "Includes only keys that the caller is allowed to read."},
+             {"keys_hidden", keys_hidden,
+              "True if keys were omitted because the caller is not allowed to read them."}},
             &table_of<Gathered>()};
   }
 };
@@ -162,15 +166,16 @@ struct ConnectedClient {
 
   Object table() {
     return {"ConnectedClient",
-            {{"id", id, "Differs among all nodes. CLIENT LIST shows the same."},
+            {{"id", id, "Unique across all nodes. Matches the ID shown by CLIENT LIST."},
              {"node", node},
              {"protocol", protocol, one_of("http redis etcd")},
-             {"address", address, "The client's, also behind a trusted proxy. With the port if it is known."},
-             {"name", name, "From CLIENT SETNAME. Empty if it has none."},
-             {"library", library, "From CLIENT SETINFO. Empty if it is unknown."},
+             {"address", address,
+              "The client's address, even behind a trusted proxy. Includes the port if known."},
+             {"name", name, "The name set with CLIENT SETNAME. Empty if not set."},
+             {"library", library, "The library set with CLIENT SETINFO. Empty if unknown."},
              {"age_seconds", age_seconds},
              {"idle_seconds", idle_seconds},
-             {"last_command", last_command, "Without arguments."},
+             {"last_command", last_command, "The most recent command, without its arguments."},
              {"requests", requests}}};
   }
 };
@@ -180,7 +185,8 @@ struct ClientSource {
   uint64_t connections = 0;
 
   Object table() {
-    return {"ClientSource", {{"address", address, "Without a port."}, {"connections", connections}}};
+    return {"ClientSource",
+            {{"address", address, "The client address, without the port."}, {"connections", connections}}};
   }
 };
 
@@ -192,9 +198,9 @@ struct ApplicationClients : Gathered {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"ApplicationClients",
-            {{"total", total, "All connections, also those beyond the limit."},
+            {{"total", total, "Total number of connections, including those beyond the limit."},
              {"sources", sources, "The 20 addresses with the most connections."},
-             {"items", items, "The oldest first, as many as the parameter limit says."}},
+             {"items", items, "Connections, oldest first, up to the number given by the limit parameter."}},
             &table_of<Gathered>()};
   }
 };
@@ -219,11 +225,12 @@ struct SlowCommand {
              {"protocol", protocol, one_of("http redis etcd")},
              {"command", command},
              {"arguments", arguments,
-              "Shortened, and escaped like the names of keys. null: the caller may not read the namespace."},
+              "Truncated, and escaped in the same way as key names. null if the caller is not allowed to "
+              "read the namespace."},
              {"namespace", ns},
              {"duration_ms", duration_ms, "How long the client waited."},
-             {"work_ms", work_ms, "The processor time that it took, estimated from counted work."},
-             {"bytes", bytes, "Of the request or the response, whichever is larger."},
+             {"work_ms", work_ms, "CPU time used, estimated from work counters."},
+             {"bytes", bytes, "Size of the request or the response, whichever is larger."},
              {"address", address},
              {"client_name", client_name}}};
   }
@@ -233,7 +240,7 @@ struct SlowCommands : Gathered {
   std::vector<SlowCommand> items = {};
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
-  Object table() { return {"SlowCommands", {{"items", items, "The latest first."}}, &table_of<Gathered>()}; }
+  Object table() { return {"SlowCommands", {{"items", items, "Newest first."}}, &table_of<Gathered>()}; }
 };
 
 constexpr Route<ActivitySummary> kGetActivity{"/api/v1/activity"};

@@ -30,20 +30,22 @@ struct LoginRule {
     return {
         "LoginRule",
         {{"path", path, text(1, limits::kLoginPathBytesMax),
-          "The rule is for this path and those below it. The rules with the longest path decide, and a "
-          "request must satisfy one of them."},
-         {"public", is_public, kDefaulted, "No login is needed."},
-         {"role", role, defaulted(kRole), "The lowest role that may open it."},
+          "The rule applies to this path and all paths below it. The rules with the longest matching path "
+          "take precedence, and a request must satisfy one of them."},
+         {"public", is_public, kDefaulted, "Whether the path is accessible without logging in."},
+         {"role", role, defaulted(kRole), "The minimum role required for access."},
          {"groups", groups, defaulted(list_of(text(1, limits::kGroupNameBytesMax), limits::kLoginGroupsMax)),
-          "The user must be in one of these groups. Empty: no group is needed."},
+          "The user must belong to one of these groups. If empty, no group is required."},
          {"methods", methods,
           optional(list_of(text(1, limits::kLoginMethodBytesMax), limits::kLoginMethodsMax)),
-          "The request must have one of these methods; GET includes HEAD. Empty: any. If this field and the "
-          "next two are missing, the conditions of the path's present rule stay."},
+          "Allowed request methods; GET includes HEAD. If empty, all methods are allowed. If methods, "
+          "networks and second_factor are all omitted, the conditions of the existing rule for the path are "
+          "kept."},
          {"networks", networks,
           optional(list_of(text(1, limits::kAddressBytesMax), limits::kLoginNetworksMax)),
-          "The client must be in one of these networks, such as 10.0.0.0/8. Empty: anywhere."},
-         {"second_factor", second_factor, kOptional, "The login must have shown a second factor."}}};
+          "Allowed client networks, such as 10.0.0.0/8. If empty, all networks are allowed."},
+         {"second_factor", second_factor, kOptional,
+          "Whether the user must have logged in with a second factor."}}};
   }
 };
 
@@ -54,17 +56,18 @@ struct LoginHost {
   std::string rules_from = {};
 
   Object table() {
-    return {
-        "LoginHost",
-        {{"host", host, text(1, limits::kAddressBytesMax), "As in the application's URL."},
-         {"upstreams", upstreams,
-          defaulted(list_of(text(1, limits::kAddressBytesMax), limits::kUpstreamsMax)),
-          "The application's servers, to which the shipped HAProxy sends its requests: HOST:PORT, "
-          "https://HOST:PORT, or https+insecure://HOST:PORT, whose certificate isn't verified."},
-         {"rules", rules, defaulted(at_most(limits::kLoginRulesMax)),
-          "Everybody with an account may open a path that has no rule."},
-         {"rules_from", rules_from, optional(text(1, limits::kAddressBytesMax)),
-          "Only in requests, instead of rules: copies the rules of this present host of the application."}}};
+    return {"LoginHost",
+            {{"host", host, text(1, limits::kAddressBytesMax),
+              "The host as it appears in the application's URL."},
+             {"upstreams", upstreams,
+              defaulted(list_of(text(1, limits::kAddressBytesMax), limits::kUpstreamsMax)),
+              "The backend servers that the bundled HAProxy forwards requests to: HOST:PORT, "
+              "https://HOST:PORT, or https+insecure://HOST:PORT to skip certificate verification."},
+             {"rules", rules, defaulted(at_most(limits::kLoginRulesMax)),
+              "Paths without a rule are accessible to anyone with an account."},
+             {"rules_from", rules_from, optional(text(1, limits::kAddressBytesMax)),
+              "Request only; alternative to rules. Copies the rules from this existing host of the "
+              "application."}}};
   }
 };
 
@@ -84,26 +87,30 @@ struct ApplicationSettings {
     return {
         "ApplicationSettings",
         {{"redis", redis, kDefaulted,
-          "It has 16 Redis databases: the namespaces NAME and NAME-1 to NAME-15."},
-         {"etcd", etcd, kDefaulted, "It has a namespace for etcd's API: NAME, or NAME.etcd beside Redis."},
+          "Whether the application has 16 Redis databases: the namespaces NAME and NAME-1 to NAME-15."},
+         {"etcd", etcd, kDefaulted,
+          "Whether the application has a namespace for the etcd API: NAME, or NAME.etcd if it also uses "
+          "Redis."},
          {"quota_bytes", quota_bytes, defaulted(byte_size(1, limits::kQuotaBytesMax)),
-          "What the keys of its namespaces may take together. null: only the cluster's quota, or with "
-          "eviction half of it."},
+          "Memory quota shared by the application's namespaces. If null, only the cluster quota applies, or "
+          "half of it if eviction is enabled."},
          {"history_bytes", history_bytes, defaulted(byte_size(0, limits::kHistoryBudgetMax)),
-          "The budget for the changes of each of its namespaces. null: they share a budget with others. 0: "
-          "they have no history."},
+          "History budget for each of the application's namespaces. If null, they share a budget with other "
+          "namespaces. 0 disables history."},
          {"eviction", eviction, defaulted(one_of("none expiring oldest", Eviction::kNone)),
-          "What a write that doesn't fit removes from any of its namespaces. none: nothing, it is refused. "
-          "expiring: the keys that expire soonest. oldest: those that were written least recently."},
+          "Eviction policy across the application's namespaces when a write would exceed the quota. none: "
+          "reject the write. expiring: evict the keys that expire soonest. oldest: evict the least recently "
+          "written keys."},
          {"connections_max", connections_max, defaulted(integer(1, 1'000'000)),
-          "How many connections of Redis and gRPC it may have at each node. null: only the node's limit."},
+          "Maximum number of Redis and gRPC connections per node. If null, only the node's limit applies."},
          {"work_percent", work_percent, defaulted(integer(1, 100)),
-          "How much of a node's time its requests may take; further ones wait. null: all that the other "
-          "applications leave."},
+          "Maximum share of a node's time for the application's requests; excess requests are delayed. If "
+          "null, it can use any time that other applications leave unused."},
          {"script_seconds", script_seconds, defaulted(integer(1, limits::kScriptSecondsMax)),
-          "How long one of its Lua scripts may run; its other Redis writes wait meanwhile. null: 5 seconds."},
+          "Time limit for Lua scripts. The application's other Redis writes are blocked while a script runs. "
+          "If null, the limit is 5 seconds."},
          {"hosts", hosts, defaulted(at_most(limits::kLoginHostsMax)),
-          "The hosts at which users log in to it."}}};
+          "The hosts where users log in to the application."}}};
   }
 };
 
@@ -120,14 +127,18 @@ struct OwnedNamespace {
   Object table() {
     return {"OwnedNamespace",
             {{"name", name},
-             {"database", database, "Its number in Redis. null: it is no Redis database."},
+             {"database", database,
+              "The Redis database number, or null if the namespace is not a Redis database."},
              {"keys", keys},
              {"bytes", bytes},
              {"quota_bytes", quota_bytes,
-              "Its own quota. Then it doesn't count in the application's. null: it has none."},
-             {"eviction", eviction, one_of("none expiring oldest", Eviction::kNone), "The rule in effect."},
+              "The namespace's own quota, or null if it has none. If set, the namespace does not count "
+              "towards the application's quota."},
+             {"eviction", eviction, one_of("none expiring oldest", Eviction::kNone),
+              "The effective eviction policy."},
              {"private", is_private},
-             {"has_settings", has_settings, "It has settings of its own, which win."}}};
+             {"has_settings", has_settings,
+              "Whether the namespace has its own settings, which take precedence."}}};
   }
 };
 
@@ -139,12 +150,14 @@ struct ApplicationUsage {
   std::vector<OwnedNamespace> namespaces = {};
 
   Object table() {
-    return {"ApplicationUsage",
-            {{"keys", keys},
-             {"bytes", bytes, "Of all its namespaces."},
-             {"counted_bytes", counted_bytes, "Of those that have no quota of their own."},
-             {"limit_bytes", limit_bytes, "The quota in effect for these. null: only the cluster's."},
-             {"namespaces", namespaces, "Those that have keys, or settings besides being private."}}};
+    return {
+        "ApplicationUsage",
+        {{"keys", keys},
+         {"bytes", bytes, "Total size of all the application's namespaces."},
+         {"counted_bytes", counted_bytes, "Total size of the namespaces that have no quota of their own."},
+         {"limit_bytes", limit_bytes,
+          "The effective quota for counted_bytes, or null if only the cluster quota applies."},
+         {"namespaces", namespaces, "Namespaces that contain keys or have settings other than private."}}};
   }
 };
 
@@ -160,18 +173,22 @@ struct Application : ApplicationSettings {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return {"Application",
-            {{"name", name, kReadOnly},
-             {"adopted", adopted, kReadOnly,
-              "false: it consists of tokens with a Redis name or an etcd namespace, and has no settings."},
-             {"etcd_namespace", etcd_namespace, or_null(kReadOnly)},
-             {"usage", usage, kReadOnly},
-             {"tokens", tokens, optional(kReadOnly), "Only for administrators, and not in lists."},
-             {"created_at", created_at, or_null(kReadOnly)},
-             {"mod_revision", mod_revision, kReadOnly, "For If-Match; 0 if it is not adopted."},
-             {"warnings", warnings, optional(kReadOnly),
-              "Where it may be more open than intended. Only for administrators, and not in lists."}},
-            &table_of<ApplicationSettings>()};
+    return {
+        "Application",
+        {{"name", name, kReadOnly},
+         {"adopted", adopted, kReadOnly,
+          "If false, the application consists only of tokens with a Redis name or an etcd namespace, and has "
+          "no settings."},
+         {"etcd_namespace", etcd_namespace, or_null(kReadOnly)},
+         {"usage", usage, kReadOnly},
+         {"tokens", tokens, optional(kReadOnly), "Returned only to administrators, and omitted from lists."},
+         {"created_at", created_at, or_null(kReadOnly)},
+         {"mod_revision", mod_revision, kReadOnly,
+          "Use with If-Match. 0 if the application has not been adopted."},
+         {"warnings", warnings, optional(kReadOnly),
+          "Warnings about access that may be broader than intended. Returned only to administrators, and "
+          "omitted from lists."}},
+        &table_of<ApplicationSettings>()};
   }
 };
 
@@ -182,9 +199,11 @@ struct NewApplication : ApplicationSettings {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
-            {{"name", name, text(1, limits::kNamespaceBytesMax), "Also its user name in Redis and etcd."},
+            {{"name", name, text(1, limits::kNamespaceBytesMax),
+              "Also used as the application's Redis and etcd user name."},
              {"take_over", take_over, kDefaulted,
-              "Its namespaces may be in use already. Their keys and settings stay, and become its own."}},
+              "Allow the application to take over namespaces that are already in use. Their keys and "
+              "settings are preserved."}},
             &table_of<ApplicationSettings>()};
   }
 };
@@ -200,13 +219,16 @@ struct ApplicationToken {
 
   Object table() {
     return {"ApplicationToken",
-            {{"name", name, "Of the application."},
+            {{"name", name, "The application name."},
              {"user", user, "The token's name, which is the user name in Redis and etcd."},
-             {"token", token, "The secret: their password, and for Authorization: Bearer."},
+             {"token", token,
+              "The token secret. Use it as the Redis or etcd password, or with Authorization: Bearer."},
              {"token_id", token_id},
-             {"replaced", replaced, "The tokens that it replaces, with the times at which they end."},
-             {"lost_grants", lost_grants, "Namespaces with a grant for those tokens, but not for this one."},
-             {"warnings", warnings, kLater, "Where a new application may be more open than intended."}}};
+             {"replaced", replaced, "The replaced tokens, with their expiry times."},
+             {"lost_grants", lost_grants,
+              "Namespaces that grant access to the replaced tokens but not to the new token."},
+             {"warnings", warnings, kLater,
+              "Warnings about access to a new application that may be broader than intended."}}};
   }
 };
 
@@ -215,7 +237,7 @@ struct Rotation {
 
   Object table() {
     return {{"overlap_seconds", overlap_seconds, defaulted(integer(0, limits::kOverlapSecondsMax)),
-             "For so long the former token stays valid."}};
+             "How long the previous token remains valid."}};
   }
 };
 
@@ -236,10 +258,11 @@ struct SizedKey {
     return {"SizedKey",
             {{"namespace", ns},
              {"key", key, kOrNull,
-              "Its beginning, with \\xHH for bytes that aren't printable. null: the caller may not read it."},
+              "The start of the key, with non-printable bytes escaped as \\xHH. null if the caller is not "
+              "allowed to read it."},
              {"type", type, one_of("string hash set list zset stream")},
-             {"bytes", bytes, "What it counts in the quota."},
-             {"length", length, "The number of elements. null for a string."}}};
+             {"bytes", bytes, "Size counted towards the quota."},
+             {"length", length, "The number of elements, or null for a string."}}};
   }
 };
 
@@ -250,11 +273,12 @@ struct KeySurvey {
   uint64_t examined = 0;
 
   Object table() {
-    return {"KeySurvey",
-            {{"largest", largest, "The largest first."},
-             {"queues", queues, "Lists, sorted sets and streams; the longest first."},
-             {"keys", keys, "How many the application has."},
-             {"examined", examined, "Fewer than `keys` if the time didn't suffice for all."}}};
+    return {
+        "KeySurvey",
+        {{"largest", largest, "The largest keys, in descending order of size."},
+         {"queues", queues, "Lists, sorted sets and streams, longest first."},
+         {"keys", keys, "Total number of keys in the application."},
+         {"examined", examined, "Number of keys examined. Less than `keys` if the scan ran out of time."}}};
   }
 };
 

@@ -16,13 +16,14 @@ struct WantedTarget {
   bool keeps_credentials = false;
 
   Object table() {
-    return {
-        {"url", url, text(1, limits::kBackupTargetBytesMax / 2),
-         "Without retention=, a target that is stored already keeps its retention."},
-        {"key", key, optional(text(kBackupCredentialBytesMax)), "The id of the access key; not for Azure."},
-        {"secret", secret, optional(text(kBackupCredentialBytesMax)),
-         "It is stored encrypted. Without it, each node uses its environment or its machine's role."},
-        {"keeps_credentials", keeps_credentials, kOptional, "Instead of these two: those that are stored."}};
+    return {{"url", url, text(1, limits::kBackupTargetBytesMax / 2),
+             "If retention= is omitted, an existing target keeps its current retention."},
+            {"key", key, optional(text(kBackupCredentialBytesMax)), "The access key ID. Not used for Azure."},
+            {"secret", secret, optional(text(kBackupCredentialBytesMax)),
+             "Stored encrypted. If omitted, each node uses credentials from its environment or its machine's "
+             "role."},
+            {"keeps_credentials", keeps_credentials, kOptional,
+             "Keep the stored credentials instead of providing key and secret."}};
   }
 };
 
@@ -31,9 +32,9 @@ struct WantedTargets {
   bool prunes_now = false;
 
   Object table() {
-    return {
-        {"targets", targets, at_most(limits::kBackupTargetsMax)},
-        {"prunes_now", prunes_now, kOptional, "A shorter retention deletes at once, and not after an hour."}};
+    return {{"targets", targets, at_most(limits::kBackupTargetsMax)},
+            {"prunes_now", prunes_now, kOptional,
+             "Apply a shorter retention immediately instead of after an hour."}};
   }
 };
 
@@ -60,10 +61,11 @@ struct StoredTargets {
   Object table() {
     return {"BackupTargets",
             {{"targets", targets},
-             {"cluster_id", cluster_id, "The folder of the archive at each target."},
+             {"cluster_id", cluster_id, "The name of the archive's directory at each target."},
              {"secret", secret, "The fingerprint of the cluster secret that encrypts the archive."},
              {"warnings", warnings, kOptional,
-              "After a change: what its tests have found, and what it deletes."}}};
+              "Returned after a change: problems found while testing the targets, and data that will be "
+              "deleted."}}};
   }
 };
 
@@ -79,13 +81,16 @@ struct ArchivedChange {
   Object table() {
     return {
         "ArchivedChange",
-        {{"at", at, kOrNull, "Of the first operation. null: the archive lacks `count` entries here."},
-         {"revision", revision, "Of the first operation. A restore to the revision before it undoes them."},
-         {"caller", caller, kOrNull, "The id of a user or a token."},
-         {"caller_name", caller_name, kOrNull, "null if that has been deleted since."},
+        {{"at", at, kOrNull,
+          "Time of the first operation. If null, `count` entries are missing from the archive at this "
+          "point."},
+         {"revision", revision,
+          "Revision of the first operation. Restoring to the preceding revision undoes these operations."},
+         {"caller", caller, kOrNull, "The ID of the user or token."},
+         {"caller_name", caller_name, kOrNull, "null if the user or token has since been deleted."},
          {"namespace", ns, kOrNull},
-         {"operation", operation, "Such as put, delete range, clear, or a command of Redis."},
-         {"count", count, "Of such operations within this second, also refused ones."}}};
+         {"operation", operation, "The operation, such as put, delete range, clear or a Redis command."},
+         {"count", count, "Number of these operations within the same second, including rejected ones."}}};
   }
 };
 
@@ -95,10 +100,10 @@ struct ReplayRequest {
   std::string target = {};
 
   Object table() {
-    return {{"at", at, optional(text(64)), "A time in RFC 3339. Default: the end of the archive."},
-            {"revision", revision, optional(integer(1)), "Instead of a time."},
+    return {{"at", at, optional(text(64)), "An RFC 3339 timestamp. Defaults to the end of the archive."},
+            {"revision", revision, optional(integer(1)), "Alternative to a timestamp."},
             {"target", target, optional(text(128)),
-             "Its name. Default: the working one that reaches furthest back."}};
+             "The target name. Defaults to the working target with the longest history."}};
   }
 };
 
@@ -116,11 +121,11 @@ struct ReplayStatus {
     return {"Replay",
             {{"state", state, one_of("none running done failed")},
              {"node", node},
-             {"request", request, "Differs for each replay of this node."},
+             {"request", request, "Unique for each replay on this node."},
              {"progress", progress, kOptional},
-             {"id", id, kOptional, "Of the snapshot."},
+             {"id", id, kOptional, "The snapshot ID."},
              {"revision", revision, kOptional},
-             {"at", at, kOptional, "The time of its last change."},
+             {"at", at, kOptional, "Time of the last change in the snapshot."},
              {"error", error, kOptional}}};
   }
 };

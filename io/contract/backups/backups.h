@@ -37,7 +37,7 @@ struct BackupTarget {
             {"generation", generation, kOrNull},
             {"position", position, kOrNull},
             {"local_position", local_position, kOrNull},
-            {"lag_ms", lag_ms, "How much of the latest changes the copy lacks."},
+            {"lag_ms", lag_ms, "How far the copy lags behind the latest changes."},
             {"last_success", last_success, kOrNull},
             {"state_revision", state_revision},
             {"state_at", state_at, kOrNull},
@@ -66,10 +66,10 @@ struct ArchiveCost {
 
   Object table() {
     return {"ArchiveCost",
-            {{"writes", writes, "PUT requests in 30 days, at the measured rate."},
+            {{"writes", writes, "Projected PUT requests per 30 days, at the measured rate."},
              {"lists", lists},
              {"reads", reads},
-             {"bytes", bytes, "That are uploaded in 30 days."},
+             {"bytes", bytes, "Projected bytes uploaded per 30 days."},
              {"measured_seconds", measured_seconds}}};
   }
 };
@@ -96,27 +96,32 @@ struct ArchiveStatus {
   std::optional<ArchiveCost> cost = {};
 
   Object table() {
-    return {"Archive",
-            {{"name", name},
-             {"url", url},
-             {"source", source, one_of("cluster node copies", ArchiveSource::kCluster),
-              "Who names the target: `backup set`, the node's setting, or `backup run` beside the node."},
-             {"uploads", uploads, "This node does."},
-             {"revision", revision, kOrNull, "The last one that can be restored. null: there is no base."},
-             {"restorable_from", restorable_from, kOrNull, "With the secrets that this node accepts."},
-             {"restorable_until", restorable_until, kOrNull},
-             {"last_gap_before", last_gap_before, kOrNull, "Some time before this one can't be restored."},
-             {"lag_ms", lag_ms, "The age of the oldest change that this node has not seen in the archive."},
-             {"base_revision", base_revision, kOrNull, "Of the newest base."},
-             {"base_at", base_at, kOrNull},
-             {"secrets", secrets, "Which cluster secret a restore of each span needs."},
-             {"problem", problem, kOrNull},
-             {"advice", advice, kOrNull, "Why a target of `backup run` gets whole copies instead."},
-             {"progress", progress, kOptional, "Of a verification that is under way."},
-             {"verified", verified, "This node's last verification; `rows` counts objects."},
-             {"alarm", alarm, kOptional, "What the archive has lost, or that another cluster writes there."},
-             {"warnings", warnings, kOptional, "About retention and cost."},
-             {"cost", cost, kOptional, "Of this node's requests. Missing during its first ten seconds."}}};
+    return {
+        "Archive",
+        {{"name", name},
+         {"url", url},
+         {"source", source, one_of("cluster node copies", ArchiveSource::kCluster),
+          "Where the target is configured: `backup set`, the node's settings, or a `backup run` process "
+          "alongside the node."},
+         {"uploads", uploads, "Whether this node uploads to the target."},
+         {"revision", revision, kOrNull,
+          "The latest restorable revision, or null if there is no base backup."},
+         {"restorable_from", restorable_from, kOrNull,
+          "The earliest time that can be restored with the secrets this node accepts."},
+         {"restorable_until", restorable_until, kOrNull},
+         {"last_gap_before", last_gap_before, kOrNull, "A period before this time can't be restored."},
+         {"lag_ms", lag_ms, "Age of the oldest change that this node has not yet seen in the archive."},
+         {"base_revision", base_revision, kOrNull, "Revision of the latest base backup."},
+         {"base_at", base_at, kOrNull},
+         {"secrets", secrets, "The cluster secret required to restore each time range."},
+         {"problem", problem, kOrNull},
+         {"advice", advice, kOrNull,
+          "The reason a `backup run` target receives full copies instead of an archive."},
+         {"progress", progress, kOptional, "Progress of the running verification."},
+         {"verified", verified, "The last verification on this node; `rows` is the number of objects."},
+         {"alarm", alarm, kOptional, "Reports data lost from the archive, or another cluster writing to it."},
+         {"warnings", warnings, kOptional, "Warnings about retention and cost."},
+         {"cost", cost, kOptional, "Cost of this node's requests. Omitted during the first ten seconds."}}};
   }
 };
 
@@ -151,12 +156,12 @@ struct BackupStatus {
   Object table() {
     return {"Backup",
             {{"node", node},
-             {"problem", problem, kOrNull, "Why nothing is copied."},
-             {"warning", warning, kOrNull, "What is wrong with the first target that has a problem."},
+             {"problem", problem, kOrNull, "The reason no backups are being copied."},
+             {"warning", warning, kOrNull, "The problem with the first affected target."},
              {"cluster_id", cluster_id, kOrNull},
              {"litestream", litestream},
              {"reported_at", reported_at, kOrNull},
-             {"targets", targets, "Of the copies of this node's database."},
+             {"targets", targets, "Backup targets for this node's database."},
              {"archives", archives, kLater},
              {"now", now},
              {"verify", verify}}};

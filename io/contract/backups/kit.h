@@ -22,7 +22,7 @@ struct KitTarget {
     return {{"name", name},
             {"url", url},
             {"credentials_id", credentials_id, kOrNull,
-             "Changes with the stored credentials. null: there are none."}};
+             "Changes whenever the stored credentials change. null if there are none."}};
   }
 };
 
@@ -32,11 +32,11 @@ struct KitContent {
   uint64_t restore_ms = 0;
 
   Object table() {
-    return {
-        {"fingerprint", fingerprint, text(kKitFingerprintBytesMax), "As it was when the kit was written."},
-        {"secrets", secrets, list_of(text(kKitFingerprintBytesMax), kKitSecretsMax),
-         "The fingerprints of the kit's cluster secrets."},
-        {"restore_ms", restore_ms, kDefaulted, "Of a drill: how long its restore took."}};
+    return {{"fingerprint", fingerprint, text(kKitFingerprintBytesMax),
+             "The fingerprint at the time the recovery kit was written."},
+            {"secrets", secrets, list_of(text(kKitFingerprintBytesMax), kKitSecretsMax),
+             "Fingerprints of the cluster secrets in the recovery kit."},
+            {"restore_ms", restore_ms, kDefaulted, "For a drill, the duration of the restore."}};
   }
 };
 
@@ -53,15 +53,20 @@ struct KitStatus {
 
   Object table() {
     return {"RecoveryKit",
-            {{"made_at", made_at, kOrNull, "null: no kit was written."},
-             {"outdated", outdated, kOrNull, "Why the latest kit isn't enough for a restore."},
-             {"drilled_at", drilled_at, kOrNull, "The last drill, if its kit is not outdated."},
-             {"restore_ms", restore_ms, "How long that drill's restore took."},
-             {"cluster_id", cluster_id, "This and the following fields say what a new kit needs."},
-             {"fingerprint", fingerprint, "Of the targets, their credentials and the certificate authority."},
+            {{"made_at", made_at, kOrNull, "null if no recovery kit has been created."},
+             {"outdated", outdated, kOrNull,
+              "The reason the latest recovery kit is not sufficient for a restore."},
+             {"drilled_at", drilled_at, kOrNull,
+              "Time of the last drill, unless the recovery kit it used is outdated."},
+             {"restore_ms", restore_ms, "Duration of the restore in the last drill."},
+             {"cluster_id", cluster_id,
+              "This field and the following ones describe what a new recovery kit must contain."},
+             {"fingerprint", fingerprint,
+              "Fingerprint of the targets, their credentials and the certificate authority."},
              {"targets", targets},
-             {"secrets", secrets, "The fingerprint of the active secret, then those that the archives need."},
-             {"authority", authority, kOrNull, "The SHA-256 of the root certificate, in base64url."}}};
+             {"secrets", secrets,
+              "Fingerprints of the active secret, followed by the secrets that the archives require."},
+             {"authority", authority, kOrNull, "Base64url-encoded SHA-256 hash of the root certificate."}}};
   }
 };
 

@@ -34,18 +34,18 @@ struct RestoreRequest {
   std::optional<std::string> as = {};
 
   Object table() {
-    return {
-        {"id", id, text(limits::kOperatorBodyBytesMax)},
-        {"keep_sessions", keep_sessions, kDefaulted},
-        {"dry_run", dry_run, kDefaulted},
-        {"other_cluster", other_cluster, kDefaulted},
-        {"namespaces", namespaces,
-         optional(list_of(text(limits::kNamespaceBytesMax), limits::kRestoredNamespacesMax)),
-         "Restores only the keys of these. Sites, policies and sessions stay."},
-        {"app", app, optional(text(limits::kNamespaceBytesMax)),
-         "The same for an application: the Redis databases and etcd namespaces that it had then."},
-        {"as", as, optional(text(limits::kNamespaceBytesMax)),
-         "Restores the one namespace, or the application, under this name, and leaves the original alone."}};
+    return {{"id", id, text(limits::kOperatorBodyBytesMax)},
+            {"keep_sessions", keep_sessions, kDefaulted},
+            {"dry_run", dry_run, kDefaulted},
+            {"other_cluster", other_cluster, kDefaulted},
+            {"namespaces", namespaces,
+             optional(list_of(text(limits::kNamespaceBytesMax), limits::kRestoredNamespacesMax)),
+             "Restore only the keys in these namespaces. Sites, policies and sessions are not affected."},
+            {"app", app, optional(text(limits::kNamespaceBytesMax)),
+             "Restore only the keys of this application, in the Redis databases and etcd namespaces it had "
+             "at the time of the snapshot."},
+            {"as", as, optional(text(limits::kNamespaceBytesMax)),
+             "Restore a single namespace or application under this name, leaving the original unchanged."}};
   }
 };
 
@@ -57,10 +57,10 @@ struct ReplacedNamespace {
 
   Object table() {
     return {"ReplacedNamespace",
-            {{"namespace", ns, "In the snapshot."},
+            {{"namespace", ns, "The namespace in the snapshot."},
              {"as", as, "The namespace whose keys are replaced."},
-             {"keys", keys, "That it gets from the snapshot."},
-             {"keys_now", keys_now, "That it has before the restore."}}};
+             {"keys", keys, "Number of keys restored from the snapshot."},
+             {"keys_now", keys_now, "Number of keys before the restore."}}};
   }
 };
 
@@ -72,7 +72,7 @@ struct LeftOut {
 };
 
 inline constexpr const char* kAboutLeftOut =
-    "Keys of the snapshot that are not restored: those whose lease has ended.";
+    "Number of keys in the snapshot that are skipped because their lease has expired or been revoked.";
 
 struct RestorePlan {
   std::string id = {};
@@ -109,8 +109,9 @@ struct RestorePlan {
         {"sites", sites},
         {"policies", policies},
         {"keys_left_out", keys_left_out, kLater, kAboutLeftOut},
-        {"left_out", left_out, kLater, "Their first 32 namespaces."},
-        {"left_out_text", left_out_text, kOptional, "The same as a sentence, with the reasons."},
+        {"left_out", left_out, kLater, "The first 32 namespaces with skipped keys."},
+        {"left_out_text", left_out_text, kOptional,
+         "Human-readable summary of the skipped keys and the reasons."},
         {"taken_at", taken_at},
         {"age_ms", age_ms},
         {"keys_now", keys_now},
@@ -118,12 +119,14 @@ struct RestorePlan {
         {"policies_now", policies_now},
         {"replaces_tables", replaces_tables, kLater, "False if only some namespaces are restored."},
         {"restores_settings", restores_settings, kLater,
-         "Of namespaces that have none. False until an upgrade is finished."},
+         "Whether settings are restored for namespaces that have none. False until the upgrade has "
+         "finished."},
         {"sessions_end", sessions_end},
         {"namespaces", namespaces, kOptional,
-         "If only these are restored. The other counts are then of these."},
-        {"returning_sites", returning_sites, kOptional, "Deleted sites that return, with their probe keys."},
-        {"returning_site_names", returning_site_names, kOptional, "Of the first 32."}};
+         "Present if only some namespaces are restored. The other counts then refer to these namespaces."},
+        {"returning_sites", returning_sites, kOptional,
+         "Number of deleted sites that are restored, along with their probe keys."},
+        {"returning_site_names", returning_site_names, kOptional, "Names of the first 32 of these sites."}};
   }
 };
 
@@ -148,26 +151,29 @@ struct RestoreStatus {
   std::optional<std::vector<ReplacedNamespace>> namespaces = {};
 
   Object table() {
-    return {"Restore",
-            {{"state", state, one_of("none checking beginning staging finishing discarding done failed")},
-             {"id", id, kOptional, "The snapshot."},
-             {"by", by, kOptional, "The id of the user who requested it."},
-             {"driven_here", driven_here, kOptional, "By the node that answers."},
-             {"rows_done", rows_done, kOptional},
-             {"rows_total", rows_total, kOptional},
-             {"keys_left_out", keys_left_out, kOptional, kAboutLeftOut},
-             {"left_out", left_out, kOptional, "Their first 32 namespaces."},
-             {"left_out_text", left_out_text, kOptional, "The same as a sentence, with the reasons."},
-             {"began_at", began_at, kOptional},
-             {"ended_at", ended_at, kOptional},
-             {"revision", revision, kOptional},
-             {"keys_put", keys_put, kOptional, "Keys, sites and policies, as in the next two."},
-             {"keys_deleted", keys_deleted, kOptional},
-             {"keys_unchanged", keys_unchanged, kOptional},
-             {"sessions_ended", sessions_ended, kOptional},
-             {"error", error, kOptional},
-             {"namespaces", namespaces, kOptional,
-              "If only these are restored, and the node that answers drives it."}}};
+    return {
+        "Restore",
+        {{"state", state, one_of("none checking beginning staging finishing discarding done failed")},
+         {"id", id, kOptional, "The snapshot ID."},
+         {"by", by, kOptional, "The ID of the user who requested the restore."},
+         {"driven_here", driven_here, kOptional, "Whether the responding node is running the restore."},
+         {"rows_done", rows_done, kOptional},
+         {"rows_total", rows_total, kOptional},
+         {"keys_left_out", keys_left_out, kOptional, kAboutLeftOut},
+         {"left_out", left_out, kOptional, "The first 32 namespaces with skipped keys."},
+         {"left_out_text", left_out_text, kOptional,
+          "Human-readable summary of the skipped keys and the reasons."},
+         {"began_at", began_at, kOptional},
+         {"ended_at", ended_at, kOptional},
+         {"revision", revision, kOptional},
+         {"keys_put", keys_put, kOptional,
+          "Counts keys, sites and policies, as do keys_deleted and keys_unchanged."},
+         {"keys_deleted", keys_deleted, kOptional},
+         {"keys_unchanged", keys_unchanged, kOptional},
+         {"sessions_ended", sessions_ended, kOptional},
+         {"error", error, kOptional},
+         {"namespaces", namespaces, kOptional,
+          "Present if only some namespaces are restored and the responding node is running the restore."}}};
   }
 };
 

@@ -14,7 +14,7 @@ struct NextLeader {
   std::optional<NodeId> target = {};
 
   Object table() {
-    return {{"target", target, optional(or_null(text(limits::kOperatorBodyBytesMax))), "A node's id."}};
+    return {{"target", target, optional(or_null(text(limits::kOperatorBodyBytesMax))), "A node ID."}};
   }
 };
 
@@ -58,9 +58,10 @@ struct Remains {
              {"committed_index", committed_index},
              {"voters", voters},
              {"voter", voter},
-             {"lost", lost, "No leader was heard for long enough to take the majority for lost."},
+             {"lost", lost,
+              "True if there has been no leader for long enough to assume that the majority is lost."},
              {"contradicted", contradicted, kOptional,
-              "Another node's log contradicts this node's. Missing otherwise."},
+              "True if another node's log conflicts with this node's log; otherwise omitted."},
              {"silence_ms", silence_ms}}};
   }
 };

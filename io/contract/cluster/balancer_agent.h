@@ -24,21 +24,22 @@ struct BalancerEnrolment {
   std::string virtual_address = {};
 
   Object table() {
-    return {
-        {"name", name, text(1, limits::kNodeIdBytesMax), "Spelled like a node's id."},
-        {"address", address, text(1, limits::kJoinNameBytesMax),
-         "The IP address from which it connects to the nodes."},
-        {"node", node, optional(text(limits::kNodeIdBytesMax)), "The node on its machine."},
-        {"credential", credential,
-         text(limits::kBalancerCredentialBytesMin, limits::kBalancerCredentialBytesMax),
-         "32 random bytes in base64url. The cluster keeps only a hash."},
-        {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax), "PKCS #10, in PEM."},
-        {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
-         "For its own certificate, besides the names that all share."},
-        {"host", host, optional(text(limits::kJoinNameBytesMax)),
-         "Becomes the name that all share. If they have another, it counts as one of names."},
-        {"virtual_address", virtual_address, optional(text(limits::kJoinNameBytesMax)),
-         "Becomes the virtual address. If there is another, the request is refused."}};
+    return {{"name", name, text(1, limits::kNodeIdBytesMax), "Uses the same format as a node ID."},
+            {"address", address, text(1, limits::kJoinNameBytesMax),
+             "The source IP address for the load balancer's connections to the nodes."},
+            {"node", node, optional(text(limits::kNodeIdBytesMax)), "The node running on the same host."},
+            {"credential", credential,
+             text(limits::kBalancerCredentialBytesMin, limits::kBalancerCredentialBytesMax),
+             "32 random bytes, base64url-encoded. The cluster stores only a hash."},
+            {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax),
+             "PEM-encoded PKCS #10 request."},
+            {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
+             "Names for the load balancer's own certificate, in addition to the shared names."},
+            {"host", host, optional(text(limits::kJoinNameBytesMax)),
+             "Sets the host name shared by all load balancers. If a different one is already set, this value "
+             "is added to names."},
+            {"virtual_address", virtual_address, optional(text(limits::kJoinNameBytesMax)),
+             "Sets the virtual IP address. The request is rejected if a different one is already set."}};
   }
 };
 
@@ -54,16 +55,19 @@ struct BalancerReport {
   std::optional<BalancerProbes> probes = {};
 
   Object table() {
-    return {
-        {"revision", revision, integer(0, INT64_MAX), "Of the newest configuration that it has received."},
-        {"haproxy_runs", haproxy_runs},
-        {"ready_nodes", ready_nodes, integer(0, UINT16_MAX), "How many nodes HAProxy sends clients to."},
-        {"holds_address", holds_address, "Its machine has the virtual address."},
-        {"redis_port", redis_port, optional(integer(0, UINT16_MAX)), "Where it serves Redis clients."},
-        {"certificate", certificate, kOptional, "The one that HAProxy shows to clients of the host."},
-        {"version", version, optional(text(32))},
-        {"error", error, optional(text(4 * limits::kKiB)), "What it can't do. The beginning is kept."},
-        {"probes", probes, kOptional, "Only for a node that has sent probe_targets."}};
+    return {{"revision", revision, integer(0, INT64_MAX), "Revision of the latest configuration received."},
+            {"haproxy_runs", haproxy_runs},
+            {"ready_nodes", ready_nodes, integer(0, UINT16_MAX),
+             "Number of nodes that HAProxy is routing clients to."},
+            {"holds_address", holds_address, "Whether the host holds the virtual IP address."},
+            {"redis_port", redis_port, optional(integer(0, UINT16_MAX)),
+             "The port on which the load balancer serves Redis clients."},
+            {"certificate", certificate, kOptional,
+             "The certificate that HAProxy serves for the shared host name."},
+            {"version", version, optional(text(32))},
+            {"error", error, optional(text(4 * limits::kKiB)),
+             "The agent's current error. Long messages are truncated."},
+            {"probes", probes, kOptional, "Sent only to nodes that have returned probe_targets."}};
   }
 };
 
@@ -95,28 +99,31 @@ struct BalancerConfiguration {
   bool yields = false;
 
   Object table() {
-    return {"BalancerConfiguration",
-            {{"cluster_id", cluster_id},
-             {"revision", revision, "A lower one of the same cluster comes from a node that lags."},
-             {"authorities", authorities},
-             {"revocations", revocations, "This node's lists, which the revision says nothing about."},
-             {"nodes", nodes},
-             {"redis_port", redis_port, kOptional, "If the cluster has turned it on."},
-             {"etcd_port", etcd_port, kOptional},
-             {"balancers", balancers, "All that are enrolled, by name."},
-             {"host", host, kOptional},
-             {"virtual_address", virtual_address, kOptional, "It may have a prefix length."},
-             {"certificate_names", certificate_names, "What its own certificate must have."},
-             {"shared_certificate", shared_certificate, kOptional,
-              "The fingerprint of the certificate to show instead of its own."},
-             {"acme_thumbprint", acme_thumbprint, kOptional,
-              "Of the account's key (RFC 7638), to answer HTTP-01 challenges."},
-             {"acme_due", acme_due, kOptional, "A certificate is needed, and nobody has the lock."},
-             {"fast_failover", fast_failover, kOptional, "The cluster's setting failover is fast."},
-             {"probe_targets", probe_targets, kOptional,
-              "In the response to a report, if the node takes probes."},
-             {"yield", yields, kOptional,
-              "It is unreachable, and should let another one take the virtual IP address."}}};
+    return {
+        "BalancerConfiguration",
+        {{"cluster_id", cluster_id},
+         {"revision", revision, "A lower revision from the same cluster indicates a lagging node."},
+         {"authorities", authorities},
+         {"revocations", revocations, "This node's revocation lists, which are not tracked by revision."},
+         {"nodes", nodes},
+         {"redis_port", redis_port, kOptional, "Present if enabled for the cluster."},
+         {"etcd_port", etcd_port, kOptional},
+         {"balancers", balancers, "All enrolled load balancers, by name."},
+         {"host", host, kOptional},
+         {"virtual_address", virtual_address, kOptional, "May include a prefix length."},
+         {"certificate_names", certificate_names,
+          "The names that the load balancer's own certificate must cover."},
+         {"shared_certificate", shared_certificate, kOptional,
+          "Fingerprint of the shared certificate to serve instead of the load balancer's own."},
+         {"acme_thumbprint", acme_thumbprint, kOptional,
+          "Thumbprint of the account key (RFC 7638), used to respond to HTTP-01 challenges."},
+         {"acme_due", acme_due, kOptional,
+          "True if a certificate is needed and no load balancer holds the lock."},
+         {"fast_failover", fast_failover, kOptional, "True if the cluster's failover setting is fast."},
+         {"probe_targets", probe_targets, kOptional,
+          "Included in the response to a report if the node accepts probe results."},
+         {"yield", yields, kOptional,
+          "True if the load balancer is unreachable and should release the virtual IP address to another."}}};
   }
 };
 
@@ -125,7 +132,7 @@ struct OwnCertificateRequest {
 
   Object table() {
     return {{"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax),
-             "PKCS #10, in PEM, for the key of the enrolment."}};
+             "PEM-encoded PKCS #10 request for the key used at enrolment."}};
   }
 };
 
@@ -135,7 +142,7 @@ struct OwnCertificate {
   BalancerConfiguration configuration = {};
 
   Object table() {
-    return {{"certificate", certificate, "With its issuer, in PEM."},
+    return {{"certificate", certificate, "The PEM-encoded certificate and its issuer."},
             {"not_after", not_after},
             {"configuration", configuration}};
   }
@@ -166,21 +173,24 @@ struct AcmeTask {
   std::string eab_key = {};
 
   Object table() {
-    return {{"order", order, "Names this attempt in the result."},
-            {"lock_seconds", lock_seconds, "The same request extends the lock by as many."},
-            {"directory", directory},
-            {"email", email},
-            {"ca", ca, kOptional, "Verifies the directory's server, in PEM."},
-            {"names", names, "The host comes first."},
-            {"account_key", account_key, "EC P-256 as PKCS #8, in PEM."},
-            {"needed_names", needed_names, kOptional,
-             "A certificate without the names that fail must have at least one of these,"},
-            {"kept_names", kept_names, kOptional, "and all of these."},
-            {"dns_provider", dns_provider, kOptional, "For DNS-01. Missing with HTTP-01."},
-            {"dns_settings", dns_settings, kOptional},
-            {"dns_resolvers", dns_resolvers, kOptional},
-            {"eab_kid", eab_kid, kOptional},
-            {"eab_key", eab_key, kOptional}};
+    return {
+        {"order", order, "Identifies this attempt in the result."},
+        {"lock_seconds", lock_seconds, "Repeating the request extends the lock by this many seconds."},
+        {"directory", directory},
+        {"email", email},
+        {"ca", ca, kOptional, "PEM-encoded CA certificate used to verify the ACME server."},
+        {"names", names, "The shared host name is listed first."},
+        {"account_key", account_key, "PEM-encoded EC P-256 key in PKCS #8 format."},
+        {"needed_names", needed_names, kOptional,
+         "If names that fail validation are dropped, the certificate must still cover at least one of these "
+         "names."},
+        {"kept_names", kept_names, kOptional,
+         "If names that fail validation are dropped, the certificate must still cover all of these names."},
+        {"dns_provider", dns_provider, kOptional, "The DNS provider for DNS-01. Omitted for HTTP-01."},
+        {"dns_settings", dns_settings, kOptional},
+        {"dns_resolvers", dns_resolvers, kOptional},
+        {"eab_kid", eab_kid, kOptional},
+        {"eab_key", eab_key, kOptional}};
   }
 };
 
@@ -195,7 +205,7 @@ struct AcmeResult {
     return {{"order", order, integer(0, INT64_MAX)},
             {"chain", chain, optional(text(limits::kSharedChainBytesMax))},
             {"key", key, optional(text(limits::kSharedKeyBytesMax))},
-            {"error", error, optional(text(4 * limits::kKiB)), "The beginning is kept."}};
+            {"error", error, optional(text(4 * limits::kKiB)), "Long messages are truncated."}};
   }
 };
 

@@ -20,10 +20,11 @@ struct ProbeTarget {
   bool sends_vrrp = false;
 
   Object table() {
-    return {{"name", name, kOptional, "Of a load balancer. Missing for the virtual IP address."},
-            {"address", address},
-            {"ports", ports, "HTTPS comes first."},
-            {"sends_vrrp", sends_vrrp, kOptional, "It sends probes with the IP protocol of VRRP."}};
+    return {
+        {"name", name, kOptional, "The load balancer's name. Omitted for the virtual IP address."},
+        {"address", address},
+        {"ports", ports, "The HTTPS port is listed first."},
+        {"sends_vrrp", sends_vrrp, kOptional, "Whether the target sends probes using the VRRP IP protocol."}};
   }
 };
 
@@ -34,8 +35,8 @@ struct ClosedPort {
 
   Object table() {
     return {{"port", port, integer(1, UINT16_MAX)},
-            {"closed_ms", closed_ms, integer(0, INT64_MAX), "Since the first probe that failed."},
-            {"was_open", was_open, kOptional, "An earlier probe succeeded."}};
+            {"closed_ms", closed_ms, integer(0, INT64_MAX), "Time since the first failed probe."},
+            {"was_open", was_open, kOptional, "Whether an earlier probe succeeded."}};
   }
 };
 
@@ -46,10 +47,12 @@ struct ProbeResult {
   bool lacks_vrrp = false;
 
   Object table() {
-    return {{"name", name, optional(text(limits::kNodeIdBytesMax)), "As in the target."},
-            {"closed", closed, optional(at_most(limits::kBalancerPortsMax))},
-            {"foreign", is_foreign, kOptional, "The response on the HTTPS port was not from this cluster."},
-            {"lacks_vrrp", lacks_vrrp, kOptional, "Its VRRP probes don't arrive here."}};
+    return {
+        {"name", name, optional(text(limits::kNodeIdBytesMax)), "The name of the probe target."},
+        {"closed", closed, optional(at_most(limits::kBalancerPortsMax))},
+        {"foreign", is_foreign, kOptional,
+         "True if the response on the HTTPS port did not come from this cluster."},
+        {"lacks_vrrp", lacks_vrrp, kOptional, "True if the target's VRRP probes are not being received."}};
   }
 };
 
@@ -60,7 +63,7 @@ struct ServedPort {
   Object table() {
     return {{"port", port, integer(1, UINT16_MAX)},
             {"idle_ms", idle_ms, optional(integer(0, INT64_MAX)),
-             "Since HAProxy last accepted a connection there."}};
+             "Time since HAProxy last accepted a connection on this port."}};
   }
 };
 
@@ -73,11 +76,12 @@ struct BalancerProbes {
 
   Object table() {
     return {{"ports", ports, at_most(limits::kBalancerPortsMax),
-             "Where its HAProxy listens for clients, HTTPS first."},
-            {"connections", connections, optional(integer(0, INT64_MAX)), "Of clients, on all ports."},
+             "The ports on which HAProxy listens for clients, HTTPS first."},
+            {"connections", connections, optional(integer(0, INT64_MAX)),
+             "Number of client connections across all ports."},
             {"sends_vrrp", sends_vrrp, kOptional},
             {"yielded_ms", yielded_ms, optional(integer(0, INT64_MAX)),
-             "Since it last gave up the virtual IP address because it was unreachable."},
+             "Time since the load balancer last released the virtual IP address because it was unreachable."},
             {"results", results, at_most(limits::kBalancersMax)}};
   }
 };

@@ -21,7 +21,7 @@ struct CertificateView {
 
   Object table() {
     return {"BalancerCertificate",
-            {{"fingerprint", fingerprint, text(64), "The SHA-256 of the certificate, in hexadecimal."},
+            {{"fingerprint", fingerprint, text(64), "SHA-256 hash of the certificate, in hexadecimal."},
              {"issuer", issuer, text(256)},
              {"names", names, optional(list_of(text(253), 100))},
              {"not_before", not_before},
@@ -38,11 +38,12 @@ struct Reach {
   std::vector<uint64_t> ports = {};
 
   Object table() {
-    return {"Reach",
-            {{"state", state, one_of("unknown reached unverified unreachable foreign"),
-              "Whether other load balancers can connect on all client ports. unverified: they can't, but a "
-              "firewall seems to admit only clients. foreign: another cluster or server responds."},
-             {"ports", ports, kOptional, "On which they can't."}}};
+    return {
+        "Reach",
+        {{"state", state, one_of("unknown reached unverified unreachable foreign"),
+          "Whether other load balancers can connect on all client ports. unverified: they can't, but a "
+          "firewall appears to allow only client traffic. foreign: another cluster or server is responding."},
+         {"ports", ports, kOptional, "The ports that can't be reached."}}};
   }
 };
 
@@ -70,27 +71,34 @@ struct BalancerView {
   Object table() {
     return {
         "Balancer",
-        {{"name", name, "Its address, if it isn't enrolled."},
+        {{"name", name, "The load balancer's name, or its address if it is not enrolled."},
          {"address", address},
-         {"node", node, kOrNull, "The node on its machine."},
-         {"enrolled", enrolled, "false: it has no agent, and is known only by its health checks."},
+         {"node", node, kOrNull, "The node running on the same host."},
+         {"enrolled", enrolled,
+          "If false, the load balancer has no agent and is known only from its health checks."},
          {"state", state, one_of("unknown up down"),
-          "Whether a node hears its agent. unknown: the nodes have listened for a few seconds only."},
-         {"silent_ms", silent_ms, kDefaulted, "Since a node last heard it. null: none has."},
-         {"checks", checks, "Its HAProxy checks the health of a node."},
-         {"haproxy_runs", haproxy_runs, kDefaulted, "null: it doesn't report, as for the next fields."},
-         {"ready_nodes", ready_nodes, kDefaulted, "How many nodes its HAProxy sends clients to."},
-         {"holds_address", holds_address, kDefaulted, "Its machine has the virtual address."},
-         {"redis_port", redis_port, kOptional, "Where it serves Redis clients."},
-         {"version", version, kOptional, "Of its agent."},
-         {"error", error, kOptional, "What its agent can't do."},
-         {"certificate", certificate, kDefaulted, "The one that its HAProxy shows, without the names."},
+          "Whether any node is receiving reports from the agent. unknown: the nodes have only been listening "
+          "for a few seconds."},
+         {"silent_ms", silent_ms, kDefaulted,
+          "Time since any node last heard from the load balancer, or null if none has."},
+         {"checks", checks, "Whether HAProxy is sending health checks to a node."},
+         {"haproxy_runs", haproxy_runs, kDefaulted,
+          "This field and the following ones are null if the agent is not reporting."},
+         {"ready_nodes", ready_nodes, kDefaulted, "Number of nodes that HAProxy is routing clients to."},
+         {"holds_address", holds_address, kDefaulted, "Whether the host holds the virtual IP address."},
+         {"redis_port", redis_port, kOptional, "The port on which the load balancer serves Redis clients."},
+         {"version", version, kOptional, "The agent's version."},
+         {"error", error, kOptional, "The error reported by the agent."},
+         {"certificate", certificate, kDefaulted,
+          "The certificate that HAProxy serves, with the names omitted."},
          {"certificate_current", certificate_current, kDefaulted,
-          "That is the shared certificate or, if there is none, a valid one for all names."},
+          "Whether HAProxy serves the shared certificate or, if there is none, a valid certificate that "
+          "covers all names."},
          {"certificate_overdue", certificate_overdue, kOptional,
-          "It isn't, although the agent has had time to get it."},
+          "True if the certificate is still outdated although the agent has had time to update it."},
          {"reach", reach, kLater},
-         {"without_vrrp", without_vrrp, kOptional, "The load balancers with which it can't exchange VRRP."}}};
+         {"without_vrrp", without_vrrp, kOptional,
+          "The load balancers that this one can't exchange VRRP packets with."}}};
   }
 };
 
@@ -106,11 +114,11 @@ struct AcmeView {
   Object table() {
     return {{"email", email},
             {"directory", directory},
-            {"due", due, "A certificate has to be obtained or renewed."},
-            {"renewing", renewing, kOrNull, "The load balancer that is doing it."},
-            {"error", error, kOrNull, "Why the last attempt has failed."},
+            {"due", due, "Whether a certificate needs to be obtained or renewed."},
+            {"renewing", renewing, kOrNull, "The load balancer that is performing the renewal."},
+            {"error", error, kOrNull, "The error from the last attempt."},
             {"retry_at", retry_at, kOrNull},
-            {"dns_provider", dns_provider, kOptional, "For DNS-01. Missing with HTTP-01."}};
+            {"dns_provider", dns_provider, kOptional, "The DNS provider for DNS-01. Omitted for HTTP-01."}};
   }
 };
 
@@ -128,21 +136,24 @@ struct BalancerList {
   Reach address_reach = {};
 
   Object table() {
-    return {"Balancers",
-            {{"items", items},
-             {"host", host, kOrNull, "The name that clients use."},
-             {"names", names, "Other names and addresses that clients use."},
-             {"virtual_address", virtual_address, kOrNull, "It may have a prefix length: 192.0.2.10/24."},
-             {"address_reach", address_reach, kLater, "Of the virtual IP address."},
-             {"settling", settling, kOptional,
-              "Load balancers or their settings changed a few seconds ago, so the address may be moving."},
-             {"certificate", certificate, kDefaulted,
-              "The one that all share. null: each has its own, which the cluster signs."},
-             {"uncovered_names", uncovered_names, kOptional,
-              "Host names of the settings that the shared certificate lacks."},
-             {"acme", acme, kDefaulted, "null: the shared certificate isn't renewed by ACME."},
-             {"revision", revision},
-             {"at", at, "The cluster's time."}}};
+    return {
+        "Balancers",
+        {{"items", items},
+         {"host", host, kOrNull, "The host name that clients connect to."},
+         {"names", names, "Additional names and addresses that clients connect to."},
+         {"virtual_address", virtual_address, kOrNull, "May include a prefix length, as in 192.0.2.10/24."},
+         {"address_reach", address_reach, kLater, "Reachability of the virtual IP address."},
+         {"settling", settling, kOptional,
+          "True if the load balancers or their settings changed in the last few seconds, so the address may "
+          "be moving."},
+         {"certificate", certificate, kDefaulted,
+          "The shared certificate. If null, each load balancer has its own certificate, signed by the "
+          "cluster."},
+         {"uncovered_names", uncovered_names, kOptional,
+          "Configured host names that the shared certificate does not cover."},
+         {"acme", acme, kDefaulted, "null if the shared certificate is not renewed via ACME."},
+         {"revision", revision},
+         {"at", at, "The current cluster time."}}};
   }
 };
 

@@ -18,12 +18,14 @@ struct BalancerSettingsChange {
   std::optional<std::string> virtual_address = {};
 
   Object table() {
-    return {{"host", host, optional(text(limits::kJoinNameBytesMax)),
-             "The name that clients use, such as dashboard.example.org. Empty: none."},
-            {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
-             "Other names and addresses that clients use."},
-            {"virtual_address", virtual_address, optional(text(limits::kJoinNameBytesMax)),
-             "An unused address in the load balancers' network: 192.0.2.10 or 192.0.2.10/24. Empty: none."}};
+    return {
+        {"host", host, optional(text(limits::kJoinNameBytesMax)),
+         "The host name that clients connect to, such as dashboard.example.org. An empty string clears it."},
+        {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
+         "Additional names and addresses that clients connect to."},
+        {"virtual_address", virtual_address, optional(text(limits::kJoinNameBytesMax)),
+         "An unused address in the load balancers' network, such as 192.0.2.10 or 192.0.2.10/24. An empty "
+         "string clears it."}};
   }
 };
 
@@ -33,8 +35,9 @@ struct ChainAndKey {
   std::string key = {};
 
   Object table() {
-    return {{"chain", chain, text(1, limits::kSharedChainBytesMax), "The certificate, and then its issuers."},
-            {"key", key, text(1, limits::kSharedKeyBytesMax), "Its private key, not encrypted."}};
+    return {
+        {"chain", chain, text(1, limits::kSharedChainBytesMax), "The certificate, followed by its issuers."},
+        {"key", key, text(1, limits::kSharedKeyBytesMax), "The certificate's unencrypted private key."}};
   }
 };
 
@@ -54,28 +57,30 @@ struct AcmeWanted {
   Object table() {
     constexpr auto kNew = [](Schema schema) { return since(protocol::kAcmeOptions, optional(schema)); };
     return {
-        {"email", email, optional(text(3, limits::kJoinNameBytesMax)), "Of the account. Required at first."},
+        {"email", email, optional(text(3, limits::kJoinNameBytesMax)),
+         "Email address for the ACME account. Required for the initial setup."},
         {"directory", directory, optional(text(1, limits::kAcmeUrlBytesMax)),
-         "The URL of the authority's directory. Required at first."},
+         "The CA's ACME directory URL. Required for the initial setup."},
         {"ca", ca, optional(text(limits::kSharedChainBytesMax)),
-         "Verifies that server, in PEM. Empty, or missing with another directory: the system's authorities "
-         "do."},
+         "PEM-encoded CA certificate used to verify the ACME server. If empty, or omitted when the directory "
+         "changes, the system CAs are used."},
         {"agree_terms", agree_terms, kOptional,
-         "You accept the authority's terms of service. Required with another directory."},
-        {"renew", renew, kOptional, "Obtains another certificate, however long the present one lasts."},
+         "Accept the CA's terms of service. Required when the directory changes."},
+        {"renew", renew, kOptional, "Obtain a new certificate regardless of when the current one expires."},
         {"dns_provider", dns_provider, kNew(text(limits::kJoinNameBytesMax)),
-         "The code of a DNS provider of lego, for DNS-01. Empty: HTTP-01. It replaces the next two fields "
-         "too."},
+         "The lego DNS provider code for DNS-01. If empty, HTTP-01 is used. Setting it also replaces "
+         "dns_settings and dns_resolvers."},
         {"dns_settings", dns_settings,
          kNew(list_of(text(limits::kAcmeSecretsBytesMax), limits::kAcmeDnsSettingsMax)),
-         "The provider's variables, each as NAME=VALUE. No route for users shows them again."},
+         "The provider's variables, each as NAME=VALUE. They are never returned to users."},
         {"dns_resolvers", dns_resolvers,
          kNew(list_of(text(1, limits::kJoinNameBytesMax), limits::kAcmeDnsResolversMax)),
-         "Name servers that see the public zone, as host or host:port. Default: those of each load "
-         "balancer."},
+         "Name servers that resolve the public zone, as host or host:port. Defaults to each load balancer's "
+         "own resolvers."},
         {"eab_kid", eab_kid, kNew(text(limits::kJoinNameBytesMax)),
-         "The key id for external account binding. Another directory drops the binding."},
-        {"eab_key", eab_key, kNew(text(limits::kAcmeUrlBytesMax)), "Its HMAC key, in base64url."}};
+         "The key ID for external account binding. Changing the directory clears the binding."},
+        {"eab_key", eab_key, kNew(text(limits::kAcmeUrlBytesMax)),
+         "The base64url-encoded HMAC key for external account binding."}};
   }
 };
 

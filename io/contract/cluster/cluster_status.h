@@ -21,7 +21,8 @@ struct ZoneView {
   Object table() {
     return {{"name", name},
             {"voters", voters},
-            {"if_lost", if_lost, kIfLost, "As for a node. Voters without a zone count as lost too."}};
+            {"if_lost", if_lost, kIfLost,
+             "Same meaning as for a node. Voters without a zone are also counted as lost."}};
   }
 };
 
@@ -41,11 +42,11 @@ struct ExportStatus {
   bool lags = false;
 
   Object table() {
-    return {{"key", key, "Of its record in the namespace postgres-export."},
+    return {{"key", key, "The key of the export's record in the postgres-export namespace."},
             {"place", place},
-            {"revision", revision, "That PostgreSQL had at the last report."},
-            {"age_seconds", age_seconds, "Of that report. Time without a leader doesn't count."},
-            {"lags", lags, "The next report is overdue."}};
+            {"revision", revision, "The revision in PostgreSQL as of the last report."},
+            {"age_seconds", age_seconds, "Age of the last report, excluding time without a leader."},
+            {"lags", lags, "Whether the next report is overdue."}};
   }
 };
 
@@ -64,17 +65,19 @@ struct PublicStatus {
   Object table() {
     return {{"cluster_id", cluster_id, kOrNull},
             {"leader", leader, kOrNull},
-            {"healthy", healthy, "The cluster accepts writes."},
+            {"healthy", healthy, "Whether the cluster is accepting writes."},
             {"degraded", degraded, kOptional,
-             "A node is down, drains, differs, has a full or slow disk, bad links or no vote yet, none may "
-             "fail, or the quota is full."},
-            {"writes", writes, one_of("served no_leader no_quorum disks_full"), "Why it doesn't, if so."},
+             "True if a node is down, draining, diverged or not yet a voter, or has a full or slow disk or "
+             "faulty links; if no further node failure can be tolerated; or if the quota is exhausted."},
+            {"writes", writes, one_of("served no_leader no_quorum disks_full"),
+             "Whether writes are available and, if not, why."},
             {"term", term},
             {"waits_for", waits_for, kOptional},
             {"needs_admin", needs_admin, kOptional,
-             "There is no user yet: POST /api/v1/auth/init-admin. Missing otherwise."},
+             "True if no users exist yet (see POST /api/v1/auth/init-admin); otherwise omitted."},
             {"ctl_command", ctl_command, kOptional,
-             "How patronusctl is run here, if the node was told. For viewers, and while nobody can log in."}};
+             "The command used to run patronusctl, if configured on the node. Shown to viewers, and to "
+             "anyone while login is unavailable."}};
   }
 };
 
@@ -120,56 +123,63 @@ struct ClusterStatus : PublicStatus {
     constexpr Schema kSome = optional(at_most(limits::kNamespacesInStatusMax));
     Object all = joined_tables(
         PublicStatus::table(),
-        {{"protocol", protocol, kOptional, "The version that all nodes understand."},
+        {{"protocol", protocol, kOptional, "The protocol version supported by all nodes."},
          {"cluster_version", cluster_version, kOptional,
-          "The version by which the cluster works: /api/v1/cluster/upgrade."},
+          "The version at which the cluster is operating; see /api/v1/cluster/upgrade."},
          {"upgrade_held", upgrade_held, kOptional,
-          "An operator keeps that version from rising. Missing otherwise."},
+          "True if an operator has put the cluster version on hold; otherwise omitted."},
          {"signs_certificates", signs_certificates, kOptional,
-          "The cluster signs the certificates of its nodes itself, after patronusctl setup. Missing "
-          "otherwise."},
+          "True if the cluster signs its own node certificates, as it does after patronusctl setup; "
+          "otherwise omitted."},
          {"removed_with_certificate", removed_with_certificate, kOptional,
-          "Removed nodes whose certificate is still valid. Missing if there are none."},
+          "Removed nodes whose certificates are still valid. Omitted if there are none."},
          {"quorum", quorum, kOptional},
          {"failure_tolerance", failure_tolerance, kOptional,
-          "How many more voters can be lost now, whichever they are, so that the others keep or elect a "
-          "leader over the links that work."},
+          "Number of additional voter failures that the cluster can currently tolerate in the worst case and "
+          "still keep or elect a leader over the working links."},
          {"zone_tolerance", zone_tolerance, kDefaulted,
-          "How many zones can be lost now, whichever they are. null: no voter has a zone."},
+          "Number of zone failures that the cluster can currently tolerate in the worst case, or null if no "
+          "voter has a zone."},
          {"fast_failover", fast_failover, kOptional,
-          "This node's setting failover is fast. Missing otherwise."},
-         {"leader_zone", leader_zone, kOptional, "Where the leader should be. Missing if that isn't set."},
-         {"zones", zones, kOptional, "Of the voters. Missing if none has one."},
+          "True if this node's failover setting is fast; otherwise omitted."},
+         {"leader_zone", leader_zone, kOptional, "The preferred leader zone. Omitted if not set."},
+         {"zones", zones, kOptional, "The voters' zones. Omitted if no voter has a zone."},
          {"previous_secret_accepted", previous_secret_accepted, kOptional,
-          "The cluster secret was switched, and the previous one isn't retired. Missing otherwise."},
+          "True if the cluster secret has been switched and the previous secret has not been retired; "
+          "otherwise omitted."},
          {"commit_index", commit_index, kOptional},
          {"applied_index", applied_index, kOptional},
          {"state_bytes", state_bytes, kOptional},
          {"state_quota_bytes", state_quota_bytes, kOptional},
          {"keyed_writes_refused_to", keyed_writes_refused_to, kOptional,
-          "The id of a user who writes more with an Idempotency-Key than can be remembered for ten minutes. "
-          "Missing if nobody was refused within the last minute."},
-         {"memory_needed_bytes", memory_needed_bytes, kOptional, "By each node, when the quota is used up."},
+          "The ID of a user who sends more writes with an Idempotency-Key than the cluster can retain for "
+          "ten minutes. Omitted if no such write was rejected in the last minute."},
+         {"memory_needed_bytes", memory_needed_bytes, kOptional,
+          "Memory required on each node when the quota is fully used."},
          {"namespaces_near_quota", namespaces_near_quota, kSome,
-          "Namespaces that don't evict and have less than a tenth of their quota left. Missing if there are "
+          "Namespaces without eviction that have less than 10% of their quota left. Omitted if there are "
           "none."},
          {"applications_near_quota", applications_near_quota, kSome,
-          "The same for applications, and the quota that their namespaces share."},
+          "Like namespaces_near_quota, but for applications and the quota shared by their namespaces."},
          {"exposed_namespaces", exposed_namespaces, kSome,
-          "Namespaces of Redis or etcd clients that accounts below administrator can read. Missing if there "
-          "are none."},
+          "Redis or etcd client namespaces that non-administrator accounts can read. Omitted if there are "
+          "none."},
          {"overlapping_names", overlapping_names, kSome,
-          "A sentence for each application whose keys another one reaches. Missing if there are none."},
+          "One message for each application whose keys are accessible to another application. Omitted if "
+          "there are none."},
          {"tokens_without_hosts", tokens_without_hosts, kSome,
-          "Names of members' tokens that pass the login of every application. Missing if there are none."},
-         {"exports", exports, kOptional, "To PostgreSQL, with --follow. Missing if there are none."},
+          "Names of tokens with the member role that can log in to every application. Omitted if there are "
+          "none."},
+         {"exports", exports, kOptional, "PostgreSQL exports that use --follow. Omitted if there are none."},
          {"failing_notifications", failing_notifications, kOptional,
-          "Names of targets that have taken no notification for minutes. Missing if there are none."},
+          "Names of notification targets to which delivery has been failing for several minutes. Omitted if "
+          "there are none."},
          {"notifications_unconfirmed", notifications_unconfirmed, kOptional,
-          "The cluster was restored or forked, and sends nothing to its earlier targets. Missing otherwise."},
+          "True if the cluster was restored or forked and notifications to its previous targets are "
+          "suspended; otherwise omitted."},
          {"nodes", nodes, kDefaulted},
          {"network", network, kOptional,
-          "The link matrix, without the members whose measurements this node lacks."}},
+          "The link matrix, excluding members for which this node has no measurements."}},
         "degraded");
     all.name = "ClusterStatus";
     return all;

@@ -36,10 +36,11 @@ struct EventSubject {
   Object table() {
     return {"EventSubject",
             {{"kind", kind, one_of("cluster node balancer application namespace export network site policy"),
-              "The last three are those of alarms."},
+              "network, site and policy are used for alarms."},
              {"id", id, kOrNull, "null for the cluster and the network."},
-             {"name", name, kOrNull, "When the event began. Only for sites and policies it isn't the id."},
-             {"endpoint", endpoint, kOptional, "The address of a site's line."}}};
+             {"name", name, kOrNull,
+              "The subject's name when the event started. Differs from the ID only for sites and policies."},
+             {"endpoint", endpoint, kOptional, "The address of the site's uplink."}}};
   }
 };
 
@@ -49,8 +50,8 @@ struct Acknowledgement {
   Time at = {};
 
   Object table() {
-    return {{"user", user, "The id of the user or token."},
-            {"name", name, "The user's address, or the token's name."},
+    return {{"user", user, "The ID of the user or token."},
+            {"name", name, "The user's email address or the token's name."},
             {"at", at}};
   }
 };
@@ -73,21 +74,24 @@ struct ClusterEvent {
   [[nodiscard]] bool is_open() const { return ended_at.unix_ms == 0; }
 
   Object table() {
-    return {"ClusterEvent",
-            {{"id", id, "It never changes, and notifications carry it."},
-             {"code", code, "That of the finding or alarm, for example silent or site_down."},
-             {"subject", subject},
-             {"severity", severity, one_of("warning critical"), "The highest that it has had."},
-             {"text", text, "What was wrong when it began, or when its severity rose."},
-             {"remedy", remedy, "What helps. It ends with the command if there is one."},
-             {"command", command, kOrNull},
-             {"last_resort", is_last_resort, kOptional,
-              "The command gives something up: first try what the remedy says. Missing if it doesn't."},
-             {"began_at", began_at},
-             {"ended_at", ended_at, kOrNull, "null: the event is open."},
-             {"flaps", flaps, "How often the problem went away and came back."},
-             {"in_maintenance", in_maintenance, "Its site is in maintenance, or its node is drained."},
-             {"acknowledged", acknowledged, "null: nobody has."}}};
+    return {
+        "ClusterEvent",
+        {{"id", id, "A stable ID that is also included in notifications."},
+         {"code", code, "The code of the finding or alarm, for example silent or site_down."},
+         {"subject", subject},
+         {"severity", severity, one_of("warning critical"),
+          "The highest severity that the event has reached."},
+         {"text", text, "Description of the problem when the event started or when its severity increased."},
+         {"remedy", remedy, "The suggested fix. Ends with the command, if there is one."},
+         {"command", command, kOrNull},
+         {"last_resort", is_last_resort, kOptional,
+          "The command is destructive; try the other steps in the remedy first. Omitted if false."},
+         {"began_at", began_at},
+         {"ended_at", ended_at, kOrNull, "null while the event is open."},
+         {"flaps", flaps, "Number of times the problem cleared and recurred."},
+         {"in_maintenance", in_maintenance,
+          "Whether the affected site is in maintenance or the affected node is drained."},
+         {"acknowledged", acknowledged, "null if the event has not been acknowledged."}}};
   }
 };
 

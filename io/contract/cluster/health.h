@@ -23,7 +23,7 @@ struct NodeHealth {
             {"role", role},
             {"leader", leader, kOrNull},
             {"health", health, optional(one_of("true false")),
-             "On the port for gRPC, as in etcd. There, false has the status 503."},
+             "Returned on the gRPC port, as in etcd. On that port, false is returned with status 503."},
             {"term", term},
             {"version", version}};
   }

@@ -26,10 +26,11 @@ struct PastLeader {
             {"cause", cause, one_of("start timeout crash transfer drain forced")},
             {"time", time},
             {"leaderless_ms", leaderless_ms,
-             "How long there was no leader before. null: unknown, as for the first."},
+             "How long the cluster had no leader before this change, or null if unknown, as for the first "
+             "leader."},
             {"estimated", estimated, kOptional,
-             "The new leader had just been started, so leaderless_ms is the time since the last entry of its "
-             "log. Missing otherwise."}};
+             "True if the new leader had just started, in which case leaderless_ms is the time since its "
+             "last log entry; otherwise omitted."}};
   }
 };
 
@@ -41,10 +42,11 @@ struct PastDivergence {
 
   Object table() {
     return {{"node", node},
-            {"index", index, "Of the entry at which it was noticed."},
+            {"index", index, "Index of the log entry at which the divergence was detected."},
             {"time", time},
             {"majority", majority,
-             "The node differed from a majority. False: from some node, and no state had one."}};
+             "True if the node diverged from a majority. False if it diverged from another node and no state "
+             "had a majority."}};
   }
 };
 
@@ -58,7 +60,7 @@ struct ClusterHistory {
     return {{"changes", changes},
             {"total", total},
             {"revision", revision},
-            {"divergences", divergences, kLater, "Nodes whose state differed within a year."}};
+            {"divergences", divergences, kLater, "Nodes whose state diverged within the past year."}};
   }
 };
 

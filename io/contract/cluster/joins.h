@@ -20,9 +20,10 @@ struct InvitationWanted {
 
   Object table() {
     return {{"kind", kind, since(protocol::kBalancers, optional(kInvitationKind)),
-             "node, the default, also admits load balancers. balancer never yields the cluster secret."},
+             "A node token (the default) also allows load balancers to join. A balancer token never gives "
+             "access to the cluster secret."},
             {"count", count, since(protocol::kBalancers, optional(integer(1, limits::kJoinCountMax, 1))),
-             "How many machines it admits."},
+             "Number of machines that can join with the token."},
             {"expires_in_seconds", expires_in_seconds,
              since(protocol::kBalancers, optional(integer(in_ms(limits::kJoinTokenLifeMin) / 1000,
                                                           in_ms(limits::kJoinTokenLifeMax) / 1000,
@@ -41,8 +42,8 @@ struct InvitationView {
     return {"JoinToken",
             {{"id", id, kLater},
              {"kind", kind, later(kInvitationKind)},
-             {"count", count, kLater, "How many machines it admits."},
-             {"used_by", used_by, kLater, "Their names."},
+             {"count", count, kLater, "Number of machines that can join with the token."},
+             {"used_by", used_by, kLater, "Names of the machines that have used the token."},
              {"expires_at", expires_at}}};
   }
 };
@@ -63,18 +64,19 @@ struct JoinRequest {
   std::optional<uint64_t> served_redis_port = {};
 
   Object table() {
-    return {
-        {"id", id, optional(text(limits::kAccountBodyBytesMax)), "The node's id."},
-        {"balancer", balancer, optional(text(1, limits::kJoinNameBytesMax)),
-         "Instead of id: the name under which clients reach the load balancer."},
-        {"certificate", certificate, optional(text(limits::kJoinRecordBytesMax)),
-         "Instead of id, to renew: the load balancer's present certificate, in PEM."},
-        {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
-         "Host names and addresses under which clients reach it."},
-        {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax), "PKCS #10, in PEM."},
-        {"served_redis_port", served_redis_port,
-         since(protocol::kApplications, optional(integer(0, UINT16_MAX))),
-         "With certificate: where the load balancer serves Redis clients with TLS; 0: nowhere."}};
+    return {{"id", id, optional(text(limits::kAccountBodyBytesMax)), "The node ID."},
+            {"balancer", balancer, optional(text(1, limits::kJoinNameBytesMax)),
+             "Alternative to id: the name that clients use to reach the load balancer."},
+            {"certificate", certificate, optional(text(limits::kJoinRecordBytesMax)),
+             "Alternative to id, for renewal: the load balancer's current PEM-encoded certificate."},
+            {"names", names, optional(list_of(text(1, limits::kJoinNameBytesMax), limits::kJoinNamesMax)),
+             "Host names and addresses that clients use to reach the machine."},
+            {"certificate_request", certificate_request, text(limits::kJoinRecordBytesMax),
+             "PEM-encoded PKCS #10 request."},
+            {"served_redis_port", served_redis_port,
+             since(protocol::kApplications, optional(integer(0, UINT16_MAX))),
+             "With certificate: the port on which the load balancer serves Redis clients over TLS, or 0 for "
+             "none."}};
   }
 };
 
@@ -110,19 +112,22 @@ struct JoinAnswer {
   std::optional<uint64_t> served_redis_port = {};
 
   Object table() {
-    return {{"node", node, kOptional},
-            {"balancer", balancer, kOptional},
-            {"certificate", certificate},
-            {"not_after", not_after},
-            {"authorities", authorities},
-            {"revocations", revocations},
-            {"cluster_secret", cluster_secret, kOptional, "Only for a node that has nothing yet."},
-            {"trusted_proxies", trusted_proxies, kOptional},
-            {"peers", peers, kOptional, "For a node."},
-            {"nodes", nodes, kOptional, "For a load balancer: where clients reach them."},
-            {"redis_port", redis_port, kOptional, "For a load balancer, if the cluster has turned it on."},
-            {"etcd_port", etcd_port, kOptional, "The same for etcd's gRPC API."},
-            {"served_redis_port", served_redis_port, kOptional, "What a load balancer has last reported."}};
+    return {
+        {"node", node, kOptional},
+        {"balancer", balancer, kOptional},
+        {"certificate", certificate},
+        {"not_after", not_after},
+        {"authorities", authorities},
+        {"revocations", revocations},
+        {"cluster_secret", cluster_secret, kOptional,
+         "Returned only to a node that is joining from scratch."},
+        {"trusted_proxies", trusted_proxies, kOptional},
+        {"peers", peers, kOptional, "Returned to nodes."},
+        {"nodes", nodes, kOptional, "Returned to load balancers: the client addresses of the nodes."},
+        {"redis_port", redis_port, kOptional,
+         "Returned to load balancers if the Redis port is enabled for the cluster."},
+        {"etcd_port", etcd_port, kOptional, "Like redis_port, but for the etcd gRPC API."},
+        {"served_redis_port", served_redis_port, kOptional, "The port that a load balancer last reported."}};
   }
 };
 
@@ -131,7 +136,7 @@ struct JoinCheck {
 
   Object table() {
     return {{"connect_to", connect_to, optional(text(limits::kAddressBytesMax)),
-             "host:port of the new machine, to which the node sends one HTTP request."}};
+             "The host:port of the new machine. The node sends a single HTTP request to this address."}};
   }
 };
 
@@ -147,7 +152,9 @@ struct JoinCheckResult {
   Time at = {};
   std::vector<RunningNode> nodes = {};
 
-  Object table() { return {{"at", at, "The cluster's time."}, {"nodes", nodes, "The healthy members."}}; }
+  Object table() {
+    return {{"at", at, "The current cluster time."}, {"nodes", nodes, "The healthy members."}};
+  }
 };
 
 constexpr Route<Invitation, InvitationWanted> kCreateJoinToken{"/api/v1/cluster/join-tokens", Method::kPost};

@@ -22,12 +22,13 @@ struct LinkView {
     return {"Link",
             {{"peer", peer},
              {"state", state, one_of("unknown up slow down", LinkState::kUnknown),
-              "slow: many probes stall. down: none has returned for 5 s, or for a longer contact timeout. "
-              "unknown: probing has just begun, or the peer's release has no probes."},
-             {"round_trip_us", round_trip_us, kOptional, "The mean of the last 30 probes."},
+              "slow: probes frequently stall. down: no probe has returned for 5 s, or for the contact "
+              "timeout if that is longer. unknown: probing has just started, or the peer's release does not "
+              "support probes."},
+             {"round_trip_us", round_trip_us, kOptional, "Mean round-trip time of the last 30 probes."},
              {"fastest_us", fastest_us, kOptional},
              {"stalled_percent", stalled_percent, kOptional,
-              "The share of those probes that took 150 ms longer than the fastest."}}};
+              "Percentage of those probes that took 150 ms longer than the fastest."}}};
   }
 };
 
@@ -45,7 +46,7 @@ struct NodeLinks {
     return {"NodeLinks",
             {{"node", node},
              {"sync_us", sync_us, kOptional,
-              "How long a write to its log takes. Missing if it hasn't written for a minute."},
+              "Log write latency. Omitted if the node has not written in the last minute."},
              {"links", links}}};
   }
 };

@@ -26,9 +26,10 @@ struct ContradictedRange {
 
   Object table() {
     return {{"first", first, "The first revision that differs."},
-            {"last", last, "The last one that this node has committed."},
-            {"own_last", own_last, "The last one that the responding node has committed."},
-            {"recorded", recorded, "A majority with the responding node's log has recorded it."}};
+            {"last", last, "The last revision committed by this node."},
+            {"own_last", own_last, "The last revision committed by the responding node."},
+            {"recorded", recorded,
+             "Whether a majority that shares the responding node's log has recorded the conflict."}};
   }
 };
 
@@ -65,35 +66,37 @@ struct NodeView {
   }
 
   Object table() {
-    return {
-        "Node",
-        {{"id", id},
-         {"address", address},
-         {"role", role, one_of("leader follower candidate nonmember expected replica")},
-         {"voter", voter},
-         {"standing", state, one_of("voter learner joining leaving expected replica")},
-         {"healthy", healthy},
-         {"last_contact_ms", last_contact_ms},
-         {"applied_index", applied},
-         {"lag_entries", lag_entries},
-         {"version", version},
-         {"draining", draining},
-         {"diverged", diverged, kOptional, "Its state differs from the majority's. Missing otherwise."},
-         {"contradicts", contradiction, kOptional,
-          "Its log contradicts that of the responding node. Missing otherwise."},
-         {"zone", zone, kOrNull},
-         {"weight", weight, kLater, "Its share of the clients, 0 to 100."},
-         {"canary", is_canary, kOptional,
-          "It leaves leadership to others while the upgrade is held. Missing otherwise."},
-         {"link_down", link_down, kOptional,
-          "It and another running member can't reach each other. Missing otherwise."},
-         {"slow_network", slow_network, kOptional, "All its links are slow. Missing otherwise."},
-         {"slow_disk", slow_disk, kOptional,
-          "Its log writes have taken 250 ms or more for 10 s. Missing otherwise."},
-         {"log_room", room, one_of("none low unknown plenty", LogSpace::kNone)},
-         {"if_lost", if_lost, kIfLost,
-          "What happens if this node fails now: writes continue and another node may fail; they continue, "
-          "but no other node may fail; or they stop."}}};
+    return {"Node",
+            {{"id", id},
+             {"address", address},
+             {"role", role, one_of("leader follower candidate nonmember expected replica")},
+             {"voter", voter},
+             {"standing", state, one_of("voter learner joining leaving expected replica")},
+             {"healthy", healthy},
+             {"last_contact_ms", last_contact_ms},
+             {"applied_index", applied},
+             {"lag_entries", lag_entries},
+             {"version", version},
+             {"draining", draining},
+             {"diverged", diverged, kOptional,
+              "True if the node's state has diverged from the majority; otherwise omitted."},
+             {"contradicts", contradiction, kOptional,
+              "Present only if the node's log conflicts with the responding node's log."},
+             {"zone", zone, kOrNull},
+             {"weight", weight, kLater, "The node's share of client traffic, from 0 to 100."},
+             {"canary", is_canary, kOptional,
+              "True if the node avoids leadership while the upgrade is held; otherwise omitted."},
+             {"link_down", link_down, kOptional,
+              "True if the node and another running member can't reach each other; otherwise omitted."},
+             {"slow_network", slow_network, kOptional,
+              "True if all of the node's links are slow; otherwise omitted."},
+             {"slow_disk", slow_disk, kOptional,
+              "True if the node's log write latency has been 250 ms or more for 10 s; otherwise omitted."},
+             {"log_room", room, one_of("none low unknown plenty", LogSpace::kNone)},
+             {"if_lost", if_lost, kIfLost,
+              "The impact if this node fails now. continues: writes continue and another failure can be "
+              "tolerated. no_spare: writes continue, but no further failure can be tolerated. stops: writes "
+              "stop."}}};
   }
 };
 
@@ -123,9 +126,9 @@ struct NewNode {
   std::string address = {};
 
   Object table() {
-    return {
-        {"id", id, text(limits::kOperatorBodyBytesMax)},
-        {"address", address, text(limits::kAddressBytesMax), "host:port where the other nodes reach it."}};
+    return {{"id", id, text(limits::kOperatorBodyBytesMax)},
+            {"address", address, text(limits::kAddressBytesMax),
+             "The host:port that other nodes use to reach this node."}};
   }
 };
 
@@ -141,8 +144,8 @@ struct NodeChange {
   Object table() {
     return {"NodeChange",
             {{"id", id},
-             {"wanted", wanted, "False: the node was removed."},
-             {"revoked", revoked, kOptional, "Its certificates are on the deny list."},
+             {"wanted", wanted, "False if the node was removed."},
+             {"revoked", revoked, kOptional, "Whether the node's certificates are on the deny list."},
              {"dry_run", dry_run, kOptional},
              {"see", see}}};
   }

@@ -17,16 +17,17 @@ struct ComponentReport : ComponentView {
   bool excluded = false;
 
   Object table() {
-    return {"Component",
-            {{"name", name},
-             {"ok", ok},
-             {"reason", reason},
-             {"since", since, kTime},
-             {"excluded", excluded, kOptional, "It doesn't count for this request."},
-             {"tolerated", tolerated, kOptional, "It fails, but the node is ready."},
-             {"code", code, kOptional,
-              "Of the component state: rebuilds, waits, mixed_programs, disputed_before, again or "
-              "no_majority."}}};
+    return {
+        "Component",
+        {{"name", name},
+         {"ok", ok},
+         {"reason", reason},
+         {"since", since, kTime},
+         {"excluded", excluded, kOptional, "Whether the component is excluded from this check."},
+         {"tolerated", tolerated, kOptional, "True if the component is failing but the node is still ready."},
+         {"code", code, kOptional,
+          "For the state component: rebuilds, waits, mixed_programs, disputed_before, again or "
+          "no_majority."}}};
   }
 };
 
@@ -36,12 +37,12 @@ struct NodeTraffic {
   std::vector<uint64_t> latency = {};
 
   Object table() {
-    return {{"requests", requests, "Since its process started, without health checks and metrics."},
-            {"errors", errors, "Of these, with a status from 500 on, except 507."},
-            {"latency", latency,
-             "How many successful ones fell into each bucket of the request histogram. Without those that "
-             "wait by "
-             "design."}};
+    return {
+        {"requests", requests, "Requests since the process started, excluding health checks and metrics."},
+        {"errors", errors, "Requests that returned status 500 or higher, except 507."},
+        {"latency", latency,
+         "Number of successful requests in each bucket of the request histogram, excluding blocking "
+         "requests."}};
   }
 };
 
@@ -57,9 +58,10 @@ struct MemoryUse {
   }
   Object table() {
     return {"MemoryUse",
-            {{"pools", pools, "Bytes by pool, as in the metric patronus_memory_pool_bytes."},
-             {"needed_bytes", needed_bytes, "The lowest limit with which it can serve its present data."},
-             {"unclaimed_bytes", unclaimed_bytes, "What a restore may take."}}};
+            {{"pools", pools, "Bytes per pool, as in the patronus_memory_pool_bytes metric."},
+             {"needed_bytes", needed_bytes,
+              "The minimum memory limit that the node needs to serve its current data."},
+             {"unclaimed_bytes", unclaimed_bytes, "Memory available for a restore."}}};
   }
 };
 
@@ -71,7 +73,7 @@ struct UploadReport {
   Index last_base = {};
 
   Object table() {
-    return {{"target", target, "A hash of its place."},
+    return {{"target", target, "A hash of the target's location."},
             {"through", through},
             {"first_base", first_base},
             {"last_base", last_base}};
@@ -91,7 +93,7 @@ struct ShortReport {
             {"draining", draining, kOptional},
             {"applied_index", applied_index, kOptional},
             {"lag_entries", lag_entries, kOptional},
-            {"secrets", secrets, kDefaulted, "The fingerprints of the cluster secrets in its settings."}};
+            {"secrets", secrets, kDefaulted, "Fingerprints of the cluster secrets configured on the node."}};
   }
 };
 
@@ -131,49 +133,59 @@ struct NodeReport : ShortReport {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return {
-        "",
-        {{"components", components},
-         {"certificate_ends", certificate_ends, "In Unix seconds."},
-         {"revocations_end", revocations_end, kOptional,
-          "When its list of revoked certificates expires, in Unix seconds."},
-         {"disk_free_bytes", disk_free_bytes, kOptional, "Of the disk with the data directory."},
-         {"disk_size_bytes", disk_size_bytes, kOptional},
-         {"file_system", file_system, kOptional, "Of that disk, such as ext4."},
-         {"memory_bytes", memory_bytes, kOptional,
-          "Its limit: PATRONUS_MEMORY_LIMIT, or else that of its control group or machine."},
-         {"memory", memory, kOptional},
-         {"addresses_limited", addresses_limited, kOptional,
-          "It may reserve too few addresses for more than the default quota. Missing otherwise."},
-         {"scripts_unconfined", scripts_unconfined, kOptional,
-          "It would run Lua scripts without seccomp. Missing otherwise."},
-         {"probes_cut_off", probes_cut_off, kOptional},
-         {"replica", replica, kOptional},
-         {"replicas", replicas, kOptional, "Of the leader: a part of each replica's report, by its id."},
-         {"compared_index", compared_index, kOptional,
-          "At which its state was last compared with a majority's."},
-         {"process", process, kOptional, "Differs after each start."},
-         {"traffic", traffic, kOptional},
-         {"has_retired_secret", has_retired_secret, kOptional},
-         {"first_node", is_first_node, kOptional,
-          "It has the file of PATRONUS_NODE_CA, like the machine that created the CA. Missing otherwise."},
-         {"own_settings", own_settings, kOptional, "The live settings that are set on the node, by name."},
-         {"differing_settings", differing_settings, kOptional,
-          "Those of them that the cluster has set otherwise."},
-         {"ignored_settings", ignored_settings, kOptional,
-          "Why it can't use these settings of the cluster, by name."},
-         {"needs_restart", needs_restart, kOptional, "Variables that had changed when it was reloaded."},
-         {"reload_error", reload_error, kOptional, "Why its last reload changed nothing."},
-         {"has_backups", has_backups, kOptional},
-         {"backup_problem", backup_problem, kOrNull},
-         {"backup_advice", backup_advice, kOptional, "Why a target of its copies has no archive."},
-         {"archive_gap", archive_gap, kOptional,
-          "Which archive has lost entries of the log within the last hour."},
-         {"archive_alarm", archive_alarm, kOptional, "What an archive has lost, or who else writes there."},
-         {"outdated_kit", outdated_kit, kOptional, "Why the recovery kit isn't enough for a restore."},
-         {"uploads", uploads, kOptional, "For each archive to which it uploads."},
-         {"balancers", balancers, kOptional, "What it has heard itself. Missing if it knows of none."}},
-        &table_of<ShortReport>()};
+    return {"",
+            {{"components", components},
+             {"certificate_ends", certificate_ends, "Certificate expiry times, in Unix seconds."},
+             {"revocations_end", revocations_end, kOptional,
+              "When the node's certificate revocation list expires, in Unix seconds."},
+             {"disk_free_bytes", disk_free_bytes, kOptional,
+              "Free space on the disk that holds the data directory."},
+             {"disk_size_bytes", disk_size_bytes, kOptional},
+             {"file_system", file_system, kOptional, "File system of the data disk, such as ext4."},
+             {"memory_bytes", memory_bytes, kOptional,
+              "The node's memory limit: PATRONUS_MEMORY_LIMIT if set, otherwise the cgroup limit or total "
+              "system memory."},
+             {"memory", memory, kOptional},
+             {"addresses_limited", addresses_limited, kOptional,
+              "True if the node can't reserve enough address space for more than the default quota; "
+              "otherwise omitted."},
+             {"scripts_unconfined", scripts_unconfined, kOptional,
+              "True if the node would run Lua scripts without seccomp; otherwise omitted."},
+             {"probes_cut_off", probes_cut_off, kOptional},
+             {"replica", replica, kOptional},
+             {"replicas", replicas, kOptional,
+              "Leader only: part of each replica's report, keyed by replica ID."},
+             {"compared_index", compared_index, kOptional,
+              "The index at which the node's state was last compared with the majority."},
+             {"process", process, kOptional, "Changes on every restart."},
+             {"traffic", traffic, kOptional},
+             {"has_retired_secret", has_retired_secret, kOptional},
+             {"first_node", is_first_node, kOptional,
+              "True if the node has the PATRONUS_NODE_CA file, as the machine that created the CA does; "
+              "otherwise omitted."},
+             {"own_settings", own_settings, kOptional,
+              "Live settings configured locally on the node, keyed by name."},
+             {"differing_settings", differing_settings, kOptional,
+              "Local settings whose values differ from the cluster's."},
+             {"ignored_settings", ignored_settings, kOptional,
+              "Cluster settings that the node can't apply, keyed by name, with the reason for each."},
+             {"needs_restart", needs_restart, kOptional,
+              "Variables that had changed at the last reload and require a restart."},
+             {"reload_error", reload_error, kOptional, "The reason the last reload was not applied."},
+             {"has_backups", has_backups, kOptional},
+             {"backup_problem", backup_problem, kOrNull},
+             {"backup_advice", backup_advice, kOptional,
+              "The reason one of the node's backup targets has no archive."},
+             {"archive_gap", archive_gap, kOptional,
+              "Identifies an archive that lost log entries within the last hour."},
+             {"archive_alarm", archive_alarm, kOptional,
+              "Reports data lost from an archive, or another writer using it."},
+             {"outdated_kit", outdated_kit, kOptional,
+              "The reason the recovery kit is not sufficient for a restore."},
+             {"uploads", uploads, kOptional, "One entry for each archive that the node uploads to."},
+             {"balancers", balancers, kOptional,
+              "Load balancer status as observed by this node. Omitted if it knows of no load balancers."}},
+            &table_of<ShortReport>()};
   }
 };
 

@@ -19,7 +19,7 @@
 namespace patronus {
 
 // In the text of the component "clients". What follows is only for those who have logged in.
-inline constexpr std::string_view kBeforeClientName = "; most is held by ";
+inline constexpr std::string_view kBeforeClientName = "; the largest consumer is ";
 
 using contract::IfLost;
 using contract::kFullWeight;

@@ -16,8 +16,9 @@ struct Speaker {
 
   Object table() {
     return {{"id", id},
-            {"program", program, kOrNull, "Its patronusd. null: the answering node doesn't reach it."},
-            {"speaks", speaks, kOrNull, "The highest cluster version that it can work by."}};
+            {"program", program, kOrNull,
+             "The node's patronusd version, or null if the responding node can't reach it."},
+            {"speaks", speaks, kOrNull, "The highest cluster version that the node supports."}};
   }
 };
 
@@ -31,11 +32,12 @@ struct Upgrade {
 
   Object table() {
     return {"Upgrade",
-            {{"cluster_version", cluster_version, "Every program that speaks it can still take part."},
-             {"held", held, "The version doesn't rise by itself."},
+            {{"cluster_version", cluster_version,
+              "Any release that supports this version can still run in the cluster."},
+             {"held", held, "Whether automatic increases of the cluster version are on hold."},
              {"state", state, one_of("done mixed held rising", State::kDone),
-              "done: no node speaks more. mixed: some do, but not all. held: all do. rising: the same "
-              "without a hold."},
+              "done: no node supports a higher version. mixed: only some nodes do. held: all nodes do, but "
+              "the upgrade is on hold. rising: all nodes do, and there is no hold."},
              {"nodes", nodes}}};
   }
 };
@@ -51,8 +53,9 @@ struct NodeWeight {
   uint64_t weight = 0;
 
   Object table() {
-    return {"NodeWeight",
-            {{"node", node}, {"weight", weight, "Relative to the other nodes', which have 100."}}};
+    return {
+        "NodeWeight",
+        {{"node", node}, {"weight", weight, "Relative to the other nodes, whose default weight is 100."}}};
   }
 };
 

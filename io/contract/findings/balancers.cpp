@@ -108,7 +108,7 @@ void look_at_virtual_address(const BalancerList& list, std::vector<Finding>& fin
                     "patronusctl balancer list"}));
   } else if (holders.size() > 1) {
     findings.push_back(finding_of(Severity::kWarning, "virtual_address_split", "",
-                                  "load balancers " + listed_balancers(holders) + " all hold " + address +
+                                  "load balancers " + listed_balancers(holders) + " each hold " + address +
                                       ", so clients may lose their connections",
                                   {"allow VRRP (IP protocol 112) between their hosts. If the network doesn't "
                                    "support it, use multiple DNS records instead",

@@ -23,7 +23,7 @@ std::string slow_round_trip(const contract::NodeLinks& row, const contract::Link
 }
 
 std::string slow_sync(const contract::NodeLinks& row) {
-  return "the disk on node " + row.node + " is " + std::to_string(row.sync_us.value_or(0) / 1000) +
+  return "the disk on node " + row.node + " takes " + std::to_string(row.sync_us.value_or(0) / 1000) +
          " ms to sync a write";
 }
 

@@ -17,7 +17,7 @@ struct ImportedLease {
 
   Object table() {
     return {"ImportedLease",
-            {{"etcd_id", etcd_id, "The id that etcd's clients use, in 16 hexadecimal digits."},
+            {{"etcd_id", etcd_id, "The lease ID used by etcd clients, as 16 hexadecimal digits."},
              {"ttl_seconds", ttl_seconds, kLeaseSeconds}}};
   }
 };
@@ -28,7 +28,9 @@ struct EtcdLease : ImportedLease {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"EtcdLease",
-            {{"id", id, "The id in this API. It differs if etcd_id was taken when the lease was imported."}},
+            {{"id", id,
+              "The lease ID in this API. Differs from etcd_id if that ID was already in use when the lease "
+              "was imported."}},
             &table_of<ImportedLease>()};
   }
 };
@@ -39,9 +41,10 @@ struct EtcdImport {
 
   Object table() {
     return {{"compacted_revision", compacted_revision, optional(integer(1, limits::kImportedRevisionMax)),
-             "For etcd's clients, revisions up to this one become compacted, and later ones are higher."},
+             "For etcd clients, revisions up to and including this one are marked as compacted, and new "
+             "revisions start above it."},
             {"leases", leases, optional(at_most(limits::kImportedLeasesMax)),
-             "They are created for the namespace, or renewed if it has them."}};
+             "Leases to create in the namespace. Existing leases are renewed."}};
   }
 };
 
@@ -52,7 +55,7 @@ struct EtcdState {
 
   Object table() {
     return {"EtcdState",
-            {{"etcd_revision", etcd_revision, "The revision that etcd's clients see in this namespace."},
+            {{"etcd_revision", etcd_revision, "The revision that etcd clients see in this namespace."},
              {"leases", leases},
              {"cursor", cursor, kOrNull}}};
   }

@@ -40,18 +40,19 @@ struct KeyContent {
   uint64_t version = 0;
 
   Object table() {
-    return {{"key", key.text, kOptional, "If it is valid UTF-8."},
-            {"key_base64", key.base64, kOptional, "Otherwise."},
-            {"value", value.text, kOptional, "If it is valid UTF-8."},
-            {"value_base64", value.base64, kOptional, "Otherwise."},
-            {"type", type, optional(one_of("hash set list zset stream string")),
-             "Of a collection, which has no value, or of a long string, whose value only a read of that key "
-             "has."},
-            {"size", size, kOptional, "How many elements a collection has, or how many bytes a long string."},
-            {"content_type", content_type, kOptional},
-            {"create_revision", create_revision, kOptional},
-            {"mod_revision", mod_revision, kOptional},
-            {"version", version, kOptional}};
+    return {
+        {"key", key.text, kOptional, "Present if the key is valid UTF-8."},
+        {"key_base64", key.base64, kOptional, "Present if the key is not valid UTF-8."},
+        {"value", value.text, kOptional, "Present if the value is valid UTF-8."},
+        {"value_base64", value.base64, kOptional, "Present if the value is not valid UTF-8."},
+        {"type", type, optional(one_of("hash set list zset stream string")),
+         "Present for collections, which have no value, and for long strings, whose value is returned only "
+         "when the key is read individually."},
+        {"size", size, kOptional, "Number of elements in a collection, or number of bytes in a long string."},
+        {"content_type", content_type, kOptional},
+        {"create_revision", create_revision, kOptional},
+        {"mod_revision", mod_revision, kOptional},
+        {"version", version, kOptional}};
   }
 };
 
@@ -65,7 +66,8 @@ struct KeyItem : KeyContent {
   Object table() {
     Object all = joined_tables(KeyContent::table(),
                                {{"ttl_seconds", ttl_seconds, kOptional,
-                                 "Until the key expires; null: never. In a list with meta=1, like the next."},
+                                 "Seconds until the key expires, or null if it never expires. Lists include "
+                                 "this field and lease with meta=1."},
                                 {"lease", lease, kOptional}},
                                "content_type create_revision mod_revision version");
     all.name = "Item";
@@ -95,13 +97,13 @@ struct CollectionElement : FieldAndValue {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
-            {{"member", member.text, kOptional, "Of a set or sorted set."},
+            {{"member", member.text, kOptional, "A member of a set or sorted set."},
              {"member_base64", member.base64, kOptional},
              {"score", score, kOptional, "A number, inf or -inf."},
-             {"id", id, kOptional, "Of a stream's entry, like the next."},
+             {"id", id, kOptional, "The ID of a stream entry; its contents are in fields."},
              {"fields", fields, kOptional},
              {"truncated_from", truncated_from, kOptional,
-              "The bytes of an element above 1.5 MiB, of which only the beginning is shown."}},
+              "Original size in bytes of an element that was truncated because it exceeds 1.5 MiB."}},
             &table_of<FieldAndValue>()};
   }
 };
@@ -112,11 +114,12 @@ struct WholeKey : KeyItem {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return joined_tables(KeyItem::table(),
-                         {{"elements", elements, kOptional,
-                           "A page of a collection; null if it has changed since the revision."},
-                          {"cursor", cursor, kOptional, "For the next page."}},
-                         "key ttl_seconds lease");
+    return joined_tables(
+        KeyItem::table(),
+        {{"elements", elements, kOptional,
+          "One page of a collection, or null if the collection has changed since the revision."},
+         {"cursor", cursor, kOptional, "Cursor for the next page."}},
+        "key ttl_seconds lease");
   }
 };
 
@@ -154,12 +157,12 @@ struct BatchComparison {
   std::string content_type = {};
 
   Object table() {
-    return {{"key", key.text, kOptional, "For target lock: NAMESPACE/NAME."},
-            {"key_base64", key.base64, kOptional, "Instead of key."},
+    return {{"key", key.text, kOptional, "If target is lock, use NAMESPACE/NAME."},
+            {"key_base64", key.base64, kOptional, "Alternative to key."},
             {"target", target, one_of("exists version mod_revision value lock")},
             {"op", op, one_of("= != < >")},
-            {"value", value, kOptional, "For target lock: the fencing token."},
-            {"value_base64", value_base64, kOptional, "For target value."},
+            {"value", value, kOptional, "If target is lock, the fencing token."},
+            {"value_base64", value_base64, kOptional, "Used if target is value."},
             {"content_type", content_type, kOptional}};
   }
 };
@@ -176,13 +179,14 @@ struct BatchOperation {
     return {"BatchOperation",
             {{"op", op, kBatchVerb},
              {"key", key.text, kOptional},
-             {"key_base64", key.base64, kOptional, "Instead of key."},
+             {"key_base64", key.base64, kOptional, "Alternative to key."},
              {"value", value.text, kOptional},
              {"value_base64", value.base64, kOptional},
              {"content_type", content_type, kOptional},
              {"ttl_seconds", ttl_seconds, optional(integer(1, limits::kKeyTtlSecondsMax)),
-              "For put: deletes the key after this time."},
-             {"lease", lease, kOptional, "For put: deletes the key when this lease ends."}}};
+              "For put: the time after which the key is deleted."},
+             {"lease", lease, kOptional,
+              "For put: the lease to attach. The key is deleted when the lease expires or is revoked."}}};
   }
 };
 
@@ -195,8 +199,9 @@ struct Batch {
     constexpr Schema kFew = at_most(limits::kBatchOpsMax);
     return {
         {"compare", compare, optional(kFew)},
-        {"then", then, kFew, "If all comparisons hold."},
-        {"else", otherwise, optional(kFew), "Otherwise. Without it a failed comparison is an error (409)."}};
+        {"then", then, kFew, "Operations to run if all comparisons succeed."},
+        {"else", otherwise, optional(kFew),
+         "Operations to run if a comparison fails. If omitted, a failed comparison returns an error (409)."}};
   }
 };
 
@@ -208,8 +213,8 @@ struct BatchResult : KeyContent {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return joined_tables(joined_tables({{"op", op, kBatchVerb}}, KeyContent::table()),
-                         {{"found", found, kOptional, "Of a get."},
-                          {"deleted", deleted, kOptional, "How many keys were deleted."}});
+                         {{"found", found, kOptional, "For get: whether the key was found."},
+                          {"deleted", deleted, kOptional, "Number of keys deleted."}});
   }
 };
 
@@ -221,7 +226,7 @@ struct BatchResults {
 };
 
 constexpr const char* kAboutFromRevision =
-    "The first revision to send. Without it the watch begins with the next change.";
+    "The first revision to send. If omitted, the watch starts at the next change.";
 
 struct WantedWatch {
   std::string ns = {};
@@ -230,14 +235,16 @@ struct WantedWatch {
 
   Object table() {
     return {{"namespace", ns, text(limits::kNamespaceBytesMax)},
-            {"prefix", prefix, optional(text(limits::kWideKeyBytesMax)), "Only keys that begin with this."},
+            {"prefix", prefix, optional(text(limits::kWideKeyBytesMax)), "Watch only keys with this prefix."},
             {"from_revision", from_revision, optional(integer(1, limits::kCounterMax)), kAboutFromRevision}};
   }
 };
 
 struct WantedWatches {
   std::vector<WantedWatch> watches = {};
-  Object table() { return {{"watches", watches, at_most(limits::kWatchesPerStream), "At least one."}}; }
+  Object table() {
+    return {{"watches", watches, at_most(limits::kWatchesPerStream), "At least one watch is required."}};
+  }
 };
 
 // The data of a watch's `put` or `delete`.

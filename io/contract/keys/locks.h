@@ -30,7 +30,7 @@ struct Lease {
     return {"Lease",
             {{"id", id},
              {"ttl_seconds", ttl_seconds},
-             {"expires_at", expires_at, "Later if the cluster has no leader for some time."}}};
+             {"expires_at", expires_at, "Extended if the cluster is temporarily without a leader."}}};
   }
 };
 
@@ -40,11 +40,12 @@ struct WantedLock {
   int64_t wait_seconds = 0;
 
   Object table() {
-    return {{"lease", lease, kLeaseName,
-             "The id of an existing lease. Give either this or ttl_seconds, which creates a lease."},
-            {"ttl_seconds", ttl_seconds, optional(kLeaseSeconds)},
-            {"wait_seconds", wait_seconds, defaulted(integer(0, in_ms(limits::kLockWaitMax) / 1000)),
-             "How long to wait while another client holds it."}};
+    return {
+        {"lease", lease, kLeaseName,
+         "The ID of an existing lease. Specify either this field or ttl_seconds, which creates a new lease."},
+        {"ttl_seconds", ttl_seconds, optional(kLeaseSeconds)},
+        {"wait_seconds", wait_seconds, defaulted(integer(0, in_ms(limits::kLockWaitMax) / 1000)),
+         "How long to wait if another client holds the lock."}};
   }
 };
 
@@ -53,9 +54,9 @@ struct LockToRelease {
   std::optional<std::string> lease = {};
 
   Object table() {
-    return {
-        {"fencing_token", fencing_token, optional(integer(1)), "Higher than that of every earlier holder."},
-        {"lease", lease, kLeaseName}};
+    return {{"fencing_token", fencing_token, optional(integer(1)),
+             "Greater than the fencing token of every previous holder."},
+            {"lease", lease, kLeaseName}};
   }
 };
 
@@ -70,9 +71,10 @@ struct ListedLock {
   size_t waiting = 0;
 
   Object table() {
-    return {{"name", name},
-            {"fencing_token", fencing_token, kOrNull, "null: the next holder has not taken it yet."},
-            {"waiting", waiting, "How many clients wait for it."}};
+    return {
+        {"name", name},
+        {"fencing_token", fencing_token, kOrNull, "null if the next holder has not acquired the lock yet."},
+        {"waiting", waiting, "Number of clients waiting for the lock."}};
   }
 };
 
@@ -84,13 +86,12 @@ struct LeaseHolder {
   std::string created_by_name = {};
 
   Object table() {
-    return {
-        "LeaseHolder",
-        {{"lease", lease},
-         {"ttl_seconds", ttl_seconds},
-         {"expires_at", expires_at, "Unless it is renewed."},
-         {"created_by", created_by, kOrNull, "The id of a user or token."},
-         {"created_by_name", created_by_name, kOrNull, "The user's email address, or the token's name."}}};
+    return {"LeaseHolder",
+            {{"lease", lease},
+             {"ttl_seconds", ttl_seconds},
+             {"expires_at", expires_at, "When the lease expires unless it is renewed."},
+             {"created_by", created_by, kOrNull, "The ID of the user or token."},
+             {"created_by_name", created_by_name, kOrNull, "The user's email address or the token's name."}}};
   }
 };
 
@@ -107,7 +108,8 @@ struct ListedLease : LeaseHolder {
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
     return {"",
-            {{"holds", holds, at_most(limits::kHoldingsShown), "Its first keys and locks."}},
+            {{"holds", holds, at_most(limits::kHoldingsShown),
+              "The first keys and locks attached to the lease."}},
             &table_of<LeaseHolder>()};
   }
 };
@@ -119,10 +121,10 @@ struct LockOfCluster : ListedLock {
 
   // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
   Object table() {
-    return joined_tables(ListedLock::table(),
-                         {{"namespace", ns},
-                          {"holder", holder},
-                          {"waiters", waiters, at_most(limits::kHoldingsShown), "The next ones."}});
+    return joined_tables(ListedLock::table(), {{"namespace", ns},
+                                               {"holder", holder},
+                                               {"waiters", waiters, at_most(limits::kHoldingsShown),
+                                                "The next waiters in the queue."}});
   }
 };
 

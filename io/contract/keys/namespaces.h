@@ -24,10 +24,10 @@ struct Grant {
   Object table() {
     constexpr Schema kName = optional(text(1, limits::kAccountIdBytesMax));
     return {"Grant",
-            {{"group", group, kName, "A group's name. A grant has one of these three."},
-             {"user", user, kName, "A user's id."},
-             {"token", token, kName, "A token's id."},
-             {"access", access, one_of("read write"), "To write includes to read."}}};
+            {{"group", group, kName, "A group name. Specify exactly one of group, user and token."},
+             {"user", user, kName, "A user ID."},
+             {"token", token, kName, "A token ID."},
+             {"access", access, one_of("read write"), "Write access includes read access."}}};
   }
 };
 
@@ -40,9 +40,9 @@ struct NamespaceUsage {
   Object table() {
     return {"NamespaceUsage",
             {{"keys", keys},
-             {"bytes", bytes, "What counts in its quota."},
+             {"bytes", bytes, "Size counted towards the namespace's quota."},
              {"history_bytes", history_bytes},
-             {"oldest_revision", oldest_revision, "Revisions from this one on can be read."}}};
+             {"oldest_revision", oldest_revision, "The oldest revision that can still be read."}}};
   }
 };
 
@@ -57,33 +57,34 @@ struct Namespace {
   bool shares_quota = false;
 
   Object table() {
-    return {
-        "Namespace",
-        {{"name", name, kReadOnly},
-         {"quota_bytes", settings.quota_bytes, byte_size(1, limits::kQuotaBytesMax),
-          "What its keys may take. null: only the cluster's quota, or with eviction half of it."},
-         {"history_bytes", settings.history_bytes, byte_size(0, limits::kHistoryBudgetMax),
-          "Its own budget for changes. null: it shares a budget with other namespaces. 0: it has no "
-          "history."},
-         {"eviction", settings.eviction, one_of("none expiring oldest", Eviction::kNone),
-          "none: a write that doesn't fit is refused. expiring: it removes keys that have a time to live, "
-          "those that expire soonest first. oldest: it removes those that were written least recently."},
-         {"private", settings.is_private,
-          "Only administrators, its grants and tokens that name it may use it."},
-         {"grants", grants, optional(at_most(limits::kGrantsMax)), "Only for administrators."},
-         {"application", application, optional(kReadOnly),
-          "The application that owns it. The settings are then those in effect, and a field that a request "
-          "leaves out follows the application."},
-         {"shares_quota", shares_quota, optional(kReadOnly), "It counts in the quota of its application."},
-         {"mod_revision", mod_revision, kReadOnly, "Of the settings, for If-Match; 0 if it has none."},
-         {"usage", usage, kReadOnly}}};
+    return {"Namespace",
+            {{"name", name, kReadOnly},
+             {"quota_bytes", settings.quota_bytes, byte_size(1, limits::kQuotaBytesMax),
+              "Memory quota for the namespace. null: only the cluster quota applies, or half of it if "
+              "eviction is enabled."},
+             {"history_bytes", settings.history_bytes, byte_size(0, limits::kHistoryBudgetMax),
+              "Dedicated history budget. null: share a budget with other namespaces. 0: keep no history."},
+             {"eviction", settings.eviction, one_of("none expiring oldest", Eviction::kNone),
+              "Eviction policy when a write would exceed the quota. none: reject the write. expiring: evict "
+              "keys with a TTL, earliest expiry first. oldest: evict the least recently written keys."},
+             {"private", settings.is_private,
+              "Restrict access to administrators, grantees and tokens scoped to the namespace."},
+             {"grants", grants, optional(at_most(limits::kGrantsMax)), "Available only to administrators."},
+             {"application", application, optional(kReadOnly),
+              "The application that owns the namespace. If set, the settings shown are the effective ones, "
+              "and fields omitted from a request are inherited from the application."},
+             {"shares_quota", shares_quota, optional(kReadOnly),
+              "Whether the namespace counts towards its application's quota."},
+             {"mod_revision", mod_revision, kReadOnly,
+              "Revision of the settings, for use with If-Match. 0 if the namespace has no settings."},
+             {"usage", usage, kReadOnly}}};
   }
 };
 
 struct ClearedKeys {
   uint64_t deleted = 0;
   Index revision = {};
-  Object table() { return {{"deleted", deleted, "The number of keys."}, {"revision", revision}}; }
+  Object table() { return {{"deleted", deleted, "Number of keys deleted."}, {"revision", revision}}; }
 };
 
 constexpr Route<Page<Namespace>> kListNamespaces{"/api/v1/namespaces"};

@@ -30,21 +30,21 @@ struct SiteInvitationWanted {
   std::string authorities = {};
 
   Object table() {
-    return {
-        {"sites", sites, optional(list_of(text(1, limits::kTableNameBytesMax), limits::kSitesMax)),
-         "Names or ids. Give one of sites, tag and all."},
-        {"tag", tag, optional(text(1, limits::kSiteTagBytesMax)), "The sites that have this tag."},
-        {"all", all, kOptional},
-        {"replace", replace, kOptional,
-         "Also sites that have an agent, which a join then replaces. Otherwise tag and all leave them out, "
-         "and sites refuses them."},
-        {"expires_in_seconds", expires_in_seconds,
-         optional(integer(limits::kSiteInvitationSecondsMin, limits::kSiteInvitationSecondsMax,
-                          limits::kSiteInvitationSeconds))},
-        {"addresses", addresses, optional(list_of(text(1, 300), 16)),
-         "At which the sites reach the cluster, such as https://patronus.example.org."},
-        {"authorities", authorities, optional(text(16'384)),
-         "Up to four certificates in PEM that verify the addresses. Missing: those of the site's machine."}};
+    return {{"sites", sites, optional(list_of(text(1, limits::kTableNameBytesMax), limits::kSitesMax)),
+             "Site names or IDs. Specify exactly one of sites, tag and all."},
+            {"tag", tag, optional(text(1, limits::kSiteTagBytesMax)), "Invite all sites with this tag."},
+            {"all", all, kOptional},
+            {"replace", replace, kOptional,
+             "Include sites that already have an agent; joining replaces the existing agent. Otherwise, such "
+             "sites are skipped with tag or all, and rejected if listed in sites."},
+            {"expires_in_seconds", expires_in_seconds,
+             optional(integer(limits::kSiteInvitationSecondsMin, limits::kSiteInvitationSecondsMax,
+                              limits::kSiteInvitationSeconds))},
+            {"addresses", addresses, optional(list_of(text(1, 300), 16)),
+             "The addresses that sites use to reach the cluster, such as https://patronus.example.org."},
+            {"authorities", authorities, optional(text(16'384)),
+             "Up to four PEM-encoded certificates used to verify the addresses. Defaults to the site host's "
+             "trust store."}};
   }
 };
 
@@ -59,8 +59,8 @@ struct SiteInvitationView {
     return {"SiteInvitation",
             {{"id", id},
              {"site_count", site_count},
-             {"open_count", open_count, "How many of its sites it can still claim."},
-             {"open_sites", open_sites, "The names of the first of those."},
+             {"open_count", open_count, "Number of invited sites that can still be claimed."},
+             {"open_sites", open_sites, "Names of the first few unclaimed sites."},
              {"expires_at", expires_at}}};
   }
 };
@@ -74,10 +74,12 @@ struct NewSiteInvitation : SiteInvitationView {
   Object table() {
     return joined_tables(
         SiteInvitationView::table(),
-        {{"secret", secret, "In base64url. patronusctl site invite adds addresses and trust."},
-         {"left_out", left_out, "How many sites it doesn't name because they have an agent."},
+        {{"secret", secret,
+          "Base64url-encoded. patronusctl site invite adds the addresses and trust information."},
+         {"left_out", left_out, "Number of sites skipped because they already have an agent."},
          {"invitation", invitation, kOptional,
-          "For patronusctl site join. Only if the request has addresses."}});
+          "The invitation to pass to patronusctl site join. Returned only if the request includes "
+          "addresses."}});
   }
 };
 
@@ -97,9 +99,9 @@ struct SiteAgentView {
             {{"site", site},
              {"site_name", site_name},
              {"state", state, kAgentState},
-             {"since", since, kOrNull, "When it joined, or was revoked."},
-             {"heard_at", heard_at, kOrNull, "It is brought up to date about twice a minute."},
-             {"status", status, "What it last said about itself."}}};
+             {"since", since, kOrNull, "When the agent joined or was revoked."},
+             {"heard_at", heard_at, kOrNull, "Updated about twice a minute."},
+             {"status", status, "The status that the agent last reported."}}};
   }
 };
 

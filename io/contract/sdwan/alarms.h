@@ -40,10 +40,10 @@ struct AlarmView {
              {"text", text},
              {"remedy", remedy},
              {"since", since, kOrNull},
-             {"site", site, "Where the cause is."},
-             {"endpoint", endpoint, kOrNull, "The address of the line that is down."},
+             {"site", site, "The site where the problem originates."},
+             {"endpoint", endpoint, kOrNull, "The address of the uplink that is down."},
              {"policies", policies, at_most(limits::kAlarmPoliciesShown),
-              "The first of those that have no usable path for this cause."},
+              "The first few policies that have no usable path because of this problem."},
              {"policy_count", policy_count}}};
   }
 };

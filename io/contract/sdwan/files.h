@@ -20,8 +20,9 @@ struct ImportChange {
   Object table() {
     return {{"name", name},
             {"action", action, one_of("create change")},
-            {"fields", fields, "Those that change; empty for a new one."},
-            {"text", text, kOptional, "Of a change: old and new values, and the policies that lose a path."}};
+            {"fields", fields, "The changed fields. Empty for a new item."},
+            {"text", text, kOptional,
+             "For a change: the old and new values, and the policies that lose a path."}};
   }
 };
 
@@ -32,8 +33,9 @@ struct ImportColumn {
 
   Object table() {
     return {{"heading", heading},
-            {"meaning", meaning, kOrNull, "The column as which it is read; null: it is ignored."},
-            {"samples", samples, "Its first different values."}};
+            {"meaning", meaning, kOrNull,
+             "The field that the column is mapped to, or null if the column is ignored."},
+            {"samples", samples, "The first few distinct values in the column."}};
   }
 };
 
@@ -54,11 +56,11 @@ struct TableImport {
              {"changed", changed},
              {"unchanged", unchanged},
              {"removals", removals, kLater,
-              "How many of the changes remove a line, a gateway, a network or a tag that a policy uses from "
-              "a site, or a limit from a policy. They are listed first."},
-             {"changes", changes, at_most(limits::kImportItemsShown), "The first ones."},
-             {"notes", notes, "What was assumed or ignored."},
-             {"columns", columns, kOptional, "Of a sheet, in a dry run."}}};
+              "Number of changes that remove an uplink, gateway, network or tag used by a policy from a "
+              "site, or remove a limit from a policy. These changes are listed first."},
+             {"changes", changes, at_most(limits::kImportItemsShown), "The first changes in the import."},
+             {"notes", notes, "Notes about assumptions made and input ignored."},
+             {"columns", columns, kOptional, "The columns of a spreadsheet. Returned in a dry run."}}};
   }
 };
 

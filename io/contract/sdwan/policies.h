@@ -34,20 +34,21 @@ struct WantedPolicy {
     return {"PolicyFields",
             {{"name", name, text(limits::kTableNameBytesMax)},
              {"enabled", enabled, kDefaulted},
-             {"source_site", source_site, kDefaulted, "A site's id. Empty or missing with source_tag."},
-             {"destination_site", destination_site, "A site's id."},
+             {"source_site", source_site, kDefaulted, "A site ID. Empty or omitted if source_tag is set."},
+             {"destination_site", destination_site, "A site ID."},
              {"prefer", prefer, defaulted(kPreference)},
              {"max_latency_ms", max_latency_ms, kDefaulted},
              {"max_jitter_ms", max_jitter_ms, kDefaulted},
              {"max_packet_loss_pct", max_packet_loss_pct, kDefaulted},
              {"source_tag", source_tag, optional(text(limits::kSiteTagBytesMax)),
-              "Instead of source_site: every site with this tag, except the destination. Without either, "
-              "it stays as it is."},
+              "Alternative to source_site: selects every site with this tag except the destination. If both "
+              "are omitted, the source is unchanged."},
              {"networks", networks, kOptional,
-              "The destination's networks that it routes, such as 10.2.0.0/16; empty: all. If it is missing, "
-              "it stays as it is, like the next."},
+              "The destination networks that the policy routes, such as 10.2.0.0/16; empty means all. This "
+              "field and priority are unchanged if omitted."},
              {"priority", priority, optional(integer(0, limits::kPolicyPriorityMax)),
-              "Decides between policies whose networks overlap: the lower number wins. 0: none."}}};
+              "Determines precedence among policies with overlapping networks; the lower number wins. 0 "
+              "means no priority."}}};
   }
 };
 
@@ -79,8 +80,9 @@ struct PolicyView {
             {{"id", id},
              {"name", fields.name},
              {"enabled", fields.enabled},
-             {"source_site", fields.source_site, "Empty for a policy from a tag."},
-             {"source_tag", fields.source_tag, kOptional, "Present only if it is set, like the next two."},
+             {"source_site", fields.source_site, "Empty for a tag-based policy."},
+             {"source_tag", fields.source_tag, kOptional,
+              "This field, networks and priority are present only if set."},
              {"networks", fields.networks, kOptional},
              {"priority", fields.priority, kOptional},
              {"destination_site", fields.destination_site},
@@ -89,11 +91,13 @@ struct PolicyView {
              {"max_jitter_ms", fields.max_jitter_ms},
              {"max_packet_loss_pct", fields.max_packet_loss_pct},
              {"selected_path", selected_path, kOrNull,
-              "The path that traffic should take; null: none keeps the limits, or the policy is from a tag."},
+              "The path that traffic should take, or null if no path meets the limits or the policy is "
+              "tag-based."},
              {"compliance", compliance, later(kCompliance),
-              "Whether it has a usable path. unmeasured: it is disabled, or paths have no result yet. From a "
-              "tag: outside if any pair is, else within if any pair is."},
-             {"pairs", pairs, kOptional, "Only of a policy from a tag."},
+              "Whether the policy has a usable path. unmeasured: the policy is disabled, or its paths have "
+              "no results yet. A tag-based policy is outside if any pair is outside, and otherwise within if "
+              "any pair is within."},
+             {"pairs", pairs, kOptional, "Present only for a tag-based policy."},
              {"created_at", created_at},
              {"create_revision", create_revision},
              {"mod_revision", mod_revision},
@@ -110,13 +114,15 @@ struct SwitchView {
 
   Object table() {
     return {{"at", at},
-            {"from", from, kOrNull, "A path's id, like the next; null: none."},
+            {"from", from, kOrNull,
+             "The ID of the previous path; to is the ID of the new path. null means no path."},
             {"to", to, kOrNull},
             {"reason", reason, one_of("usable down latency jitter loss better changed"),
-             "usable: it had no path. down, latency, jitter, loss: what was wrong with the former path. "
-             "better: the new one was clearly better. changed: a user changed the policy or a site."},
+             "usable: the policy previously had no path. down, latency, jitter, loss: the problem with the "
+             "previous path. better: the new path was significantly better. changed: a user changed the "
+             "policy or a site."},
             {"value", value, kOrNull,
-             "The latency or jitter in ms, or the loss in percent, that broke the limit."}};
+             "The latency or jitter (in ms) or packet loss (in percent) that exceeded the limit."}};
   }
 };
 
@@ -134,9 +140,10 @@ struct Switches {
   Time measured_since = {};
 
   Object table() {
-    return {{"items", items, at_most(limits::kPathSwitchesKept), "The latest first."},
-            {"total", total, "Including those that are no longer kept."},
-            {"within_limits_pct", within_limits_pct, "Of the measured time; null: there was none."},
+    return {{"items", items, at_most(limits::kPathSwitchesKept), "Newest first."},
+            {"total", total, "Total number of failovers, including those no longer retained."},
+            {"within_limits_pct", within_limits_pct,
+             "Percentage of the measured time within the limits, or null if nothing was measured."},
             {"measured_since", measured_since, kOrNull}};
   }
 };
@@ -162,13 +169,14 @@ struct PathView {
              {"destination_site", destination_site},
              {"source_endpoint", source_endpoint},
              {"destination_endpoint", destination_endpoint},
-             {"status", status, or_null(kPathStatus), "null: not probed yet, like the rest."},
+             {"status", status, or_null(kPathStatus),
+              "This field and the following ones are null until the path has been probed."},
              {"latency_ms", latency_ms},
              {"jitter_ms", jitter_ms},
              {"packet_loss_pct", packet_loss_pct},
              {"score", score},
              {"since", since, kOrNull},
-             {"reason", reason, kOrNull, "Why it is degraded or down, as text for people."}}};
+             {"reason", reason, kOrNull, "Human-readable reason that the path is degraded or down."}}};
   }
 };
 
@@ -181,12 +189,14 @@ struct PathChoice {
   std::string why = {};
 
   Object table() {
-    return {{"path", path},
-            {"source_type", source_type, "The interface_type of the line, like the next."},
-            {"destination_type", destination_type},
-            {"use", use, one_of("selected standby unusable unmeasured disabled"),
-             "standby: usable, but not selected. unusable: down, or beyond a limit of this policy."},
-            {"why", why, "Why it has this use, as text for people."}};
+    return {
+        {"path", path},
+        {"source_type", source_type,
+         "The interface_type of the source uplink; destination_type is the equivalent for the destination."},
+        {"destination_type", destination_type},
+        {"use", use, one_of("selected standby unusable unmeasured disabled"),
+         "standby: usable but not selected. unusable: down, or exceeds a limit of this policy."},
+        {"why", why, "Human-readable explanation of the use value."}};
   }
 };
 
@@ -199,13 +209,13 @@ struct PairEndView {
   std::string text = {};
 
   Object table() {
-    return {
-        {"site", site},
-        {"name", name, "Of the site."},
-        {"state", state, kEndState,
-         "not_routing: its agent routes nothing for this pair. applied: it routes over the selected path."},
-        {"applied_path", applied_path, kOrNull, "The id of the path that the agent last reported."},
-        {"text", text, "The same for people, with the cause if it is known."}};
+    return {{"site", site},
+            {"name", name, "The site name."},
+            {"state", state, kEndState,
+             "not_routing: the agent routes no traffic for this pair. applied: the agent routes traffic over "
+             "the selected path."},
+            {"applied_path", applied_path, kOrNull, "The ID of the path that the agent last reported."},
+            {"text", text, "Human-readable state, including the cause if known."}};
   }
 };
 
@@ -225,17 +235,18 @@ struct PairView {
 
   Object table() {
     return {"Pair",
-            {{"policy", policy, "Its id."},
+            {{"policy", policy, "The policy ID."},
              {"policy_name", policy_name},
              {"source", source},
              {"destination", destination},
-             {"selected_path", selected_path, kOrNull, "null: none keeps the limits."},
-             {"source_endpoint", source_endpoint, kOrNull, "Of the selected path, like the next."},
+             {"selected_path", selected_path, kOrNull, "null if no path meets the limits."},
+             {"source_endpoint", source_endpoint, kOrNull,
+              "The source uplink of the selected path; destination_endpoint is its destination uplink."},
              {"destination_endpoint", destination_endpoint, kOrNull},
              {"compliance", compliance, kCompliance},
-             {"since", since, kOrNull, "Of the compliance."},
-             {"why", why, kOptional, "Why it has no path, as text for people."},
-             {"paths", paths, kOptional, "Only with ?paths=true."}}};
+             {"since", since, kOrNull, "When the compliance status last changed."},
+             {"why", why, kOptional, "Human-readable reason that the pair has no path."},
+             {"paths", paths, kOptional, "Included only with ?paths=true."}}};
   }
 };
 

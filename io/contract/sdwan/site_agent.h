@@ -42,11 +42,12 @@ inline constexpr Schema kRouteState =
 
 struct AgentStatusView : AgentStatus {
   Object table() {
-    return {"SiteAgentStatus",
-            {{"host", host, defaulted(text(limits::kAgentHostBytesMax)), "The name of its machine."},
-             {"version", version, defaulted(text(limits::kAgentVersionBytesMax))},
-             {"routing", routing, defaulted(kRoutingMode), "As it is set on that machine."},
-             {"problem", problem, optional(text(limits::kAgentMessageBytesMax))}}};
+    return {
+        "SiteAgentStatus",
+        {{"host", host, defaulted(text(limits::kAgentHostBytesMax)), "The agent's host name."},
+         {"version", version, defaulted(text(limits::kAgentVersionBytesMax))},
+         {"routing", routing, defaulted(kRoutingMode), "The routing mode configured on the agent's host."},
+         {"problem", problem, optional(text(limits::kAgentMessageBytesMax))}}};
   }
 };
 
@@ -61,13 +62,14 @@ struct AgentReachView : AgentReach {
     return {
         "SiteAgentReach",
         {{"tunnel_key", tunnel_key, optional(text(kKeyBytes, kKeyBytes)),
-          "Its public WireGuard key, in base64."},
+          "The agent's base64-encoded WireGuard public key."},
          {"inside", inside, optional(list_of(text(1, limits::kGatewayBytesMax), 2)),
-          "Its machine's addresses in the site's networks, at which it answers probes."},
+          "The host's addresses in the site's networks, on which the agent responds to probes."},
          {"learned", learned, optional(list_of(text(limits::kGatewayBytesMax), limits::kSiteEndpointsMax)),
-          "For each line of the site, the public address that it has got, or an empty text."},
+          "The public address discovered for each of the site's uplinks, or an empty string if there is "
+          "none."},
          {"apart", apart, optional(list_of(text(1, limits::kTableIdBytesMax), kApartMax)),
-          "The peers for which it has tunnel devices of their own."}}};
+          "The peers for which the agent uses dedicated tunnel interfaces."}}};
   }
 };
 
@@ -81,14 +83,14 @@ struct SiteClaim {
   Object table() {
     return {
         {"site", site, optional(text(limits::kTableNameBytesMax)),
-         "Its name or id. It may be missing if the invitation names one site."},
+         "The site name or ID. Optional if the invitation covers a single site."},
         {"credential", credential, text(limits::kAgentCredentialBytesMin, limits::kAgentCredentialBytesMax),
-         "A random text that the agent has created and stored, such as 32 bytes in base64url."},
+         "A random string generated and stored by the agent, such as 32 base64url-encoded bytes."},
         {"status", status, kDefaulted},
         {"addresses", addresses,
          optional(list_of(text(1, limits::kEndpointAddressBytesMax), limits::kAgentAddressesMax)),
-         "The machine's IP addresses. Without `site`, they choose the invited site that has one as an "
-         "endpoint."},
+         "The host's IP addresses. If `site` is omitted, they are matched against the uplinks of the invited "
+         "sites to select the site."},
         {"reach", reach, kOptional}};
   }
 };
@@ -101,12 +103,12 @@ struct PlannedLine {
   std::optional<bool> reachable = {};
 
   Object table() {
-    return {
-        {"address", address},
-        {"interface_type", interface_type},
-        {"gateway", gateway, kOptional},
-        {"interface", interface, kOptional},
-        {"reachable", reachable, kOptional, "What the cluster believes, if the agent measures the line."}};
+    return {{"address", address},
+            {"interface_type", interface_type},
+            {"gateway", gateway, kOptional},
+            {"interface", interface, kOptional},
+            {"reachable", reachable, kOptional,
+             "The reachability recorded by the cluster, if the agent measures this uplink."}};
   }
   friend bool operator==(const PlannedLine&, const PlannedLine&) = default;
 };
@@ -123,11 +125,11 @@ struct PlannedSite {
     return {"PlannedSite",
             {{"id", id},
              {"name", name},
-             {"probe_key", probe_key, "In base64url."},
+             {"probe_key", probe_key, "Base64url-encoded."},
              {"lines", lines},
-             {"networks", networks, "The site's own."},
+             {"networks", networks, "The site's own networks."},
              {"takes_reach", takes_reach, kOptional,
-              "The cluster takes `reach`, reports on lines and paths, and the state `unconfirmed`."}}};
+              "Whether the cluster accepts `reach`, uplink and path reports, and the `unconfirmed` state."}}};
   }
   friend bool operator==(const PlannedSite&, const PlannedSite&) = default;
 };
@@ -146,8 +148,9 @@ struct PlannedPath {
         {"id", id},
         {"line", line},
         {"peer_line", peer_line},
-        {"peer_line_number", peer_line_number, kOptional, "Its position among the peer's lines, from 0."},
-        {"peer_address", peer_address, kOptional, "What the peer's agent has learned for an automatic line."},
+        {"peer_line_number", peer_line_number, kOptional, "Zero-based index in the peer's list of uplinks."},
+        {"peer_address", peer_address, kOptional,
+         "The address that the peer's agent discovered for an automatic uplink."},
         {"is_peer_metered", is_peer_metered, kOptional}};
   }
   friend bool operator==(const PlannedPath&, const PlannedPath&) = default;
@@ -161,7 +164,7 @@ struct RouteView {
   Object table() {
     return {"AppliedRoute",
             {{"state", state, kRouteState},
-             {"path", path, optional(text(16, 16)), "The id of the path in use."},
+             {"path", path, optional(text(16, 16)), "The ID of the path in use."},
              {"message", message, optional(text(limits::kAgentMessageBytesMax))}}};
   }
   friend bool operator==(const RouteView&, const RouteView&) = default;
@@ -175,12 +178,13 @@ struct PlannedPeer {
   std::vector<std::string> inside = {};
 
   Object table() {
-    return {
-        {"tunnel_key", tunnel_key, kOptional},
-        {"key_revision", key_revision, kOptional,
-         "Of two peers with one key, that with the lower number owns it."},
-        {"slot", slot, kOptional, "Which set of its tunnel devices it uses for this site."},
-        {"inside", inside, kOptional, "Where it answers probes that take the route of the pair's traffic."}};
+    return {{"tunnel_key", tunnel_key, kOptional},
+            {"key_revision", key_revision, kOptional,
+             "If two peers have the same key, the one with the lower revision owns it."},
+            {"slot", slot, kOptional, "The set of tunnel interfaces that the peer uses for this site."},
+            {"inside", inside, kOptional,
+             "The addresses on which the peer responds to probes sent along the same route as the pair's "
+             "traffic."}};
   }
   friend bool operator==(const PlannedPeer&, const PlannedPeer&) = default;
 };
@@ -192,7 +196,8 @@ struct PlannedVerdicts {
   std::vector<std::string> down = {};
 
   Object table() {
-    return {{"is_own", is_own, "This end measures. The other one may only report that paths are down."},
+    return {{"is_own", is_own,
+             "Whether this end measures the paths. The other end can only report paths as down."},
             {"up", up},
             {"down", down}};
   }
@@ -221,18 +226,19 @@ struct PlannedPair {
         "PlannedPair",
         {{"policy", policy},
          {"policy_name", policy_name},
-         {"peer", peer, "The id of the site at the other end."},
+         {"peer", peer, "The ID of the site at the other end."},
          {"peer_name", peer_name},
-         {"peer_key", peer_key, "For probing the peer, in base64url."},
+         {"peer_key", peer_key, "The base64url-encoded key used to probe the peer."},
          {"is_source", is_source},
-         {"priority", priority, kOptional, "The lower number wins; a pair without one comes last."},
-         {"networks", networks, "Those that this end routes to the peer."},
-         {"selected_path", selected_path, kOrNull, "The path to use; null: none works."},
-         {"paths", paths, "All of them, in the order in which to try them. The selected one is first."},
-         {"recorded", recorded, kOptional, "What the cluster believes that this end has applied."},
-         {"is_second_choice", is_second_choice, kOptional, "The path to use is beyond the policy's limits."},
-         {"peer_agent", peer_agent, kOptional, "Missing if the peer has no agent."},
-         {"verdicts", verdicts, kOptional, "Missing if the nodes measure the paths."}}};
+         {"priority", priority, kOptional, "The lower number wins; pairs without a priority come last."},
+         {"networks", networks, "The networks that this end routes to the peer."},
+         {"selected_path", selected_path, kOrNull, "The path to use, or null if no path is working."},
+         {"paths", paths, "All paths in the order they should be tried, starting with the selected path."},
+         {"recorded", recorded, kOptional, "The route that the cluster has recorded as applied at this end."},
+         {"is_second_choice", is_second_choice, kOptional,
+          "True if the selected path exceeds the policy's limits."},
+         {"peer_agent", peer_agent, kOptional, "Omitted if the peer has no agent."},
+         {"verdicts", verdicts, kOptional, "Omitted if the nodes measure the paths."}}};
   }
   friend bool operator==(const PlannedPair&, const PlannedPair&) = default;
 };
@@ -245,7 +251,7 @@ struct PlanPart {
 
   Object table() {
     return {
-        {"number", number}, {"digest", digest, kOrNull, "null: the part has no pairs."}, {"pairs", pairs}};
+        {"number", number}, {"digest", digest, kOrNull, "null if the part has no pairs."}, {"pairs", pairs}};
   }
 };
 
@@ -257,12 +263,12 @@ struct PlanRequest {
   std::optional<AgentReachView> reach = {};
 
   Object table() {
-    return {{"site_digest", site_digest, optional(text(16, 16)), "From the last response."},
+    return {{"site_digest", site_digest, optional(text(16, 16)), "The value from the previous response."},
             {"digests", digests, optional(text(limits::kPlanDigestsBytesMax)),
-             "Of the parts that the agent has, in base64url: two bytes of the number and eight of the digest "
-             "for each, little-endian."},
+             "Base64url-encoded digests of the parts that the agent has: a two-byte part number and an "
+             "eight-byte digest for each, little-endian."},
             {"wait_seconds", wait_seconds, optional(integer(0, limits::kPlanWaitSecondsMax)),
-             "How long to wait for a difference."},
+             "How long to wait for a change."},
             {"status", status, kDefaulted},
             {"reach", reach, kOptional}};
   }
@@ -276,13 +282,13 @@ struct PlanChanges {
   uint32_t pause_ms = 0;
 
   Object table() {
-    return {
-        {"site", site, kOptional, "If it differs."},
-        {"site_digest", site_digest},
-        {"parts", parts, "Those that differ. Each replaces the agent's part with that number."},
-        {"more", more, "Further parts differ."},
-        {"pause_ms", pause_ms, kOptional,
-         "The node has no place for another waiting agent. The agent waits so long before it asks again."}};
+    return {{"site", site, kOptional, "Present if the site has changed."},
+            {"site_digest", site_digest},
+            {"parts", parts, "The changed parts. Each replaces the agent's part with the same number."},
+            {"more", more, "Whether more changed parts remain."},
+            {"pause_ms", pause_ms, kOptional,
+             "Set if the node has no capacity for another waiting agent. The agent waits this long before "
+             "retrying."}};
   }
 };
 
@@ -345,7 +351,9 @@ struct RouteReport {
 struct RouteReceipt {
   uint64_t accepted = 0;
   Object table() {
-    return {{"accepted", accepted, "The other routes, lines and paths are not this site's to report."}};
+    return {{"accepted", accepted,
+             "Number of accepted entries. Routes, uplinks and paths that this site is not responsible for "
+             "reporting are ignored."}};
   }
 };
 

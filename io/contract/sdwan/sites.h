@@ -36,15 +36,15 @@ struct LineView {
   std::string interface = {};
 
   Object table() {
-    return {
-        {"address", address,
-         "host:port of the site's probe responder, UDP; or auto@DEVICE for a line without a fixed address."},
-        {"interface_type", interface_type},
-        {"cost_per_gb", cost_per_gb, "0 if it is unknown."},
-        {"cost_unknown", cost_unknown, kOptional, "Present only if it is true."},
-        {"reachable", reachable, "null: not probed yet."},
-        {"gateway", gateway, kOptional, "The next hop on this line, for the site's agent."},
-        {"interface", interface, kOptional, "The line's device on the site's machine."}};
+    return {{"address", address,
+             "The UDP host:port of the site's probe responder, or auto@DEVICE for an uplink without a fixed "
+             "address."},
+            {"interface_type", interface_type},
+            {"cost_per_gb", cost_per_gb, "0 if unknown."},
+            {"cost_unknown", cost_unknown, kOptional, "Present only if true."},
+            {"reachable", reachable, "null if not probed yet."},
+            {"gateway", gateway, kOptional, "The next hop on this uplink, used by the site agent."},
+            {"interface", interface, kOptional, "The uplink's network interface on the site's host."}};
   }
 };
 
@@ -65,14 +65,17 @@ struct RecurringMaintenance {
   std::string reason = {};
 
   Object table() {
-    return {"RecurringMaintenance",
-            {{"days", days, at_most(7), "On which a window begins: mon, tue, wed, thu, fri, sat, sun."},
-             {"week", week, defaulted(integer(0, 5)),
-              "0: every week. 1 to 4: only the first to fourth such day of a month. 5: the last."},
-             {"start", start, text(16), "The time of day, such as 02:00."},
-             {"minutes", minutes, integer(1, limits::kRecurrenceMinutesMax), "How long a window lasts."},
-             {"time_zone", time_zone, text(limits::kTimeZoneBytesMax), "Such as Europe/Zurich or UTC."},
-             {"reason", reason, defaulted(text(limits::kTableNameBytesMax))}}};
+    return {
+        "RecurringMaintenance",
+        {{"days", days, at_most(7), "The days on which a window starts: mon, tue, wed, thu, fri, sat, sun."},
+         {"week", week, defaulted(integer(0, 5)),
+          "0: every week. 1 to 4: only the first to fourth occurrence of the day in each month. 5: the last "
+          "occurrence."},
+         {"start", start, text(16), "The time of day, such as 02:00."},
+         {"minutes", minutes, integer(1, limits::kRecurrenceMinutesMax), "Duration of each window."},
+         {"time_zone", time_zone, text(limits::kTimeZoneBytesMax),
+          "A time zone, such as Europe/Zurich or UTC."},
+         {"reason", reason, defaulted(text(limits::kTableNameBytesMax))}}};
   }
 };
 
@@ -98,29 +101,29 @@ struct SiteView {
   std::string maintenance_problem = {};
 
   Object table() {
-    return {
-        "Site",
-        {{"id", id},
-         {"name", name},
-         {"status", status, one_of("active degraded inactive")},
-         {"endpoints", endpoints},
-         {"tags", tags, kLater},
-         {"latitude", latitude},
-         {"longitude", longitude},
-         {"maintenance", maintenance, kLater, "While it lasts, the site raises no alarms."},
-         {"recurring_maintenance", recurring_maintenance, kOptional},
-         {"in_maintenance", in_maintenance, kOptional, "Present only while a window of either kind lasts."},
-         {"next_maintenance", next_maintenance, kOptional,
-          "Only with recurring_maintenance: its window that lasts now, or else its next window."},
-         {"maintenance_problem", maintenance_problem, kOptional,
-          "Why this node can't follow recurring_maintenance."},
-         {"networks", networks, kOptional, "Behind the site, such as 10.1.0.0/24."},
-         {"last_seen", last_seen, kOrNull},
-         {"key_generation", key_generation},
-         {"created_at", created_at},
-         {"create_revision", create_revision},
-         {"mod_revision", mod_revision},
-         {"version", version}}};
+    return {"Site",
+            {{"id", id},
+             {"name", name},
+             {"status", status, one_of("active degraded inactive")},
+             {"endpoints", endpoints},
+             {"tags", tags, kLater},
+             {"latitude", latitude},
+             {"longitude", longitude},
+             {"maintenance", maintenance, kLater, "The site raises no alarms during this window."},
+             {"recurring_maintenance", recurring_maintenance, kOptional},
+             {"in_maintenance", in_maintenance, kOptional,
+              "Present only during a one-off or recurring maintenance window."},
+             {"next_maintenance", next_maintenance, kOptional,
+              "The current or next recurring window. Present only if recurring_maintenance is set."},
+             {"maintenance_problem", maintenance_problem, kOptional,
+              "The reason this node can't apply recurring_maintenance."},
+             {"networks", networks, kOptional, "The networks behind the site, such as 10.1.0.0/24."},
+             {"last_seen", last_seen, kOrNull},
+             {"key_generation", key_generation},
+             {"created_at", created_at},
+             {"create_revision", create_revision},
+             {"mod_revision", mod_revision},
+             {"version", version}}};
   }
 };
 
@@ -133,16 +136,18 @@ struct WantedLine {
   std::optional<std::string> interface = {};
 
   Object table() {
-    return {
-        {"address", address, text(limits::kEndpointAddressBytesMax),
-         "host:port of the site's probe responder, UDP; or auto@DEVICE for a line without a fixed address."},
-        {"interface_type", interface_type, text(limits::kInterfaceTypeBytesMax)},
-        {"cost_per_gb", cost_per_gb, kOptional,
-         "null or missing: unknown. If it is missing, a cost of 0 stays. May be a text such as $0.15."},
-        {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is above 0."},
-        {"gateway", gateway, kOptional,
-         "An IP address. If it is missing, it stays as it is, like interface. An empty text removes it."},
-        {"interface", interface, kOptional, "The name of a Linux device, such as eth1."}};
+    return {{"address", address, text(limits::kEndpointAddressBytesMax),
+             "The UDP host:port of the site's probe responder, or auto@DEVICE for an uplink without a fixed "
+             "address."},
+            {"interface_type", interface_type, text(limits::kInterfaceTypeBytesMax)},
+            {"cost_per_gb", cost_per_gb, kOptional,
+             "null or omitted means unknown, except that an existing cost of 0 is kept if omitted. Also "
+             "accepts a string such as $0.15."},
+            {"cost_unknown", cost_unknown, kOptional, "Ignored if cost_per_gb is greater than 0."},
+            {"gateway", gateway, kOptional,
+             "An IP address. This field and interface are unchanged if omitted; an empty string clears the "
+             "value."},
+            {"interface", interface, kOptional, "A Linux network interface name, such as eth1."}};
   }
 };
 
@@ -152,7 +157,7 @@ struct WantedMaintenance {
   std::string reason = {};
 
   Object table() {
-    return {{"from", from, kOptional, "Without it: now."},
+    return {{"from", from, kOptional, "Defaults to the current time."},
             {"until", until},
             {"reason", reason, defaulted(text(limits::kTableNameBytesMax))}};
   }
@@ -171,19 +176,19 @@ struct WantedSite {
   std::optional<std::optional<RecurringMaintenance>> recurring_maintenance = {};
 
   Object table() {
-    return {
-        "SiteFields",
-        {{"name", name, text(limits::kTableNameBytesMax)},
-         {"endpoints", endpoints, at_most(limits::kSiteEndpointsMax)},
-         {"tags", tags, optional(at_most(limits::kSiteTagsMax)),
-          "If it is missing, it stays as it is, like the next five. null removes those."},
-         {"latitude", latitude, kOptional},
-         {"longitude", longitude, kOptional},
-         {"maintenance", maintenance, kOptional},
-         {"recurring_maintenance", recurring_maintenance, kOptional},
-         {"networks", networks, kOptional, "Such as 10.1.0.0/24 or 2001:db8:1::/48."},
-         {"key_generation", key_generation, optional(integer(1, 1'000'000'000)),
-          "Of the key with which the site's responder proves itself. If it is missing, it stays as it is."}}};
+    return {"SiteFields",
+            {{"name", name, text(limits::kTableNameBytesMax)},
+             {"endpoints", endpoints, at_most(limits::kSiteEndpointsMax)},
+             {"tags", tags, optional(at_most(limits::kSiteTagsMax)),
+              "This field and the next five are unchanged if omitted; null clears the value."},
+             {"latitude", latitude, kOptional},
+             {"longitude", longitude, kOptional},
+             {"maintenance", maintenance, kOptional},
+             {"recurring_maintenance", recurring_maintenance, kOptional},
+             {"networks", networks, kOptional,
+              "The networks behind the site, such as 10.1.0.0/24 or 2001:db8:1::/48."},
+             {"key_generation", key_generation, optional(integer(1, 1'000'000'000)),
+              "Generation of the key that authenticates the site's responder. Unchanged if omitted."}}};
   }
 };
 
@@ -196,11 +201,11 @@ struct SitesChange {
   std::optional<std::optional<RecurringMaintenance>> recurring_maintenance = {};
 
   Object table() {
-    return {{"sites", sites, at_most(limits::kSitesMax), "Their ids or names."},
+    return {{"sites", sites, at_most(limits::kSitesMax), "Site IDs or names."},
             {"add_tags", add_tags, optional(at_most(limits::kSiteTagsMax))},
             {"remove_tags", remove_tags, optional(at_most(limits::kSiteTagsMax))},
             {"maintenance", maintenance, kOptional,
-             "If it is missing, it stays as it is, like recurring_maintenance. null ends it."},
+             "This field and recurring_maintenance are unchanged if omitted; null cancels the maintenance."},
             {"recurring_maintenance", recurring_maintenance, kOptional}};
   }
 };
@@ -217,7 +222,7 @@ struct ProbeKey {
   std::string key = {};
 
   Object table() {
-    return {{"site", site}, {"key_generation", key_generation}, {"key", key, "In base64url."}};
+    return {{"site", site}, {"key_generation", key_generation}, {"key", key, "Base64url-encoded."}};
   }
 };
 
@@ -229,10 +234,11 @@ struct LineProbeTraffic {
 
   Object table() {
     return {{"address", address},
-            {"is_metered", is_metered, "Its agent probes it rarely while it is idle."},
+            {"is_metered", is_metered,
+             "Whether the uplink is metered. The agent probes a metered uplink less often while it is idle."},
             {"bytes_per_month", bytes_per_month,
-             "An estimate for 30 days with the present selections, in both directions."},
-            {"cost_per_month", cost_per_month, "null: the line's cost is unknown."}};
+             "Estimated traffic in both directions over 30 days, based on the currently selected paths."},
+            {"cost_per_month", cost_per_month, "null if the uplink's cost is unknown."}};
   }
 };
 

@@ -22,7 +22,7 @@ struct SiteCounts {
             {"degraded", degraded},
             {"inactive", inactive},
             {"never_seen", never_seen,
-             "Of the inactive: those that have never answered, so probably have no responder."}};
+             "Number of inactive sites that have never responded and therefore probably have no responder."}};
   }
 };
 
@@ -48,7 +48,7 @@ struct PathCounts {
             {"degraded", degraded},
             {"down", down},
             {"unknown", unknown},
-            {"mean_latency_ms", mean_latency_ms, "Of paths that aren't down."},
+            {"mean_latency_ms", mean_latency_ms, "Mean latency of the paths that are not down."},
             {"mean_packet_loss_pct", mean_packet_loss_pct},
             {"mean_score", mean_score}};
   }
@@ -67,7 +67,7 @@ struct NetworkSummary {
             {"endpoints", endpoints},
             {"paths", paths},
             {"policies", policies},
-            {"pairs", pairs, kLater, "Each policy with each of its source sites."},
+            {"pairs", pairs, kLater, "Counts each combination of a policy and one of its source sites."},
             {"revision", revision}};
   }
 };

@@ -29,28 +29,31 @@ struct NodeSample {
 
   Object table() {
     return {{"at", at},
-            {"disk_ms", disk_ms, "Time of a write to the log. null: there was none."},
+            {"disk_ms", disk_ms, "Log write latency, or null if there were no writes."},
             {"max_disk_ms", max_disk_ms},
-            {"pause_ms", pause_ms, "How long there was no leader."},
+            {"pause_ms", pause_ms, "Time without a leader."},
             {"max_pause_ms", max_pause_ms},
-            {"lag_entries", lag_entries, "Entries behind the leader."},
+            {"lag_entries", lag_entries, "Replication lag behind the leader, in log entries."},
             {"max_lag_entries", max_lag_entries},
             {"requests_per_second", requests_per_second},
             {"max_requests_per_second", max_requests_per_second},
-            {"cpu_pct", cpu_pct, "Of one processor."},
+            {"cpu_pct", cpu_pct, "CPU usage as a percentage of one core."},
             {"max_cpu_pct", max_cpu_pct},
             {"loop_delay_ms", loop_delay_ms, "How long the event loop was busy."},
             {"max_loop_delay_ms", max_loop_delay_ms},
             {"request_ms", request_ms, kOptional,
-             "Mean time of HTTP requests, without those that wait by design. null: there was none."},
-            {"max_request_ms", max_request_ms, kOptional, "The highest mean of a second."}};
+             "Mean HTTP request latency, excluding blocking requests, or null if there were no requests."},
+            {"max_request_ms", max_request_ms, kOptional, "The highest one-second mean."}};
   }
 };
 
 struct PeerSample {
   Time at = {};
   std::optional<double> reachable_pct = {};
-  Object table() { return {{"at", at}, {"reachable_pct", reachable_pct, "Of the time."}}; }
+  Object table() {
+    return {{"at", at},
+            {"reachable_pct", reachable_pct, "Percentage of the time that the node was reachable."}};
+  }
 };
 
 struct PeerSamples {
@@ -70,7 +73,7 @@ struct Timeseries {
   Object table() {
     return {{"node", node},       {"from", from},
             {"to", to},           {"step_seconds", step_seconds},
-            {"samples", samples}, {"others", others, "The other nodes, as this one sees them."}};
+            {"samples", samples}, {"others", others, "The other nodes, as seen from this node."}};
   }
 };
 

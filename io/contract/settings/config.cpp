@@ -38,8 +38,8 @@ void read_protocol_max(Reading& in, Config& config) {
                  std::to_string(protocol::kNewest));
   } else if (version > protocol::kNewest && version <= protocol::kLastOfFirstRelease) {
     in.warn("PROTOCOL_MAX", text,
-            "refers to the first release, which can no longer be downgraded to; the setting has no effect "
-            "and should be removed");
+            "refers to the first release, and downgrading to it is not possible; the setting has no effect, "
+            "so remove it");
   } else {
     config.protocol_max = std::min(version, protocol::kNewest);
   }

@@ -220,7 +220,7 @@ struct Config {
         {"DB_PATH", setting::shown(database_path.empty() ? "off" : database_path),
          "path to the SQLite database that mirrors the dashboard tables for Litestream and other readers; "
          "off disables it",
-         "/data/dashboard.db, or in PATRONUS_DATA_DIR if that is set"},
+         "/data/dashboard.db, or dashboard.db in PATRONUS_DATA_DIR if that is set"},
         {"DB_CHECK_INTERVAL", setting::duration(database_check_interval, "1s", "86400s"),
          "interval between full integrity checks of the SQLite database; its header and size are checked "
          "every second"},

@@ -49,7 +49,7 @@ struct SecretStatus {
              {"previous", previous, kOrNull, "The previous secret, which is accepted until it is retired."},
              {"retired", retired},
              {"sites_with_old_keys", sites_with_old_keys,
-              "Sites whose probe keys are derived from an earlier secret."},
+              "Number of sites whose probe keys are derived from an earlier secret."},
              {"nodes", nodes},
              {"archived", archived, kLater,
               "Archive time ranges that can only be restored with an earlier secret."}}};
