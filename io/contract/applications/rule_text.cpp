@@ -25,8 +25,8 @@ std::string conditions_text(const contract::LoginRule& rule) {
 std::string who_may_open(const contract::LoginRule& rule) {
   const std::string conditions = conditions_text(rule);
   const std::string rest = conditions.empty() ? "" : ", " + conditions;
-  if (rule.is_public) return "anyone, no login required" + rest;
-  if (rule.role == "member" && rule.groups.empty()) return "anyone with an account" + rest;
+  if (rule.is_public) return "everyone (no login)" + rest;
+  if (rule.role == "member" && rule.groups.empty()) return "everyone with an account" + rest;
   return "users" + (rule.role == "member" ? "" : " with role " + rule.role + " or higher") +
          (rule.groups.empty() ? "" : " in group " + any_of_words(rule.groups)) + rest;
 }
