@@ -75,6 +75,35 @@ struct KeyItem : KeyContent {
   }
 };
 
+struct ListedKey : KeyItem {
+  bool is_folder = false;
+  std::optional<uint64_t> keys = {};
+
+  // NOLINTNEXTLINE(bugprone-derived-method-shadowing-base-method): each body has its own
+  Object table() {
+    return {"",
+            {{"folder", is_folder, kOptional, "With folders=1: this is a folder, and key is its prefix."},
+             {"keys", keys, kOptional, "Number of keys in the folder, including its subfolders."}},
+            &table_of<KeyItem>()};
+  }
+};
+
+struct KeyPage {
+  std::vector<ListedKey> items = {};
+  std::string cursor = {};
+  Index revision = {};
+  std::optional<uint64_t> examined = {};
+  std::optional<uint64_t> matches = {};
+
+  Object table() {
+    return {{"items", items},
+            {"cursor", cursor, kOrNull},
+            {"revision", revision},
+            {"examined", examined, kOptional, "With match: number of keys examined for this page."},
+            {"matches", matches, kOptional, "With count_only=1: number of those keys that match."}};
+  }
+};
+
 struct FieldAndValue {
   AnyBytes field = {};
   AnyBytes value = {};
@@ -260,7 +289,7 @@ struct KeyEvent : KeyContent {
 };
 
 constexpr Route<Page<KeyCount>> kCountKeys{"/api/v1/state"};
-constexpr Route<Page<KeyItem>> kListKeys{"/api/v1/state/{namespace}"};
+constexpr Route<KeyPage> kListKeys{"/api/v1/state/{namespace}"};
 constexpr Route<WholeKey> kGetKey{"/api/v1/state/{namespace}/{key}"};
 constexpr Route<WrittenKey> kPutKey{kGetKey.path, Method::kPut};
 constexpr Route<> kDeleteKey{kGetKey.path, Method::kDelete};

@@ -39,21 +39,12 @@ std::optional<size_t> element_rank(const Tree& rows, std::string_view cursor) {
   return first + std::min<uint64_t>(*alike, rows.size() - first);
 }
 
-// It doesn't end within a character of UTF-8.
-std::string_view beginning_of_text(std::string_view text) {
-  constexpr size_t kFollowingBytesMax = 3;
-  size_t end = limits::kTruncatedTextBytes;
-  if (text.size() <= end) return text;
-  for (size_t i = 0; i < kFollowingBytesMax && (static_cast<uint8_t>(text[end]) & 0xc0U) == 0x80U; ++i) --end;
-  return text.substr(0, end);
-}
-
 contract::CollectionElement element_of(ValueType type, const Tree::Entry& row) {
   const bool is_truncated = std::max(row.key.size(), row.value.size()) > limits::kElementBytesMax;
   size_t bytes = 0;
   const auto shown = [&](std::string_view text) {
     bytes += text.size();
-    return contract::AnyBytes::of(is_truncated ? beginning_of_text(text) : text);
+    return contract::AnyBytes::of(is_truncated ? beginning_of_text(text, limits::kTruncatedTextBytes) : text);
   };
   contract::CollectionElement one;
   if (type == ValueType::kHash) {

@@ -36,6 +36,14 @@ contract::KeyItem item_of(const KeyView& one, bool with_value, std::optional<int
   return item;
 }
 
+std::string_view beginning_of_text(std::string_view text, size_t bytes) {
+  constexpr size_t kFollowingBytesMax = 3;
+  if (text.size() <= bytes) return text;
+  const size_t least = bytes - std::min(bytes, kFollowingBytesMax);
+  while (bytes > least && (static_cast<uint8_t>(text[bytes]) & 0xc0U) == 0x80U) --bytes;
+  return text.substr(0, bytes);
+}
+
 std::optional<Problem> refuse_namespace(const http::Request& request) {
   const std::string& ns = request.path_param("namespace");
   const std::optional<std::string> fault = namespace_fault(ns);

@@ -19,4 +19,7 @@ namespace patronus::api {
 // What is wrong with the namespace in the path, /api/v1/state/{namespace}.
 [[nodiscard]] std::optional<Problem> refuse_namespace(const http::Request& request);
 
+// At most so many bytes. It doesn't end within a character of UTF-8.
+[[nodiscard]] std::string_view beginning_of_text(std::string_view text, size_t bytes);
+
 }  // namespace patronus::api

@@ -16,6 +16,7 @@
 #include "io/node/operations/tables.h"
 #include "io/protocols/http/syntax.h"
 #include "io/services/keys/batches.h"
+#include "io/services/keys/browsing.h"
 #include "io/services/keys/collections.h"
 #include "io/services/keys/key_json.h"
 #include "io/services/keys/leases.h"
@@ -292,10 +293,10 @@ Step delete_key(View& node, Call& call, Now) {
 // With `lease_ms`, the items say when they end.
 http::Response list_response(const StateView& store, std::string_view ns, const ListPage& page,
                              Index revision, bool keys_only, std::optional<int64_t> lease_ms) {
-  contract::Page<contract::KeyItem> body{.revision = revision};
+  contract::KeyPage body{.revision = revision};
   body.items.reserve(page.items.size());
   for (const KeyView& one : typed_views(store, ns, page, revision))
-    body.items.push_back(item_of(one, !keys_only, lease_ms));
+    body.items.push_back({item_of(one, !keys_only, lease_ms)});
   if (page.more)
     body.cursor = json::base64url_encode(page.stopped_at.empty() ? page.items.back().key : page.stopped_at);
   return respond_with(body);
@@ -336,9 +337,11 @@ Step list_keys(View& node, Call& call, Now) {
   const auto life = [wanted = meta](const ReadResult& read) {
     return wanted ? std::optional(read.lease_ms) : std::nullopt;
   };
-  const auto respond = [&node, query = std::move(query), at = revision, life](const ReadResult& read,
-                                                                              Now) -> Step {
+  std::optional<Browsing> browsing = TRY(browsing_wanted(request));
+  const auto respond = [&node, query = std::move(query), how = std::move(browsing), at = revision, life](
+                           const ReadResult& read, Now) -> Step {
     const StateView& state = node.state;
+    if (how) return respond_with(browse_keys(state.kv(), query, *how, read.revision, life(read)));
     if (!at)
       return list_response(state, query.ns, state.list(query), read.revision, query.keys_only, life(read));
     const ListRange bounds(query);
@@ -414,7 +417,14 @@ const Operation kKeyOperations[] = {
                kLimit,
                kCursor,
                {"keys_only", kFlag, "If 1, omit the values."},
-               {"meta", kFlag, "If 1, include each key's TTL and lease."}},
+               {"meta", kFlag, "If 1, include each key's TTL and lease."},
+               {"match", text(1, limits::kWideKeyBytesMax),
+                "Only keys that match this Redis glob pattern, such as user:*:name."},
+               {"folders", kFlag, "1: group keys into folders at the first colon or slash after the prefix."},
+               {"count_only", kFlag,
+                "1: count the keys instead of listing them. Sum matches over all pages."},
+               {"value_bytes", integer(0),
+                "Truncate values to this many bytes, and report their full size."}},
      .results = {{200, "A page of keys.", {kStaleness}}},
      .errors = {410, 422},
      .handler = list_keys},

@@ -66,7 +66,7 @@ export function difference(before, after) {
 function changes(before, after) {
   // JSON is often stored as one line, in which nobody finds a change.
   const [a, b] = [before, after].map(is_json(before) && is_json(after) ? indented : text => text);
-  if (a === b) return h("p", { class: "soft" }, before === after ? "No change yet." : "Only white space changes.");
+  if (a === b) return h("p", { class: "soft" }, before === after ? "No changes yet." : "Only whitespace has changed.");
   const lines = difference(a.split("\n"), b.split("\n"));
   const is_near = (/** @type {number} */ at) =>
     lines.slice(Math.max(0, at - CONTEXT), at + CONTEXT + 1).some(line => line[0] !== " ");
@@ -97,7 +97,7 @@ export function editor(draft, latest, { save, close, line }) {
     update();
   };
   const is_outdated = latest.mod_revision > item.mod_revision;
-  const why_not = is_outdated ? "Somebody has changed the key meanwhile." : is_declared && fault ? "The value must be JSON." : "";
+  const why_not = is_outdated ? "Someone else has changed this key." : is_declared && fault ? "The value must be valid JSON." : "";
   const field = h("textarea", {
     name: "value",
     "aria-label": "New value",
@@ -111,7 +111,7 @@ export function editor(draft, latest, { save, close, line }) {
   const notes = h(
     "div",
     { class: "stack", role: "status" },
-    wants_json && (fault ? state("critical", `No valid JSON: ${fault}`) : state("ok", "Valid JSON")),
+    wants_json && (fault ? state("critical", `Invalid JSON: ${fault}`) : state("ok", "Valid JSON")),
     draft.problem && state("critical", explain(draft.problem, true)),
     is_outdated &&
       h(
@@ -130,7 +130,7 @@ export function editor(draft, latest, { save, close, line }) {
       wants_json && button("Indent", () => change({ text: indented(text) }), { kind: "plain", why_not: fault }),
     ),
     card(
-      "Difference",
+      "Changes",
       h(
         "div",
         { class: "body stack" },

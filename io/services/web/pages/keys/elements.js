@@ -26,6 +26,17 @@ export function summary({ type, size }) {
   return size == null ? name : `${name} with ${count(size, one, many)}`;
 }
 
+/** @typedef {{ folder?: boolean, keys?: number, type?: string, size?: number }} Row */
+/** @type {(row: Row) => string} */
+export const type_of = ({ folder, type = "string" }) => (folder ? "folder" : (KINDS[type]?.[0] ?? type));
+
+/** @type {(row: Row) => string} */
+export function size_of({ keys, type = "string", size }) {
+  if (keys != null) return count(keys, "key");
+  if (size == null) return "";
+  return type in KINDS ? count(size, KINDS[type][1], KINDS[type][2]) : bytes(size);
+}
+
 /** @type {(element: any, name: string) => string} */
 function part(element, name) {
   const text =

@@ -4,9 +4,11 @@ import { app, update } from "./state.js";
 import { session, write } from "./api.js";
 import { ask } from "./dialog.js";
 import { editor, indented, is_json, json_fault } from "./editor.js";
-import { elements_table, line_of, summary } from "./elements.js";
-import { list_folder } from "./folders.js";
-import { ask_live, invalid } from "./forms.js";
+import { elements_table, line_of, size_of, summary, type_of } from "./elements.js";
+import { ask_live, invalid, needs_version_2 } from "./forms.js";
+import { TTL_FIELD, change_ttl, groups_card, groups_need, ttl_seconds } from "./key_commands.js";
+import { delete_matching } from "./key_deletion.js";
+import { find_keys, is_pattern } from "./key_search.js";
 import { namespace_list, namespace_list_needs, namespace_needs, namespace_summary } from "./namespaces.js";
 import { expire, wake } from "./poll.js";
 import { button, bytes, card, command, count, duration, empty, facts, pending, quoted, sentence, table, title, under } from "./ui.js";
@@ -19,21 +21,21 @@ const TYPES = [
 // Spelt out, "watch" is the path of the namespace's watch.
 const path_of = (namespace, key) =>
   `state/${encodeURIComponent(namespace)}/${key === "watch" ? "%77atch" : encodeURIComponent(key)}`;
-// A key's address has all its slashes escaped. A folder's ends with a plain one, since a key may end with a slash too.
+// A key's address has all its slashes and colons escaped. A folder's ends with a plain one, since a key may end with one too.
 const place = () => {
   const [namespace, ...parts] = app.id.split("/");
   const key = parts.join("/");
-  return !key || location.hash.endsWith("/") ? { namespace, folder: key } : { namespace, key };
+  return !key || /[/:]$/.test(location.hash) ? { namespace, folder: key } : { namespace, key };
 };
 const link = (namespace, key) => `#/state/${encodeURIComponent(namespace)}/${encodeURIComponent(key)}`;
 const folder_link = (namespace, folder) =>
-  folder ? `${link(namespace, folder.slice(0, -1))}/` : `#/state/${encodeURIComponent(namespace)}`;
+  folder ? `${link(namespace, folder.slice(0, -1))}${folder.at(-1)}` : `#/state/${encodeURIComponent(namespace)}`;
 
-// What the user has entered at this address: how names begin, the cursors of the pages so far, and an edited value.
+// What the user has entered at this address: a filter, the cursors of the pages so far, and an edited value.
 let entered = {};
 function here() {
   const address = `${session.user?.id} ${location.hash}`; // the next user must not see this one's value
-  if (entered.address !== address) entered = { address, start: "", cursors: [], draft: null };
+  if (entered.address !== address) entered = { address, filter: "", cursors: [], draft: null, examined: 0 };
   return entered;
 }
 function change(fields) {
@@ -78,17 +80,17 @@ const add = (namespace, folder) =>
     title: "Add a key",
     label: "Add key",
     fields: [
-      { name: "key", label: "Key", required: true, value: folder, hint: "A slash makes a folder." },
+      { name: "key", label: "Key", required: true, value: folder, hint: "A colon or a slash creates a folder." },
       { name: "type", label: "Type", options: TYPES, value: TYPES[0][0] },
       { name: "value", label: "Value", type: "textarea" },
-      { name: "ttl", label: "Expires after (seconds)", type: "number", min: 1, hint: "Empty: never." },
+      TTL_FIELD,
     ],
     command: ({ key, value, type, ttl }) =>
-      put_command(namespace, key || "KEY", value, type, ttl ? `--new --ttl ${ttl}s` : "--new"),
+      put_command(namespace, key || "KEY", value, type, ttl ? `--new --ttl ${quoted(ttl.replace(/\s/g, "").replace(/\d$/, "$&s"))}` : "--new"),
     run: async ({ key, value, type, ttl }) => {
       const fault = type === TYPES[1][0] && json_fault(value);
-      if (fault) throw invalid("value", `is no valid JSON: ${fault}`);
-      await put(`${path_of(namespace, key)}${life(null, ttl)}`, value, type, { "If-None-Match": "*" });
+      if (fault) throw invalid("value", `is not valid JSON: ${fault}`);
+      await put(`${path_of(namespace, key)}${life(null, ttl_seconds(ttl))}`, value, type, { "If-None-Match": "*" });
       location.hash = link(namespace, key);
     },
   });
@@ -128,24 +130,39 @@ const remove = (namespace, item) =>
     run: async () => {
       await write("DELETE", path_of(namespace, item.key));
       expire("keys");
-      location.hash = folder_link(namespace, item.key.replace(/[^/]*$/, ""));
+      location.hash = folder_link(namespace, item.key.replace(/[^/:]*$/, ""));
     },
   });
 
+const list_id = (namespace, folder) => JSON.stringify([namespace, folder, here().filter, here().cursors.at(-1)]);
+
+// A search by pattern may examine all keys, so it is repeated rarely.
+function list_need(namespace, folder) {
+  const { filter, cursors } = here();
+  const path = list_id(namespace, folder);
+  const goes_on = examined => {
+    if (path !== list_id(place().namespace, place().folder)) return false;
+    here().examined = examined;
+    update();
+    return true;
+  };
+  const load = () => find_keys({ namespace, folder, filter }, cursors.at(-1), goes_on);
+  return { name: "keys", path, load, every: is_pattern(filter) ? 30 : 2, of: app.id };
+}
+
 export const keys = {
-  title: () => app.id || "State",
+  title: () => app.id || "Keys",
   needs: () => {
     const { namespace, key, folder } = place();
     if (!namespace) return namespace_list_needs();
     if (key) {
       const page = here().cursors.length ? `&cursor=${here().cursors.at(-1)}` : "";
-      return [{ name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale${page}`, every: 1, of: app.id }];
+      return [
+        { name: "key", path: `${path_of(namespace, key)}?meta=1&consistency=stale${page}`, every: 1, of: app.id },
+        ...(app.data.key?.value?.type === "stream" ? [groups_need(namespace, key)] : []),
+      ];
     }
-    const wanted = [namespace, folder, here().start, here().cursors.at(-1)];
-    return [
-      { name: "keys", path: JSON.stringify(wanted), load: () => list_folder(...wanted), every: 2, of: app.id },
-      ...(folder ? [] : namespace_needs(namespace)),
-    ];
+    return [list_need(namespace, folder), ...(folder ? [] : namespace_needs(namespace))];
   },
   view() {
     const { namespace, key, folder } = place();
@@ -156,49 +173,41 @@ export const keys = {
 
 // Links to the namespace, and to the folders above this key or folder.
 function breadcrumbs(namespace, name) {
-  const folders = name.slice(0, place().key ? undefined : -1).match(/[^/]*\//g) ?? [];
+  const folders = name.slice(0, place().key ? undefined : -1).match(/[^/:]*[/:]/g) ?? [];
   const crumb = (text, depth) => [
     " › ",
     h("a", { href: folder_link(namespace, folders.slice(0, depth).join("")) }, h("bdi", {}, name_of({ key: text }))),
   ];
-  return h("p", { key: "up", class: "crumbs" }, h("a", { href: "#/state" }, "State"), name && [namespace, ...folders].map(crumb));
+  return h("p", { key: "up", class: "crumbs" }, h("a", { href: "#/state" }, "Keys"), name && [namespace, ...folders].map(crumb));
 }
 
 const preview = row =>
-  row.keys
-    ? h("span", { class: "soft" }, row.has_more ? `${row.keys} or more keys` : count(row.keys, "key"))
-    : row.type
-      ? h("span", { class: "soft" }, summary(row))
-      : h("code", {}, row.value?.slice(0, 200) ?? `${bytes(atob(row.value_base64).length)} of binary data`);
+  row.folder || row.type ? "" : row.value == null ? h("span", { class: "soft" }, "binary data") : h("code", {}, row.value.slice(0, 200));
 
-function name_view(namespace, row) {
-  const name = name_of(row.name) || name_of(row); // a key may have the name of its folder
-  if (row.keys ? row.key == null : !has_address(row))
-    return h("code", { title: "No address can name this key. Use a batch, or a Redis or etcd client." }, name);
-  const href = (row.keys ? folder_link : link)(namespace, row.key);
-  return h("a", { href, title: name, class: row.keys ? "folder" : null }, h("bdi", {}, name));
+function name_view(namespace, folder, row) {
+  const name = (row.key != null && name_of({ key: row.key.slice(folder.length) })) || name_of(row); // a key may have the name of its folder
+  if (row.folder ? row.key == null : !has_address(row))
+    return h("code", { title: "This key cannot be part of a URL. Use a batch, or a Redis or etcd client." }, name);
+  const href = (row.folder ? folder_link : link)(namespace, row.key);
+  return h("a", { href, title: name, class: row.folder ? "folder" : null }, h("bdi", {}, name));
 }
 
-const columns = namespace => [
+const ttl_of = row => (row.lease ? "lease" : row.ttl_seconds ? duration(row.ttl_seconds * 1000) : row.folder ? "" : "–");
+
+const columns = (namespace, folder) => [
   {
     name: "Key",
-    value: row => name_of(row.name),
-    view: row => [name_view(namespace, row), under(preview(row))],
-    width: "35%",
+    value: name_of,
+    view: row => [name_view(namespace, folder, row), under([type_of(row), size_of(row), row.ttl_seconds && `TTL ${ttl_of(row)}`].filter(Boolean).join(" · "))],
   },
-  { name: "Value", class: "middle", value: row => row.value ?? "", view: preview },
-  {
-    name: "Expires",
-    class: "middle",
-    width: "14%",
-    value: row => row.ttl_seconds,
-    view: row => (row.lease ? "with a lease" : row.ttl_seconds ? expiry(row) : ""),
-  },
-  { name: "Revision", class: "wide end", width: "10%", value: row => row.mod_revision, view: row => row.mod_revision },
+  { name: "Type", class: "middle", width: "110px", value: type_of },
+  { name: "Size", class: "middle end", width: "150px", starts_down: true, value: row => row.keys ?? row.size, view: size_of },
+  { name: "TTL", class: "middle end", width: "100px", value: row => row.ttl_seconds, view: ttl_of },
+  { name: "Value", class: "wide", width: "30%", value: row => row.value ?? "", view: preview },
 ];
 
 // `next` is the cursor of the next page, if there is one.
-function pager(next, hint = "") {
+function pager(next) {
   const { cursors } = here();
   const turn = (label, to, why_not) => button(label, () => change({ cursors: to }), { role: "", why_not });
   return (
@@ -208,43 +217,53 @@ function pager(next, hint = "") {
       { class: "row", key: "pages" },
       turn("Previous", cursors.slice(0, -1), cursors.length ? "" : "This is the first page."),
       turn("Next", [...new Set([...cursors, next])], next ? "" : "This is the last page."),
-      h("span", { class: "soft" }, `Page ${cursors.length + 1}.${hint}`),
+      h("span", { class: "soft" }, `Page ${cursors.length + 1}`),
     )
   );
 }
 
+function no_keys(folder) {
+  const { filter, cursors } = here();
+  return empty(
+    cursors.length ? "No more keys" : "No keys",
+    filter
+      ? [`No keys here ${is_pattern(filter) ? "match" : "start with"} “`, h("bdi", {}, filter), "”. Use * to match any text, as in *session*."]
+      : `A ${folder ? "folder" : "namespace"} is created with its first key.`,
+  );
+}
+
 function list_view(namespace, folder) {
-  const found = app.data.keys?.value;
-  const { start, cursors } = here();
+  const { filter, examined } = here();
+  // The rows of another filter would be misleading for as long as a search takes.
+  const is_searching = is_pattern(filter) && app.data.keys?.path !== list_id(namespace, folder);
+  const found = is_searching ? null : app.data.keys?.value;
+  const why_not = found?.rows.length ? "" : "No keys are listed.";
   return [
     breadcrumbs(namespace, folder),
     title(
-      folder ? name_of({ key: folder.match(/[^/]*\/$/)[0] }) : namespace,
+      folder ? name_of({ key: folder.match(/[^/:]*[/:]$/)[0] }) : namespace,
       h("input", {
         type: "search",
         class: "search",
-        placeholder: "Keys that begin with",
-        "aria-label": "Keys that begin with",
-        value: start,
-        oninput: event => change({ start: event.target.value, cursors: [] }),
+        placeholder: "Filter by prefix or pattern",
+        "aria-label": "Filter by prefix or pattern",
+        value: filter,
+        oninput: event => change({ filter: event.target.value, cursors: [], examined: 0 }),
       }),
-      button("Add key", () => add(namespace, folder)),
+      (filter || folder) &&
+        button(filter ? "Delete matching…" : "Delete folder…", () => delete_matching({ namespace, folder, filter }), { key: "delete", why_not }),
+      button("Add key", () => add(namespace, folder), { key: "add" }),
     ),
     !folder && namespace_summary(),
-    pager(found?.cursor, " Enter how a key begins to jump there."),
-    pending("keys") ??
-      h(
-        "section",
-        { class: "card", key: "keys" },
-        found.rows.length
-          ? table("keys", found.rows, columns(namespace))
-          : empty(
-              cursors.length ? "No more keys" : "No keys",
-              start
-                ? ["No key here begins with “", h("bdi", {}, start), "”."]
-                : `A ${folder ? "folder" : "namespace"} begins to exist with its first key.`,
-            ),
-      ),
+    pager(found?.cursor),
+    is_searching
+      ? h("p", { class: "soft", key: "pending", "aria-busy": "true" }, `Searching… ${examined ? `${count(examined, "key")} examined` : ""}`)
+      : (pending("keys") ??
+        h(
+          "section",
+          { class: "card", key: "keys" },
+          found.rows.length ? table("keys", found.rows, columns(namespace, folder), row => row.key ?? `\0${row.key_base64}`) : no_keys(folder),
+        )),
   ];
 }
 
@@ -262,8 +281,7 @@ function dump(binary) {
 const content = ({ value, value_base64 }) =>
   value == null ? dump(atob(value_base64)) : is_json(value) ? indented(value) : value;
 
-const expiry = ({ lease, ttl_seconds }) =>
-  lease ? `with lease ${lease}` : ttl_seconds == null ? "never" : `in ${duration(ttl_seconds * 1000)}`;
+const expiry = ({ lease, ttl_seconds: left }) => (lease ? `with lease ${lease}` : left == null ? "never" : `in ${duration(left * 1000)}`);
 
 function key_view(namespace, key) {
   const item = app.data.key?.value;
@@ -272,13 +290,14 @@ function key_view(namespace, key) {
   // What was typed stays, also if the key is deleted meanwhile.
   if (draft) return [up, title(name_of(draft.item)), edit_view(namespace, item ?? draft.item, draft)];
   if (app.data.key?.problem?.status === 404)
-    return [up, empty("There is no such key", "It may have been deleted, or it has expired.")];
+    return [up, empty("Key not found", "It may have been deleted or may have expired.")];
   if (!item) return [up, pending("key")];
   return [
     up,
     title(
       name_of(item),
       may_edit(item) && button("Edit", () => change({ draft: { item, text: item.value.replaceAll("\r\n", "\n") } })),
+      button("Change TTL", () => change_ttl(namespace, item), { why_not: item.lease ? "This key expires with its lease." : needs_version_2() }),
       button("Delete", () => remove(namespace, item)),
     ),
     item.elements && pager(item.cursor),
@@ -297,8 +316,9 @@ function key_view(namespace, key) {
             content(item),
           ),
         ),
+    item.type === "stream" && groups_card(),
     card(
-      "Revisions",
+      "Details",
       h(
         "div",
         { class: "body" },
@@ -306,7 +326,7 @@ function key_view(namespace, key) {
           ["Content type", item.content_type],
           ["Changed at revision", item.mod_revision],
           ["Created at revision", item.create_revision],
-          ["Written", count(item.version, "time")],
+          ["Version", item.version],
           ["Expires", expiry(item)],
         ]),
       ),

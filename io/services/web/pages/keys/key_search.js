@@ -1,0 +1,62 @@
+// Finds the keys of a namespace: the contents of a folder, or all keys that match a pattern.
+import { read } from "./api.js";
+
+/** @typedef {{ namespace: string, folder: string, filter: string }} Search The filter applies to what follows the folder's name. */
+/** @typedef {{ items: any[], cursor?: string, examined?: number, matches?: number, revision: number }} KeyPage */
+
+const ROWS = 200;
+const PREVIEW_BYTES = 200;
+
+/** As in Redis's SCAN. Any other filter is a prefix. @type {(filter: string) => boolean} */
+export const is_pattern = filter => /[*?[]/.test(filter);
+/** @type {(text: string) => string} */
+const literal = text => text.replace(/[*?[\]\\]/g, "\\$&");
+/** The pattern for all keys that the search finds, also in subfolders. @type {(search: Search) => string} */
+export const pattern_of = ({ folder, filter }) => (is_pattern(filter) ? literal(folder) + filter : `${literal(folder + filter)}*`);
+
+/** @type {(namespace: string, query: Record<string, string | number | undefined>) => Promise<KeyPage>} */
+function read_page(namespace, query) {
+  const given = Object.entries(query).flatMap(([name, value]) => (value ? `${name}=${encodeURIComponent(value)}` : []));
+  return read(`state/${encodeURIComponent(namespace)}?${given.join("&")}`);
+}
+
+/**
+ * All pages of the keys that match. A node examines only some keys for each request, so a page may be empty.
+ * @param {Search} search
+ * @param {Record<string, string | number | undefined>} query
+ * @returns {AsyncGenerator<KeyPage>}
+ */
+export async function* matching_pages(search, query) {
+  let { cursor } = query;
+  do {
+    const page = await read_page(search.namespace, { ...query, match: pattern_of(search), cursor });
+    yield page;
+    ({ cursor } = page);
+  } while (cursor);
+}
+
+/**
+ * One page of rows. `goes_on` hears how many keys were examined so far, and returns false if nobody wants the result any more.
+ * @type {(search: Search, cursor: string | undefined, goes_on: (examined: number) => boolean) => Promise<{ rows: any[], cursor?: string }>}
+ */
+export async function find_keys(search, cursor, goes_on) {
+  const { namespace, folder, filter } = search;
+  const query = { consistency: "stale", limit: ROWS, cursor };
+  const details = { meta: 1, value_bytes: PREVIEW_BYTES };
+  if (!is_pattern(filter)) {
+    const plain = { ...query, prefix: folder + filter };
+    // Nodes of earlier releases have only flat lists.
+    const page = await read_page(namespace, { ...plain, ...details, folders: 1 }).catch(problem =>
+      problem.code === "unknown_parameter" ? read_page(namespace, plain) : Promise.reject(problem),
+    );
+    return { rows: page.items, cursor: page.cursor };
+  }
+  const rows = [];
+  let examined = 0;
+  for await (const page of matching_pages(search, { ...query, ...details })) {
+    rows.push(...page.items);
+    examined += page.examined ?? 0;
+    if (rows.length >= ROWS || !goes_on(examined)) return { rows, cursor: page.cursor };
+  }
+  return { rows };
+}
