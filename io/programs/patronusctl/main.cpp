@@ -5,11 +5,14 @@
 #include <cstring>
 #include <iostream>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
+#include "io/base/json/json.h"
 #include "io/base/process_state.h"
 #include "io/base/version.h"
+#include "io/programs/patronusctl/aliases.h"
 #include "io/programs/patronusctl/backups/backup_local.h"
 #include "io/programs/patronusctl/base/exit_codes.h"
 #include "io/programs/patronusctl/base/output.h"
@@ -81,6 +84,13 @@ int finish_output(int code) {
   return code == kOk ? kError : code;
 }
 
+int print_version(const std::string_view& version, Format format) {
+  std::string json;
+  json::Writer(json).begin_object().field("version", version).finish();
+  print_line(format == Format::kJson ? json : "patronusctl " + std::string(version));
+  return kOk;
+}
+
 void add_commands(const Verb& top) {
   add_cluster_commands(top);
   add_doctor_command(top);
@@ -128,6 +138,8 @@ void add_commands(const Verb& top) {
   add_cluster_config_commands(top);
   add_bench_commands(top);
   add_completion_command(top);
+  static const std::string_view kVersion = kProgramVersion;
+  top.add("version", "Print the version of patronusctl.", {print_version, kVersion});
 }
 
 int run(int argc, char** argv) {
@@ -151,6 +163,7 @@ int run(int argc, char** argv) {
   app.fallthrough();
   std::string output = "table";
   app.add_option("-o,--output", output, "output format: table or json")->capture_default_str();
+  app.add_flag_callback("--json", [&output] { output = "json"; }, "same as --output json");
   CommandLine line;
   Connection& connection = line.connection;
   add_connection_options(app, connection);
@@ -161,11 +174,13 @@ int run(int argc, char** argv) {
   }
   fit_help(app);
   add_value_rules(app);
+  add_aliases(app);
   connection.program = shell_quoted(argv[0]);
   connection.flags = typed_flags(arguments);
   try {
     app.parse(for_parser(arguments));
   } catch (const CLI::ParseError& error) {
+    remove_aliases(app);
     if (error.get_name() == "CallForHelp" && app.get_subcommands().empty() && in_full->empty()) {
       print_bytes(overview(app));
       return finish_output(kOk);

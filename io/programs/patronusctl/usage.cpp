@@ -128,7 +128,7 @@ std::string overview(const CLI::App& app) {
   for (const CLI::Option* option : app.get_options()) options += " " + option->get_name(false, true);
   return text + "\n" + wrapped(options, kColumns) +
          "\n\nUse patronusctl COMMAND --help for one command, or --help-all for an overview.\n"
-         "Default values are shown in [brackets].\n";
+         "Default values are shown in [brackets]. Aliases: create, delete, ls, rm.\n";
 }
 
 void fit_help(CLI::App& app) {

@@ -262,7 +262,7 @@ void add_site_commands(const Verb& top) {
        {"--name", given.fields.name, "new site name"},
        {"--add-tags", given.fields.added_tags, "comma-separated tags to add; existing tags are kept"},
        {"--remove-tags", given.fields.removed_tags, "comma-separated tags to remove"},
-       {"--remove-endpoint", given.fields.removed_endpoints,
+       {"--remove-uplink,--remove-endpoint", given.fields.removed_endpoints,
         "address of an uplink to remove; may be repeated"}});
   add_site_options(set, given.fields);
   add_shared_table_verbs(site, kSiteKind);

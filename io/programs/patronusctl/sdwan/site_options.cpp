@@ -19,13 +19,15 @@
 namespace patronus::ctl {
 namespace {
 
+constexpr uint16_t kUsualUplinkPort = 7700;
+
 template <typename T>
 T typed_option(const std::string& option, Result<T> read) {
   if (T* value = read.if_ok()) return std::move(*value);
   throw Stop{kUsage, option + ": " + read.message()};
 }
 
-// The parts of an --endpoint.
+// The parts of an --uplink.
 struct LineOption {
   std::vector<std::string> unnamed;  // address, type and cost
   std::optional<std::string> gateway = {};
@@ -44,22 +46,23 @@ LineOption line_option(const std::string& text) {
       // A cost may have a comma.
       (line.unnamed.size() < 3 ? line.unnamed.emplace_back() : line.unnamed.back() += ',') += part;
     } else if (key == "gateway" || key == "via") {
-      line.gateway = typed_option("--endpoint gateway", typed::gateway_in(part.substr(equals + 1)));
+      line.gateway = typed_option("--uplink gateway", typed::gateway_in(part.substr(equals + 1)));
     } else if (key == "interface" || key == "dev") {
       line.interface = typed::interface_in(part.substr(equals + 1));
     } else {
-      throw Stop{kUsage, "unknown --endpoint parameter '" + key + "': expected gateway= or interface="};
+      throw Stop{kUsage, "unknown --uplink parameter '" + key + "': expected gateway= or interface="};
     }
   }
-  if (line.unnamed.empty()) throw Stop{kUsage, "--endpoint '" + text + "' is missing an address"};
+  if (line.unnamed.empty()) throw Stop{kUsage, "--uplink '" + text + "' is missing an address"};
   return line;
 }
 
 std::string line_address(const std::string& text, const SiteOptions& given) {
-  std::string address = sheets::cleaned(text);
-  if (!given.default_port) return address;
-  return typed::with_port(address, typed_option("--default-port", typed::port_in(*given.default_port)))
-      .value_or(address);
+  const std::string address = sheets::cleaned(text);
+  const uint16_t port = given.default_port
+                            ? typed_option("--default-port", typed::port_in(*given.default_port))
+                            : kUsualUplinkPort;
+  return typed::with_port(address, port).value_or(address);
 }
 
 void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine>& endpoints) {
@@ -79,10 +82,8 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
     const std::string address = line_address(line.unnamed[0], given);
     const bool is_new = find(address) == endpoints.end();
     if (line.unnamed.size() == 1 && (is_new || (!line.gateway && !line.interface)))
-      throw Stop{kUsage, "--endpoint '" + text + "' is missing the uplink type; for example, use " + address +
+      throw Stop{kUsage, "--uplink '" + text + "' is missing the uplink type; for example, use " + address +
                              ",fiber"};
-    if (typed::with_port(address, 1))
-      throw Stop{kUsage, "--endpoint '" + text + "' is missing a port; use host:port or --default-port"};
     contract::WantedLine& endpoint =
         is_new ? endpoints.emplace_back(contract::WantedLine{address}) : *find(address);
     if (line.gateway) endpoint.gateway = line.gateway;
@@ -94,8 +95,8 @@ void change_endpoints(const SiteOptions& given, std::vector<contract::WantedLine
       print_warning("uplink type " + sheets::shown(type) + " is stored as " + endpoint.interface_type);
     if (line.unnamed.size() < 3) continue;
     if (const auto mixed = currency.check(line.unnamed[2]).failure())
-      throw Stop{kUsage, "--endpoint cost: " + mixed->message};
-    endpoint.cost_per_gb.emplace(typed_option("--endpoint cost", typed::cost_in(line.unnamed[2])));
+      throw Stop{kUsage, "--uplink cost: " + mixed->message};
+    endpoint.cost_per_gb.emplace(typed_option("--uplink cost", typed::cost_in(line.unnamed[2])));
   }
 }
 
@@ -158,25 +159,26 @@ void change_maintenance(const SiteOptions& given, const std::string& zone, auto&
 }  // namespace
 
 void add_site_options(const Verb& verb, SiteOptions& given) {
-  verb.with({Option("--endpoint", given.endpoints,
-                    "uplink, as ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may "
-                    "be unknown. Use auto@DEVICE as the ADDRESS of an uplink without a static address. For "
-                    "routing, add ,gateway=IP or ,interface=DEVICE; an empty value removes it. May be "
-                    "repeated. An existing uplink with the same address is updated"),
-             {"--default-port", given.default_port, "port for uplink addresses that do not include one"},
-             {"--networks", given.networks,
-              "the networks behind the site, such as 10.1.0.0/24,10.2.0.0/16; or none"},
-             {"--tags", given.tags, "comma-separated tags, such as europe,hub; '' removes all tags"},
-             Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
-             Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
-             {"--maintenance", given.maintenance,
-              "silence the site's alarms for a duration such as 2h, or until a given time; or off"},
-             Option("--from", given.maintenance_from, "maintenance start time [now]").needs("--maintenance"),
-             {"--recurring-maintenance", given.recurrence,
-              "silence the site's alarms on a schedule: 'sun 02:00-04:00', 'mon-fri 23:00-01:00', 'first sat "
-              "22:00 for 4h'; or off"},
-             {"--time-zone", given.time_zone, "time zone for recurring maintenance, such as Europe/Zurich"},
-             {"--reason", given.reason, "the reason for the maintenance"}});
+  verb.with(
+      {Option("--uplink,--endpoint", given.endpoints,
+              "uplink, as ADDRESS,KIND or ADDRESS,KIND,COST, such as 192.0.2.1:7700,lte,0.5; COST may "
+              "be unknown. Use auto@DEVICE as the ADDRESS of an uplink without a static address. For "
+              "routing, add ,gateway=IP or ,interface=DEVICE; an empty value removes it. May be "
+              "repeated. An existing uplink with the same address is updated"),
+       {"--default-port", given.default_port, "port for uplink addresses that do not include one [7700]"},
+       {"--networks", given.networks,
+        "the networks behind the site, such as 10.1.0.0/24,10.2.0.0/16; or none"},
+       {"--tags", given.tags, "comma-separated tags, such as europe,hub; '' removes all tags"},
+       Option("--latitude", given.latitude, "in degrees, such as 46.95; or none").needs("--longitude"),
+       Option("--longitude", given.longitude, "in degrees, such as 7.45; or none").needs("--latitude"),
+       {"--maintenance", given.maintenance,
+        "silence the site's alarms for a duration such as 2h, or until a given time; or off"},
+       Option("--from", given.maintenance_from, "maintenance start time [now]").needs("--maintenance"),
+       {"--recurring-maintenance", given.recurrence,
+        "silence the site's alarms on a schedule: 'sun 02:00-04:00', 'mon-fri 23:00-01:00', 'first sat "
+        "22:00 for 4h'; or off"},
+       {"--time-zone", given.time_zone, "time zone for recurring maintenance, such as Europe/Zurich"},
+       {"--reason", given.reason, "the reason for the maintenance"}});
 }
 
 contract::WantedSite changed_site(const contract::SiteView& before, const SiteOptions& given) {
