@@ -123,7 +123,8 @@ int revoke_token(Cluster& cluster, const TokenGiven& given) {
     warn_of_lost_name(token.redis_namespace, tokens);
     const std::string used =
         token.last_used_at.unix_ms == 0 ? "" : " (last used at " + shown(token.last_used_at) + ")";
-    if (!may_go_on(cluster, "revoke token " + token.name + used)) return kUsage;
+    // No question: scripts that run at a terminal would stop.
+    if (!cluster.yes()) print_warning("this will revoke token " + token.name + used);
   }
   call(cluster, to(contract::kRevokeToken, given.id).repeatable());
   return print_done(cluster, "revoked", "revoked token " + given.id);
