@@ -154,7 +154,7 @@ make_demo_tables() {
 wait_responders() {
   local name
   for name in $(demo_responders); do
-    until grep -qs '^answers probes' ".run/demo/$name.log"; do
+    until grep -qs '^responding to probes' ".run/demo/$name.log"; do
       is_running "$name" || { echo "$name exited: $(tail -n 1 ".run/demo/$name.log")" >&2; return 1; }
       sleep 0.05
     done

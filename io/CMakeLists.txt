@@ -78,14 +78,15 @@ patronus_library(io_node node/*/* WITHOUT "scripts/[a-z_]+|peers/session"
 # ---- services
 patronus_library(sdwan services/sdwan/probes/* PUBLIC patronus_contract)
 
-# The dashboard's files, built into the program.
+# The dashboard's files and the manual, built into the program.
 set(WEB ${CMAKE_CURRENT_SOURCE_DIR}/services/web)
-file(GLOB_RECURSE PAGES CONFIGURE_DEPENDS ${WEB}/pages/*)
+set(MANUAL ${PROJECT_SOURCE_DIR}/deploy/docs)
+file(GLOB_RECURSE PAGES CONFIGURE_DEPENDS ${WEB}/pages/* ${MANUAL}/*.md)
 add_custom_command(OUTPUT embedded_pages.inc
   COMMAND ${CMAKE_COMMAND} -DPAGES=${WEB}/pages -DOUT=${CMAKE_CURRENT_BINARY_DIR}/embedded_pages.inc
-    -DCHARTJS=${chartjs_MODULE} -DNODE_PATH=${d3geo_NODE_PATH} -DESBUILD=${esbuild_PROGRAM}
+    -DMANUAL=${MANUAL} -DMARKED=${marked_SCRIPT} -DCHARTJS=${chartjs_MODULE} -DNODE_PATH=${d3geo_NODE_PATH} -DESBUILD=${esbuild_PROGRAM}
     -DZOPFLI=$<$<BOOL:${PATRONUS_ZOPFLI}>:${zopfli_PROGRAM}> -P ${WEB}/embed.cmake
-  DEPENDS ${PAGES} ${chartjs_MODULE} ${d3geo_NODE_PATH}/d3-geo/package.json ${WEB}/embed.cmake VERBATIM)
+  DEPENDS ${PAGES} ${chartjs_MODULE} ${marked_SCRIPT} ${d3geo_NODE_PATH}/d3-geo/package.json ${WEB}/embed.cmake VERBATIM)
 
 # The services that applications call with each request, and duties of each turn of the event loop; then the other services.
 set(EACH_TURN backups/duties cluster/duties cluster/node_status notifications/notifier sdwan/site_agent sdwan/site_plans services)

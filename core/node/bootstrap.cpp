@@ -49,33 +49,35 @@ const NodeId* Bootstrap::unmet() const {
 
 std::string Bootstrap::waits_for(const Boot& self) const {
   if (self.rebuilds) {
-    return "its disk was damaged, and its data directory is quarantined; it waits for a member of " +
+    return "the data directory was corrupt and is quarantined; waiting for a member of " +
            (self.lost_cluster ? "cluster " + self.lost_cluster.hex() : std::string("the cluster")) +
-           " to admit it again";
+           " to readmit this node";
   }
   for (const auto& [id, peer] : present_) {
     if (peer.rebuilds) {
-      return "node " + id + " has lost its disk and waits for its cluster; no new cluster is created with it";
+      return "node " + id +
+             " lost its disk and is waiting for its cluster, so no new cluster will be created";
     }
     if (peer.cluster_id) {
       return "node " + id + " belongs to cluster " + peer.cluster_id.hex() +
-             "; this node is empty and waits to be admitted";
+             "; this node is empty and waiting to be admitted";
     }
   }
-  if (nodes() == 0) return "this node creates no cluster; it waits for a member of one to admit it";
+  if (nodes() == 0) return "this node does not bootstrap a cluster; waiting for a member to admit it";
   if (present_.size() + 1 < nodes()) {
-    return "creating a cluster needs all " + std::to_string(nodes()) + " nodes; " +
+    return "creating a cluster requires all " + std::to_string(nodes()) + " nodes; " +
            std::to_string(present_.size() + 1) + " present" + (search_.empty() ? "" : "; " + search_);
   }
   if (present_.size() + 1 > nodes()) {
-    return std::to_string(present_.size() + 1) + " nodes are present, but the cluster begins with " +
+    return std::to_string(present_.size() + 1) + " nodes are present, but the initial cluster size is " +
            std::to_string(nodes()) +
            "; set PATRONUS_FOUNDING_NODES to their number, or stop the nodes that should join later";
   }
-  if (const NodeId* id = unmet()) return "node " + *id + " has connected, but this node can't reach it yet";
+  if (const NodeId* id = unmet())
+    return "node " + *id + " has connected but is not yet reachable from this node";
   if (!search_.empty()) return "all nodes are present; " + search_;
   if (!present_.empty() && present_.begin()->first < self.id) {
-    return "all nodes are present; " + present_.begin()->first + " creates the cluster";
+    return "all nodes are present; " + present_.begin()->first + " is creating the cluster";
   }
   return "creating the cluster";
 }

@@ -85,7 +85,7 @@ void DatabaseCopy::on_projected(Now now, const Projected& event, Effects& out) {
 
 void DatabaseCopy::trust(Now now) {
   if (to_prove_ > 0) {
-    health_.failed("database", "was damaged and rebuilt; it must pass some checks first", now);
+    health_.failed("database", "rebuilt after corruption; awaiting integrity checks", now);
     return;
   }
   is_broken_ = false;
@@ -98,7 +98,7 @@ void DatabaseCopy::on_report(Now now, const DatabaseReport& event) {
     case DatabaseState::kOpened:
       projector_.opened(event.opening, store_);
       // A database that was behind is reported so until it is filled.
-      if (!lags_) health_.failed("database", "is being filled", now);
+      if (!lags_) health_.failed("database", "is being populated", now);
       break;
     case DatabaseState::kIntact:
       if (!projector_.is_filled()) break;

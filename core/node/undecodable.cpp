@@ -34,14 +34,14 @@ std::string Undecodable::needs_version() const {
   if (!first_) return {};
   if (first_->needs <= protocol::kNewest)
     return "the cluster is at version " + std::to_string(first_->needs) +
-           ", and PATRONUS_PROTOCOL_MAX holds this node below that: start it without this setting";
+           ", but PATRONUS_PROTOCOL_MAX limits this node to a lower one: restart it without this setting";
   const auto newer = std::find_if(node_.links.begin(), node_.links.end(),
                                   [this](const auto& link) { return link.second.protocol >= first_->needs; });
   const std::string version = newer == node_.links.end()
                                   ? "the version that wrote it"
                                   : newer->second.version + ", which node " + newer->first + " runs";
-  return "entry " + std::to_string(first_->at.value) + " of the log needs protocol " +
-         std::to_string(first_->needs) + ", and patronusd " + node_.version + " speaks protocol " +
+  return "entry " + std::to_string(first_->at.value) + " of the log requires protocol " +
+         std::to_string(first_->needs) + ", but patronusd " + node_.version + " supports only protocol " +
          std::to_string(boot_.protocol) + ": start this node with " + version;
 }
 

@@ -20,4 +20,7 @@ namespace patronus {
 // begins with one, which Windows PowerShell writes.
 [[nodiscard]] std::string plain_text(std::string_view bytes);
 
+// Quotes the text for a shell if necessary.
+[[nodiscard]] std::string shell_quoted(const std::string& text);
+
 }  // namespace patronus

@@ -25,6 +25,7 @@ std::span<const Operation> balancer_agent_operations();
 std::span<const Operation> balancer_operations();
 std::span<const Operation> batch_operations();
 std::span<const Operation> certificate_operations();
+std::span<const Operation> checklist_operations();
 std::span<const Operation> cluster_operations();
 std::span<const Operation> config_operations();
 std::span<const Operation> device_operations();
@@ -82,6 +83,7 @@ constexpr Resource kResources[] = {{"dashboard", page_operations},
                                    {"health", health_operations},
                                    {"health", certificate_operations},
                                    {"cluster", cluster_operations},
+                                   {"cluster", checklist_operations},
                                    {"cluster", member_operations},
                                    {"cluster", join_token_operations},
                                    {"cluster", join_operations},

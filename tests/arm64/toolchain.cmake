@@ -7,5 +7,5 @@ get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../../build-arm64
 set(CMAKE_FIND_ROOT_PATH_MODE_PROGRAM NEVER)
 set(CMAKE_FIND_ROOT_PATH_MODE_LIBRARY ONLY)
 set(CMAKE_FIND_ROOT_PATH_MODE_PACKAGE ONLY)
-# The sources of llhttp, Chart.js and d3-geo are the same for all processors, and come from this machine.
+# The sources of llhttp, Chart.js, d3-geo and marked are the same for all processors, and come from this machine.
 set(CMAKE_FIND_ROOT_PATH_MODE_INCLUDE BOTH)

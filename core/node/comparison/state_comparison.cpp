@@ -108,10 +108,10 @@ std::vector<NodeId> StateComparison::undecided() const {
 
 std::string StateComparison::complaint() const {
   if (const HashBook::Standing own = standing(boot_.id); own.differs)
-    return "its state differs from that of the majority at entry " + std::to_string(own.at.value);
+    return "state differs from the majority at entry " + std::to_string(own.at.value);
   std::string names;
   for (const NodeId& id : disputed_by()) names += (names.empty() ? "" : ", ") + id;
-  return names.empty() ? names : "its state differs from that of " + names + ", and no state has a majority";
+  return names.empty() ? names : "state differs from " + names + ", and no state has a majority";
 }
 
 bool StateComparison::is_settled() const {

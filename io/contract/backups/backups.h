@@ -91,6 +91,7 @@ struct ArchiveStatus {
   std::string advice = {};
   std::string progress = {};
   std::optional<TestRestore> verified = {};
+  Time last_verified_at = {};
   std::string alarm = {};
   std::vector<std::string> warnings = {};
   std::optional<ArchiveCost> cost = {};
@@ -119,6 +120,8 @@ struct ArchiveStatus {
           "The reason a `backup run` target receives full copies instead of an archive."},
          {"progress", progress, kOptional, "Progress of the running verification."},
          {"verified", verified, "The last verification on this node; `rows` is the number of objects."},
+         {"last_verified_at", last_verified_at, kOptional,
+          "When the archive last passed verification on this node or on an uploading node."},
          {"alarm", alarm, kOptional, "Reports data lost from the archive, or another cluster writing to it."},
          {"warnings", warnings, kOptional, "Warnings about retention and cost."},
          {"cost", cost, kOptional, "Cost of this node's requests. Omitted during the first ten seconds."}}};

@@ -71,12 +71,17 @@ struct UploadReport {
   Index through = {};
   Index first_base = {};
   Index last_base = {};
+  Time verified_at = {};
+  int64_t verified_lease_ms = 0;
 
   Object table() {
-    return {{"target", target, "A hash of the target's location."},
-            {"through", through},
-            {"first_base", first_base},
-            {"last_base", last_base}};
+    return {
+        {"target", target, "A hash of the target's location."},
+        {"through", through},
+        {"first_base", first_base},
+        {"last_base", last_base},
+        {"verified_at", verified_at, kOptional, "When the archive last passed verification."},
+        {"verified_lease_ms", verified_lease_ms, kOptional, "The same moment in the cluster's lease time."}};
   }
 };
 
@@ -114,6 +119,7 @@ struct NodeReport : ShortReport {
   std::map<NodeId, ShortReport> replicas = {};
   std::optional<Index> compared_index = {};
   std::string process = {};
+  std::optional<int64_t> uptime_seconds = {};
   std::optional<NodeTraffic> traffic = {};
   bool has_retired_secret = false;
   bool is_first_node = false;
@@ -158,6 +164,7 @@ struct NodeReport : ShortReport {
              {"compared_index", compared_index, kOptional,
               "The index at which the node's state was last compared with the majority."},
              {"process", process, kOptional, "Changes on every restart."},
+             {"uptime_seconds", uptime_seconds, kOptional, "Time since the process started."},
              {"traffic", traffic, kOptional},
              {"has_retired_secret", has_retired_secret, kOptional},
              {"first_node", is_first_node, kOptional,

@@ -35,14 +35,16 @@ struct NodeSample {
             {"max_pause_ms", max_pause_ms},
             {"lag_entries", lag_entries, "Replication lag behind the leader, in log entries."},
             {"max_lag_entries", max_lag_entries},
-            {"requests_per_second", requests_per_second},
+            {"requests_per_second", requests_per_second,
+             "HTTP and etcd requests and Redis commands, excluding health checks and metrics scrapes."},
             {"max_requests_per_second", max_requests_per_second},
             {"cpu_pct", cpu_pct, "CPU usage as a percentage of one core."},
             {"max_cpu_pct", max_cpu_pct},
             {"loop_delay_ms", loop_delay_ms, "How long the event loop was busy."},
             {"max_loop_delay_ms", max_loop_delay_ms},
             {"request_ms", request_ms, kOptional,
-             "Mean HTTP request latency, excluding blocking requests, or null if there were no requests."},
+             "Mean HTTP, etcd and Redis request latency, excluding blocking requests, or null if there were "
+             "no requests."},
             {"max_request_ms", max_request_ms, kOptional, "The highest one-second mean."}};
   }
 };

@@ -202,6 +202,11 @@ void read_listen_ports(Reading& in, Config& config) {
   config.listen_etcd = read_client_port(in, "ETCD_ADDR", "2379");
   config.has_own_redis_address = is_given(in, "REDIS_ADDR");
   config.has_own_etcd_address = is_given(in, "ETCD_ADDR");
+  const auto fix = [&](const char* setting, const std::optional<Address>& address) {
+    config.live.fixed_listeners[setting] = address ? std::to_string(address->port) : "off";
+  };
+  if (config.has_own_redis_address) fix("redis_listener", config.listen_redis);
+  if (config.has_own_etcd_address) fix("etcd_listener", config.listen_etcd);
   read_peer_listen_port(in, config);
   config.revocations = read_signed(in, "TLS_CRL", "can't be verified without the CA that signed it");
   config.node_authority = read_signed(in, "NODE_CA", "can't be used without the root CA that signed it");

@@ -152,6 +152,8 @@ using SettingTexts = std::map<std::string, std::string, std::less<>>;
 struct OwnSettings {
   LiveSettings values;  // with the defaults for those that aren't set
   SettingTexts texts;   // of those that are set, as texts_of() writes them
+  // What PATRONUS_REDIS_ADDR and PATRONUS_ETCD_ADDR make of the listeners' settings, which they replace.
+  SettingTexts fixed_listeners = {};
 };
 
 // All of them, in a spelling that reads back the same.

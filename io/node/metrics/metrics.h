@@ -53,6 +53,9 @@ struct Metrics {
   uint64_t http_disconnected = 0;  // clients with the most connections or memory, disconnected to make room
   // By the command's name, and whether it was answered with an error.
   std::map<std::pair<std::string_view, bool>, uint64_t> redis_commands;
+  // Of the commands that the node doesn't answer at once, and that don't block.
+  uint64_t redis_timed_commands = 0;
+  Duration redis_time{};
   uint64_t redis_connections = 0;
   uint64_t etcd_connections = 0;  // of gRPC
   // By the load balancer's address; at most limits::kBalancersMax.

@@ -156,7 +156,8 @@ bool depends_on_grants(const Operation& operation, const http::Request& request)
 std::optional<Problem> rights_problem(const Gateway& gateway, const Caller* caller,
                                       const Operation& operation, const http::Request& request) {
   if (caller == nullptr && operation.need < Need::kMember) return std::nullopt;
-  if (caller == nullptr) return unauthorized("this needs a token: Authorization: Bearer <access_token>");
+  if (caller == nullptr)
+    return unauthorized("authentication required: send the header Authorization: Bearer <access_token>");
   const Action action = operation.need >= Need::kOperator ? Action::kWrite : Action::kRead;
   if (const std::string_view ns = namespace_in(gateway, *caller, operation, request); !ns.empty())
     return namespace_problem(gateway, *caller, action, ns);

@@ -41,6 +41,7 @@ void SettingsInUse::set_own(OwnSettings own, const StateView& store) {
 }
 
 void SettingsInUse::fill_report(contract::NodeReport& report, const StateView& store) const {
+  report.own_settings.insert(own_.fixed_listeners.begin(), own_.fixed_listeners.end());
   report.own_settings.insert(own_.texts.begin(), own_.texts.end());
   if (!own_.texts.empty()) report.differing_settings.emplace();
   for (const SettingValue& one : store.registry().cluster_settings().values) {

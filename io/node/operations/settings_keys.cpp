@@ -22,8 +22,8 @@ Checked<Expected> settings_conditions(const http::Request& request) {
 
 Problem settings_changed(Index present) {
   return Problem::precondition_failed("precondition_failed",
-                                      "the resource was modified concurrently and its mod_revision is now " +
-                                          std::to_string(present.value) + "; read it again")
+                                      "the resource was changed by someone else (revision " +
+                                          std::to_string(present.value) + "); reload it and try again")
       .with_etag(etag(present));
 }
 

@@ -55,9 +55,10 @@ Problem table_problem(const std::string& what, const WriteResult& result) {
     case Outcome::kNotFound:
       return no_such(what);
     case Outcome::kPreconditionFailed:
-      return Problem::precondition_failed(
-                 "precondition_failed",
-                 "the " + what + "'s mod_revision is " + std::to_string(result.record.mod_revision.value))
+      return Problem::precondition_failed("precondition_failed",
+                                          "the " + what + " was changed by someone else (revision " +
+                                              std::to_string(result.record.mod_revision.value) +
+                                              "); reload it and try again")
           .with_etag(etag(result.record.mod_revision));
     case Outcome::kNameTaken:
       return Problem::conflict("name_taken", "another " + what + " already has this name");

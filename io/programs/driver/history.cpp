@@ -1,4 +1,6 @@
 // What the driver measures for the node's history.
+#include <chrono>
+
 #include "io/programs/driver/driver.h"
 
 namespace patronus {
@@ -7,11 +9,15 @@ std::vector<history::Record> Driver::take_history(Duration loop_delay) {
   now_ = ports_.now();
   history::Recorder::Totals totals;
   for (const auto& [labels, durations] : metrics_.requests) {
+    if (is_monitoring(std::get<0>(labels))) continue;
     totals.requests += durations.count();
-    if (is_monitoring(std::get<0>(labels)) || waits_by_design(std::get<0>(labels))) continue;
+    if (waits_by_design(std::get<0>(labels))) continue;
     totals.timed_requests += durations.count();
     totals.request_seconds += durations.sum_seconds();
   }
+  for (const auto& [command, count] : metrics_.redis_commands) totals.requests += count;
+  totals.timed_requests += metrics_.redis_timed_commands;
+  totals.request_seconds += std::chrono::duration<double>(metrics_.redis_time).count();
   totals.cpu_seconds = process_.cpu_seconds;
   totals.loop_delay = loop_delay;
   const Now cluster_time{now_.mono, WallTime{node_.cluster_stamp(now_).wall_ms}};

@@ -88,7 +88,7 @@ bool ArchiveWatch::take_survey(const archive::Coverage& found, Instant began, co
   suspected_since_.reset();
   if (is_shorter) {
     const Stamp& first = found.bases.front().stamp;
-    note_loss("no time before " + rfc3339(first.wall_ms) + " can be restored", now);
+    note_loss("data before " + rfc3339(first.wall_ms) + " cannot be restored", now);
     loss_->since_ms = first.lease_ms;
   }
   if (found.lacks_parts && !is_known(found.bases.back().index)) {
@@ -114,16 +114,15 @@ bool ArchiveWatch::take_inspection(const archive::Inspection& found, const Stamp
 
 void ArchiveWatch::note_loss(const std::string& what, const Stamp& now) {
   if (!loss_) loss_ = Loss{};
-  loss_->text =
-      "has lost data, as was noticed at " + rfc3339(now.wall_ms) + ": " + what.substr(0, limits::kKiB);
+  loss_->text = "has lost data (detected at " + rfc3339(now.wall_ms) + "): " + what.substr(0, limits::kKiB);
   loss_->at_ms = std::max(now.lease_ms, record_.alarm_at_ms.value_or(0) + 1);
 }
 
 void ArchiveWatch::note_other_writer(const Stamp& now) {
   if (!may_write()) return;
-  dispute_ = "has changes that this cluster didn't make, so nothing is archived there since " +
+  dispute_ = "contains changes that this cluster did not write, so archiving has been stopped since " +
              rfc3339(now.wall_ms) +
-             ". Either this cluster is a copy of another one, or a copy of it runs, or its disks were rolled "
+             ". This cluster may be a clone, a clone of it may be running, or its disks were rolled "
              "back";
 }
 

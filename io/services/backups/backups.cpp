@@ -166,7 +166,7 @@ BackupFigures backup_figures(const BackupView& view, int64_t now_ms) {
   return figures;
 }
 
-http::Response backup_status_response(const BackupView& view, const std::string& node, int64_t now_ms) {
+contract::BackupStatus backup_status(const BackupView& view, const std::string& node, int64_t now_ms) {
   static const backup::Report kNone;
   const backup::Report& report = view.report && expects_copies(view, now_ms) ? *view.report : kNone;
   contract::BackupStatus body{.node = node,
@@ -180,7 +180,7 @@ http::Response backup_status_response(const BackupView& view, const std::string&
                               .verify = {report.verify_done}};
   for (const backup::TargetReport& target : report.targets)
     body.targets.push_back(target_body(target, report, now_ms));
-  if (view.archiver == nullptr) return respond_with(body);
+  if (view.archiver == nullptr) return body;
   // A request is done when the archives and the copies have done it.
   const contract::LastCopy& uploaded = view.archiver->last_upload();
   if (uses_archive(view) && !is_heard(view, now_ms)) {
@@ -188,13 +188,13 @@ http::Response backup_status_response(const BackupView& view, const std::string&
     if (&report == &kNone) body.reported_at = {now_ms};
     body.now = uploaded;
     body.verify.request = view.archiver->verification_done();
-    return respond_with(body);
+    return body;
   }
   if (view.archiver->is_uploading()) body.now.request = std::min(body.now.request, uploaded.request);
   if (body.now.problem.empty() && body.now.request == uploaded.request) body.now.problem = uploaded.problem;
   if (view.archiver->is_verifying())
     body.verify.request = std::min(body.verify.request, view.archiver->verification_done());
-  return respond_with(body);
+  return body;
 }
 
 Checked<backup::Requests> ask_backup(BackupTask task, const BackupView& view, const backup::Requests& last,
@@ -220,7 +220,7 @@ Checked<backup::Requests> ask_backup(BackupTask task, const BackupView& view, co
 namespace {
 
 Step get_backup_status(BackupService& node, Call&, Now now) {
-  return backup_status_response(node.backup, node.self, now.wall.unix_ms);
+  return respond_with(backup_status(node.backup, node.self, now.wall.unix_ms));
 }
 
 Step request_backup(BackupService& node, BackupTask task, Now now) {

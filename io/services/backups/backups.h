@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "io/contract/backups/backups.h"
 #include "io/contract/cluster/report.h"
 #include "io/node/metrics/metrics.h"
 #include "io/node/operations/problem.h"
@@ -31,9 +32,8 @@ void add_backups(contract::NodeReport& report, const BackupView& view, int64_t n
 
 [[nodiscard]] BackupFigures backup_figures(const BackupView& view, int64_t now_ms);
 
-// Always 200, even if the backup has problems.
-[[nodiscard]] http::Response backup_status_response(const BackupView& view, const std::string& node,
-                                                    int64_t now_ms);
+[[nodiscard]] contract::BackupStatus backup_status(const BackupView& view, const std::string& node,
+                                                   int64_t now_ms);
 
 enum class BackupTask : uint8_t { kCopy, kVerify };
 // Returns `last` with the task's number increased; or an error if nothing makes backups. `applied`:

@@ -36,4 +36,7 @@ struct KitRecord {
 [[nodiscard]] std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& targets,
                                        const View& node);
 
+class Archiver;
+[[nodiscard]] contract::KitStatus kit_status(const View& node, const Archiver& archiver);
+
 }  // namespace patronus::api

@@ -40,30 +40,7 @@ std::string kit_fingerprint(const std::vector<StoredTarget>& targets, const View
   return to_hex(sum) + "." + to_hex(hash64(root_pin(node.state)));
 }
 
-http::Response kit_response(BackupService& node) {
-  const std::vector<StoredTarget> targets = node.archiver.kit_targets();
-  contract::KitStatus body{.cluster_id = node.state.members().configuration().cluster_id.hex(),
-                           .fingerprint = kit_fingerprint(targets, node),
-                           .secrets = {node.crypto.record().active},
-                           .authority = json::base64url_encode(root_pin(node.state))};
-  for (const StoredTarget& one : targets)
-    body.targets.push_back({one.target.name, one.target.url(), credentials_id(one, node.crypto)});
-  for (const contract::ArchiveStatus& archive : node.archiver.status()) {
-    for (const contract::SecretSpan& span : archive.secrets) {
-      if (std::ranges::count(body.secrets, span.fingerprint) == 0) body.secrets.push_back(span.fingerprint);
-    }
-  }
-  if (const std::optional<KitRecord> kit = kit_record(node.state, kKitKey)) {
-    body.made_at = {kit->wall_ms};
-    body.outdated = why_outdated(*kit, targets, node);
-  }
-  const std::optional<KitRecord> drill = kit_record(node.state, kDrillKey);
-  if (drill && why_outdated(*drill, targets, node).empty()) {
-    body.drilled_at = {drill->wall_ms};
-    body.restore_ms = drill->restore_ms;
-  }
-  return respond_with(body);
-}
+http::Response kit_response(BackupService& node) { return respond_with(kit_status(node, node.archiver)); }
 
 Step record_kit_as(std::string_view key, BackupService& node, Call& call, Now now) {
   contract::KitContent body;
@@ -123,6 +100,31 @@ std::string why_outdated(const KitRecord& kit, const std::vector<StoredTarget>& 
   return kit.fingerprint.starts_with(present.substr(0, present.find('.')))
              ? "the certificate authority has changed"
              : "the backup targets or their credentials have changed";
+}
+
+contract::KitStatus kit_status(const View& node, const Archiver& archiver) {
+  const std::vector<StoredTarget> targets = archiver.kit_targets();
+  contract::KitStatus body{.cluster_id = node.state.members().configuration().cluster_id.hex(),
+                           .fingerprint = kit_fingerprint(targets, node),
+                           .secrets = {node.crypto.record().active},
+                           .authority = json::base64url_encode(root_pin(node.state))};
+  for (const StoredTarget& one : targets)
+    body.targets.push_back({one.target.name, one.target.url(), credentials_id(one, node.crypto)});
+  for (const contract::ArchiveStatus& archive : archiver.status()) {
+    for (const contract::SecretSpan& span : archive.secrets) {
+      if (std::ranges::count(body.secrets, span.fingerprint) == 0) body.secrets.push_back(span.fingerprint);
+    }
+  }
+  if (const std::optional<KitRecord> kit = kit_record(node.state, kKitKey)) {
+    body.made_at = {kit->wall_ms};
+    body.outdated = why_outdated(*kit, targets, node);
+  }
+  const std::optional<KitRecord> drill = kit_record(node.state, kDrillKey);
+  if (drill && why_outdated(*drill, targets, node).empty()) {
+    body.drilled_at = {drill->wall_ms};
+    body.restore_ms = drill->restore_ms;
+  }
+  return body;
 }
 
 std::span<const Operation> kit_operations() { return kKitOperations; }

@@ -43,8 +43,20 @@ std::optional<ArchiveRecord> TargetArchiver::wanted_record(const ArchivedNode& n
 
 std::optional<contract::UploadReport> TargetArchiver::upload_report() const {
   if (!uploads_ || !sent_ || has_gap() || doubt_ || bases_.empty()) return std::nullopt;
-  return contract::UploadReport{
-      .through = *sent_, .first_base = bases_.front().index, .last_base = bases_.back().index};
+  return contract::UploadReport{.through = *sent_,
+                                .first_base = bases_.front().index,
+                                .last_base = bases_.back().index,
+                                .verified_at = {passed_.wall_ms},
+                                .verified_lease_ms = passed_.lease_ms};
+}
+
+void TargetArchiver::hear(const contract::UploadReport& report) {
+  reported_ = report;
+  // The uploading node knows of every failure since, so its word replaces an earlier one.
+  if (!verified_ || verified_lease_ms_ < report.verified_lease_ms) {
+    passed_.wall_ms = report.verified_at.unix_ms;
+    passed_.lease_ms = report.verified_lease_ms;
+  }
 }
 
 std::optional<archive::Task> TargetArchiver::next(Lane lane, const ArchivedNode& node) {
@@ -241,8 +253,8 @@ void TargetArchiver::take_head(archive::Coverage&& found, const ArchivedNode& no
     doubt_ = Doubt{*surveyed_, head_at_survey_, newest_base};
   } else if (*surveyed_ - doubt_->since > pace_.list_delay_max) {
     if (uploads_ && !is_empty_directory_)
-      watch_.note_loss(found.bases.empty() ? "no base is left, so no earlier time can be restored"
-                                           : "its latest objects were deleted, and are uploaded again",
+      watch_.note_loss(found.bases.empty() ? "no base snapshot remains, so earlier data cannot be restored"
+                                           : "the latest objects were deleted and are being uploaded again",
                        node.cluster_time);
     doubt_.reset();
     heard_through_ = {};
@@ -330,8 +342,11 @@ contract::ArchiveStatus TargetArchiver::status(const archive::KeyRing& keys) con
                                  .verified = verified_};
   const ArchiveRecord& record = watch_.record();
   status.alarm = alarm();
-  const bool is_outdated = !watch_.may_write() || is_unmounted() || record.alarm_at_ms >= verified_lease_ms_;
-  if (verified_ && verified_->ok && is_outdated) status.verified.reset();
+  const auto still_counts = [&](int64_t lease_ms) {
+    return watch_.may_write() && !is_unmounted() && record.alarm_at_ms < lease_ms;
+  };
+  if (verified_ && verified_->ok && !still_counts(verified_lease_ms_)) status.verified.reset();
+  if (still_counts(passed_.lease_ms)) status.last_verified_at = {passed_.wall_ms};
   if (!removal_refusal_.empty())
     status.warnings.push_back(append_only_warning(target_.name, removal_refusal_));
   if (!merge_failure_.empty())

@@ -65,7 +65,7 @@ class TargetArchiver {
 
   // For the other nodes; nullopt unless this one uploads.
   [[nodiscard]] std::optional<contract::UploadReport> upload_report() const;
-  void hear(const contract::UploadReport& report) { reported_ = report; }
+  void hear(const contract::UploadReport& report);
 
   // Uploads up to this entry without waiting for the target's interval.
   void hurry(Index through) { hurried_through_ = through; }
@@ -207,6 +207,9 @@ class TargetArchiver {
   std::optional<Instant> verified_at_;
   int64_t verified_lease_ms_ = 0;
   std::optional<contract::TestRestore> verified_;
+  // The latest verification that passed, here or on a node that uploaded. So it outlives a restart of one
+  // node.
+  Stamp passed_;
   std::string progress_;
   uint64_t verify_wanted_ = 0;
   uint64_t verify_running_ = 0;

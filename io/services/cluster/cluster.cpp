@@ -151,8 +151,7 @@ Step get_history(ClusterService& node, Call& call, Now) {
     const std::vector<LeaderChange>& changes = read.history.changes;
     for (size_t i = 0; i < changes.size(); ++i) {
       const LeaderChange& change = changes[i];
-      const bool is_estimated =
-          !change.leaderless_ms && change.cause == LeaderCause::kStart && i + 1 < changes.size();
+      const bool is_estimated = !change.leaderless_ms && i + 1 < changes.size();
       history.changes.push_back({change.index, change.term, change.leader,
                                  std::string(cause_name(change.cause)), contract::Time{change.stamp.wall_ms},
                                  is_estimated ? time_off(changes[i + 1], change) : change.leaderless_ms,

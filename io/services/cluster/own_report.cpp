@@ -75,6 +75,9 @@ contract::NodeReport own_report(const ClusterService& node, Now now) {
   report.lag_entries = std::max(node.core.raft().leader_commit(), applied).value - applied.value;
   report.compared_index = node.core.comparison().standing(node.self).at;
   report.process = to_hex(hash64("process", node.core.context().boot.seed));
+  if (figures.start_time_seconds > 0)
+    report.uptime_seconds =
+        std::max<int64_t>(now.wall.unix_ms / 1000 - std::llround(figures.start_time_seconds), 0);
   report.traffic = traffic_of(node.metrics);
   add_replicas(report, node, now);
   report.probes_cut_off = node.metrics.probes && node.metrics.probes->is_cut_off;

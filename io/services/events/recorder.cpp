@@ -31,8 +31,8 @@ ClusterEvent rest_of(SubjectKind whole, size_t count, EventSeverity severity) {
   return {.code = "more_" + what,
           .subject = {whole},
           .severity = severity,
-          .text = "too many " + what + " to give each an event; those without one: " + std::to_string(count),
-          .remedy = "this shows them: " + command,
+          .text = "too many " + what + " to record individually; omitted: " + std::to_string(count),
+          .remedy = "to list them, run: " + command,
           .command = command};
 }
 
@@ -40,10 +40,10 @@ ClusterEvent outage_between(const LeaderChange& before, const LeaderChange& chan
   return {.id = id_of_outage_after(before),
           .code = "no_quorum",
           .severity = EventSeverity::kCritical,
-          .text = "nobody could write for " + std::to_string(length_ms / 1000) +
-                  " s, because there was no leader",
+          .text = "writes were unavailable for " + std::to_string(length_ms / 1000) +
+                  " s because there was no leader",
           .remedy =
-              "find out why a majority of the nodes was down or cut off. This shows the leaders: "
+              "check why a majority of the nodes was down or isolated. To see the leader history, run: "
               "patronusctl history",
           .command = "patronusctl history",
           .began_at = {change.stamp.wall_ms - length_ms},

@@ -74,8 +74,8 @@ class OutboxFiller {
         continue;
       }
       if (!has_space(1)) return false;
-      const std::string about = alert->subject.empty() ? "" : " of " + alert->subject;
-      progress_.outbox.push_back(all_clear(*alert, "the problem " + alert->code + about, alert->began_ms));
+      const std::string about = alert->subject.empty() ? "" : " on " + alert->subject;
+      progress_.outbox.push_back(all_clear(*alert, "problem " + alert->code + about, alert->began_ms));
       alert = progress_.firing.erase(alert);
     }
     return true;
@@ -153,10 +153,10 @@ Notification begin_of(const Outage& outage, const std::string& cluster) {
   return {.alert = {alert_key(cluster, "outage-" + std::to_string(outage.number)), outage.event, outage.code,
                     "", true, outage.began_ms},
           .text = outage.text,
-          .remedy = std::string(has_majority ? "free some space on the nodes' disks"
+          .remedy = std::string(has_majority ? "free up disk space on the nodes"
                                              : "start the nodes that are down, and check the network between "
                                                "the nodes") +
-                    ". This says more: patronusctl doctor",
+                    ". For details, run: patronusctl doctor",
           .command = "patronusctl doctor"};
 }
 

@@ -171,7 +171,7 @@ void Notifier::send(Channel& channel, Purpose purpose, std::span<const Notificat
   std::optional<WebRequest> request = request_for(channel.target, message, node_.crypto);
   if (!request) return finish(channel, kLockedTarget, now);
   request->ticket = channel.delivery->ticket;
-  if (!node_.ports.fetch(std::move(*request))) finish(channel, "too many requests wait on this node", now);
+  if (!node_.ports.fetch(std::move(*request))) finish(channel, "too many pending requests on this node", now);
 }
 
 bool Notifier::take(const WebAnswer& answer, Now now) {

@@ -42,13 +42,13 @@ uint64_t next_outage_number(const StateView& state) {
 // The other nodes may well go on without this one.
 std::string outage_text(const Status& status) {
   if (status.writes == WriteService::kDisksFull)
-    return "nobody can write: a majority of the nodes has a full disk or is far behind";
+    return "writes are unavailable: a majority of the nodes have full disks or are lagging";
   const auto heard = std::ranges::count_if(
       status.nodes, [&](const NodeView& one) { return one.voter && (one.healthy || one.id == status.id); });
-  return "node " + status.id + " has no leader with a majority. It reaches " + std::to_string(heard) +
-         " of " + std::to_string(contract::count_voters(status.nodes)) + " voters including itself, and " +
+  return "node " + status.id + " has lost quorum. It can reach " + std::to_string(heard) + " of " +
+         std::to_string(contract::count_voters(status.nodes)) + " voters including itself, but " +
          std::to_string(status.quorum) +
-         " are needed. Either nobody can write, or this node is cut off from the others";
+         " are required. Either writes are unavailable or this node is isolated";
 }
 
 // A leader that was just started can't know how long there was none. But lease time has stood still since the
@@ -67,8 +67,9 @@ std::optional<Outage> last_outage_in_history(const StateView& state, Duration sh
     return Outage{.number = next_outage_number(state),
                   .event = events::id_of_outage_after(before),
                   .code = kOutageCode,
-                  .text = std::string("nobody could write for ") + (change.leaderless_ms ? "" : "up to ") +
-                          std::to_string(length_ms / 1000) + " s, because there was no leader",
+                  .text = std::string("writes were unavailable for ") +
+                          (change.leaderless_ms ? "" : "up to ") + std::to_string(length_ms / 1000) +
+                          " s because there was no leader",
                   .began_ms = change.stamp.wall_ms - length_ms,
                   .ended_ms = change.stamp.wall_ms};
   }

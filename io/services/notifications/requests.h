@@ -16,7 +16,7 @@ namespace patronus::notify {
 inline constexpr std::string_view kKeyPrefix = "whsec_";
 inline constexpr const char* kTestCode = "test";
 inline constexpr const char* kLockedTarget =
-    "its URL was encrypted with another cluster secret; remove the target, and add it again";
+    "the URL was encrypted with a different cluster secret; remove the target and add it again";
 
 // nullopt if this node can't decrypt the target's URL.
 [[nodiscard]] std::optional<WebRequest> request_for(const Target& target, const Message& message,

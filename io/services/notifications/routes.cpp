@@ -66,17 +66,7 @@ contract::NotifyTarget notify_target_body(const StateView& state, const notify::
 }
 
 Step notifications_response(NotificationService& node, Now now) {
-  contract::Notifications body;
-  const notify::Happenings happenings = notify::happenings_in(node.state);
-  for (const notify::Target& target : notify::targets_in(node.state))
-    body.targets.push_back(notify_target_body(node.state, target, happenings));
-  body.needs_confirmation = std::ranges::any_of(body.targets, &contract::NotifyTarget::needs_confirmation);
-  if (notify::is_paused(node.state, node.cluster_stamp(now).wall_ms)) {
-    const auto pause = notify::stored<notify::QuietTime>(node.state, notify::kPauseKey);
-    body.paused_until = {pause.until_ms};
-    body.paused_by = pause.by;
-  }
-  return respond_with(body);
+  return respond_with(notifications_of(node, now));
 }
 
 Step get_notifications(NotificationService& node, Call&, Now now) {
@@ -280,6 +270,20 @@ const Operation kNotificationOperations[] = {
 };
 
 }  // namespace
+
+contract::Notifications notifications_of(const View& node, Now now) {
+  contract::Notifications body;
+  const notify::Happenings happenings = notify::happenings_in(node.state);
+  for (const notify::Target& target : notify::targets_in(node.state))
+    body.targets.push_back(notify_target_body(node.state, target, happenings));
+  body.needs_confirmation = std::ranges::any_of(body.targets, &contract::NotifyTarget::needs_confirmation);
+  if (notify::is_paused(node.state, node.cluster_stamp(now).wall_ms)) {
+    const auto pause = notify::stored<notify::QuietTime>(node.state, notify::kPauseKey);
+    body.paused_until = {pause.until_ms};
+    body.paused_by = pause.by;
+  }
+  return body;
+}
 
 std::span<const Operation> notification_operations() { return kNotificationOperations; }
 

@@ -38,8 +38,9 @@ std::string instructions(const Kit& kit, bool is_encrypted) {
          rfc3339_seconds(kit.made_ms / 1000) +
          ".\n\nThis file is all that is needed to restore the cluster from its archive. Keep it outside the "
          "cluster.\n" +
-         (is_encrypted ? "It is encrypted: keep its passphrase too, in another place.\n"
-                       : "It is NOT encrypted: whoever has it can read all data, and act as the cluster.\n") +
+         (is_encrypted
+              ? "It is encrypted: store its passphrase separately.\n"
+              : "It is NOT encrypted: anyone who has it can read all data and impersonate the cluster.\n") +
          R"(
 To test it, on any machine that has patronusctl:
 

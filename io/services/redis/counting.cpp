@@ -69,10 +69,14 @@ void Server::count(Conn& one, const Task& task, size_t reply_at, const Cost& cos
   uint64_t*& of_node = command_counts_[name.data()][has_failed ? 1 : 0];
   if (of_node == nullptr) of_node = &metrics_.redis_commands[{name, has_failed}];
   ++*of_node;
+  const bool is_timed = task.kind != TaskKind::kLocal && !task.blocks();
+  if (is_timed) {
+    ++metrics_.redis_timed_commands;
+    metrics_.redis_time += now_.mono - task.began;
+  }
   activity::Ledger* ledger = one.client.ledger().get();
   if (ledger == nullptr) return;
   ++one.client.requests;
-  const bool is_timed = task.kind != TaskKind::kLocal && !task.blocks();
   const activity::Served served{
       .protocol = activity::Protocol::kRedis,
       .command = name,

@@ -1,5 +1,5 @@
-# Writes the dashboard's files into a C++ source, plain and compressed:
-# cmake -DPAGES=DIR -DCHARTJS=FILE -DNODE_PATH=DIR -DESBUILD=PROGRAM [-DZOPFLI=PROGRAM] -DOUT=FILE -P embed.cmake
+# Writes the dashboard's files and the manual into a C++ source, plain and compressed:
+# cmake -DPAGES=DIR -DMANUAL=DIR -DCHARTJS=FILE -DMARKED=FILE -DNODE_PATH=DIR -DESBUILD=PROGRAM [-DZOPFLI=PROGRAM] -DOUT=FILE -P embed.cmake
 cmake_policy(VERSION 3.25)
 # The sources are in a folder for each subject, and are served side by side.
 file(GLOB_RECURSE FILES ${PAGES}/*.html ${PAGES}/*.js ${PAGES}/*.css ${PAGES}/*.svg)
@@ -55,6 +55,17 @@ file(WRITE ${SCRATCH}/entry "/*! d3-geo (BSD-3-Clause) and d3-array (ISC), Copyr
 export { geoInterpolate, geoMercator, geoPath } from \"d3-geo\";")
 execute_process(COMMAND ${CMAKE_COMMAND} -E env NODE_PATH=${NODE_PATH} ${MINIFY} --bundle --format=esm --outfile=${SCRATCH}/d3_geo.js
   INPUT_FILE ${SCRATCH}/entry WORKING_DIRECTORY ${SCRATCH} COMMAND_ERROR_IS_FATAL ANY)
+
+# The page of the manual needs only the lexer of marked. reference/sites.md is served as reference.sites.md.
+file(WRITE ${SCRATCH}/entry "/*! marked (MIT), Copyright 2011-2022 Christopher Jeffrey */
+export { Lexer } from \"${MARKED}\";")
+execute_process(COMMAND ${MINIFY} --bundle --format=esm --outfile=${SCRATCH}/marked.js INPUT_FILE ${SCRATCH}/entry
+  COMMAND_ERROR_IS_FATAL ANY)
+file(GLOB_RECURSE TEXTS RELATIVE ${MANUAL} ${MANUAL}/*.md)
+foreach(TEXT ${TEXTS})
+  string(REPLACE "/" "." NAME ${TEXT})
+  file(COPY_FILE ${MANUAL}/${TEXT} ${SCRATCH}/${NAME})
+endforeach()
 file(REMOVE ${SCRATCH}/entry ${SCRATCH}/library.mjs)
 file(GLOB FILES ${SCRATCH}/*)
 
@@ -84,7 +95,7 @@ file(WRITE ${SCRATCH}/index.html "${TEXT}")
 set(ROWS "")
 foreach(FILE ${FILES})
   get_filename_component(NAME ${FILE} NAME)
-  if(ZOPFLI)
+  if(ZOPFLI AND NOT NAME MATCHES "[.]md$")
     execute_process(COMMAND ${ZOPFLI} ${SCRATCH}/${NAME} COMMAND_ERROR_IS_FATAL ANY)
   else()
     file(ARCHIVE_CREATE OUTPUT ${SCRATCH}/${NAME}.gz PATHS ${SCRATCH}/${NAME} FORMAT raw COMPRESSION GZip COMPRESSION_LEVEL 9)

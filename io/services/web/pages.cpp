@@ -29,14 +29,17 @@ constexpr std::string_view kPolicy =
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; "
     "trusted-types 'none'";
 
-// These come from Debian's packages, so a directory with the sources of the pages doesn't have them.
-bool is_library(std::string_view name) { return name == "chart.min.js" || name == "d3_geo.js"; }
+// These come from Debian's packages or the manual, so a directory with the sources of the pages lacks them.
+bool is_from_elsewhere(std::string_view name) {
+  return name == "chart.min.js" || name == "d3_geo.js" || name == "marked.js" || name.ends_with(".md");
+}
 
 std::string_view type_of(std::string_view name) {
-  static constexpr std::array<std::pair<std::string_view, std::string_view>, 4> kTypes{
+  static constexpr std::array<std::pair<std::string_view, std::string_view>, 5> kTypes{
       {{".html", "text/html; charset=utf-8"},
        {".js", "text/javascript; charset=utf-8"},
        {".css", "text/css; charset=utf-8"},
+       {".md", "text/markdown; charset=utf-8"},
        {".svg", "image/svg+xml"}}};
   for (const auto& [ending, type] : kTypes) {
     if (name.ends_with(ending)) return type;
@@ -100,7 +103,7 @@ std::optional<http::Response> Pages::asset(const http::Request& request) const {
   const File* file = find(name);
   if (!directory_.empty()) {
     std::optional<http::Response> response = from_disk(name);
-    if (response || !is_library(name) || file == nullptr) return response;
+    if (response || !is_from_elsewhere(name) || file == nullptr) return response;
     return embedded(*file, request, "no-cache");
   }
   if (file == nullptr) return std::nullopt;

@@ -78,10 +78,15 @@ class Branch(SitesCase):
     def set_policy(self, *options: str) -> None:
         self.ok(self.ctl("policy", "set", "main", *options))
 
+    def paths(self) -> list[dict]:
+        return self.api("GET", f"policies/{self.main}/pairs?paths=1")["items"][0]["paths"]
+
     def return_to_fibre(self) -> None:
         """A policy that is changed doesn't wait for the hold time."""
-        wait_for("all paths to be usable", lambda: sorted(path["use"] for path in self.api("GET", f"policies/{self.main}/pairs?paths=1")
-                                                          ["items"][0]["paths"]) == ["selected"] + ["standby"] * 3, 90)
+        try:
+            wait_for("all paths to be usable", lambda: sorted(path["use"] for path in self.paths()) == ["selected"] + ["standby"] * 3, 90)
+        except AssertionError as error:
+            raise AssertionError(f"{error}; the paths: {self.paths()}") from None
         self.limit = getattr(self, "limit", 1000) + 1
         self.set_policy("--max-latency", str(self.limit))
         wait_for("the fibre to be used", lambda: self.uses("auto@eth1"))

@@ -95,7 +95,7 @@ class Process final {
 
   void say_ready(const std::string& site) {
     if (format_ == Format::kTable) {
-      say("answers probes for site " + site + " on " + socket_.bound().text());
+      say("responding to probes for site " + site + " on " + socket_.bound().text());
       return;
     }
     std::string text;

@@ -159,7 +159,7 @@ class SiteAgent {
       if (std::ranges::count(state_.problems, problem) == 0) log_line(problem);
     }
     for (const LineState& line : lines_.states()) {
-      if (!line.is_open) problems.push_back("line " + line.address + " " + line.text);
+      if (!line.is_open) problems.push_back("uplink " + line.address + " " + line.text);
     }
     state_.problems = std::move(problems);
   }

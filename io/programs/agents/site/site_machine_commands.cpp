@@ -120,7 +120,7 @@ void tell_joined(Format format, const Directory& directory, const Enrolment& sel
   rows.emplace_back("routing", routing::describe(self.routing));
   print_rows(rows);
   for (const std::string& problem : state ? state->problems : std::vector<std::string>()) {
-    if (!problem.starts_with("line ")) print_warning(problem);
+    if (!problem.starts_with("uplink ")) print_warning(problem);
   }
   if (state)
     return print_line(

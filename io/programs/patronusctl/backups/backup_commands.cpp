@@ -62,7 +62,7 @@ std::string fault_of(const HttpReply& reply) {
 }
 
 std::string outcome_of(const std::optional<contract::TestRestore>& verified) {
-  if (!verified) return "verified: never";
+  if (!verified) return "not verified yet";
   return verified->ok ? "verified: ok, " + shown(verified->at) : "verified: NOT OK: " + verified->detail;
 }
 
@@ -71,6 +71,8 @@ bool add_archive_rows(const std::string& node, const contract::BackupStatus& sta
   bool is_well = true;
   for (const contract::ArchiveStatus& one : status.archives) {
     std::string remark = one.verified || one.uploads ? outcome_of(one.verified) : "";
+    if (one.last_verified_at.unix_ms != 0 && (!one.verified || one.verified->ok))
+      remark = "verified: ok, " + shown(one.last_verified_at);
     if (!one.revision) remark = "no base snapshot yet";
     if (one.last_gap_before.unix_ms != 0)
       remark += (remark.empty() ? "" : "; ") + ("last gap ended at " + shown(one.last_gap_before));

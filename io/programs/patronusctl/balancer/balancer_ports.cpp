@@ -65,6 +65,12 @@ std::string host_of_https(const std::string& defaults) {
   return host == "*" ? "" : host;
 }
 
+std::string node_has_port_warning(uint16_t port) {
+  return "the local node uses port " + std::to_string(port) +
+         ", so HAProxy will not listen on it; restart the node with "
+         "PATRONUS_REDIS_OWN_PORT=16379 in patronusd.conf";
+}
+
 BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::string& defaults,
                              const std::string& present, const std::function<bool(const Address&)>& is_free,
                              const PortsAround& around) {
@@ -94,11 +100,7 @@ BalancerPorts balancer_ports(const contract::JoinAnswer& cluster, const std::str
     if (variable_in(defaults, variable)) continue;
     // Also if it is free: the node may not have opened it yet. Clients of etcd use the nodes anyway.
     if (has_port(around.own_nodes, is_redis, port)) {
-      if (is_redis) {
-        ports.warnings.push_back("the local node uses port " + std::to_string(port) +
-                                 ", so HAProxy will not listen on it; restart the node with "
-                                 "PATRONUS_REDIS_OWN_PORT=16379 in patronusd.conf");
-      }
+      if (is_redis) ports.warnings.push_back(node_has_port_warning(port));
       continue;
     }
     if (open(variable, port, is_redis ? " ssl crt ${FRONT_CERT-/etc/haproxy/certs/dashboard.pem}" : "") &&

@@ -32,6 +32,8 @@ struct PortsAround {
                                            const std::function<bool(const Address&)>& is_free,
                                            const PortsAround& around = {});
 
+[[nodiscard]] std::string node_has_port_warning(uint16_t port);
+
 // The value of a variable in such `defaults`.
 [[nodiscard]] std::optional<std::string> variable_in(const std::string& defaults, const std::string& name);
 // Of the first address in FRONT_BIND. Empty: all interfaces.

@@ -155,6 +155,9 @@ Rows enrol(const Front& front, const std::string& node, Duration timeout, const 
   result.written.emplace_back(kEnrolmentFile, "enrolled as " + self.name + " at " + self.address);
   start_services(self, cluster, result);
   lock.close();
+  // The node's settings leave the Redis port to HAProxy, but the cluster may not have heard that yet.
+  if (!node.empty())
+    std::erase(result.problems, node_has_port_warning(static_cast<uint16_t>(cluster.redis_port.value_or(0))));
   for (const std::string& problem : result.problems) print_warning(problem);
   wait_for_service(cluster);
   // Until here the same command can be repeated.

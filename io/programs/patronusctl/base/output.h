@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "io/base/text.h"
+
 namespace patronus::ctl {
 
 enum class Format { kTable, kJson };
@@ -20,8 +22,6 @@ void print_rows(const Rows& rows);
 // of names and values.
 using Table = std::vector<std::vector<std::string>>;
 void print_table(const std::vector<std::string>& names, const Table& rows);
-// Quotes the text for a shell if necessary.
-[[nodiscard]] std::string shell_quoted(const std::string& text);
 // Prints the bytes unchanged, without a line end.
 void print_bytes(std::string_view bytes);
 // A value: unchanged for the program that reads it, but as text on a terminal.

@@ -266,8 +266,10 @@ int explain(const HttpReply& reply) {
   std::string line = problem.detail.empty() ? reply.error : problem.detail;
   if (line.empty()) line = "the node responded with HTTP status " + std::to_string(reply.status);
   if (reply.status == 401) line += "; to log in, run patronusctl login --email ADDRESS";
-  // The node's text names an HTTP header, which a user of patronusctl doesn't write.
-  if (reply.status == 401 && problem.detail.starts_with("this needs a token: "))
+  // The node's text names an HTTP header, which a user of patronusctl doesn't write. Earlier releases word it
+  // differently.
+  if (reply.status == 401 && (problem.detail.starts_with("authentication required: ") ||
+                              problem.detail.starts_with("this needs a token: ")))
     line = "login required; run patronusctl login --email ADDRESS, or pass a token with --token";
   // The user hasn't seen the request's body, so name only the wrong fields.
   if (!problem.errors.empty()) line.clear();

@@ -70,7 +70,7 @@ void send_no_server_name(const SSL* session, int event, int) {
 
 std::string failure_at(const std::string& endpoint, const HttpReply& reply) {
   return reply.failure == curl::Failure::kForeign ? reply.error
-                                                  : endpoint + " does not answer: " + reply.error;
+                                                  : endpoint + " is unreachable: " + reply.error;
 }
 
 curl::Request HttpClient::with_settings(const std::string& endpoint, const Question& request) const {

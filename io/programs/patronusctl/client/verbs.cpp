@@ -32,16 +32,18 @@ void print_stake(Cluster& cluster, const char* when) {
   if (cluster.format() == Format::kJson) return;
   const auto status = status_of(cluster);
   if (!status->is_complete()) return;
-  size_t well = 0;
+  size_t online = 0;
+  size_t drained = 0;
   size_t members = 0;
   for (const contract::NodeView& node : status->nodes) {
     if (node.is_replica()) continue;
     ++members;
-    if (node.healthy && !node.draining) ++well;
+    if (node.healthy) ++online;
+    if (node.healthy && node.draining) ++drained;
   }
-  print_line(std::string(when) + ": leader " + shown(status->leader) + ", " + shown(well) + " of " +
-             shown(members) + " nodes are serving, quorum " + shown(status->quorum) + ", failure tolerance " +
-             shown(status->failure_tolerance));
+  print_line(std::string(when) + ": leader " + shown(status->leader) + ", " + shown(online) + " of " +
+             shown(members) + " nodes online" + (drained > 0 ? " (" + shown(drained) + " drained)" : "") +
+             ", quorum " + shown(status->quorum) + ", failure tolerance " + shown(status->failure_tolerance));
 }
 
 bool person_agrees(const std::string& step) {

@@ -87,7 +87,7 @@ Examined examine(const std::string& endpoint, const Connection& connection, cons
     one.node.clear();
     one.error = status.status == 0 ? status.error : "the server at this address is not a Patronus node";
     // The finding begins in the same way.
-    const std::string begin = endpoint + " does not answer: ";
+    const std::string begin = endpoint + " is unreachable: ";
     if (one.error.starts_with(begin)) one.error.erase(0, begin.size());
     one.certificate_expired = status.certificate_expired;
     return one;

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/protocol.h"
 #include "io/contract/cluster/balancers.h"
+#include "io/contract/findings/checklist.h"
 #include "io/contract/settings/cluster_config.h"
 #include "io/contract/settings/live_settings.h"
 #include "io/programs/patronusctl/base/files.h"
@@ -17,17 +17,14 @@
 #include "io/programs/patronusctl/certificates/authority_directory.h"
 #include "io/programs/patronusctl/certificates/node_files.h"
 #include "io/programs/patronusctl/client/calls.h"
-#include "io/programs/patronusctl/cluster/checklist.h"
 #include "io/programs/uv/net/own_addresses.h"
 
 namespace patronus::ctl {
 namespace {
 
-struct ProductionReport {
-  std::vector<ChecklistItem> items;
-
-  contract::Object table() { return {{"items", items}}; }
-};
+using findings::ChecklistItem;
+using findings::Installation;
+using findings::ThisMachine;
 
 ThisMachine look_at_machine() {
   const NodePlace place;
@@ -50,19 +47,6 @@ Response if_offered(Cluster& cluster, const contract::Route<Response>& route) {
   return *Answer<Response>(successful(std::move(reply)));
 }
 
-std::optional<NodeId> find_first_node(Cluster& cluster, const contract::ClusterStatus& status) {
-  // The nodes of release 0.3.0, which has the version of kBalancers, don't report it.
-  bool have_all_reported = status.cluster_version > protocol::kBalancers;
-  for (const contract::NodeView& node : status.nodes) {
-    if (node.is_replica()) continue;
-    const std::optional<contract::NodeReport> report =
-        attempt(cluster, to(contract::kGetNode, node.id))->report;
-    if (report && report->is_first_node) return node.id;
-    have_all_reported = have_all_reported && report;
-  }
-  return have_all_reported && status.signs_certificates ? std::optional(NodeId()) : std::nullopt;
-}
-
 Installation gather_installation(Cluster& cluster) {
   Installation all{.users = items_of(cluster, to(contract::kListUsers))};
   all.status = *call(cluster, to(contract::kGetStatus));
@@ -77,7 +61,10 @@ Installation gather_installation(Cluster& cluster) {
     if (is_success(answer)) all.backups.push_back(*answer);
   }
   all.kit = if_offered(cluster, contract::kGetKit);
-  all.first_node = find_first_node(cluster, all.status);
+  all.first_node = findings::first_node(all.status, [&](const NodeId& id) -> std::optional<bool> {
+    const std::optional<contract::NodeReport> report = attempt(cluster, to(contract::kGetNode, id))->report;
+    return report ? std::optional(report->is_first_node) : std::nullopt;
+  });
   all.machine = look_at_machine();
   all.now_ms = now() * 1000;
   return all;
@@ -98,7 +85,7 @@ void print_checklist(const std::vector<ChecklistItem>& items) {
 }  // namespace
 
 int check_production(Cluster& cluster, const std::function<std::string(const std::string&)>& as_typed) {
-  ProductionReport report{checklist(gather_installation(cluster))};
+  findings::Checklist report{findings::checklist(gather_installation(cluster))};
   for (ChecklistItem& item : report.items) {
     if (item.done.has_value()) item.command = as_typed(item.command);
   }

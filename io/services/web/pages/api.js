@@ -34,7 +34,7 @@ export function explain(problem, wrote = false) {
             `${field.replace(/^\w+\[(\d+)\]\.(\w+)$/, (_, index, name) => `${name} in row ${Number(index) + 1}`)} ${reason}`,
         )
         .join("; ")
-    : problem.message.replace(/(?<=with )patronusctl(?= (?!tls))/, all => app.data.status?.value?.ctl_command ?? all);
+    : problem.message.replace(/(?<=(?:with|run:?) )patronusctl(?= (?!tls))/, all => app.data.status?.value?.ctl_command ?? all);
   const text = `${what.charAt(0).toUpperCase()}${what.slice(1)}.`.replace(/\.\.$/, ".");
   if (!wrote || (problem.status < 500 && problem.status !== 0)) return text;
   return problem.maybe_applied

@@ -131,7 +131,7 @@ export function dialog_view() {
               h(
                 "div",
                 { class: "stack", key: "command" },
-                h("p", { class: "soft small" }, "Equivalent command:"),
+                h("p", { class: "soft small" }, dialog.is_example ? "Example for the command line:" : "Equivalent command:"),
                 command(dialog.command),
               ),
             dialog.confirm &&

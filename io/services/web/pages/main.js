@@ -8,7 +8,7 @@ import { ask, dialog_view } from "./dialog.js";
 import { entry, is_entering } from "./entry.js";
 import { duration, icon } from "./ui.js";
 import { verdict } from "./status.js";
-import { PAGES, current_page, is_member, menu } from "./menu.js";
+import { PAGES, current_page, help_link, is_member, menu } from "./menu.js";
 
 const STALE_MS = 3500;
 const OLD_MS = 10_000; // of a page's own data, which can fail while the status doesn't
@@ -316,6 +316,7 @@ function draw() {
               content(page),
             ),
           ),
+          !is_member() && app.page !== "manual" && h("footer", { key: "footer" }, help_link()),
           dialog_view(),
         ].filter(Boolean)
       : [entry()],

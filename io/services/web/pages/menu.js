@@ -3,44 +3,46 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { session } from "./api.js";
 import { device } from "./login.js";
+import { manual_link } from "./manual_links.js";
 import { on_demand } from "./on_demand.js";
 import { overview } from "./overview.js";
 import { application } from "./return.js";
 
-/** `letter` opens the page after "g". `module` is the name of its file, if that isn't its id. */
-const GROUPS = /** @type {[string, {letter: string, id: string, name: string, module?: string}[]][]} */ ([
+/** `letter` opens the page after "g". `module` is the name of its file, if that isn't its id. `manual` explains it. */
+const GROUPS = /** @type {[string, {letter: string, id: string, name: string, module?: string, manual: string}[]][]} */ ([
   [
     "Cluster",
     [
-      { letter: "o", id: "overview", name: "Overview" },
-      { letter: "n", id: "nodes", name: "Nodes" },
-      { letter: "h", id: "history", name: "History" },
+      { letter: "o", id: "overview", name: "Overview", manual: "reference/dashboard" },
+      { letter: "n", id: "nodes", name: "Nodes", manual: "reference/operating#changes-of-membership" },
+      { letter: "h", id: "history", name: "History", manual: "reference/dashboard#find-out-what-happened" },
     ],
   ],
   [
     "Applications",
     [
-      { letter: "i", id: "applications", name: "Applications" },
-      { letter: "k", id: "state", name: "Keys", module: "keys" },
-      { letter: "x", id: "locks", name: "Locks" },
+      { letter: "i", id: "applications", name: "Applications", manual: "reference/applications" },
+      { letter: "k", id: "state", name: "Keys", module: "keys", manual: "reference/dashboard#browse-keys" },
+      { letter: "x", id: "locks", name: "Locks", manual: "guides/run-a-job-on-one-machine" },
     ],
   ],
   [
     "Network",
     [
-      { letter: "m", id: "map", name: "Map" },
-      { letter: "s", id: "sites", name: "Sites" },
-      { letter: "p", id: "paths", name: "Paths" },
-      { letter: "l", id: "policies", name: "Policies" },
+      { letter: "m", id: "map", name: "Map", manual: "reference/dashboard#the-map" },
+      { letter: "s", id: "sites", name: "Sites", manual: "reference/sites" },
+      { letter: "p", id: "paths", name: "Paths", manual: "reference/sites#probes" },
+      { letter: "l", id: "policies", name: "Policies", manual: "reference/sites#policies" },
     ],
   ],
   [
     "Administration",
     [
-      { letter: "b", id: "backups", name: "Backups" },
-      { letter: "a", id: "access", name: "Access" },
-      { letter: "t", id: "notifications", name: "Notifications" },
-      { letter: "c", id: "settings", name: "Settings" },
+      { letter: "b", id: "backups", name: "Backups", manual: "reference/backups" },
+      { letter: "a", id: "access", name: "Access", manual: "reference/accounts" },
+      { letter: "t", id: "notifications", name: "Notifications", manual: "reference/notifications" },
+      { letter: "c", id: "settings", name: "Settings", manual: "reference/configuration#settings-of-the-cluster" },
+      { letter: "r", id: "checklist", name: "Checklist", manual: "reference/operating#the-checklist-for-production" },
     ],
   ],
 ]);
@@ -57,9 +59,12 @@ export function current_page() {
   if (!is_held() && app.page === "return") return application;
   if (!is_held() && app.page === "device") return device;
   if (is_member()) return on_demand("member", "Your account");
+  if (app.page === "manual") return on_demand("manual", "Manual");
   const { id, name, module = id } = current();
   return id === "overview" ? overview : on_demand(module, name);
 }
+
+export const help_link = () => [manual_link(current().manual, "Help for this page"), " · ", h("a", { href: "#/manual" }, "Manual")];
 
 // A wide window shows the groups, and below them the pages of the current group. A narrow one shows all pages on request.
 export const menu = () =>

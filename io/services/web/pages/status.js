@@ -3,6 +3,7 @@ import { h } from "./view.js";
 import { app } from "./state.js";
 import { ask_nodes, contact, who_answers } from "./api.js";
 import { completed, installed, start_command } from "./installation.js";
+import { finding_link } from "./manual_links.js";
 import { command, count, duration, icon, isolated, list, sentence, since, state, table } from "./ui.js";
 
 // {kind, text, more, command}: the answer to "does it work, and what do I do?" `otherwise` is a last resort and its
@@ -116,6 +117,7 @@ export function answer(status, ...actions) {
           command(found.command),
           found.otherwise &&
             h("p", { class: "small" }, `${found.otherwise[0]}: `, h("code", {}, completed(found.otherwise[1]))),
+          h("p", { class: "small" }, finding_link(found.kind === "critical" ? "no_quorum" : "silent")),
           leading(status),
         ),
     ),
@@ -141,13 +143,14 @@ export const finding_text = (text, name) => isolated(capitalized(text, name));
 
 // Its remedy. The command has a line of its own, to copy it, unless it is a last resort, such as to remove a node: that is
 // not for copying in a hurry.
-export function help_for({ remedy, command: line, last_resort = false }) {
+export function help_for({ code, remedy, command: line, last_resort = false }) {
   const has_line = line && !last_resort;
   const rest = has_line && remedy.endsWith(line) ? remedy.slice(0, -line.length) : remedy;
   return [
     rest && h("p", { class: "soft small" }, with_code(capitalized(rest, "patronusctl"))),
     // completed() has adapted it to the installation already.
     has_line && command(completed(line), { is_elsewhere: true }),
+    h("p", { class: "small" }, finding_link(code)),
   ];
 }
 
@@ -236,7 +239,7 @@ const columns = status => [
   },
   { name: "Lag", class: "wide end", width: "10%", value: node => node.lag_entries, view: node => behind(status, node) },
   {
-    name: "Disk",
+    name: "Disk write",
     class: "wide end",
     width: "9%",
     value: disk_ms,

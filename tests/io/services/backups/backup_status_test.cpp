@@ -24,7 +24,7 @@ class BackupStatus : public testing::Test {
         {"s3", "s3://x", "", std::nullopt, kNow - 1'000, 0, 0, ""}};
   }
   [[nodiscard]] picojson::value status() const {
-    return std::get<picojson::value>(json::parse(backup_status_response(view, "n1", kNow).body));
+    return std::get<picojson::value>(json::parse(contract::to_json(backup_status(view, "n1", kNow))));
   }
   // These members of an object, separated by spaces; "-" is null.
   static std::string members(const picojson::value& object, std::initializer_list<const char*> names) {

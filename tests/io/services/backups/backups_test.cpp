@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "io/base/json/json.h"
+#include "io/node/operations/responses.h"
 #include "io/services/backups/offsite/limits.h"
 
 namespace patronus::api::backups_test {
@@ -23,7 +24,7 @@ BackupView view_of(int64_t first_covered, int64_t second_covered) {
 }
 
 picojson::value status_of(const BackupView& view) {
-  const http::Response response = backup_status_response(view, "n1", kNow);
+  const http::Response response = respond_with(backup_status(view, "n1", kNow));
   EXPECT_EQ(response.status, 200);
   return std::get<picojson::value>(json::parse(response.body));
 }

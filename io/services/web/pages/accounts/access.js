@@ -5,6 +5,7 @@ import { contact, explain, may, read, read_all, session, write } from "./api.js"
 import { ask } from "./dialog.js";
 import { ask_live, invalid, needs_version_2 } from "./forms.js";
 import { factors_card, own_factors } from "./factors.js";
+import { group_needs, groups_card } from "./groups.js";
 import { login_help } from "./installation.js";
 import { own_tokens, personal_tokens_card } from "./personal_tokens.js";
 import { expire } from "./poll.js";
@@ -298,6 +299,7 @@ const overview = {
       ? [
           { name: "users", every: 5, load: async () => ({ items: await read_all("users", false) }) },
           { name: "tokens", path: "tokens", every: 5 },
+          ...group_needs(),
         ]
       : []),
   ],
@@ -358,6 +360,7 @@ const overview = {
         button("Invite user", invite_user, { role: "admin", why_not: needs_version_2() }),
         button("Add user", () => edit_user(), { role: "admin" }),
       ),
+    may("admin") && groups_card(),
     may("admin") &&
       card(
         "API tokens",

@@ -3,7 +3,8 @@ import { h } from "./view.js";
 import { app, dismiss, notify, update } from "./state.js";
 import { Problem, about, ask_nodes, explain, may, read, who_answers, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { invalid } from "./forms.js";
+import { turn_on_backups } from "./backup_setup.js";
+import { invalid, needs_version_3 } from "./forms.js";
 import { file_command } from "./installation.js";
 import { expire } from "./poll.js";
 import { download, upload } from "./snapshot_files.js";
@@ -298,7 +299,7 @@ function archive(views) {
         ["Gap", one.last_gap_before && state("warning", `a period before ${time_of(one.last_gap_before)} can't be restored`)],
         ["Lag", one.revision && behind(one)],
         ["Uploaded by", list(uploaders.map(view => view.node)) || "–"],
-        ["Restore test", verified(tested[0] ?? one)],
+        ["Restore test", verified(tested[0] ?? { verified: one.last_verified_at && { ok: true, at: one.last_verified_at } })],
       ]),
     ),
     may("admin") && [
@@ -366,8 +367,8 @@ export const backups = {
 const no_copies = () =>
   empty(
     "No off-site backups are configured",
-    "If all nodes are lost, so is the data. Run this command to archive every change in encrypted form. See its --help for details on targets and keys.",
-    command("patronusctl backup set 's3://BUCKET/patronus?region=REGION'"),
+    "If all nodes are lost, so is the data. Turn on backups to archive every change, encrypted.",
+    button("Turn on backups", turn_on_backups, { role: "admin", kind: "main", why_not: needs_version_3() }),
   );
 
 /** @type {(id: string, backup: Values | undefined, has_copies: boolean) => unknown} */

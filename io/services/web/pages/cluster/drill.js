@@ -18,7 +18,6 @@ export const drill = () =>
       ["Leader", app.data.status.value.leader, "another ready node"],
       ["Failure tolerance", app.data.status.value.failure_tolerance, "unchanged"],
     ],
-    command: "patronusctl leader transfer",
     label: "Start drill",
     run,
   });

@@ -1,13 +1,12 @@
 // What is wrong now, who led when, and one timeline of events, changes of leader and what users did.
 import { h } from "./view.js";
 import { app, update } from "./state.js";
-import { ask_nodes, who_answers } from "./api.js";
 import { action_text } from "./actions.js";
 import { event_needs, linked_event_card, open_events_card } from "./events.js";
 import { entry_needs, timeline_card } from "./history_entries.js";
 import { card, pending, title } from "./ui.js";
 import { wake } from "./poll.js";
-import { timeline, window_of } from "./timeline.js";
+import { pauses_need, timeline, window_of } from "./timeline.js";
 
 const WINDOWS = [
   ["1", "1 hour"],
@@ -16,7 +15,6 @@ const WINDOWS = [
 ];
 
 const hours = () => app.hours ?? (window_of(app.data.history?.value?.changes ?? []) > 3_600_000 ? "24" : "1");
-const begin = () => new Date(Date.now() - hours() * 3_600_000).toISOString();
 
 const window_choice = () =>
   h(
@@ -53,12 +51,7 @@ export const history = {
   needs: () => [
     ...event_needs(),
     { name: "history", path: "cluster/history", every: 3 },
-    {
-      name: "pauses",
-      path: `pauses ${hours()} ${who_answers()}`,
-      every: 10,
-      load: () => ask_nodes(`metrics/timeseries?points=1000&from=${begin()}`),
-    },
+    pauses_need(window_of(app.data.history?.value?.changes ?? [], hours() * 3_600_000)),
     ...entry_needs(),
   ],
   view: () => [title("History"), linked_event_card(), open_events_card(), leader_card(), timeline_card()],

@@ -12,7 +12,7 @@ import { card, duration, isolated, matches, pending, search, sentence, time_of }
 /**
  * @typedef {import("./actions.js").AuditRecord} AuditRecord
  * @typedef {import("./events.js").ClusterEvent} ClusterEvent
- * @typedef {{index: number, term: number, leader: string, cause: string, time: string}} LeaderChange
+ * @typedef {{index: number, term: number, leader: string, cause: string, time: string, estimated?: boolean}} LeaderChange
  * @typedef {{key: string, kind: string, ms: number, words: () => string, cells: () => unknown[]}} Entry `words` are for the filter.
  */
 
@@ -98,7 +98,7 @@ function leader_entry(change) {
       return [
         h("span", { class: "soft" }, "Leader"),
         h("div", {}, h("p", {}, `${change.leader} became leader`), h("p", { class: "soft small" }, cause)),
-        h("span", { class: "soft" }, pause != null && `${duration(pause)} pause`),
+        h("span", { class: "soft" }, pause != null && `${change.estimated ? "up to " : ""}${duration(pause)} pause`),
       ];
     },
   };

@@ -9,6 +9,7 @@ import { ask_live, needs_version_2 } from "./forms.js";
 import { installed, log_command, start_command } from "./installation.js";
 import { invitation_card, invitation_needs, invite } from "./invitations.js";
 import { link_card } from "./links.js";
+import { resource_card, resource_need, resource_facts } from "./resources.js";
 import { behind, condition, disks, node_table, outcome, verdict, why_no_transfer, zone_outlook } from "./status.js";
 import { tolerance, transfer } from "./transfer.js";
 import { button, bytes, card, command, count, empty, facts, pending, search, since, state, title } from "./ui.js";
@@ -125,7 +126,7 @@ export const nodes = {
           { name: "node", path: `cluster/nodes/${encodeURIComponent(app.id)}`, every: 2, of: app.id },
           !is_down(app.id) && past(`metrics/timeseries?node=${encodeURIComponent(app.id)}`),
         ].filter(Boolean)
-      : [disks, balancer_need, ...invitation_needs()]),
+      : [disks, resource_need(), balancer_need, ...invitation_needs()]),
   ],
   view() {
     const status = app.data.status?.value;
@@ -152,6 +153,7 @@ export const nodes = {
         ),
         node_table(status),
       ),
+      resource_card(status),
       link_card(status),
       balancer_card(),
       invitation_card(),
@@ -209,6 +211,7 @@ function node_view(status, node) {
             ["Address", h("code", {}, node.address || "unknown")],
             ["Zone", node.zone],
             ["Version", node.version || "unknown"],
+            ...resource_facts(app.data.node?.value?.report),
             ["Certificate", certificate(app.data.node?.value?.report)],
           ]),
         ),

@@ -10,7 +10,7 @@ import { ask_nodes, read, who_answers } from "./api.js";
 import { chart_of, charts, past, range_buttons } from "./past.js";
 import { latest } from "./live.js";
 import { answer, disks, finding_text, help_for, node_table, places, verdict, why_no_transfer } from "./status.js";
-import { timeline, window_of } from "./timeline.js";
+import { pauses_need, timeline, window_of } from "./timeline.js";
 import { ago, button, card, command, count, duration, line, since, state } from "./ui.js";
 
 export const overview = {
@@ -26,6 +26,7 @@ export const overview = {
     { name: "worst", every: 5, load: worst_path },
     app.data.summary?.value?.policies > 0 && !app.data.summary.value.pairs && { ...all_policies, every: 10 },
     is_rest_shown() && who_answers().length > 0 && past(`requests ${who_answers()}`, requests),
+    is_rest_shown() && app.data.history?.value && who_answers().length > 0 && pauses_need(window_of(app.data.history.value.changes)),
     { name: "drill", every: 30, load: last_drill },
   ].filter(Boolean),
   view() {
@@ -43,7 +44,7 @@ export const overview = {
       changes &&
         card(
           `Leader, last ${duration(window_of(changes))}`,
-          timeline(changes, window_of(changes), app.data.disks?.value),
+          timeline(changes, window_of(changes), app.data.pauses?.value),
           h("a", { href: "#/history" }, "History"),
         ),
       h("div", { class: "columns", key: "rest" }, summary(), to_do()),
@@ -198,6 +199,9 @@ function worst_state(path) {
   ];
 }
 
+// Only the node that uploads verifies an archive by itself, and tells the others.
+const verification_of = ({ verified, last_verified_at: at }) => (at && verified?.ok !== false ? { ok: true, at } : verified);
+
 function backup_state(backup) {
   // An archive with advice is replaced by Litestream's copies at the same target.
   const all = places(backup).filter(one => !one.advice);
@@ -205,8 +209,7 @@ function backup_state(backup) {
   if (backup.problem) return state("critical", backup.problem);
   if (backup.warning) return state("warning", backup.warning);
   const lag = Math.max(...all.map(target => target.lag_ms ?? Infinity));
-  // Only the node that uploads verifies an archive by itself.
-  const verified = all.filter(one => one.uploads !== false || one.verified).map(target => target.verified);
+  const verified = all.filter(one => one.uploads !== false || verification_of(one)).map(verification_of);
   const bad = verified.some(one => one && !one.ok);
   return [
     lag === Infinity
@@ -245,7 +248,8 @@ const first_steps = () =>
         h("span", {}, "Store a value, then view it under ", h("a", { href: "#/state" }, "Keys"), ":"),
         command("patronusctl state put demo greeting hello"),
       ),
-      h("li", {}, "Archive every change off-site: ", h("a", { href: "#/backups" }, "Backups")),
+      h("li", {}, h("a", { href: "#/backups" }, "Turn on backups"), " to archive every change off-site."),
+      h("li", {}, "Before you go live, work through the ", h("a", { href: "#/checklist" }, "production checklist"), "."),
     ),
   );
 const is_new = () =>

@@ -92,14 +92,21 @@ function roll_back(config, version) {
 }
 
 /** @type {(config: Config, name: string) => unknown[]} */
-const value_view = (config, name) => [
-  shown(name, config[name] ?? config.defaults[name]),
-  config[name] === null && h("span", { class: "soft" }, " (default)"),
-  config.overrides
-    .filter(one => one.name === name && one.value !== (config[name] ?? config.defaults[name]))
-    .map(one => ` · ${one.node} uses ${one.value || "none"}`)
-    .map((text, _, all) => h("span", { class: "soft", title: all.join("") }, text)),
-];
+function value_view(config, name) {
+  const shared = config[name] ?? config.defaults[name];
+  const others = config.overrides.filter(one => one.name === name && one.value !== shared);
+  /** @type {{ id: string, healthy: boolean }[]} */
+  const nodes = app.data.status?.value?.nodes ?? [];
+  const uses_first = (/** @type {{ id: string }} */ { id }) => others.some(one => one.node === id && one.value === others[0].value);
+  // A value that no node uses must not look like the one in effect.
+  if (others.length > 0 && nodes.filter(node => node.healthy).every(uses_first))
+    return [shown(name, others[0].value), h("span", { class: "soft" }, ` (set on each node, overriding ${shown(name, shared)})`)];
+  return [
+    shown(name, shared),
+    config[name] === null && h("span", { class: "soft" }, " (default)"),
+    others.map(one => ` · ${one.node} uses ${one.value || "none"}`).map((text, _, all) => h("span", { class: "soft", title: all.join("") }, text)),
+  ];
+}
 
 /** @type {(change: Change) => string} */
 const edits_of = change =>

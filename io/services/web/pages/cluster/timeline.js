@@ -1,7 +1,10 @@
 // Who led when.
 import { h } from "./view.js";
 import { app } from "./state.js";
+import { ask_nodes, who_answers } from "./api.js";
 import { duration, list, ticks, time_of } from "./ui.js";
+
+const SAMPLE_SLACK_MS = 2000; // a node's timer may skip a second
 
 // What a time axis shows: at most a day, or `most` ms, and less for a young cluster.
 export function window_of(changes, most = 86_400_000) {
@@ -10,20 +13,39 @@ export function window_of(changes, most = 86_400_000) {
   return Math.min(most, windows.find(window_ms => window_ms > age) ?? most);
 }
 
-// How long there was no leader before this change. If the new leader couldn't know it, because all nodes had been started, as
-// the nodes have measured it (ask_nodes), or else as it is estimated. null: unknown.
+// How long there was no leader before this change; null: unknown. A leader that had just been started couldn't know. Then this is
+// an upper bound: the time since the last entry of its log, or since a node last measured that there was a leader (ask_nodes).
 export function pause_of(change, measured = new Map()) {
-  if (change.leaderless_ms != null && !change.estimated) return change.leaderless_ms;
+  if (!change.estimated) return change.leaderless_ms ?? null;
   const at = Date.parse(change.time);
-  let longest = null;
-  for (const { samples, step_seconds } of measured.values())
-    for (const sample of samples) {
-      const distance = Date.parse(sample.at) - at;
-      // A pause belongs to the second after it.
-      if (distance > -step_seconds * 1000 && distance < 2000 && sample.max_pause_ms != null)
-        longest = Math.max(longest, sample.max_pause_ms);
-    }
-  return longest ?? change.leaderless_ms ?? null;
+  let pause = change.leaderless_ms;
+  for (const { samples, step_seconds } of measured.values()) {
+    const led = samples.findLast(sample => sample.max_pause_ms === 0 && Date.parse(sample.at) + step_seconds * 1000 <= at);
+    if (led) pause = Math.min(pause, at - Date.parse(led.at));
+  }
+  return pause;
+}
+
+// What a page polls to tell the periods in which no node was running.
+export const pauses_need = window_ms => ({
+  name: "pauses",
+  path: `pauses ${window_ms} ${who_answers()}`,
+  every: window_ms > 3_600_000 ? 60 : 10,
+  load: () => ask_nodes(`metrics/timeseries?points=500&from=${new Date(Date.now() - window_ms).toISOString()}`),
+});
+
+// The periods [from, until] in which no node has measured anything, between the first measurement and the last.
+function unmeasured(measured) {
+  const spans = [...measured.values()]
+    .flatMap(({ samples, step_seconds }) => samples.map(({ at }) => [Date.parse(at), Date.parse(at) + step_seconds * 1000]))
+    .sort((a, b) => a[0] - b[0]);
+  const gaps = [];
+  let known = Infinity;
+  for (const [from, until] of spans) {
+    if (from - known > SAMPLE_SLACK_MS) gaps.push([known, from]);
+    known = until;
+  }
+  return gaps;
 }
 
 // The page may have been opened long after the leader was lost.
@@ -38,19 +60,18 @@ export function timeline(changes, window_ms, measured, marks = []) {
   const begin = now - window_ms;
   const names = [...new Set(changes.map(change => change.leader))].sort();
   const at = time => `${Math.max(0, ((time - begin) / window_ms) * 100)}%`;
-  // Of a shorter pause, the samples don't say between which leaders it was.
-  const shortest = 1000 * Math.max(0, ...[...(measured?.values() ?? [])].map(({ step_seconds }) => step_seconds));
   const terms = [];
-  const none = (from, until) =>
+  const period = (kind, from, until, title) =>
     until > begin &&
     h("div", {
-      key: `none ${until}`,
-      class: "none",
-      title: `No leader for ${duration(until - from)}`,
+      key: `${kind} ${until === now ? "now" : until}`,
+      class: kind,
+      title,
       style: { left: at(from), width: `${((until - Math.max(from, begin)) / window_ms) * 100}%` },
     });
+  const gaps = unmeasured(measured ?? new Map());
   let end = app.leaderless_since ? lost_at(now, measured) : now;
-  if (app.leaderless_since) terms.push(none(end, now));
+  if (app.leaderless_since) terms.push(period("none", end, now, `No leader for ${duration(now - end)}`));
   for (const change of changes) {
     const start = Date.parse(change.time);
     const share = Math.max(0, end - Math.max(start, begin)) / window_ms;
@@ -73,9 +94,9 @@ export function timeline(changes, window_ms, measured, marks = []) {
     end = start;
     if (start < begin) break;
     const pause = pause_of(change, measured);
-    if (pause > shortest && change !== changes.at(-1)) {
+    if (pause >= 1000 && change !== changes.at(-1)) {
       end -= pause;
-      terms.push(none(end, start));
+      terms.push(period(change.estimated ? "gap" : "none", end, start, `No leader for ${change.estimated ? "up to " : ""}${duration(pause)}`));
     }
   }
   return h(
@@ -85,6 +106,7 @@ export function timeline(changes, window_ms, measured, marks = []) {
       "div",
       { class: "axis", role: "img", "aria-label": `Leaders in the last ${duration(window_ms)}: ${list(names)}` },
       terms.reverse(),
+      gaps.map(([from, until]) => period("gap unmeasured", from, until, `No data for ${duration(until - from)}: no node was recording`)),
       marks
         .filter(mark => Date.parse(mark.at) > begin)
         .map(mark =>
@@ -101,10 +123,10 @@ export function timeline(changes, window_ms, measured, marks = []) {
 }
 
 export const CAUSES = {
-  start: "the nodes had started",
-  timeout: "the leader was silent",
-  crash: "the leader's process ended",
-  transfer: "transferred",
-  drain: "the leader drained",
+  start: "election after startup",
+  timeout: "the previous leader stopped responding",
+  crash: "the previous leader's process exited",
+  transfer: "leadership transfer",
+  drain: "the previous leader was drained",
   forced: "forced by an operator",
 };

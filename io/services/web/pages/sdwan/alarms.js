@@ -1,5 +1,6 @@
 // What is wrong with sites, lines and policies, with links to the cause.
 import { h } from "./view.js";
+import { finding_link } from "./manual_links.js";
 import { app, update } from "./state.js";
 import { link, pair_link } from "./network.js";
 import { card, count, icon, isolated, sentence, since } from "./ui.js";
@@ -69,7 +70,7 @@ const alarm_row = alarm =>
       "div",
       {},
       h("p", {}, linked_text(alarm)),
-      h("p", { class: "soft small" }, `${sentence(alarm.remedy)}.`),
+      h("p", { class: "soft small" }, `${sentence(alarm.remedy)}. `, finding_link(alarm.code)),
       h("p", { class: "soft small" }, further_links(alarm)),
     ),
     alarm.since && h("span", { class: "soft" }, "for ", since(alarm.since)),

@@ -122,6 +122,7 @@ export function plan_maintenance(sites, is_recurring = false) {
   };
   const reason = { name: "reason", label: "Reason", value: (is_recurring ? recurring : single)?.reason, dir: "auto" };
   const form_for = (/** @type {string} */ week) => ({
+    is_example: true,
     fields: [repeat, ...(week ? recurring_fields(recurring) : single_fields(single)), reason],
     command: set_command(sites, week ? `--recurring-maintenance 'sun 02:00-04:00' --time-zone ${quoted(browser_zone())}` : "--maintenance 2h"),
   });

@@ -3,7 +3,7 @@ import { h } from "./view.js";
 import { update } from "./state.js";
 import { explain, request, write } from "./api.js";
 import { ask } from "./dialog.js";
-import { needs_version_2, needs_version_3 } from "./forms.js";
+import { ask_live, needs_version_2, needs_version_3 } from "./forms.js";
 import { file_command } from "./installation.js";
 import { reload } from "./lists.js";
 import { named } from "./network.js";
@@ -196,11 +196,11 @@ function import_file(table) {
 
 /** @param {Table} table */
 const export_file = table =>
-  ask({
+  ask_live({
     title: `Export ${table}`,
     label: "Download",
     fields: [{ name: "format", label: "Format", value: "csv", options: [["csv", "CSV, for spreadsheets"], ["json", "JSON"]] }],
-    command: file_command(`${NOUNS[table]} export --format csv`, ">", `${table}.csv`),
+    command: ({ format }) => file_command(`${NOUNS[table]} export --format ${format}`, ">", `${table}.${format}`),
     run: async (/** @type {{format: string}} */ { format }) => {
       const response = await request("GET", `${table}/export?format=${format}`, { timeout_ms: TIMEOUT_MS });
       const href = URL.createObjectURL(await response.blob());

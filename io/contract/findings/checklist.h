@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,8 +13,9 @@
 #include "io/contract/cluster/balancer_views.h"
 #include "io/contract/cluster/cluster_status.h"
 #include "io/contract/cluster/notifications.h"
+#include "io/contract/route.h"
 
-namespace patronus::ctl {
+namespace patronus::findings {
 
 // Nodes can't read root's home directory, so only patronusctl on their machine sees the authority.
 struct ThisMachine {
@@ -46,10 +48,25 @@ struct ChecklistItem {
   bool is_advice = false;    // it doesn't change the exit code
 
   contract::Object table() {
-    return {{"item", item}, {"done", done}, {"text", text}, {"command", command, contract::kOrNull}};
+    return {{"item", item, "Its name, such as backups."},
+            {"done", done, "null: it cannot be checked from here."},
+            {"text", text},
+            {"command", command, contract::kOrNull, "Completes the item. Replace the words in capitals."}};
   }
 };
 
+struct Checklist {
+  std::vector<ChecklistItem> items = {};
+
+  contract::Object table() { return {{"items", items}}; }
+};
+
+constexpr contract::Route<Checklist> kGetChecklist{"/api/v1/cluster/checklist"};
+
+// Installation::first_node. `is_first` gives what a node reports, and nullopt if it hasn't reported.
+[[nodiscard]] std::optional<NodeId> first_node(
+    const contract::ClusterStatus& status, const std::function<std::optional<bool>(const NodeId&)>& is_first);
+
 [[nodiscard]] std::vector<ChecklistItem> checklist(const Installation& installation);
 
-}  // namespace patronus::ctl
+}  // namespace patronus::findings

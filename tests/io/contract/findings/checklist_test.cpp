@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/cluster/checklist.h"
+#include "io/contract/findings/checklist.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-namespace patronus::ctl::checklist_test {
+namespace patronus::findings::checklist_test {
 namespace {
 
 Installation ready() {
@@ -140,4 +140,4 @@ TEST(Checklist, WhatThisMachineCannotSeeIsNotDone) {
 }
 
 }  // namespace
-}  // namespace patronus::ctl::checklist_test
+}  // namespace patronus::findings::checklist_test

@@ -1,4 +1,4 @@
-#include "io/programs/patronusctl/cluster/checklist.h"
+#include "io/contract/findings/checklist.h"
 
 #include <algorithm>
 #include <chrono>
@@ -7,19 +7,24 @@
 #include <utility>
 
 #include "core/base/protocol.h"
+#include "io/base/text.h"
 #include "io/base/time_text.h"
 #include "io/contract/findings/failover.h"
 #include "io/contract/findings/zones.h"
-#include "io/programs/patronusctl/base/output.h"
-#include "io/programs/patronusctl/base/shown.h"
 
-namespace patronus::ctl {
+namespace patronus::findings {
 namespace {
 
 constexpr size_t kProductionVoters = 3;
 constexpr size_t kProductionBalancers = 2;
 constexpr size_t kNamedUsersMax = 3;
 constexpr std::chrono::days kDrillInterval{90};
+
+std::string comma_list(const std::vector<std::string>& texts) {
+  std::string list;
+  for (const std::string& text : texts) list += (list.empty() ? "" : ", ") + text;
+  return list;
+}
 
 ChecklistItem done_item(std::string text) { return {"", true, std::move(text), ""}; }
 ChecklistItem open_item(std::string text, std::string command) {
@@ -37,12 +42,13 @@ ChecklistItem nodes_item(const Installation& all) {
   }
   if (!all.status.healthy || contract::are_degraded(all.status.nodes, all.status.failure_tolerance))
     return open_item("not all nodes are healthy", "patronusctl doctor");
-  return done_item(std::to_string(voters) + " voters; tolerates " + shown(all.status.failure_tolerance) +
+  return done_item(std::to_string(voters) + " voters; tolerates " +
+                   std::to_string(all.status.failure_tolerance.value_or(0)) +
                    (all.status.failure_tolerance == 1U ? " node failure" : " node failures"));
 }
 
 ChecklistItem zones_item(const Installation& all) {
-  const std::string sentence = findings::zone_sentence(all.status);
+  const std::string sentence = zone_sentence(all.status);
   if (all.status.zone_tolerance > 0U) return done_item(sentence);
   if (is_in_kubernetes(all))
     return open_item(
@@ -57,14 +63,14 @@ ChecklistItem zones_item(const Installation& all) {
 // Both modes are fit for production, so a recommendation leaves the item done.
 ChecklistItem failover_item(const Installation& all) {
   if (all.status.fast_failover) {
-    const std::optional<std::string> slow = findings::too_slow_for_fast_failover(all.status);
+    const std::optional<std::string> slow = too_slow_for_fast_failover(all.status);
     if (!slow) return done_item("fast");
     return {"", false, "fast, but " + *slow, "patronusctl config set failover standard", true};
   }
   if (contract::count_voters(all.status.nodes) < kProductionVoters ||
       all.status.cluster_version < protocol::kFastFailover)
     return done_item("standard");
-  if (const std::optional<std::string> doubt = findings::doubt_about_fast_failover(all.status))
+  if (const std::optional<std::string> doubt = doubt_about_fast_failover(all.status))
     return done_item("standard; fast is not recommended because " + *doubt);
   return {"", true,
           "standard; the network and disks support fast failover, which recovers from a machine failure in "
@@ -136,7 +142,7 @@ ChecklistItem certificate_item(const Installation& all) {
   if (list.certificate->not_after.unix_ms <= all.now_ms)
     return open_item("the certificate has expired", acme);
   if (!list.uncovered_names.empty())
-    return open_item("the certificate does not cover " + shown(list.uncovered_names), acme);
+    return open_item("the certificate does not cover " + comma_list(list.uncovered_names), acme);
   for (const contract::BalancerView& one : list.items) {
     if (one.enrolled && one.certificate_current != true)
       return open_item("load balancer " + one.name + " is not serving the certificate",
@@ -158,7 +164,11 @@ ChecklistItem backups_item(const Installation& all) {
     if (node.archives.empty() && node.targets.empty()) continue;
     if (const std::string& fault = node.problem.empty() ? node.warning : node.problem; !fault.empty())
       return open_item("on node " + node.node + ": " + fault, "patronusctl backup status");
-    std::ranges::for_each(node.archives, note);
+    for (contract::ArchiveStatus archive : node.archives) {
+      if (!archive.verified && archive.last_verified_at.unix_ms != 0)
+        archive.verified = {true, archive.last_verified_at};
+      note(archive);
+    }
     if (node.archives.empty()) std::ranges::for_each(node.targets, note);
   }
   if (latest.empty())
@@ -169,7 +179,7 @@ ChecklistItem backups_item(const Installation& all) {
       return open_item("the backup at " + url + " has not been verified", "patronusctl backup verify");
     urls.push_back(url);
   }
-  return done_item("verified at " + shown(urls));
+  return done_item("verified at " + comma_list(urls));
 }
 
 ChecklistItem kit_item(const Installation& all) {
@@ -183,9 +193,9 @@ ChecklistItem kit_item(const Installation& all) {
   if (kit.drilled_at.unix_ms == 0) return open_item("the recovery kit has not been tested in a drill", drill);
   const std::string when = rfc3339_seconds(kit.drilled_at.unix_ms / 1000);
   if (all.now_ms - kit.drilled_at.unix_ms > in_ms(kDrillInterval))
-    return open_item(
-        "the last drill was at " + when + ", more than " + shown(kDrillInterval.count()) + " days ago",
-        drill);
+    return open_item("the last drill was at " + when + ", more than " +
+                         std::to_string(kDrillInterval.count()) + " days ago",
+                     drill);
   return done_item("a drill at " + when + " restored the cluster from its recovery kit");
 }
 
@@ -214,7 +224,7 @@ ChecklistItem notifications_item(const Installation& all) {
   }
   if (tested.empty())
     return open_item("no failure notifications are configured", "patronusctl notify add NAME URL --test");
-  return done_item("delivered to " + shown(tested));
+  return done_item("delivered to " + comma_list(tested));
 }
 
 // The provider's users are its own concern.
@@ -233,7 +243,7 @@ ChecklistItem second_factor_item(const Installation& all) {
     lacking.resize(kNamedUsersMax);
     lacking.emplace_back("and others");
   }
-  return open_item("no second factor is set up for " + shown(lacking) +
+  return open_item("no second factor is set up for " + comma_list(lacking) +
                        "; add one on the dashboard's Access page, then make it mandatory",
                    require);
 }
@@ -256,6 +266,19 @@ ChecklistItem authority_item(const Installation& all) {
 
 }  // namespace
 
+std::optional<NodeId> first_node(const contract::ClusterStatus& status,
+                                 const std::function<std::optional<bool>(const NodeId&)>& is_first) {
+  // The nodes of release 0.3.0, which has the version of kBalancers, don't report it.
+  bool have_all_reported = status.cluster_version > protocol::kBalancers;
+  for (const contract::NodeView& node : status.nodes) {
+    if (node.is_replica()) continue;
+    const std::optional<bool> reported = is_first(node.id);
+    if (reported == true) return node.id;
+    have_all_reported = have_all_reported && reported.has_value();
+  }
+  return have_all_reported && status.signs_certificates ? std::optional(NodeId()) : std::nullopt;
+}
+
 std::vector<ChecklistItem> checklist(const Installation& installation) {
   std::vector<ChecklistItem> items;
   for (const auto& [name, check] : {std::pair{"nodes", &nodes_item},
@@ -274,4 +297,4 @@ std::vector<ChecklistItem> checklist(const Installation& installation) {
   return items;
 }
 
-}  // namespace patronus::ctl
+}  // namespace patronus::findings

@@ -1,0 +1,115 @@
+// Groups of users, to which grants and the rules of applications can refer.
+import { h } from "./view.js";
+import { app, update } from "./state.js";
+import { read_all, write } from "./api.js";
+import { ask } from "./dialog.js";
+import { needs_version_2 } from "./forms.js";
+import { expire } from "./poll.js";
+import { button, card, count, empty, folded, pending, quoted, table } from "./ui.js";
+
+/** @typedef {{ name: string, users: string[], mod_revision: number }} Group */
+/** @typedef {{ id: string, name: string, email: string }} User */
+
+const USERS_SHOWN = 50;
+
+/** @type {() => User[]} */
+const all_users = () => app.data.users?.value?.items ?? [];
+/** @type {(group: Group) => string} */
+const group_path = group => `groups/${encodeURIComponent(group.name)}`;
+/** @type {(group: Group) => object} */
+const if_unchanged = group => ({ headers: { "If-Match": `"${group.mod_revision}"` } });
+
+// The choice is kept apart from the check boxes, since the filter hides some of them. Present members come first.
+/** @type {(members: string[]) => object} */
+function members_field(members) {
+  const chosen = new Set(members);
+  const users = [...all_users()].sort((a, b) => Number(chosen.has(b.id)) - Number(chosen.has(a.id)));
+  let filter = "";
+  const box = (/** @type {User} */ { id, name, email }) => {
+    const onchange = () => {
+      if (!chosen.delete(id)) chosen.add(id);
+      update();
+    };
+    return h(
+      "label",
+      { class: "check", key: id },
+      h("input", { type: "checkbox", checked: chosen.has(id), onchange }),
+      h("span", {}, h("bdi", {}, name), " ", h("span", { class: "soft small" }, email)),
+    );
+  };
+  const oninput = (/** @type {{ target: HTMLInputElement }} */ { target }) => {
+    filter = folded(target.value.trim());
+    update();
+  };
+  const view = () => {
+    const found = filter ? users.filter(user => folded(`${user.name} ${user.email}`).includes(filter)) : users;
+    return h(
+      "div",
+      { class: "stack", key: "members", role: "group", "aria-label": "Members" },
+      h("label", {}, `Members (${chosen.size})`, h("input", { type: "search", placeholder: "Filter users", oninput })),
+      h("div", { class: "stack choices" }, found.slice(0, USERS_SHOWN).map(box)),
+      found.length > USERS_SHOWN && h("p", { class: "soft small" }, `Use the filter to find the other ${count(found.length - USERS_SHOWN, "user")}.`),
+    );
+  };
+  return { name: "users", view, read: () => [...chosen] };
+}
+
+/** @type {(group?: Group) => void} */
+const edit_group = group =>
+  ask({
+    title: group ? `Edit group ${group.name}` : "Add a group",
+    label: group ? "Save" : "Add group",
+    fields: [...(group ? [] : [{ name: "name", label: "Name", required: true, autocomplete: "off" }]), members_field(group?.users ?? [])],
+    run: async (/** @type {{ name: string, users: string[] }} */ { name, users }) => {
+      try {
+        await (group ? write("PUT", group_path(group), { users }, if_unchanged(group)) : write("POST", "groups", { name: name.trim(), users }));
+      } finally {
+        expire("groups", "users");
+      }
+    },
+  });
+
+/** @type {(group: Group) => void} */
+const remove_group = group =>
+  ask({
+    title: `Delete group ${group.name}`,
+    danger: true,
+    label: "Delete group",
+    confirm: group.name,
+    text: "Its members lose the access that they have through this group. Grants and rules that refer to the group are kept.",
+    command: `patronusctl group remove ${quoted(group.name)}`,
+    run: async () => {
+      await write("DELETE", group_path(group), undefined, if_unchanged(group));
+      expire("groups", "users");
+    },
+  });
+
+export const group_needs = () => (needs_version_2() ? [] : [{ name: "groups", every: 5, load: () => read_all("groups", false) }]);
+
+const COLUMNS = [
+  { name: "Name", value: (/** @type {Group} */ group) => group.name },
+  { name: "Members", width: "25%", value: (/** @type {Group} */ group) => group.users.length },
+  {
+    name: "Actions",
+    class: "end",
+    value: () => "",
+    view: (/** @type {Group} */ group) => [
+      button("Edit", () => edit_group(group), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Edit group ${group.name}` })),
+      button("Delete", () => remove_group(group), /** @type {any} */ ({ kind: "plain", role: "admin", name: `Delete group ${group.name}` })),
+    ],
+  },
+];
+
+export function groups_card() {
+  if (needs_version_2()) return null;
+  const groups = app.data.users?.value && app.data.groups?.value;
+  return card(
+    "Groups",
+    !groups
+      ? h("div", { class: "body" }, pending("groups") ?? pending("users"))
+      : groups.length === 0
+        ? empty("No groups", "Use a group to give several users access to a namespace or an application.")
+        : table("groups", groups, COLUMNS, group => group.name, "Name"),
+    groups && button("Add group", () => edit_group(), { role: "admin" }),
+  );
+}

@@ -1,0 +1,62 @@
+// What the cluster still needs for production: the checklist of patronusctl doctor --production.
+import { h } from "./view.js";
+import { app } from "./state.js";
+import { may } from "./api.js";
+import { turn_on_backups } from "./backup_setup.js";
+import { completed } from "./installation.js";
+import { manual_link } from "./manual_links.js";
+import { finding_text } from "./status.js";
+import { button, card, command, empty, icon, pending, title } from "./ui.js";
+
+/** @typedef {{ item: string, done: boolean | null, text: string, command: string | null }} Item */
+
+/** The heading of each item, and its place in the manual. @type {Record<string, [string, string]>} */
+const ITEMS = {
+  nodes: ["Nodes", "guides/add-or-remove-a-node"],
+  zones: ["Zones", "reference/zones"],
+  failover: ["Failover", "reference/failover"],
+  balancers: ["Load balancers", "reference/load-balancer"],
+  certificate: ["Certificate", "reference/load-balancer#certificate"],
+  backups: ["Backups", "guides/back-up"],
+  recovery: ["Recovery kit", "reference/recovery"],
+  notifications: ["Notifications", "reference/notifications"],
+  second_factor: ["Second factor", "reference/second-factors"],
+  authority: ["Certificate authority", "reference/security#certificates-with-patronusctl-setup"],
+};
+
+/** @type {(one: Item) => unknown} */
+function item_view(one) {
+  const [heading, place] = ITEMS[one.item] ?? [one.item, "reference/operating"];
+  const [kind, word] = one.done ? ["ok", "done"] : one.done === null ? ["unknown", "not checked"] : ["warning", "to do"];
+  const lacks_target = one.command?.startsWith("patronusctl backup set ");
+  return h(
+    "li",
+    { key: one.item, class: "stack" },
+    h(
+      "div",
+      {},
+      h("p", {}, icon(kind), " ", h("b", {}, heading), h("span", { class: "soft" }, ` · ${word}`)),
+      h("p", {}, finding_text(`${one.text}. `), manual_link(place, "Learn more", heading)),
+    ),
+    lacks_target
+      ? h("div", { class: "row" }, button("Turn on backups", turn_on_backups, { role: "admin" }))
+      : one.command && command(completed(one.command), { is_elsewhere: true }),
+  );
+}
+
+function content() {
+  if (!may("admin")) return empty("Administrators only", "The checklist requires the admin role.");
+  if (app.data.checklist?.problem?.status === 404)
+    return empty("Not available yet", "Finish upgrading the nodes, or run:", command("patronusctl doctor --production"));
+  /** @type {Item[] | undefined} */
+  const items = app.data.checklist?.value?.items;
+  if (!items) return pending("checklist");
+  const done = items.filter(one => one.done).length;
+  return card(`${done} of ${items.length} done`, h("ul", { class: "checklist", role: "list" }, items.map(item_view)));
+}
+
+export const checklist = {
+  title: () => "Checklist",
+  needs: () => (may("admin") ? [{ name: "checklist", path: "cluster/checklist", every: 5 }] : []),
+  view: () => [title("Production checklist"), content()],
+};

@@ -1,0 +1,46 @@
+// Links into the manual, which the nodes serve too. A place is a page of deploy/docs without ".md", and perhaps "#" and a heading.
+import { h } from "./view.js";
+
+/** @type {(place: string) => string} */
+export const manual_address = place => `#/manual/${place.replace("#", "?at=")}`;
+
+/** `about` tells links with the same text apart for screen readers. @type {(place: string, text: string, about?: string) => unknown} */
+export const manual_link = (place, text, about) => h("a", { href: manual_address(place), "aria-label": about && `${text}: ${about}` }, text);
+
+/** The first row that matches a finding's code applies. @type {[RegExp, string][]} */
+const FINDINGS = [
+  [/^(silent|unreachable|no_spare|degraded|not_examined)$/, "reference/runbooks#a-node-is-down"],
+  [/^no_quorum$/, "reference/runbooks#nobody-can-write"],
+  [/^(not_ready|impaired|clock|no_vote)$/, "reference/runbooks#a-node-is-not-ready"],
+  [/^(no_cluster|expected)$/, "reference/runbooks#a-node-doesnt-join"],
+  [/^several_clusters$/, "reference/runbooks#two-nodes-lead"],
+  [/^(other_disk|log_contradicted)$/, "reference/runbooks#a-disk-was-restored-from-an-old-copy"],
+  [/^state_/, "reference/runbooks#states-differ"],
+  [/^quota/, "reference/runbooks#the-quota-is-full"],
+  [/^memory_/, "reference/runbooks#a-node-is-short-of-memory"],
+  [/^disks?_/, "reference/runbooks#a-disk-is-full"],
+  [/drain/, "reference/operating#drain"],
+  [/^same_id$/, "reference/operating#copies-of-machines"],
+  [/_voters?$/, "guides/add-or-remove-a-node"],
+  [/^(link_|slow_)/, "reference/network-checks#links-between-nodes"],
+  [/^(acme_|shared_certificate_)/, "reference/load-balancer#certificate"],
+  [/balancer|^virtual_address_|^vrrp_/, "reference/load-balancer"],
+  [/^(certificate_|revocations_)/, "reference/security#renew-a-certificate"],
+  [/secret/, "reference/security#replace-the-cluster-secret"],
+  [/^keys_exposed$/, "reference/security#who-can-read-applications-keys"],
+  [/backup|archive/, "reference/backups"],
+  [/^kit_/, "reference/recovery"],
+  [/^export_/, "reference/postgresql"],
+  [/^notification/, "reference/notifications"],
+  [/^(namespace|application)_/, "reference/namespaces#quota"],
+  [/zone/, "reference/zones"],
+  [/^failover_/, "reference/failover"],
+  [/^replica/, "reference/replicas"],
+  [/version|upgrade|canary/, "reference/upgrades"],
+  [/^(setting_|reload_|restart_)/, "reference/configuration"],
+  [/^(site|line|policy|agent|route|probes|cost)_/, "reference/sites#alarms"],
+];
+
+/** The fallback lists all other findings. @type {(code: string) => unknown} */
+export const finding_link = code =>
+  manual_link(FINDINGS.find(([codes]) => codes.test(code))?.[1] ?? "reference/monitoring#alerts", "Learn more", code.replaceAll("_", " "));
