@@ -34,6 +34,8 @@ void Survey::watch(uint64_t token, const std::optional<Watch>& how, Instant now)
     return;
   }
   Track& track = tracks_[token];
+  // At the idle pace, the losses of an outage would keep the path out of its policies' limits for hours.
+  if (how->is_idle() && !track.how.is_idle()) track.quick_probes_left = limits::kProbeWindow;
   track.how = *how;
   to_compare_.insert(token);
   schedule(token, track, now);
@@ -45,9 +47,10 @@ void Survey::keep_only(const std::function<bool(uint64_t)>& exists) {
 }
 
 void Survey::schedule(uint64_t token, Track& track, Instant now) {
-  const bool is_loss_rough = track.is_up == true && !track.window.is_full() && track.window.loss_ppm() > 0;
+  const bool is_loss_rough = track.is_up == true && track.window.loss_ppm() > 0 &&
+                             (!track.window.is_full() || track.quick_probes_left > 0);
   const bool is_in_doubt = track.is_up != track.was_answered || is_loss_rough;
-  const bool is_idle_and_dead = track.is_up == false && track.how.usual > track.how.quick;
+  const bool is_idle_and_dead = track.is_up == false && track.how.is_idle();
   const Duration pause =
       is_in_doubt ? track.how.quick : track.how.usual * (is_idle_and_dead ? kIdleDeadPathFactor : 1);
   schedule_.erase({track.next, token});
@@ -80,6 +83,7 @@ void Survey::sent(uint64_t token, Instant now) {
   if (known == tracks_.end()) return;
   known->second.under_way.push_back(now);
   known->second.last_sent = now;
+  if (known->second.quick_probes_left > 0) --known->second.quick_probes_left;
   sent_.emplace_back(now, token);
   schedule(token, known->second, now);
 }

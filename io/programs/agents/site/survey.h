@@ -26,6 +26,8 @@ class Survey {
     std::optional<bool> is_up = {};  // as the cluster believes
     bool is_reported = false;
 
+    // The path in use has twice the quick interval.
+    [[nodiscard]] bool is_idle() const { return usual > 2 * quick; }
     friend bool operator==(const Watch&, const Watch&) = default;
   };
   struct Finding {
@@ -55,7 +57,8 @@ class Survey {
     sdwan::ProbeWindow window;
     sdwan::Reachability reachability;
     std::optional<bool> is_up;
-    bool was_answered = false;  // the latest result
+    bool was_answered = false;     // the latest result
+    size_t quick_probes_left = 0;  // to measure its loss once more
     std::vector<Instant> under_way;
     std::optional<Instant> last_sent;
     Instant next = Instant::never();

@@ -30,7 +30,10 @@ class SurveyTest : public ::testing::Test {
         survey_.sent(token, now_);
         if (answers) survey_.answered(token, now_, now_ + 30ms);
       }
-      for (const Survey::Finding& found : survey_.findings(now_, 10)) told_.push_back(found.is_up);
+      for (const Survey::Finding& found : survey_.findings(now_, 10)) {
+        told_.push_back(found.is_up);
+        told_loss_ppm_ = found.figures.loss_ppm;
+      }
     }
     return probes;
   }
@@ -38,6 +41,7 @@ class SurveyTest : public ::testing::Test {
   Survey survey_;
   Instant now_ = Instant{} + 1h;
   std::vector<bool> told_;
+  uint32_t told_loss_ppm_ = 0;
 };
 
 TEST_F(SurveyTest, GetsAFirstResultQuicklyAndThenRests) {
@@ -67,6 +71,20 @@ TEST_F(SurveyTest, ProbesAtOnceWhenThePathIsNeeded) {
   run(10s, true);
   believe(true, 1s);
   EXPECT_EQ(run(10s, true), 10U);
+}
+
+TEST_F(SurveyTest, MeasuresTheLossOnceMoreBeforeThePathRests) {
+  believe(true, 1s);
+  run(100s, true);
+  for (int i = 0; i < 10; ++i) {
+    run(1s, false);
+    run(3s, true);
+  }
+  EXPECT_GT(told_loss_ppm_, 100'000U);
+  believe(true);
+  EXPECT_LE(run(200s, true), 61U);
+  EXPECT_LT(told_loss_ppm_, 50'000U);
+  EXPECT_LE(run(480s, true), 3U);
 }
 
 }  // namespace
