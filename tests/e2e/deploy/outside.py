@@ -90,6 +90,9 @@ class Outside(contextlib.ExitStack):
         (self.directory / f"{name}.cfg").write_text(configuration)
         return self._start(name, [require_program("haproxy"), "-db", "-f", f"{name}.cfg"], settings)
 
+    def validations_of(self, name: str) -> int:
+        return self._pebble.log.read_text().count(f'Value:"{name}"')
+
     def certificates_issued(self) -> int:
         return self._pebble.log.read_text().count("Issued certificate serial")
 

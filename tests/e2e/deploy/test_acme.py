@@ -8,6 +8,7 @@ import json
 import os
 import shutil
 import socket
+import subprocess
 import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -52,7 +53,9 @@ class Acme(Case):
         return self.manual.sh(NODE, script)
 
     def fails(self, command: str, code: int, reason: str) -> None:
-        done = self.machine.sh(command)
+        self.check_failure(self.machine.sh(command), code, reason)
+
+    def check_failure(self, done: subprocess.CompletedProcess[str], code: int, reason: str) -> None:
         print(done.stderr)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr + self.machine.log(20))
         self.assertIn(reason, done.stderr)
@@ -70,9 +73,16 @@ class Acme(Case):
 
     def dead_name(self) -> None:
         self.outside.lead(WIKI)
-        self.fails(f"{ACME} --renew", DEGRADED, f"the certificate is not for {WIKI}")
+        validations = self.outside.validations_of(WIKI)
+        self.assertGreater(validations, 0)
+        # Even with PEBBLE_AUTHZREUSE=0, Pebble reuses an authorization for one order in a hundred, and doesn't notice the dead name.
+        for _ in range(3):
+            issued, done = self.outside.certificates_issued(), self.machine.sh(f"{ACME} --renew")
+            if self.outside.validations_of(WIKI) > validations:
+                break
+        self.check_failure(done, DEGRADED, f"the certificate does not cover {WIKI}")
         self.assertEqual(self.names_shown(), {HOST})
-        self.assertEqual(self.outside.certificates_issued(), 2)
+        self.assertEqual(self.outside.certificates_issued(), issued + 1)
 
     def dns(self) -> None:
         """No name has an address, as for machines in a private network."""
@@ -81,7 +91,7 @@ class Acme(Case):
         self._start_dns_provider()
         settings = self.machine.directory / "root/dns.env"
         settings.write_text("LD_PRELOAD=/tmp/x\n")
-        self.fails(f"{ACME} --dns httpreq --dns-settings dns.env", ERROR, "knows no setting LD_PRELOAD")
+        self.fails(f"{ACME} --dns httpreq --dns-settings dns.env", ERROR, "unknown lego setting LD_PRELOAD")
         settings.write_text(f"# for lego\nexport HTTPREQ_ENDPOINT=http://{OUTSIDE}:{DNS_PORT}\nHTTPREQ_USERNAME=lego\n"
                             f'HTTPREQ_PASSWORD="{DNS_PASSWORD}"\nHTTPREQ_POLLING_INTERVAL=1\n', encoding="utf-8-sig", newline="\r\n")
         self.assertIn("DNS-01", self.sh(f"{ACME} --dns httpreq --dns-settings dns.env --dns-resolver {OUTSIDE}"))
