@@ -77,6 +77,7 @@ constexpr Row kRows[] = {
     {kAdmin,    kUnlimited, "DELETE", "/api/v1/tokens/{id}"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/tokens/{id}/certificates"},
     {kAdmin,    kUnlimited, "POST",   "/api/v1/keys/rotate"},
+    {kAdmin,    kUnlimited, "GET",    "/api/v1/cluster/checklist"},
     {kAdmin,    kUnlimited, "GET",    "/api/v1/audit /api/v1/users/{id}/access /api/v1/applications/{name}/access"},
 
     // Applications. A token that is limited to namespaces may also read its own.
