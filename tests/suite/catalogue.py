@@ -125,6 +125,7 @@ def add_project_checks(ci: Group) -> None:
     ci.script("core/hooks", "tests/core/stripped_test.py", "--development", DEV / "patronusd", DEV / "patronusctl", background=True)
     ci.script("promises", "tests/promises_test.py", background=True)
     ci.script("docs", "tests/docs_test.py")
+    ci.script("docs/printed_commands", "tests/printed_commands_test.py")
     ci.add("docs/reference", DEV / "write-reference", reference, "--check", make=["build-helpers"])
     ci.script("docs/commands", "tests/tools/write_commands.py", DEV, reference, "--check")
     ci.script("work_cases", "tests/work_cases_test.py", background=True)

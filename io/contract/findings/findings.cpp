@@ -305,7 +305,8 @@ class Diagnosis {
           "node " + id + " is using a different data directory from the one registered with the cluster",
           has_leader_ ? Help{"the node joins automatically if the directory is empty and PATRONUS_AUTO_JOIN "
                              "is on. Otherwise, reattach its original disk. Only if that disk is lost, "
-                             "remove the node and then re-add it with `patronusctl node add`",
+                             "remove the node and then re-add it with `patronusctl node add NODE --address "
+                             "HOST:PORT`",
                              "patronusctl node remove " + id, true}
                       : Help{"reattach the node's original disk; with an empty disk, it can't join until "
                              "there is a leader"});

@@ -10,7 +10,7 @@ void look_at_notifications(const contract::ClusterStatus& status, std::vector<Fi
                                   "this cluster was restored, recovered or forked, so notifications to the "
                                   "original cluster's targets are suspended",
                                   {"if this cluster is a copy, remove the targets with `patronusctl notify "
-                                   "remove`. If it replaces the original, run",
+                                   "remove NAME`. If it replaces the original, run",
                                    "patronusctl notify resume"}));
   if (status.failing_notifications.empty()) return;
   std::string names;

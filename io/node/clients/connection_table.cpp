@@ -105,7 +105,8 @@ bool ConnectionTable::is_at_own_limit(std::string_view application) {
                       pool_of(Protocol::kGrpc).applications.load_of(application);
   if (load / limits::kProxyWeight < *limit) return false;
   note({"all " + std::to_string(*limit) +
-            " connections allowed for the application are in use (patronusctl app set --connections-max)",
+            " connections allowed for the application are in use (patronusctl app set NAME --connections-max "
+            "N)",
         std::string(application)});
   return true;
 }

@@ -69,10 +69,10 @@ Problem write_problem(const WriteResult& result) {
           "quota_exceeded",
           result.id.empty()
               ? "the write would exceed the cluster quota; delete some keys, or raise the quota with "
-                "patronusctl config set quota_bytes"
+                "patronusctl config set quota_bytes SIZE"
               : "namespace " + result.id + " would exceed its quota of " + std::to_string(result.number) +
-                    " bytes; delete some keys, or raise the quota with patronusctl namespace set (or with "
-                    "patronusctl app set for an application's quota)");
+                    " bytes; delete some keys, or raise the quota with patronusctl namespace set NAMESPACE "
+                    "--quota SIZE (for an application, use patronusctl app set NAME --quota SIZE)");
     case Outcome::kKeyReused:
       return Problem::invalid("idempotency_key_reused",
                               "this Idempotency-Key was already used for a different request");

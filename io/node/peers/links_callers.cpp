@@ -111,8 +111,9 @@ void PeerLinks::refuse_duplicate(ConnId conn, const Slot& link, Instant now) {
       "node " + caller.id + " is running twice, at " + linked.api_address + " and" +
       (is_copy ? ", from a copy of its data directory," : "") + " at " +
       place_of_caller(caller, stream.from) +
-      (is_copy ? "; stop the copy, or turn it into a separate cluster with patronusctl node fork"
-               : "; give each node a unique PATRONUS_NODE_ID");
+      (is_copy
+           ? "; stop the copy, or turn it into a separate cluster with patronusctl node fork --data-dir DIR"
+           : "; give each node a unique PATRONUS_NODE_ID");
   note_namesake(nullptr, text, now);
   stream.session.refuse(is_copy ? peer::Refusal::kCopy : peer::Refusal::kSameId, text);
   write_out(conn, stream);

@@ -163,7 +163,7 @@ int supervise(Child& node, const Signals& signals, const Config& config, const D
   if (!config.needs_no_password) revoke_no_password_token(address, credentials.token);
   const auto registration = Registration::add(address.port, "http://" + address.text(), credentials.token);
   if (!registration.ok())
-    report("patronusctl won't discover this node automatically: " + registration.message());
+    report("this node won't be discovered automatically by patronusctl: " + registration.message());
   print_welcome(config, directory, credentials, registration.ok());
   while (true) {
     if (const std::optional<int> code = node.poll()) return exit_code_of_node(*code);

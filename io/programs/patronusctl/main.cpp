@@ -172,7 +172,6 @@ int run(int argc, char** argv) {
     print_candidates(app, {arguments.begin() + 1, arguments.end()});
     return finish_output(kOk);
   }
-  fit_help(app);
   add_value_rules(app);
   add_aliases(app);
   connection.program = shell_quoted(argv[0]);
@@ -181,6 +180,7 @@ int run(int argc, char** argv) {
     app.parse(for_parser(arguments));
   } catch (const CLI::ParseError& error) {
     remove_aliases(app);
+    fit_help(app);
     if (error.get_name() == "CallForHelp" && app.get_subcommands().empty() && in_full->empty()) {
       print_bytes(overview(app));
       return finish_output(kOk);

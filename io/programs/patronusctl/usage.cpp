@@ -139,7 +139,11 @@ void fit_help(CLI::App& app) {
     if (option->get_excludes().size() > kExclusionsShown) option->option_text(" ");
   }
   for (CLI::App* verb : app.get_subcommands([](CLI::App*) { return true; })) {
-    verb->description(wrapped(verb->get_description(), width));
+    // A list of commands has only the first paragraph of each, since examples don't fit into its column.
+    const std::string& text = verb->get_description();
+    const bool is_asked_about = verb->parsed() && verb->get_subcommands().empty();
+    verb->description(is_asked_about ? wrapped(text, kColumns)
+                                     : wrapped(text.substr(0, text.find("\n\n")), width));
     fit_help(*verb);
   }
 }

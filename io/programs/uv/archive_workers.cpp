@@ -187,8 +187,9 @@ class ArchiveWorkers::Lane {
       objects_ = backup::open_objects(target_, access_);
     }
     if (!objects_)
-      return {job.ticket,
-              Error::denied("Google Cloud requires an HMAC key; provide one with patronusctl backup set")};
+      return {
+          job.ticket,
+          Error::denied("Google Cloud requires an HMAC key; provide one with patronusctl backup set TARGET")};
     archive::ReadAhead objects(*objects_, [&] { return backup::open_objects(job.target, access); });
     NodeMachine machine(owner_, job.ticket, stop_, objects);
     return archive::run(job, objects, machine);

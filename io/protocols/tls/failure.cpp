@@ -20,7 +20,8 @@ std::string explain_alert(int alert) {
     case SSL_AD_CERTIFICATE_REQUIRED:
       return "requires a certificate, but this node did not present one";
     case SSL_AD_CERTIFICATE_REVOKED:
-      return "rejected this node's certificate as revoked; issue a new one with patronusctl tls renew";
+      return "rejected this node's certificate as revoked; issue a new one with patronusctl tls renew --dir "
+             "DIR --node ID";
     case SSL_AD_BAD_CERTIFICATE:
     case SSL_AD_UNSUPPORTED_CERTIFICATE:
     case SSL_AD_CERTIFICATE_UNKNOWN:

@@ -9,7 +9,7 @@ namespace {
 std::string check_dates(const CredentialFiles& files, const X509* certificate, int64_t now) {
   if (not_after(certificate) <= now) {
     return files.certificate.text() + " expired on " + rfc3339_seconds(not_after(certificate)) +
-           "; issue a new one with patronusctl tls renew";
+           "; issue a new one with patronusctl tls renew --dir DIR --node ID";
   }
   if (not_before(certificate) > now) {
     return files.certificate.text() + " is not valid before " + rfc3339_seconds(not_before(certificate)) +

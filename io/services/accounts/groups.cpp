@@ -80,7 +80,7 @@ Group group_of(json::Fields& in, const StateView& store, const std::string& name
     const bool is_new = !registry.is_in_group(id, name);
     std::string fault;
     if (user == nullptr) {
-      if (is_new) fault = "contains '" + id + "', which is not a known user id";
+      if (is_new) fault = "contains '" + id + "', which is not a known user ID";
     } else if (!users.insert(id).second) {
       fault = "contains '" + id + "' twice";
     } else if (is_new && registry.groups_of(id).size() >= limits::kGroupsOfUserMax) {

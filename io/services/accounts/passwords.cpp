@@ -87,7 +87,7 @@ Step recover_user(AccountService& node, Call& call, Now now) {
                         });
   if (!is_right && !MUTANT(kRecoverWithoutSecret)) {
     return refuse_token(node, call, normal_email(wanted.email), "recovery token",
-                        "a recovery token for this exact request is required (patronusctl user recover "
+                        "a recovery token for this exact request is required (`patronusctl user recover` "
                         "derives it from the cluster secret): Authorization: Recovery <token>",
                         now);
   }

@@ -116,11 +116,12 @@ Problem application_problem(const std::string& name, const WriteResult& result) 
 
 Problem application_exists(const std::string& name, bool is_stored) {
   return Problem::conflict(
-      "exists", is_stored ? "application " + name +
-                                " already exists; update it with patronusctl app set, or create a new token "
-                                "with patronusctl app rotate"
-                          : "existing tokens already use the name " + name +
-                                "; convert them to an application with patronusctl app adopt " + name);
+      "exists", is_stored
+                    ? "application " + name +
+                          " already exists; update it with patronusctl app set NAME, or create a new token "
+                          "with patronusctl app rotate NAME"
+                    : "existing tokens already use the name " + name +
+                          "; convert them to an application with patronusctl app adopt " + name);
 }
 
 // nullopt if it is stored.

@@ -90,8 +90,9 @@ std::optional<Problem> host_problem(const StateView& store, const std::string& h
   }
   const ApiToken* token = caller.is_program() ? store.api_token(caller.user) : nullptr;
   if (token == nullptr || !token->hosts || std::ranges::count(*token->hosts, host) > 0) return std::nullopt;
-  return Problem::forbidden(
-      "forbidden", "this token is not valid for this application's host; see patronusctl token add --host");
+  return Problem::forbidden("forbidden",
+                            "this token is not valid for this application's host; create one with "
+                            "patronusctl token add NAME --host HOST");
 }
 
 PathRules rules_of_visit(const StateView& store, const Visit& visit) {

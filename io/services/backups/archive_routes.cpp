@@ -24,7 +24,7 @@ Checked<StoredTarget> target_named(const BackupService& node, const std::string&
   if (const StoredTarget* found = node.archiver.find_target(name)) return *found;
   return Problem::not_found(
       "no_archive", name.empty()
-                        ? "this node has no archive; configure one with patronusctl backup set"
+                        ? "this node has no archive; configure one with patronusctl backup set TARGET"
                         : "unknown target " + name + "; run patronusctl backup status to list the targets");
 }
 

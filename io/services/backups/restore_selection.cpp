@@ -32,7 +32,7 @@ uint64_t saved_keys(const SnapshotContent& content, const std::string& ns) {
 Problem not_in_snapshot(const std::string& what) {
   return Problem::invalid("not_in_snapshot", "the snapshot contains no keys to restore for " + what +
                                                  ", so nothing was changed; check the name, or delete its "
-                                                 "current keys with patronusctl namespace clear");
+                                                 "current keys with patronusctl namespace clear NAMESPACE");
 }
 
 }  // namespace
@@ -92,10 +92,11 @@ std::optional<Problem> check_selection(const contract::RestoreRequest& request,
     }
     const bool gets_settings = restored_settings(one, content.selected_settings, store.kv()).has_value();
     if (gets_settings && ++configured > limits::kConfiguredNamespacesMax) {
-      return Problem::conflict("limit_reached",
-                               "at most " + std::to_string(limits::kConfiguredNamespacesMax) +
-                                   " namespaces can have settings, and " + one.to +
-                                   " would exceed that limit; free a slot with patronusctl namespace remove");
+      return Problem::conflict(
+          "limit_reached",
+          "at most " + std::to_string(limits::kConfiguredNamespacesMax) +
+              " namespaces can have settings, and " + one.to +
+              " would exceed that limit; free a slot with patronusctl namespace remove NAMESPACE");
     }
   }
   return std::nullopt;

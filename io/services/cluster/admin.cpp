@@ -148,7 +148,7 @@ std::optional<Problem> refuse_recovery(const Call& call, const NodeId& self, con
   if (!shows(call.request, crypto, token)) {
     return Problem::unauthenticated(
         "unauthorized",
-        "a recovery token for this node's current state is required (patronusctl node recover derives it "
+        "a recovery token for this node's current state is required (`patronusctl node recover` derives it "
         "from the cluster secret): Authorization: Recovery <token>");
   }
   return reads ? std::nullopt : refuse_beginning(call, remains);

@@ -128,7 +128,7 @@ std::optional<Problem> replace_earlier_balancers(const ClusterService& node,
     return Problem::conflict("too_many_balancers",
                              "the cluster already has " + std::to_string(staying) +
                                  " load balancers; remove one with patronusctl balancer "
-                                 "remove");
+                                 "remove NAME");
   }
   if (!revoked.empty()) revoke_balancer_ids(node.state, revoked, node.cluster_stamp(now).wall_ms, change);
   return is_other_machine ? replace_acme_keys(node, change) : std::nullopt;

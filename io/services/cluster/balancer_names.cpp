@@ -53,7 +53,7 @@ std::optional<std::string> normalize_front_host(std::string& host) {
   if (!is_ascii(text)) return "contains non-ASCII characters; use the Punycode (xn--) form";
   if (text.find_first_of(":/") != std::string::npos)
     return "includes a port or path; specify only the host, and set the full URL with patronusctl config set "
-           "public_url";
+           "public_url URL";
   if (!is_front_host_name(text))
     return "is not a valid host name (such as dashboard.example.org) or IP address";
   host = std::move(text);

@@ -13,7 +13,7 @@ std::string finding_metrics(const std::vector<findings::Finding>& found) {
     ++counts[{one.code, one.severity == findings::Severity::kCritical ? "critical" : "warning"}];
   }
   std::string text =
-      "# HELP patronus_finding Cluster problems seen by this node, by patronusctl doctor code\n# TYPE "
+      "# HELP patronus_finding Cluster problems seen by this node, by finding code\n# TYPE "
       "patronus_finding gauge\n";
   for (const auto& [labels, count] : counts) {
     text += "patronus_finding{code=\"" + labels.first + "\",severity=\"" + labels.second + "\"} " +

@@ -111,8 +111,7 @@ Step create_join_token(View& node, Call& call, Now now) {
     return Problem::too_many_requests(
         "too_many_join_tokens",
         "there are already " + std::to_string(valid) +
-            " join tokens; use one of them, or revoke one with patronusctl node "
-            "uninvite",
+            " join tokens; use one of them, or revoke one with patronusctl node uninvite ID",
         1);
   }
   const contract::Invitation body{view_of_token(id, stored), auth::format_join_token(token)};
@@ -198,7 +197,7 @@ std::optional<Problem> use_invitation(const View& node, const InvitedMachine& ma
   if (token.is_for_balancers && machine.kind == InvitationKind::kNode && !MUTANT(kSecretForBalancers)) {
     return Problem::forbidden("invitation_for_balancer",
                               "this invitation is for load balancers: use it with patronusctl balancer setup "
-                              "--join, or create a node invitation with patronusctl node invite");
+                              "--join TOKEN, or create a node invitation with patronusctl node invite");
   }
   if (token.is_for_balancers && machine.kind == InvitationKind::kBalancer) {
     if (auto refusal = refuse_names_of_nodes(node, machine.names)) return refusal;

@@ -24,7 +24,7 @@ Problem no_node_authority() {
   return Problem::conflict(
       "no_node_authority",
       "this cluster can't sign certificates for new nodes: no node was started with PATRONUS_NODE_CA; set it "
-      "to the CA's node-ca.pem, or create the certificate with patronusctl tls issue");
+      "to the CA's node-ca.pem, or create the certificate with patronusctl tls issue --dir DIR --node ID");
 }
 
 namespace {

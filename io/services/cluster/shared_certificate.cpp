@@ -43,9 +43,10 @@ Problem no_shared_certificate() {
 // HAProxy chooses the shared certificate by the name that a client asks for, and clients send no addresses.
 std::optional<Problem> check_host_is_name(const FrontSettings& settings) {
   if (!settings.host.empty() && !parse_ip(settings.host)) return std::nullopt;
-  return Problem::conflict("no_host",
-                           "a shared certificate requires a host name: set one with patronusctl balancer set "
-                           "--host, or remove the certificate with patronusctl balancer certificate unset");
+  return Problem::conflict(
+      "no_host",
+      "a shared certificate requires a host name: set one with patronusctl balancer set "
+      "--host NAME, or remove the certificate with patronusctl balancer certificate unset");
 }
 
 void store_front_certificate(const FrontCertificate& shared, JoinChange& change) {

@@ -73,7 +73,7 @@ Problem site_invitation_problem(const WriteResult& result) {
                                        (result.number == limits::kInvitedSitesMax
                                             ? "site invitations are limited to a total of " + most + " sites"
                                             : "the cluster is limited to " + most + " site invitations") +
-                                           "; withdraw some with patronusctl site uninvite");
+                                           "; revoke some with patronusctl site uninvite ID");
 }
 
 // The word that patronusctl site join takes; empty without addresses.

@@ -201,7 +201,7 @@ Result<size_t> take_newest_base(Archive& archive, const std::vector<BaseName>& b
       return Error::failed("the state needs about " +
                            rounded_size(bases[i].bytes * limits::kArchiveMemoryFactor) +
                            " of memory, more than is free on this machine; run patronusctl backup restore "
-                           "--from on another machine");
+                           "--from TARGET on another machine");
     Result<> done = follower.take_base(bases[i], true);
     if (done.ok()) return i;
     if (archive.was_unreachable()) return done.error();

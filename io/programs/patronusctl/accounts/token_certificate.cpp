@@ -71,7 +71,7 @@ int make_token_certificate(Cluster& cluster, const std::string& token, const std
   const contract::Token found = find_token(cluster, id);
   const int64_t expires_ms = found.expires_at.unix_ms;
   if (expires_ms != 0 && expires_ms <= wall_now_ms())
-    throw Stop{kError, "the token has expired; create a new one with patronusctl token add"};
+    throw Stop{kError, "the token has expired; create a new one with patronusctl token add NAME"};
   const ClientFiles files = unused_files(out, found.name);
   certify(cluster, id, expires_ms, files);
   HttpReply done;

@@ -201,7 +201,7 @@ KeepalivedPlan plan_keepalived(const Wanted& cluster, const Site& site) {
   if (own->address.is_v6 != shared->is_v6)
     return {std::nullopt, cannot +
                               "its IP version differs from that of the load balancer's address; run "
-                              "patronusctl balancer setup --address"};
+                              "patronusctl balancer setup --address IP"};
   const Interface* beside = interface_beside(site.interfaces, *shared);
   if (beside == nullptr && cluster.virtual_address.find('/') == std::string::npos)
     return {std::nullopt, cannot + "it is not on a local subnet and has no prefix length"};

@@ -72,7 +72,7 @@ void require_revocations(const std::string& revocations) {
   if (!revocations.empty()) return;
   throw Stop{kError,
              "HAProxy requires a certificate revocation list, but the nodes have none; create one with "
-             "patronusctl tls crl and set PATRONUS_TLS_CRL to its path"};
+             "patronusctl tls crl --dir DIR and set PATRONUS_TLS_CRL to its path"};
 }
 
 int set_up_unenrolled(const Connection& connection, const auth::JoinToken& token, const std::string& host,

@@ -66,8 +66,9 @@ Made make(const IssueOptions& options) {
   const tls::Authority authority = open_authority(options.directory);
   const int64_t end = tls::not_after(authority.certificate.get());
   if (end <= now()) {
-    throw Stop{kError, "the CA in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
-                           "; create a new CA with patronusctl tls init and reissue all node certificates"};
+    throw Stop{kError,
+               "the CA in '" + options.directory + "' expired on " + rfc3339_seconds(end) +
+                   "; create a new CA with patronusctl tls init --dir DIR and reissue all node certificates"};
   }
   if (validity.not_after > end) {
     print_warning("the certificate will expire together with its CA on " + rfc3339_seconds(end));
@@ -136,7 +137,8 @@ MadeFiles issue_files(const IssueOptions& options, IfThere if_there) {
   }
   const std::string key = below(directory, stem_of(options) + ".key");
   if (if_there == IfThere::kRefuse && is_there(certificate)) {
-    throw Stop{kError, "'" + certificate + "' already exists; to replace it, use patronusctl tls renew"};
+    throw Stop{kError, "'" + certificate +
+                           "' already exists; to replace it, use patronusctl tls renew --dir DIR --node ID"};
   }
   if (if_there == IfThere::kRefuse && is_there(key)) {
     throw Stop{kError, "'" + key +
@@ -278,7 +280,8 @@ int issue_certificate(const IssueOptions& options, Format format) {
 int renew_certificate(IssueOptions options, Format format) {
   check(options);
   const std::string path = certificate_path(options);
-  const std::string pem = content_of(read_small_file(path), "; create it with patronusctl tls issue first");
+  const std::string pem =
+      content_of(read_small_file(path), "; create it with patronusctl tls issue --dir DIR --node ID first");
   const tls::CertificateInfo before = tls::describe(certificate_in(pem, path).get());
   if (before.node != options.node) {
     throw Stop{kError, "'" + path + "' is " +

@@ -43,9 +43,9 @@ std::vector<std::string> read_cluster_secrets(const std::string& named) {
   }
   std::vector<std::string> secrets = parse_cluster_secrets(text, SIZE_MAX);
   if (secrets.empty())
-    throw Stop{kUsage,
-               (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
-                   " does not contain a valid cluster secret; create one with patronusctl tls init or setup"};
+    throw Stop{kUsage, (file.empty() ? "PATRONUS_CLUSTER_SECRET" : "'" + file + "'") +
+                           " does not contain a valid cluster secret; create one with patronusctl setup or "
+                           "patronusctl tls init --dir DIR"};
   return secrets;
 }
 

@@ -83,7 +83,7 @@ int change_front(Cluster& cluster, const contract::BalancerSettingsChange& chang
     print_warning("no load balancers are enrolled, so these settings have no effect yet");
   if (!list->uncovered_names.empty() && !list->acme) {
     print_warning("the load balancers' certificate does not cover " + shown(list->uncovered_names) +
-                  "; replace it with patronusctl balancer certificate set");
+                  "; replace it with patronusctl balancer certificate set CHAIN KEY");
   }
   return tell_rows(cluster, list, front_rows(*list));
 }

@@ -87,7 +87,7 @@ int print_shared_certificate(const Cluster& cluster, const Answer<BalancerList>&
     if (!acme->error.empty())
       rows.insert(rows.end(), {{"last error", acme->error}, {"next attempt", shown(acme->retry_at)}});
   } else if (list->certificate) {
-    rows.emplace_back("renewed by", "you, with patronusctl balancer certificate set");
+    rows.emplace_back("renewed by", "you, with patronusctl balancer certificate set CHAIN KEY");
   }
   return tell_rows(cluster, list, rows);
 }

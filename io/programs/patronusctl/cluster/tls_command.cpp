@@ -22,7 +22,8 @@ constexpr const char* kAbout =
     "  ca.crl           PATRONUS_TLS_CRL\n"
     "  cluster-secret   PATRONUS_CLUSTER_SECRET_FILE\n\n"
     "Clients also use ca.crt to verify nodes. Running nodes pick up replaced files automatically.\n\n"
-    "If a key is lost or stolen, run patronusctl tls revoke, and copy the new ca.crl to every node.";
+    "If a key is lost or stolen, run patronusctl tls revoke --dir tls FILE, and copy the new ca.crl to every "
+    "node.";
 
 void add_lifetime(const Verb& verb, Lifetime& lifetime, int64_t days) {
   lifetime.days = days;

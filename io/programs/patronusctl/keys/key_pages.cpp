@@ -17,7 +17,7 @@ void read_keys(Cluster& cluster, const std::string& ns, std::string* revision,
     if (page.status == 410) {
       throw Stop{kConflict,
                  "the namespace history is too short for the current write rate; increase it with "
-                 "patronusctl namespace set, or pause writes"};
+                 "patronusctl namespace set NAMESPACE --history SIZE, or pause writes"};
     }
     if (page.status != 200) throw Stop{explain(page)};
     for (const contract::KeyItem& item : page->items) take(item);

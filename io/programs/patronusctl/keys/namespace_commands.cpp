@@ -124,7 +124,8 @@ void change_grant(const contract::Grant& grant, const std::string& grantee, cont
   if (at == space.grants->end() && grant.access.empty())
     throw Stop{
         kError,
-        grantee + " has no grant in this namespace; to list the grants, run patronusctl namespace show"};
+        grantee +
+            " has no grant in this namespace; to list the grants, run patronusctl namespace show NAMESPACE"};
   if (at != space.grants->end()) at = space.grants->erase(at);
   if (!grant.access.empty()) space.grants->insert(at, grant);
 }

@@ -49,12 +49,12 @@ constexpr const char* kAboutSetup =
     "Set up this machine as the first node of a new cluster, or add it to an existing cluster with --join.\n"
     "Writes the certificates and configuration. --start also starts the node, and --balancer runs a load "
     "balancer alongside it.\n\n"
-    "  patronusctl setup                   on the first machine\n"
-    "  patronusctl node invite             once that node is running: prints a token\n"
-    "  patronusctl setup --join TOKEN      on the next machine\n"
-    "  patronusctl setup --restore KIT     on the first machine, after losing all nodes\n"
-    "  patronusctl setup --reconfigure     on a machine whose address has changed\n"
-    "  patronusctl setup --remove          leaves the cluster and undoes the setup";
+    "  patronusctl setup                on the first machine\n"
+    "  patronusctl node invite          once that node is running: prints a token\n"
+    "  patronusctl setup --join TOKEN   on the next machine\n"
+    "  patronusctl setup --restore KIT  on the first machine, after losing all nodes\n"
+    "  patronusctl setup --reconfigure  on a machine whose address has changed\n"
+    "  patronusctl setup --remove       leaves the cluster and undoes the setup";
 
 struct SetupGiven {
   std::string token;

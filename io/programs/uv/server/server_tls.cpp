@@ -28,7 +28,7 @@ void Server::use_certificate(LoadedCertificate&& one, const std::string& variabl
     log_line(LogLevel::kError, "certificate",
              variable +
                  " has expired but remains in use because no other certificate is available; issue a new one "
-                 "with patronusctl tls renew");
+                 "with patronusctl tls renew --dir DIR --node ID");
   }
   reloader_->add(std::move(one.watch), [this, take](const tls::CertificateWatch::Found& found) {
     log_line(found.is_error ? LogLevel::kError : LogLevel::kInfo, "certificate", found.line);
@@ -58,10 +58,11 @@ void Server::warn_of_own_revocation() {
   const TlsStreams::Context& own = streams_->peers();
   const std::optional<int64_t> at = lists && own ? lists->revoked_at(own->certificate()) : std::nullopt;
   if (!at) return;
-  log_line(LogLevel::kError, "revocation",
-           "this node's certificate in " + config_.peer_tls->certificate.variable + " was revoked on " +
-               rfc3339_seconds(*at) +
-               " and is rejected by other nodes; issue a new one with patronusctl tls renew");
+  log_line(
+      LogLevel::kError, "revocation",
+      "this node's certificate in " + config_.peer_tls->certificate.variable + " was revoked on " +
+          rfc3339_seconds(*at) +
+          " and is rejected by other nodes; issue a new one with patronusctl tls renew --dir DIR --node ID");
 }
 
 void Server::add_tls_figures(ProcessFigures& figures) const {

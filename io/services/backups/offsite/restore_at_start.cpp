@@ -79,7 +79,7 @@ Result<> restore_at_start(const Config& config, const std::function<void(const s
   }
   if (done.code != 0)
     return Error::failed("PATRONUS_RESTORE='" + wanted.at +
-                         "': " + (last.empty() ? "patronusctl failed" : last));
+                         "': " + (last.empty() ? "the restore command failed" : last));
   if (!last.empty()) say(last);
   return {};
 }

@@ -188,7 +188,7 @@ class AlarmSearch {
       alarm.remedy = is_dead ? "the sites are reachable from the nodes, so check that they have uplinks, and "
                                "check the routes and firewalls between them"
                              : "an uplink is slow or dropping packets; see the policy's page or run "
-                               "`patronusctl policy show` to find out which limit each path exceeds";
+                               "`patronusctl policy show POLICY` to find out which limit each path exceeds";
     }
   }
 

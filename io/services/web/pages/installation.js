@@ -68,7 +68,7 @@ export function file_command(verb, direction, file) {
 /** @type {(text: string) => string} */
 export const completed = text =>
   text.replace(/patronusctl (?!setup|balancer (?:setup|renew|certificate set)|backup run)(tls \w+|node recover)?/g, (all, verb) => {
-    if (verb?.startsWith("tls")) return installed({ usual: all, local: `build/${all} --dir .run/tls` });
+    if (verb?.startsWith("tls")) return installed({ usual: `${all} --dir CA_DIRECTORY`, local: `build/${all} --dir .run/tls` });
     return as_installed(all) + (verb ? installed({ usual: "", local: " --cluster-secret-file .run/tls/cluster-secret" }) : "");
   });
 

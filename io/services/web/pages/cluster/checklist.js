@@ -28,7 +28,7 @@ const ITEMS = {
 function item_view(one) {
   const [heading, place] = ITEMS[one.item] ?? [one.item, "reference/operating"];
   const [kind, word] = one.done ? ["ok", "done"] : one.done === null ? ["unknown", "not checked"] : ["warning", "to do"];
-  const lacks_target = one.command?.startsWith("patronusctl backup set ");
+  const lacks_target = one.command?.includes(" backup set ");
   return h(
     "li",
     { key: one.item, class: "stack" },

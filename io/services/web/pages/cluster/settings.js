@@ -97,15 +97,14 @@ function value_view(config, name) {
   const others = config.overrides.filter(one => one.name === name && one.value !== shared);
   /** @type {{ id: string, healthy: boolean }[]} */
   const nodes = app.data.status?.value?.nodes ?? [];
-  const uses_first = (/** @type {{ id: string }} */ { id }) => others.some(one => one.node === id && one.value === others[0].value);
+  const details = others.map(one => ` · ${one.node} uses ${one.value || "none"}`).join("");
+  const soft = (/** @type {string} */ text) => h("span", { class: "soft", title: text }, text);
   // A value that no node uses must not look like the one in effect.
-  if (others.length > 0 && nodes.filter(node => node.healthy).every(uses_first))
-    return [shown(name, others[0].value), h("span", { class: "soft" }, ` (set on each node, overriding ${shown(name, shared)})`)];
-  return [
-    shown(name, shared),
-    config[name] === null && h("span", { class: "soft" }, " (default)"),
-    others.map(one => ` · ${one.node} uses ${one.value || "none"}`).map((text, _, all) => h("span", { class: "soft", title: all.join("") }, text)),
-  ];
+  if (others.length > 0 && nodes.every(({ id, healthy }) => !healthy || others.some(one => one.node === id))) {
+    const is_same = others.every(one => one.value === others[0].value);
+    return is_same ? [shown(name, others[0].value), soft(" (set on each node)")] : ["set on each node", soft(details)];
+  }
+  return [shown(name, shared), config[name] === null && soft(" (default)"), details && soft(details)];
 }
 
 /** @type {(change: Change) => string} */
