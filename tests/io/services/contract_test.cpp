@@ -85,6 +85,7 @@ void Contract::check_cluster() {
   check("holdUpgrade", "POST /api/v1/cluster/upgrade/hold", 200);
   check("finishUpgrade", "POST /api/v1/cluster/upgrade/finish", 200);
   check("findings", "GET /api/v1/cluster/findings", 200);
+  check("checklist", "GET /api/v1/cluster/checklist", 200);
   check("nodes", "GET /api/v1/cluster/nodes", 200);
   check("node", "GET /api/v1/cluster/nodes/a", 200);
   check("addNode", "POST /api/v1/cluster/nodes", 202, R"({"id":"b","address":"b:7443"})");

@@ -113,12 +113,11 @@ TEST(Operations, UnknownParametersAreRefused) {
   list.query = {{"limit", "1"}, {"name", "x"}};
   EXPECT_FALSE(parameter_fault(operation, list));
   list.query.push_back({"limit", "2"});
-  EXPECT_EQ(parameter_fault(operation, list)->detail, "parameter 'limit' is given twice");
+  EXPECT_EQ(parameter_fault(operation, list)->detail, "parameter 'limit' is specified more than once");
   list.query = {{"nmae", "x"}};
-  EXPECT_EQ(
-      parameter_fault(operation, list)->detail,
-      "unknown parameter 'nmae'; known here: consistency, min_revision, max_staleness, limit, cursor, name, "
-      "find, tag, status, address, sort");
+  EXPECT_EQ(parameter_fault(operation, list)->detail,
+            "unknown parameter 'nmae'; valid parameters: consistency, min_revision, max_staleness, limit, "
+            "cursor, name, find, tag, status, address, sort");
 }
 
 }  // namespace

@@ -168,9 +168,10 @@ TEST_F(HttpServerTest, WhatCannotBeServedIsLoggedWithItsId) {
   ReadResult nobody;
   nobody.failure = ReadFailure::kNoLeader;
   EXPECT_EQ(status(ask("GET /api/v1/state/app/key", "X-Request-Id: r-1\r\n", "", nobody)), 503);
-  EXPECT_EQ(wire_.failures,
-            std::vector<std::string>{
-                "r-1: GET /api/v1/state/{namespace}/{key} was answered 503 no_leader after 0 ms; a leads"});
+  EXPECT_EQ(
+      wire_.failures,
+      std::vector<std::string>{
+          "r-1: GET /api/v1/state/{namespace}/{key} returned 503 no_leader after 0 ms; a is the leader"});
   for (size_t i = 0; i < 2 * limits::kFailuresToldPerSecond; ++i)
     (void)ask("GET /api/v1/state/app/key", "", "", nobody);
   EXPECT_EQ(wire_.failures.size(), limits::kFailuresToldPerSecond) << "no more within a second";
@@ -190,8 +191,7 @@ TEST_F(HttpServerTest, ASlowWriteIsLoggedWithItsId) {
     flush();
   }
   ASSERT_EQ(wire_.failures.size(), 1U) << "a line for each write would cost too much";
-  EXPECT_TRUE(
-      wire_.failures[0].starts_with("slow: PUT /api/v1/state/{namespace}/{key} was answered 200 after "))
+  EXPECT_TRUE(wire_.failures[0].starts_with("slow: PUT /api/v1/state/{namespace}/{key} returned 200 after "))
       << wire_.failures[0];
 }
 
@@ -254,7 +254,7 @@ TEST_F(HttpServerTest, AFailedLoginIsLogged) {
   flush();
   EXPECT_EQ(status(wire_.output), 401);
   EXPECT_EQ(wire_.failed_logins,
-            std::vector<std::string>{"login of u@example.org from 192.0.2.7 failed: wrong password"});
+            std::vector<std::string>{"login for u@example.org from 192.0.2.7 failed: incorrect password"});
 }
 
 TEST_F(HttpServerTest, ARequestNamesThisNodeOrAnotherMember) {

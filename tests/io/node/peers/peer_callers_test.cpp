@@ -91,9 +91,9 @@ TEST_F(Callers, AnotherDiskWithTheSameIdIsRefused) {
   const ConnId conn = call(other);
   answer_dial(process_of_b(1));
   EXPECT_EQ(refusal_on(conn), peer::Refusal::kSameId);
-  EXPECT_EQ(
-      a->namesake(kNow),
-      "node b runs twice, at b:8443 and at b:8443 on 10.0.0.9; give each node a PATRONUS_NODE_ID of its own");
+  EXPECT_EQ(a->namesake(kNow),
+            "node b is running twice, at b:8443 and at b:8443 on 10.0.0.9; give each node a unique "
+            "PATRONUS_NODE_ID");
 }
 
 TEST_F(Callers, ACopyOfAnEarlierVersionIsRefusedWithoutAFrameThatItCantRead) {

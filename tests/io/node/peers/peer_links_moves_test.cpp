@@ -120,7 +120,7 @@ TEST(MovingPeers, ManyRecordsAreDialledUpToALimit) {
   all.run(1min);
   const std::set<std::string> places(all.links.dialled.begin(), all.links.dialled.end());
   EXPECT_EQ(places.size(), limits::kNameAddressesMax);
-  EXPECT_NE(all.links->sought(all.now).find("has 100 addresses"), std::string::npos);
+  EXPECT_NE(all.links->sought(all.now).find("resolves to 100 addresses"), std::string::npos);
   EXPECT_EQ(all.links.lines.size(), 2U);
 }
 

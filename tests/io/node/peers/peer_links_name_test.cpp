@@ -26,7 +26,7 @@ TEST(PeersByName, AreLinkedOnceEach) {
   EXPECT_EQ(all.links.up, (std::vector<NodeId>{"b", "c"}));
   EXPECT_TRUE(all.links.lost.empty());
   EXPECT_EQ(all.dials("10.0.0.2:7443"), 1U);
-  EXPECT_EQ(all.links.lines, Lines{"nodes.test leads to 10.0.0.1:7443, 10.0.0.2:7443, 10.0.0.3:7443"});
+  EXPECT_EQ(all.links.lines, Lines{"nodes.test resolves to 10.0.0.1:7443, 10.0.0.2:7443, 10.0.0.3:7443"});
 }
 
 // A node is dialled again to find out whether its disk was rolled back. Then all its links must be closed. If
@@ -180,7 +180,7 @@ TEST(PeersByName, ListedByMistakeThisNodeIsNotCountedTwice) {
   EXPECT_EQ(a->sought(Instant{0}), "");
   meets_itself(2);
   EXPECT_EQ(a->sought(Instant{0}),
-            "PATRONUS_PEERS lists this node as here:7443 and as there:7443; list each node once");
+            "PATRONUS_PEERS lists this node twice, as here:7443 and as there:7443; list each node once");
 }
 
 // Otherwise the second stream would end the first at the other end, then the redial of the first would end
@@ -298,10 +298,10 @@ TEST(PeersByName, TheNameIsLookedUpMoreOftenWhileANodeIsMissing) {
 
 TEST(PeersSought, WaitForTheNameFirst) {
   Named all;
-  EXPECT_EQ(all.links->sought(all.now), "nodes.test is being looked up");
+  EXPECT_EQ(all.links->sought(all.now), "nodes.test is being resolved");
   all.resolves = false;
   all.run(1s);
-  EXPECT_EQ(all.links->sought(all.now), "nodes.test does not lead to any node: unknown node or service");
+  EXPECT_EQ(all.links->sought(all.now), "nodes.test could not be resolved: unknown node or service");
 }
 
 TEST(PeersSought, WaitForEveryAddressThen) {
@@ -310,7 +310,7 @@ TEST(PeersSought, WaitForEveryAddressThen) {
   EXPECT_EQ(all.links->sought(all.now), "");
   all.records.push_back("10.0.0.9:7443");
   all.run(limits::kNameIntervalIdle + 500ms);
-  EXPECT_EQ(all.links->sought(all.now), "nodes.test leads to 10.0.0.9:7443, where nobody has answered yet");
+  EXPECT_EQ(all.links->sought(all.now), "nodes.test resolves to 10.0.0.9:7443, which has not responded yet");
   all.run(limits::kBootstrapPatience - 1s);
   EXPECT_NE(all.links->sought(all.now), "");
   all.run(1500ms);
@@ -338,7 +338,7 @@ TEST(PeersSought, WaitUntilAnotherNodeIsListedOnlyOnce) {
     all.run(3s);
     EXPECT_FALSE(all.links->lists_itself());
     EXPECT_EQ(all.links->sought(all.now),
-              "PATRONUS_PEERS lists node b as x:7443 and as z:7443; list each node once");
+              "PATRONUS_PEERS lists node b twice, as x:7443 and as z:7443; list each node once");
   }
 }
 

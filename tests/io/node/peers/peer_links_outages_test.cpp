@@ -74,8 +74,8 @@ TEST_P(ListedPeer, EachOutageIsLoggedWithEachOfItsReasons) {
     start_b();
     ASSERT_EQ(lines.size(), 3U);
     EXPECT_NE(lines[0].find("refused"), std::string::npos) << lines[0];
-    EXPECT_NE(lines[1].find("no answer"), std::string::npos) << lines[1];
-    EXPECT_EQ(lines[2], "node b is reached");
+    EXPECT_NE(lines[1].find("no response"), std::string::npos) << lines[1];
+    EXPECT_EQ(lines[2], "node b is now reachable");
     pass(1min);
     stop_b();
   }

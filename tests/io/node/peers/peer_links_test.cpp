@@ -70,8 +70,8 @@ TEST(PeerLinks, RefuseANodeWithAnothersId) {
   EXPECT_TRUE(b.messages_from.empty()) << "not even what came with the hello";
   EXPECT_EQ(b.output[kAccepted], "");
   EXPECT_EQ(b.closed, std::vector<ConnId>{kAccepted});
-  EXPECT_EQ(b.lines,
-            std::vector<std::string>{"a node that dialled shows a certificate of node c and says it is a"});
+  EXPECT_EQ(b.lines, std::vector<std::string>{
+                         "a connecting node presented the certificate of node c but claims to be a"});
 }
 
 TEST(PeerLinks, TakeTheCertificateOfReplicasOnlyFromAReplica) {
@@ -118,8 +118,8 @@ TEST(PeerLinks, RefuseToSendToANodeWithAnothersId) {
   a->received(1, answering.take_output(), Instant{0});
   EXPECT_TRUE(a.up.empty());
   EXPECT_EQ(a.closed, std::vector<ConnId>{1});
-  EXPECT_EQ(a.lines,
-            std::vector<std::string>{"the node at b:7443 shows a certificate of node c and says it is b"});
+  EXPECT_EQ(a.lines, std::vector<std::string>{
+                         "the node at b:7443 presented the certificate of node c but claims to be b"});
 }
 
 TEST(PeerLinks, SendToANodeWithItsOwnCertificate) {
@@ -288,14 +288,14 @@ TEST(PeerComplaints, TheReasonForAnUnreachableNodeIsReportedOnce) {
   EXPECT_TRUE(a.lines.empty()) << "it may only be starting";
   is_refused(10min);
   EXPECT_EQ(a.lines,
-            std::vector<std::string>{"node b at b:7443 is not reached: 10.0.0.2: connection refused"});
+            std::vector<std::string>{"node b at b:7443 is unreachable: 10.0.0.2: connection refused"});
   while (!a->owns(a.last_dialled)) a->wake(now = now + 100ms);
   a->dialled(a.last_dialled, now);
   peer::Session answering(peer::Side::kAcceptor, identity("b"), "", now);
   answering.feed(a.output[a.last_dialled]);
   a->received(a.last_dialled, answering.take_output(), now);
   ASSERT_EQ(a.up, std::vector<NodeId>{"b"});
-  EXPECT_EQ(a.lines.back(), "node b is reached");
+  EXPECT_EQ(a.lines.back(), "node b is now reachable");
 }
 
 TEST(PeerComplaints, AnotherReasonIsReportedAfterAWhile) {
@@ -336,7 +336,7 @@ TEST(PeerComplaints, NodesWithTheSameIdDialEachOtherLessAndLess) {
   EXPECT_LE(a.dialled.size(), 30U);
   ASSERT_EQ(a.lines.size(), 2U) << "one for each direction";
   for (const std::string& line : a.lines)
-    EXPECT_NE(line.find("give each node a PATRONUS_NODE_ID of its own"), std::string::npos) << line;
+    EXPECT_NE(line.find("give each node its own PATRONUS_NODE_ID"), std::string::npos) << line;
   EXPECT_NE(a->namesake(now), "");
   EXPECT_EQ(a->namesake(now + 2 * limits::kNamesakeDelayMax), "") << "somebody has mended it";
 }

@@ -72,14 +72,13 @@ TEST(PeerName, IsResolvedMoreOftenWhileANodeIsMissing) {
 
 TEST(PeerName, AFaultIsLoggedOnceAndRemovesNoAddress) {
   Name one;
-  EXPECT_EQ(one.name.fault(), "nodes.test is being looked up");
+  EXPECT_EQ(one.name.fault(), "nodes.test is being resolved");
   one.finds({place(1), place(2), place(1)});
-  EXPECT_EQ(one.lines, std::vector<std::string>{"nodes.test leads to 10.0.0.1:7443, 10.0.0.2:7443"});
+  EXPECT_EQ(one.lines, std::vector<std::string>{"nodes.test resolves to 10.0.0.1:7443, 10.0.0.2:7443"});
   EXPECT_EQ(one.name.fault(), "");
   one.lines.clear();
   for (int i = 0; i < 100; ++i) one.fails("unknown node or service");
-  EXPECT_EQ(one.lines,
-            std::vector<std::string>{"nodes.test does not lead to any node: unknown node or service"});
+  EXPECT_EQ(one.lines, std::vector<std::string>{"nodes.test could not be resolved: unknown node or service"});
   EXPECT_EQ(one.name.fault(), one.lines[0]);
   EXPECT_EQ(one.addresses().size(), 2U);
   const Instant last = one.now;
@@ -105,7 +104,7 @@ TEST(PeerName, AnIntermittentFaultDoesNotFloodTheLog) {
 TEST(PeerName, ANameWithoutAddressesIsAFault) {
   Name one;
   one.finds({});
-  EXPECT_EQ(one.name.fault(), "nodes.test does not lead to any node: it has no address");
+  EXPECT_EQ(one.name.fault(), "nodes.test could not be resolved: no addresses found");
 }
 
 TEST(PeerName, AMissingAnswerIsReportedOnce) {
@@ -115,7 +114,7 @@ TEST(PeerName, AMissingAnswerIsReportedOnce) {
   EXPECT_TRUE(one.name.take_notices(one.now).empty());
   one.now = one.name.deadline();
   EXPECT_EQ(one.name.take_notices(one.now).size(), 1U);
-  EXPECT_EQ(one.name.fault(), "nodes.test is looked up, and no answer comes");
+  EXPECT_EQ(one.name.fault(), "nodes.test is taking too long to resolve");
   EXPECT_EQ(one.name.deadline(), Instant::never()) << "nothing to wake up for";
   EXPECT_TRUE(one.name.take_notices(one.now + 1h).empty());
   one.name.answered({{place(1)}, ""}, one.now + 1h);
@@ -147,7 +146,7 @@ TEST(PeerName, HasALimitAndReportsItOnce) {
   for (size_t i = 100; i < 200; ++i) many.push_back(place(i));
   for (int i = 0; i < 50; ++i) one.finds(many);
   EXPECT_EQ(one.addresses().size(), limits::kNameAddressesMax);
-  EXPECT_NE(one.name.fault().find("has 100 addresses, of which 16 are dialled"), std::string::npos)
+  EXPECT_NE(one.name.fault().find("resolves to 100 addresses, but only 16 are used"), std::string::npos)
       << one.name.fault();
   EXPECT_EQ(one.lines.size(), 2U) << "which they are, and that they are too many";
   EXPECT_EQ(one.addresses().front(), place(100)) << "every node takes the same";

@@ -158,7 +158,7 @@ TEST(PeerSession, RelayedBytesAreUnchanged) {
   EXPECT_TRUE(link.to.take_relayed().empty());
   EXPECT_EQ(tickets(link.to.take_messages()), std::vector<uint64_t>{1});
   link.from.feed(frame(4, "x"));
-  EXPECT_EQ(link.from.failure(), "a message against the direction of the connection");
+  EXPECT_EQ(link.from.failure(), "sent a message in the wrong direction on a one-way connection");
 }
 
 TEST(PeerSession, AMessageArrivesOnceItIsComplete) {
@@ -201,13 +201,13 @@ TEST(PeerSession, AcceptsANodeThatDialledAnAddress) {
 TEST(PeerSession, RefusesOtherPrograms) {
   Hello hello;
   hello.magic = 0x20544547;
-  EXPECT_EQ(refusal_of(hello), "not a node of this kind");
+  EXPECT_EQ(refusal_of(hello), "is not a Patronus node");
 }
 
 TEST(PeerSession, RefusesAProtocolThatIsTooOld) {
   Hello hello;
   hello.newest = protocol::kOldest - 1;
-  EXPECT_EQ(refusal_of(hello).find("speaks protocol 0, and this node needs 1 or later"), 0U);
+  EXPECT_EQ(refusal_of(hello).find("uses protocol version 0, but this node requires 1 or later"), 0U);
 }
 
 // A later version may add fields at the end.
@@ -240,7 +240,7 @@ TEST(PeerSession, AnAbandonedClusterLearnsOfItsSuccessor) {
   Session from(Side::kDialler, old_one, "b", Instant{});
   Session to = acceptor(successor);
   to.feed(from.take_output());
-  EXPECT_NE(to.failure().find("was abandoned and continues as " + successor.cluster_id.hex()),
+  EXPECT_NE(to.failure().find("was abandoned and replaced by cluster " + successor.cluster_id.hex()),
             std::string::npos);
   EXPECT_FALSE(to.successor());
   from.feed(to.take_output());
@@ -263,7 +263,7 @@ TEST(PeerSession, AnAbandonedClusterLearnsOfItsSuccessor) {
 TEST(PeerSession, RefusesANodeThatDialledAnother) {
   Hello hello;
   hello.wanted = "c";
-  EXPECT_EQ(refusal_of(hello), "looks for node c, this is b");
+  EXPECT_EQ(refusal_of(hello), "expected node c, but this is node b");
 }
 
 TEST(PeerSession, RefusesANodeOtherThanTheOneDialled) {
@@ -273,7 +273,7 @@ TEST(PeerSession, RefusesANodeOtherThanTheOneDialled) {
   to.feed(any.take_output());
   ASSERT_TRUE(to.established());
   from.feed(to.take_output());
-  EXPECT_EQ(from.failure(), "is node c, expected b");
+  EXPECT_EQ(from.failure(), "is node c, not the expected node b");
   EXPECT_FALSE(from.established());
 }
 
@@ -281,17 +281,17 @@ TEST(PeerSession, RefusesANamesake) {
   Hello hello;
   hello.self = identity("b", 2);
   hello.self.process = 1;
-  EXPECT_TRUE(
-      refusal_of(hello).starts_with("has this node's own id b and a copy of its data directory, and is "));
+  EXPECT_TRUE(refusal_of(hello).starts_with(
+      "has this node's ID b and a copy of its data directory, and its address is "));
   hello.self = identity("b", 9);
-  EXPECT_TRUE(refusal_of(hello).starts_with("has this node's own id b, and is reached at "));
+  EXPECT_TRUE(refusal_of(hello).starts_with("has this node's ID b, and its address is "));
 }
 
 TEST(PeerSession, RefusesAnotherClusterAndNamesBoth) {
   Hello hello;
   hello.self.cluster_id = {{1, 3}};
-  EXPECT_EQ(refusal_of(hello),
-            "belongs to cluster " + hello.self.cluster_id.hex() + ", this node to " + kCluster.hex());
+  EXPECT_EQ(refusal_of(hello), "belongs to cluster " + hello.self.cluster_id.hex() +
+                                   ", but this node belongs to cluster " + kCluster.hex());
 }
 
 TEST(PeerSession, RefusesAHelloThatCannotBeRead) {
@@ -300,7 +300,7 @@ TEST(PeerSession, RefusesAHelloThatCannotBeRead) {
     change(hello.self);
     return refusal_of(hello);
   };
-  const std::string unreadable = "a hello that can't be read";
+  const std::string unreadable = "sent a malformed hello message";
   EXPECT_EQ(with([](PeerIdentity& p) { p.id = ""; }), unreadable);
   EXPECT_EQ(with([](PeerIdentity& p) { p.id = "a b"; }), unreadable);
   EXPECT_EQ(with([](PeerIdentity& p) { p.id = std::string(limits::kNodeIdBytesMax + 1, 'a'); }), unreadable);
@@ -326,14 +326,14 @@ TEST(PeerSession, RefusesEveryTruncatedHello) {
 TEST(PeerSession, RefusesASecondHello) {
   Link link;
   link.to.feed(frame(1, Hello{}.payload()));
-  EXPECT_EQ(link.to.failure(), "a second hello");
+  EXPECT_EQ(link.to.failure(), "sent a duplicate hello message");
 }
 
 TEST(PeerSession, TheHelloMustComeFirst) {
   for (const int type : {2, 3, 4}) {
     Session session = acceptor();
     session.feed(frame(static_cast<uint8_t>(type), ""));
-    EXPECT_EQ(session.failure(), "something else than a hello came first");
+    EXPECT_EQ(session.failure(), "did not start with a hello message");
     EXPECT_FALSE(session.said_goodbye());
   }
 }
@@ -341,7 +341,7 @@ TEST(PeerSession, TheHelloMustComeFirst) {
 TEST(PeerSession, AWrongChecksumEndsIt) {
   Link link;
   link.to.feed(frame(2, "", 1));
-  EXPECT_EQ(link.to.failure(), "a frame with a wrong checksum");
+  EXPECT_EQ(link.to.failure(), "sent a frame with an invalid checksum");
 }
 
 // Flips a random bit of a message's frame. The message must not arrive changed.
@@ -382,14 +382,14 @@ TEST(PeerSession, AnUnknownTypeEndsIt) {
   for (const int type : {0, 6, 255}) {
     Link link;
     link.to.feed(frame(static_cast<uint8_t>(type), ""));
-    EXPECT_EQ(link.to.failure(), "a frame of an unknown type");
+    EXPECT_EQ(link.to.failure(), "sent a frame of unknown type");
   }
 }
 
 TEST(PeerSession, AMessageThatCannotBeReadEndsIt) {
   Link link;
   link.to.feed(frame(2, "nonsense"));
-  EXPECT_EQ(link.to.failure(), "a message that can't be read");
+  EXPECT_EQ(link.to.failure(), "sent a malformed message");
 }
 
 // Each direction has its own connection. Messages in the other direction violate the protocol.
@@ -398,7 +398,7 @@ TEST(PeerSession, ADiallerAcceptsNoMessages) {
   std::string bytes;
   encode_message(bytes, message(1));
   link.from.feed(frame(2, bytes));
-  EXPECT_EQ(link.from.failure(), "a message against the direction of the connection");
+  EXPECT_EQ(link.from.failure(), "sent a message in the wrong direction on a one-way connection");
   EXPECT_TRUE(link.from.take_messages().empty());
 }
 

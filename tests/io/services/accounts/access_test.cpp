@@ -134,7 +134,7 @@ TEST_F(AccessTest, ANodeSaysThatItsClockIsWrong) {
   node_.wall_ahead_ms = -kHourMs;  // the cluster's time follows only at the next step
   EXPECT_FALSE(clock().ok);
   EXPECT_TRUE(clock().tolerated);
-  EXPECT_NE(clock().reason.find("behind the cluster's time"), std::string::npos) << clock().reason;
+  EXPECT_NE(clock().reason.find("behind cluster time"), std::string::npos) << clock().reason;
 }
 
 TEST_F(AccessTest, AKeyLeavesTheListOnceAllItsTokensHaveExpired) {

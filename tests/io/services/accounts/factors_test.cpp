@@ -90,14 +90,14 @@ TEST_F(SecondFactors, ACodeWorksOnceAndOnlyAroundItsTime) {
   EXPECT_EQ(asked.json().get("errors").get(0).get("field").to_str(), "code");
   EXPECT_EQ(api_.ask(kLogin, credentials({{"password", "wrong"}, {"code", code()}})).outcome(),
             "401 login_failed");
-  EXPECT_EQ(log_in(code(-1)).text("detail"), "this code was used before; wait for the next one");
+  EXPECT_EQ(log_in(code(-1)).text("detail"), "this code has already been used; wait for the next one");
   EXPECT_EQ(log_in(code(2)).status, 401);
   EXPECT_EQ(twice(kLogin, credentials({{"code", code()}})), std::pair(200, 401));
   EXPECT_EQ(twice(kLogin, credentials({{"code", recovery.get(0)}})), std::pair(200, 401));
   EXPECT_EQ(api_.ask("GET /api/v1/auth/factors").text("recovery_codes"), "9");
   const std::string late = code(1);
   pass(std::chrono::seconds(95));
-  EXPECT_TRUE(log_in(late).text("detail").starts_with("the code is wrong or has expired"));
+  EXPECT_TRUE(log_in(late).text("detail").starts_with("the code is incorrect or has expired"));
 }
 
 TEST_F(SecondFactors, GuessesOfCodesCountForAllAddressesTogether) {

@@ -154,11 +154,10 @@ TEST_F(LoginsTest, AFailedLoginIsReportedWithUserAndAddress) {
     const std::vector<Notice> notices = api_.take_notices();
     return notices.empty() ? std::string() : notices.front().text;
   };
-  EXPECT_EQ(notice_of("U@example.org"), "login of u@example.org from 192.0.2.7 failed: wrong password");
+  EXPECT_EQ(notice_of("U@example.org"), "login for u@example.org from 192.0.2.7 failed: incorrect password");
   EXPECT_EQ(api_.failures.size(), 1U) << "other nodes count it too";
   // People sometimes type their password into the field for the email address.
-  EXPECT_EQ(notice_of("correct horse battery"),
-            "login from 192.0.2.7 failed: no user has this email address");
+  EXPECT_EQ(notice_of("correct horse battery"), "login from 192.0.2.7 failed: unknown email address");
 }
 
 // Logins through a load balancer on the node's machine.

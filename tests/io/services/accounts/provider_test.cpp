@@ -68,17 +68,17 @@ class Sso : public ::testing::Test {
 TEST_F(Sso, AWrongTokenOpensNoSessionAndCreatesNoAccount) {
   const Json right = idp_.person;
   for (const auto& [claims, reason] :
-       {std::pair(R"({"iss":"https://idp.example.org/"})", "is of another issuer"),
-        {R"({"iss":"accounts.google.com"})", "is of another issuer"},
-        {R"({"aud":"other"})", "is for another audience"},
-        {R"({"aud":["patronus","other"]})", "is for another audience"},
-        {R"({"azp":"other"})", "is for another audience"},
-        {R"({"nonce":"other"})", "has the nonce of another login"},
-        {R"({"nonce":null})", "has the nonce of another login"},
+       {std::pair(R"({"iss":"https://idp.example.org/"})", "has the unexpected issuer"),
+        {R"({"iss":"accounts.google.com"})", "has the unexpected issuer"},
+        {R"({"aud":"other"})", "has an audience that does not match"},
+        {R"({"aud":["patronus","other"]})", "has an audience that does not match"},
+        {R"({"azp":"other"})", "has an audience that does not match"},
+        {R"({"nonce":"other"})", "has a nonce that does not match this login"},
+        {R"({"nonce":null})", "has a nonce that does not match this login"},
         {R"({"exp":1699999000})", "has expired"},
-        {R"({"exp":null})", "lacks iat or exp"},
+        {R"({"exp":null})", "is missing the iat or exp claim"},
         {R"({"nbf":1800000000})", "is not valid yet"},
-        {R"({"sub":""})", "has no sub"}}) {
+        {R"({"sub":""})", "is missing the sub claim"}}) {
     idp_.person = right;
     tell(claims);
     EXPECT_TRUE(role().starts_with(std::string("the provider's ID token ") + reason)) << claims << role();
@@ -86,12 +86,13 @@ TEST_F(Sso, AWrongTokenOpensNoSessionAndCreatesNoAccount) {
   idp_.person = right;
   for (const std::string algorithm : {"none", "HS256", "RS256"}) {
     idp_.algorithm = algorithm;
-    EXPECT_NE(role().find(algorithm == "RS256" ? "no key" : "has the algorithm"), std::string::npos)
+    EXPECT_NE(role().find(algorithm == "RS256" ? "not signed with any" : "uses the unsupported algorithm"),
+              std::string::npos)
         << role();
   }
   idp_.algorithm = "";
   idp_.signer = ProviderKey("first", false);
-  EXPECT_EQ(role(), "the provider's ID token is signed with no key that the provider publishes");
+  EXPECT_EQ(role(), "the provider's ID token is not signed with any of the provider's published keys");
   EXPECT_EQ(accounts().user_count(), 1U);
   EXPECT_EQ(accounts().session_count(), 1U);
 }
@@ -122,7 +123,7 @@ TEST_F(Sso, AnAnswerWorksOnceInTheBrowserThatBeganAndNotTooLate) {
   const ConnId first = api_.send(kFinish, back.body, back.cookie);
   const ConnId second = api_.send(kFinish, back.body, back.cookie);
   EXPECT_EQ(api_.answer(first).status, 200);
-  EXPECT_EQ(api_.answer(second).text("detail"), "this login was finished before, or has expired");
+  EXPECT_EQ(api_.answer(second).text("detail"), "this login has expired or was already completed");
   EXPECT_EQ(accounts().user_count(), 2U);
   api_.write(EndSessionsOp{ann(), "", ""});
   EXPECT_EQ(api_.ask(kFinish, back.body, back.cookie).outcome(), "401 login_failed");
@@ -130,11 +131,11 @@ TEST_F(Sso, AnAnswerWorksOnceInTheBrowserThatBeganAndNotTooLate) {
   const FakeProvider::Return late = idp_.visit();
   api_.pass(std::chrono::minutes(31));
   EXPECT_EQ(api_.ask(kFinish, late.body, late.cookie).text("detail"),
-            "this login has expired, or began in another browser");
+            "this login has expired or was started in another browser");
 }
 
 TEST_F(Sso, AnAccountIsKnownByItsSubjectAndCantTakeAnAddress) {
-  const std::string taken = "another user has the address ";
+  const std::string taken = "another user already has the email address ";
   tell(R"({"email":"U@example.org","groups":["it"]})");
   EXPECT_TRUE(role().starts_with(taken + "u@example.org"));
   EXPECT_EQ(accounts().user_count(), 1U);
@@ -146,13 +147,14 @@ TEST_F(Sso, AnAccountIsKnownByItsSubjectAndCantTakeAnAddress) {
   tell(R"({"sub":"2"})");
   EXPECT_TRUE(role().starts_with(taken));
   tell(R"({"email":"ceo@example.org","email_verified":"false"})");
-  EXPECT_EQ(role(), "the provider has not verified the address ceo@example.org");
+  EXPECT_EQ(role(), "the provider has not verified the email address ceo@example.org");
   EXPECT_EQ(accounts().user_count(), 2U);
 }
 
 TEST_F(Sso, GroupsGiveTheRoleAtEachLogin) {
   tell(R"({"groups":["guests"]})");
-  EXPECT_EQ(role(), "ann@example.org may not use this site; none of the groups 'guests' gives a role");
+  EXPECT_EQ(role(),
+            "ann@example.org is not allowed to access this site; none of the groups 'guests' grants a role");
   EXPECT_EQ(accounts().user_count(), 1U);
   tell(R"({"groups":["staff","it"]})");
   EXPECT_EQ(role(), "admin");
@@ -188,7 +190,7 @@ TEST_F(Sso, CopiedGroupsFollowTheProvider) {
 TEST_F(Sso, WhatTheTokenLacksComesFromUserinfoOfTheSameSubject) {
   tell(R"({"groups":null,"email":null})");
   idp_.userinfo = parsed_json(R"({"sub":"2","email":"ann@example.org","groups":["it"]})");
-  EXPECT_EQ(role(), "the provider's userinfo is no JSON about this user");
+  EXPECT_EQ(role(), "the provider's userinfo response is not valid JSON for this user");
   idp_.userinfo = with(idp_.userinfo, {{"sub", "1"}});
   EXPECT_EQ(role(), "admin");
 }
@@ -198,11 +200,11 @@ TEST_F(Sso, EntraIsUnderstood) {
   EXPECT_EQ(role(), "viewer");
   EXPECT_EQ(set(R"({"admit_all":true})").status, 200);
   tell(R"({"groups":null,"_claim_names":{"groups":"src1"},"roles":["it"]})");
-  EXPECT_TRUE(role().starts_with("the account has too many groups")) << role();
+  EXPECT_TRUE(role().starts_with("the account belongs to too many groups")) << role();
   EXPECT_EQ(set(R"({"groups_claim":"roles"})").status, 200);
   EXPECT_EQ(role(), "admin");
   idp_.metadata = with(idp_.metadata, {{"issuer", "https://login.microsoftonline.com/{tenantid}/v2.0"}});
-  EXPECT_TRUE(failed_checks().starts_with("this issuer stands for all tenants"));
+  EXPECT_TRUE(failed_checks().starts_with("this is Entra's multi-tenant issuer"));
 }
 
 TEST_F(Sso, AtGoogleOnlyHdProvesADomain) {
@@ -363,15 +365,16 @@ TEST_F(Sso, TheSecretOutlivesTheClusterSecret) {
 TEST_F(Sso, TheTestNamesWhatIsWrong) {
   EXPECT_EQ(failed_checks(), "");
   EXPECT_EQ(set(R"({"client_secret":"mistyped"})").status, 200);
-  EXPECT_NE(failed_checks().find("check the client's id and secret"), std::string::npos);
+  EXPECT_NE(failed_checks().find("check the client id and secret"), std::string::npos);
   const Json right = idp_.metadata;
   idp_.metadata = with(right, {{"token_endpoint", "http://127.0.0.1/token"}});
   EXPECT_NE(failed_checks().find("token_endpoint"), std::string::npos);
   idp_.metadata = with(right, {{"issuer", "https://idp.example.org/realms/a"}});
-  EXPECT_TRUE(failed_checks().starts_with("the provider calls itself 'https://idp.example.org/realms/a'"));
+  EXPECT_TRUE(
+      failed_checks().starts_with("the provider reports its issuer as 'https://idp.example.org/realms/a'"));
   idp_.metadata = right;
   idp_.published.clear();
-  EXPECT_NE(failed_checks().find("has no key"), std::string::npos);
+  EXPECT_NE(failed_checks().find("contains no ECDSA, Ed25519 or RSA"), std::string::npos);
 }
 
 TEST_F(Sso, NoOtherLetterPassesForOneOfTheDomain) {
@@ -449,7 +452,7 @@ TEST_F(Sso, UserinfoMayBeSignedAndHaveRolesAsKeys) {
 
 TEST_F(Sso, AProviderThatNamesItselfInAnswersAlwaysDoes) {
   idp_.metadata = with(idp_.metadata, {{"authorization_response_iss_parameter_supported", true}});
-  EXPECT_EQ(role(), "the answer lacks iss, which this provider always sends");
+  EXPECT_EQ(role(), "the response is missing the iss parameter, which this provider always sends");
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ TEST_F(TokenScopes, ANameIsNoDatabaseOfAnotherApplication) {
     EXPECT_EQ(add(R"(,"redis_namespace":")" + name + "\"").outcome(), "409 name_overlaps") << name;
   EXPECT_EQ(add(R"(,"etcd_namespace":"team-2")").outcome(), "409 name_overlaps");
   store("team-1");
-  EXPECT_EQ(status_of("overlapping_names"), R"(["team-1 is also the Redis database 1 of team"])");
+  EXPECT_EQ(status_of("overlapping_names"), R"(["team-1 is also Redis database 1 of team"])");
   for (const std::string name : {"team", "team-1"})
     EXPECT_EQ(add(R"(,"redis_namespace":")" + name + "\"").status, 201);
 }

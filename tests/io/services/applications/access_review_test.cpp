@@ -90,18 +90,19 @@ TEST_F(AccessReview, ReportsSayWhoReachesWhatAndWhy) {
            R"({"private":true,"grants":[{"group":"staff","access":"read"}]})");
   ASSERT_EQ(open("/", bearer(personal_token().text("token"))).status, 200);
   EXPECT_EQ(report("users/o"),
-            (Texts{"o@example.org write the dashboard, and all namespaces that aren't private: role operator",
-                   "o@example.org read reports: grant to the group staff",
+            (Texts{"o@example.org write the dashboard and all non-private namespaces: role operator",
+                   "o@example.org read reports: grant to group staff",
                    "o@example.org open wiki.example.org/: group staff, used",
                    "o@example.org open wiki.example.org/help: any account, used"}));
-  EXPECT_EQ(report("applications/wiki"), (Texts{" open wiki.example.org/static: public rule",
-                                                "wiki write wiki: role operator for these namespaces",
-                                                "o@example.org open wiki.example.org/: group staff, used",
-                                                "o@example.org open wiki.example.org/help: any account, used",
-                                                "laptop open the paths of its user: user o@example.org, used",
-                                                "u@example.org write wiki: role admin",
-                                                "u@example.org open wiki.example.org/admin: role admin",
-                                                "u@example.org open wiki.example.org/help: any account"}));
+  EXPECT_EQ(
+      report("applications/wiki"),
+      (Texts{" open wiki.example.org/static: public rule",
+             "wiki write wiki: role operator for these namespaces",
+             "o@example.org open wiki.example.org/: group staff, used",
+             "o@example.org open wiki.example.org/help: any account, used",
+             "laptop open the same paths as its owner: user o@example.org, used",
+             "u@example.org write wiki: role admin", "u@example.org open wiki.example.org/admin: role admin",
+             "u@example.org open wiki.example.org/help: any account"}));
   as_admin("PUT /api/v1/users/o", R"({"disabled":true})");
   EXPECT_EQ(report("users/o"), Texts{});
 }

@@ -17,7 +17,7 @@ using test::kAtWiki;
 
 TEST_F(HostRulesTest, AUserNeedsTheRoleAndAnyGroupOfThePath) {
   EXPECT_EQ(open("/").status, 401);
-  EXPECT_EQ(open("/", cookie()).text("detail"), "this is only for the group staff or guests");
+  EXPECT_EQ(open("/", cookie()).text("detail"), "access is restricted to members of group staff or guests");
   EXPECT_EQ(open("/help", cookie()).header("Remote-Name"), "Zoë Übermut");
   EXPECT_EQ(open("/HELP", cookie()).status, 403);
   join("guests");
@@ -151,34 +151,34 @@ TEST_F(HostRulesTest, AMistakeInTheHostsIsNamed) {
   };
   const auto rule = [](const std::string& rest) { return R"({"host":"a","rules":[{"path":)" + rest + "}]}"; };
   for (const auto& [hosts, reason] :
-       {std::pair(host("http://a"), "need HTTPS"),
-        {host("a/wiki"), "has a path"},
-        {host("*.a"), "a pattern"},
+       {std::pair(host("http://a"), "requires HTTPS"),
+        {host("a/wiki"), "must not include a path"},
+        {host("*.a"), "wildcards"},
         {host("bücher.example"), "xn--"},
-        {host("a..b"), "no host"},
+        {host("a..b"), "not a valid host"},
         {host("a") + "," + host("A:443"), "twice"},
         {host("wiki.example.org"), "application wiki"},
-        {host("wiki.example.org:8443"), "another port"},
+        {host("wiki.example.org:8443"), "a different port"},
         {host("dashboard.example.org"), "public_url"},
         {R"({"host":"localhost:8440","upstreams":["a:1"]})", "wiki.localhost"},
-        {upstream("10.0.0.7"), "with a port"},
-        {upstream("ftp://a:1"), "no address"},
-        {upstream("0.0.0.0:80"), "listens"},
+        {upstream("10.0.0.7"), "expected host:port"},
+        {upstream("ftp://a:1"), "not a valid address"},
+        {upstream("0.0.0.0:80"), "listen address"},
         {upstream("10.0.0.010:80"), "10.0.0.8"},
-        {upstream("10.0.0.256:80"), "no address"},
-        {upstream("a:1,b:1"), "no address"},
+        {upstream("10.0.0.256:80"), "not a valid address"},
+        {upstream("a:1,b:1"), "not a valid address"},
         {rule(R"("/admin*")"), "a pattern"},
         {rule(R"("/a?b=c")"), "without a query"},
         {rule(R"("/a%2Fb")"), "encoded /"},
-        {rule(R"("/a/../b")"), "a segment"},
+        {rule(R"("/a/../b")"), "must not contain segments"},
         {rule(R"("https://a/b")"), "a URL"},
         {rule(R"("/a"},{"path":"a/")"), "two rules"},
-        {rule(R"("/a","methods":["GETS"])"), "not a method"},
-        {rule(R"("/a","networks":["10.0.0.1/8"])"), "write 10.0.0.0/8"},
+        {rule(R"("/a","methods":["GETS"])"), "not an HTTP or WebDAV method"},
+        {rule(R"("/a","networks":["10.0.0.1/8"])"), "use 10.0.0.0/8"},
         {rule(R"("/a","networks":["office"])"), "not an IP address"},
         {rule(R"("/a","public":true,"second_factor":true)"), "is public"},
-        {R"({"host":"a","rules_from":"wiki.example.org"})", "not a present host"},
-        {rule(R"("/a","groups":["a b"])"), "group's name"},
+        {R"({"host":"a","rules_from":"wiki.example.org"})", "not an existing host"},
+        {rule(R"("/a","groups":["a b"])"), "a group name"},
         {rule(R"("/a","public":true,"role":"admin")"), "is public"}}) {
     const ApiAnswer response = add("shop", hosts);
     EXPECT_EQ(response.status, 422) << hosts;

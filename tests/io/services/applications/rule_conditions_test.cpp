@@ -30,7 +30,7 @@ TEST_F(RuleConditions, AMethodThatNoRuleOfThePathHasIsRefused) {
   set_rules(R"({"path":"/"},{"path":"/archive","methods":["GET"]})");
   EXPECT_EQ(open("/archive/1", by("GET") + cookie()).status, 200);
   for (const char* path : {"/archive/1", "/ARCHIVE/1"})
-    EXPECT_EQ(open(path, by("PUT") + cookie()).text("detail"), "this path permits only GET") << path;
+    EXPECT_EQ(open(path, by("PUT") + cookie()).text("detail"), "this path only allows GET") << path;
 }
 
 TEST_F(RuleConditions, OnlyTheLoadBalancerNamesTheClientsNetwork) {
@@ -76,7 +76,7 @@ TEST_F(RuleConditions, ASecondHostCopiesTheRulesOrGetsAWarning) {
         R"({"hosts":[{"host":"wiki.example.org","rules_from":"wiki.example.org"},{"host":"w.example.org")" +
             rest + "}]}");
   };
-  EXPECT_NE(with_second_host("").body.find("wiki.example.org restricts /, but w.example.org doesn't"),
+  EXPECT_NE(with_second_host("").body.find("wiki.example.org restricts /, but w.example.org does not"),
             std::string::npos);
   const picojson::value copied = with_second_host(R"(,"rules_from":"wiki.example.org")").json();
   EXPECT_FALSE(copied.contains("warnings"));
@@ -88,8 +88,7 @@ TEST_F(RuleConditions, TakingOverAnOpenNamespaceGetsAWarning) {
   ASSERT_EQ(as_admin("PUT /api/v1/namespaces/shop", R"({"quota_bytes":100000})").status, 201);
   const ApiAnswer added = as_admin("POST /api/v1/applications", R"({"name":"shop","take_over":true})");
   EXPECT_NE(added.text("warnings"), "");
-  EXPECT_NE(added.body.find("shop has settings of its own and is not private"), std::string::npos)
-      << added.body;
+  EXPECT_NE(added.body.find("shop has its own settings and is not private"), std::string::npos) << added.body;
 }
 
 TEST_F(RuleConditions, LocksEndWithTheirApplication) {

@@ -61,7 +61,7 @@ TEST_F(WatchedArchive, ADeletedOldBaseIsAnAlarm) {
   run_with_bases(5);
   remove_all(bases().front().path());
   run(3min, true);
-  EXPECT_TRUE(has_text(alarm(), "no time before")) << alarm();
+  EXPECT_TRUE(has_text(alarm(), "data before")) << alarm();
 }
 
 TEST_F(WatchedArchive, AnInspectionFindsAHoleInTheLog) {
@@ -105,7 +105,7 @@ TEST_F(WatchedArchive, AShorterRetentionDeletesAfterAnHourAlsoAtAFullTarget) {
   run(10s, true);
   run(59min);
   EXPECT_EQ(bases().size(), all);
-  EXPECT_TRUE(has_text(nodes_[0].archiver->status().warnings.back(), "deletes older backups at about"));
+  EXPECT_TRUE(has_text(nodes_[0].archiver->status().warnings.back(), "will delete older backups at about"));
   run(2min);
   EXPECT_EQ(bases().size(), 1U);
   is_full_ = false;
@@ -169,7 +169,7 @@ TEST_F(CopiedMachine, WritesNothingEvenWhenItsLogHasPassedTheArchive) {
   const auto before = objects_.all;
   run(5min, true);
   EXPECT_TRUE(objects_.all == before);
-  EXPECT_TRUE(has_text(alarm(), "is a copy")) << alarm();
+  EXPECT_TRUE(has_text(alarm(), "may be a clone")) << alarm();
   EXPECT_FALSE(nodes_[0].archiver->has(history_.last()));
 }
 

@@ -90,9 +90,9 @@ TEST_F(BackupStatus, NamesTheFirstProblem) {
   report.targets[1].state_fault = "disk full";
   expect("-", "s3: disk full");
   --report.targets[0].covered_ms;
-  expect("-", "the copy at file is 60 s behind");
+  expect("-", "the backup at file lags by 60 s");
   report.detail = "it waits for a bucket";
-  expect("it waits for a bucket", "the copy at file is 60 s behind");
+  expect("it waits for a bucket", "the backup at file lags by 60 s");
 }
 
 TEST_F(BackupStatus, RequestsGoToAProcessThatReportsAndHaveNewNumbers) {

@@ -32,7 +32,7 @@ picojson::value status_of(const BackupView& view) {
 TEST(Backups, ShowEachTarget) {
   const picojson::value status = status_of(view_of(kNow - 3'000, 0));
   EXPECT_TRUE(status.get("problem").is<picojson::null>());
-  EXPECT_EQ(status.get("warning").to_str(), "nothing has been copied to s3 yet");
+  EXPECT_EQ(status.get("warning").to_str(), "nothing has been backed up to s3 yet");
   const picojson::value& file = status.get("targets").get(0);
   EXPECT_EQ(file.get("lag_ms").get<int64_t>(), 3'000);
   EXPECT_EQ(file.get("position").get<std::string>(), "00000001:2");
@@ -48,10 +48,10 @@ TEST(Backups, SayWhyThereAreNone) {
   EXPECT_NE(problem({}).find("patronusctl backup set"), std::string::npos);
   BackupView silent = view_of(1, 1);
   silent.report->at_ms = kNow - limits::kBackupReportStale.count() / 1'000'000 - 1;
-  EXPECT_NE(problem(silent).find("has not been heard since"), std::string::npos);
+  EXPECT_NE(problem(silent).find("has not reported since"), std::string::npos);
   BackupView stopped = view_of(1, 1);
   stopped.report->runs = false;
-  EXPECT_NE(problem(stopped).find("Litestream does not run"), std::string::npos);
+  EXPECT_NE(problem(stopped).find("Litestream is not running"), std::string::npos);
 }
 
 TEST(Backups, OldKeysAreAProblemAlthoughTheDatabaseIsCopied) {
@@ -61,7 +61,8 @@ TEST(Backups, OldKeysAreAProblemAlthoughTheDatabaseIsCopied) {
   EXPECT_EQ(backup_problem(view, kNow), "");
   EXPECT_EQ(backup_figures(view, kNow).keys_lag_ms, 60'000);
   view.report->targets.front().state_ms = kNow - 3 * 3'600'000LL;
-  EXPECT_EQ(backup_problem(view, kNow), "the keys at file are as of 2027-01-15T05:00:00.000Z");
+  EXPECT_EQ(backup_problem(view, kNow),
+            "keys have not been backed up to file since 2027-01-15T05:00:00.000Z");
   EXPECT_EQ(backup_figures(view, kNow).ok, false);
 }
 

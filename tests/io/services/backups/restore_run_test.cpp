@@ -220,8 +220,8 @@ TEST_F(RestoreRunTest, ADamagedSourceDropsTheStagedRows) {
 TEST_F(RestoreRunTest, ARefusalIsExplainedAndOnlyOwnStagedRowsAreDropped) {
   const std::pair<Outcome, std::string> refusals[] = {{Outcome::kRestoreUnderWay, "another restore"},
                                                       {Outcome::kNotFound, "another restore"},
-                                                      {Outcome::kRestoreOver, "given up"},
-                                                      {Outcome::kMismatch, "not what the snapshot holds"},
+                                                      {Outcome::kRestoreOver, "aborted"},
+                                                      {Outcome::kMismatch, "does not match the snapshot"},
                                                       {Outcome::kQuotaExceeded, "quota"},
                                                       {Outcome::kUnauthorized, "session"},
                                                       {Outcome::kForbidden, "administrator"}};
@@ -291,7 +291,7 @@ TEST_F(RestoreRunTest, ReportsAnUnconfirmedLastEntry) {
     world.now = world.now + 500ms;
   }
   EXPECT_EQ(run.failure()->outcome, Outcome::kMaybeApplied);
-  EXPECT_NE(run.failure()->reason.find("not known"), std::string::npos);
+  EXPECT_NE(run.failure()->reason.find("may or may not have been committed"), std::string::npos);
 }
 
 }  // namespace

@@ -150,7 +150,7 @@ TEST_F(Restores, OneThatANodeHasNoMemoryForIsRefused) {
   reports_["small"].memory = contract::MemoryUse{.unclaimed_bytes = 150 * limits::kMiB};
   const test::ApiAnswer refusal = ask("", file);
   EXPECT_EQ(refusal.outcome(), "409 not_enough_memory");
-  EXPECT_NE(refusal.text("detail").find("node small has 150 MiB"), std::string::npos);
+  EXPECT_NE(refusal.text("detail").find("node small has only 150 MiB"), std::string::npos);
   EXPECT_FALSE(handler_.next_write(RequestId{++number_}, now_));
   reports_["small"].memory->unclaimed_bytes = 250 * limits::kMiB;
   EXPECT_EQ(ask("", file).status, 202);

@@ -53,7 +53,7 @@ TEST_F(TargetArchivers, ANodeThatIsNotTrustedUploadsNothing) {
   for (TestNode& node : nodes_) node.is_trusted = false;
   run(2min, true);
   EXPECT_EQ(writes_, 0);
-  EXPECT_NE(nodes_[0].archiver->problem().find("has no base yet"), std::string::npos);
+  EXPECT_NE(nodes_[0].archiver->problem().find("has no base snapshot yet"), std::string::npos);
 }
 
 // The leader may store its first segment and fail before the follower lists again.
@@ -72,7 +72,7 @@ TEST_F(TargetArchivers, CatchesUpAfterAnOutageFromTheLogThatItKept) {
   run(2min, true);
   for (TestNode& node : nodes_) {
     EXPECT_LT(node.archiver->needs_log_after(node.log).value(), archived);
-    EXPECT_NE(node.archiver->problem().find("can't be reached: away"), std::string::npos);
+    EXPECT_NE(node.archiver->problem().find("is unreachable: away"), std::string::npos);
     node.reaches_target = true;
   }
   run(6s);

@@ -266,17 +266,17 @@ TEST_F(Grpc, ACertificateStandsForItsTokenInItsNamespace) {
   api.token.clear();
   (void)api.node.write(DeleteOp{"own", "a", {}});
   EXPECT_EQ(ask(peer, "/v3/kv/range", kKeyA), kUnknown);
-  EXPECT_EQ(said(stream), R"({"created":true}14 this node has ended the stream; ask again)");
+  EXPECT_EQ(said(stream), R"({"created":true}14 this node closed the stream; try again)");
 }
 
 TEST_F(Grpc, WithoutTlsOnlyTheHealthIsTold) {
   Peer& peer = connect({"192.0.2.7", false, true});
-  EXPECT_TRUE(ask(peer, "/v3/kv/range", kKeyA).starts_with("9 this port needs TLS"));
+  EXPECT_TRUE(ask(peer, "/v3/kv/range", kKeyA).starts_with("9 this port requires TLS"));
   Call health = send(peer, "/health/ready", "{}");
   pass(3s);
   EXPECT_EQ(said(health), R"({"status":"SERVING"})");
   (void)send(peer, "/health/ready", "{}");
-  EXPECT_EQ(ask(peer, "/health/ready", "{}"), "8 this connection watches the health already");
+  EXPECT_EQ(ask(peer, "/health/ready", "{}"), "8 this connection already has a health watch");
 }
 
 TEST_F(Grpc, ADrainSendsClientsAwayAndEndsTheirStreams) {
@@ -287,7 +287,7 @@ TEST_F(Grpc, ADrainSendsClientsAwayAndEndsTheirStreams) {
   api.node.send(Drain{true});
   work();
   EXPECT_TRUE(peer.client.is_sent_away());
-  EXPECT_EQ(said(stream), R"({"created":true}14 this node drains; connect to another one)");
+  EXPECT_EQ(said(stream), R"({"created":true}14 this node is draining; connect to another node)");
   pass(2 * limits::kGrpcFarewellDelay);
   crossing.send(kKeyA, true);
   work();
@@ -344,12 +344,12 @@ TEST_F(Grpc, ACallAboveALimitIsRefusedAndItsConnectionGoesOn) {
   };
   const grpc::Client::Metadata login{{"token", api.token}};
   EXPECT_EQ(refusal({{"a", std::string(limits::kGrpcHeaderBytesMax, 'a')}}, ""),
-            "the metadata has more than 16384 bytes");
+            "the metadata exceeds 16384 bytes");
   EXPECT_EQ(refusal(login, std::string(limits::kGrpcMessageBytesMax + 1, 'a')),
-            "a message has at most 2097152 bytes");
-  EXPECT_TRUE(refusal(login, "\x0a\x7f").starts_with("a message is no protobuf"));
-  EXPECT_EQ(refusal(login, "\x08\x01"), "key is not of its type");
-  EXPECT_EQ(refusal(login, std::nullopt), "the request has not arrived in time");
+            "the message exceeds the limit of 2097152 bytes");
+  EXPECT_TRUE(refusal(login, "\x0a\x7f").starts_with("the message is not valid protobuf"));
+  EXPECT_EQ(refusal(login, "\x08\x01"), "key is not of the expected type");
+  EXPECT_EQ(refusal(login, std::nullopt), "timed out waiting for the request");
   EXPECT_EQ(ask(peer, "/v3/kv/put", kKeyA), "{}");
   EXPECT_EQ(api.table().held_bytes(), 0U);
 }
@@ -389,14 +389,14 @@ TEST_F(GrpcRoom, TheClientThatHoldsMostLosesIt) {
   work();
   EXPECT_FALSE(server.owns(writer.conn));
   EXPECT_EQ(ask(modest, "/v3/kv/put", kKeyA), "{}");
-  EXPECT_TRUE(api.table().shortage(api.node.now().mono)->limit.starts_with("calls that have not arrived"));
+  EXPECT_TRUE(api.table().shortage(api.node.now().mono)->limit.starts_with("calls that are incomplete"));
 }
 
 TEST_F(GrpcRoom, AConnectionBeyondTheLimitIsToldWhyAndClosed) {
   Peer& first = connect();
   for (Peer* peer : {&first, &connect(), &connect()}) EXPECT_EQ(ask(*peer, "/v3/kv/put", kKeyA), "{}");
   Peer& excess = connect();
-  EXPECT_EQ(ask(excess, "/v3/kv/put", kKeyA), "14 etcdserver: too many connections of this application");
+  EXPECT_EQ(ask(excess, "/v3/kv/put", kKeyA), "14 etcdserver: too many connections for this application");
   pass(2 * limits::kGrpcFarewellDelay);
   EXPECT_FALSE(server.owns(excess.conn));
   EXPECT_EQ(ask(first, "/v3/kv/put", kKeyA), "{}");

@@ -67,7 +67,7 @@ TEST_F(AlarmEvents, ASiteThatIsDown30SecondsInEvery90IsOneEventAndOneAlarm) {
     EXPECT_EQ(history(), Texts{"site_down s open"});
     EXPECT_EQ(alarms().size(), round == 0 ? 0U : 1U);
   }
-  EXPECT_EQ(alarms(), Texts{R"(site "Shop" answers at the moment, but has failed 6 times)"});
+  EXPECT_EQ(alarms(), Texts{R"(site "Shop" is currently reachable, but has gone down 6 times)"});
   run(65);
   EXPECT_EQ(history(), Texts{"site_down s ended"});
   EXPECT_EQ(alarms(), Texts{});

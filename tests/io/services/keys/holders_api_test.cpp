@@ -67,7 +67,7 @@ TEST(HoldersApi, AnExportWhoseReportIsOverdueIsAFinding) {
   const std::string report = R"({"place":"schema s of db","revision":5,"interval_ms":60000})";
   EXPECT_EQ(findings_after(170, report).find("export_lags"), std::string::npos);
   EXPECT_NE(
-      findings_after(190, report).find("the schema s of db has not been brought up to date for 3 minutes"),
+      findings_after(190, report).find("the export to schema s of db has not been updated for 3 minutes"),
       std::string::npos);
   EXPECT_EQ(findings_after(190, "no report").find("export_lags"), std::string::npos);
 }

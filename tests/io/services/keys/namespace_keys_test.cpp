@@ -50,7 +50,8 @@ TEST_F(NamespaceKeys, AGrantGivesAMemberKeysLocksAndLeases) {
   EXPECT_EQ(statuses(), "403 403 403 403 403");
   grant(Action::kRead);
   EXPECT_EQ(statuses(), "200 403 403 200 403");
-  EXPECT_TRUE(has(api_.ask("PUT /api/v1/state/app/k", "x", member_).text("detail"), "no grant to write"));
+  EXPECT_TRUE(
+      has(api_.ask("PUT /api/v1/state/app/k", "x", member_).text("detail"), "do not have write access"));
   grant(Action::kWrite);
   EXPECT_EQ(statuses(), "200 200 201 200 403");
 }
@@ -154,7 +155,7 @@ TEST_F(NamespaceKeys, AFullNamespaceIsNamed) {
   set({.quota_bytes = 100});
   const test::ApiAnswer answer = api_.ask("PUT /api/v1/state/app/k", "x");
   EXPECT_EQ(answer.outcome(), "507 quota_exceeded");
-  EXPECT_TRUE(has(answer.text("detail"), "the namespace app would outgrow its quota of 100 bytes"));
+  EXPECT_TRUE(has(answer.text("detail"), "namespace app would exceed its quota of 100 bytes"));
 }
 
 TEST_F(NamespaceKeys, AKeyThatIsNoTextIsInBase64) {

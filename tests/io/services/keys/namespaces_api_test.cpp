@@ -113,14 +113,14 @@ TEST_F(NamespacesApi, ARepeatedWriteGetsItsFirstResponse) {
 
 TEST_F(NamespacesApi, RefusesGrantsAndSaysWhy) {
   for (const auto& [grants, error] : std::vector<std::pair<std::string, std::string>>{
-           {R"({"user":"x","access":"read"})", "grants[0].user is 'x', which is no user's id"},
-           {R"({"token":"u","access":"read"})", "grants[0].token is 'u', which is no token's id"},
+           {R"({"user":"x","access":"read"})", "grants[0].user is 'x', which is not a known user ID"},
+           {R"({"token":"u","access":"read"})", "grants[0].token is 'u', which is not a known token ID"},
            {R"({"group":"a,b","access":"read"})", "grants[0].group is not valid"},
-           {R"({"group":"a","access":"all"})", "grants[0].access is read or write"},
+           {R"({"group":"a","access":"all"})", "grants[0].access must be read or write"},
            {R"({"access":"read"})", "grants[0].group or user or token"},
            {R"({"group":"a","user":"u","access":"read"})", "grants[0].group or user or token"},
            {R"({"user":"u","access":"read"},{"user":"u","access":"write"})",
-            "grants[1].user names 'u' a second time"}}) {
+            "grants[1].user is a duplicate of an earlier grant for 'u'"}}) {
     EXPECT_EQ(error_of(set("shop", R"({"grants":[)" + grants + "]}")).substr(0, error.size()), error);
   }
 }
@@ -136,7 +136,8 @@ TEST_F(NamespacesApi, ADeletedUserIsLeftOutAndBlocksNoChange) {
   EXPECT_EQ(api_.ask("GET /api/v1/groups/team").json().get("users"), parsed_json(R"(["u"])"));
   EXPECT_EQ(set("shop", settings).status, 200);
   EXPECT_EQ(api_.ask("PUT /api/v1/groups/team", users).status, 200);
-  EXPECT_EQ(error_of(api_.ask("PUT /api/v1/groups/other", users)), "users has 'ada', which is no user's id");
+  EXPECT_EQ(error_of(api_.ask("PUT /api/v1/groups/other", users)),
+            "users contains 'ada', which is not a known user id");
 }
 
 TEST_F(NamespacesApi, ListsWhatTheCallerMayReadAndShowsGrantsOnlyToAdministrators) {
@@ -184,8 +185,9 @@ TEST_F(NamespacesApi, LimitsGroups) {
   EXPECT_EQ(api_.ask("PUT /api/v1/groups/last", users).status, 201);
   EXPECT_EQ(api_.ask("PUT /api/v1/groups/last", users).status, 200);
   EXPECT_EQ(error_of(api_.ask("PUT /api/v1/groups/more", users)),
-            "users has u@example.org, who is in 64 other groups; a user can't be in more");
-  EXPECT_EQ(error_of(api_.ask("PUT /api/v1/groups/last", R"({"users":["u","u"]})")), "users has 'u' twice");
+            "users contains u@example.org, who has reached the limit of 64 groups");
+  EXPECT_EQ(error_of(api_.ask("PUT /api/v1/groups/last", R"({"users":["u","u"]})")),
+            "users contains 'u' twice");
   EXPECT_EQ(api_.ask("POST /api/v1/groups", R"({"name":"last"})").outcome(), "409 group_exists");
   EXPECT_EQ(api_.ask("PUT /api/v1/groups/a,b", users).outcome(), "422 invalid_group");
   store_many(kGroupNamespace, limits::kGroupsMax - 1, serialized(Group{}));
@@ -197,14 +199,16 @@ TEST_F(NamespacesApi, TheHistoryBudgetsTogetherStayWithinTheClustersQuota) {
   const auto budget = [](size_t mib) { return R"({"history_bytes":)" + std::to_string(mib * kMiB) + "}"; };
   EXPECT_EQ(set("a", budget(300)).status, 201);
   EXPECT_EQ(set("a", budget(380)).status, 200);
-  EXPECT_TRUE(error_of(set("b", budget(5))).ends_with("quota of 384MiB, and the others have 380MiB"));
+  EXPECT_TRUE(error_of(set("b", budget(5)))
+                  .ends_with("quota of 384MiB, and other namespaces already reserve 380MiB"));
   EXPECT_EQ(set("b", budget(4)).status, 201);
-  EXPECT_TRUE(error_of(set_quota(std::to_string(383 * kMiB))).ends_with("384MiB; lower those first"));
+  EXPECT_TRUE(
+      error_of(set_quota(std::to_string(383 * kMiB))).ends_with("384MiB; reduce history_bytes first"));
 }
 
 TEST_F(NamespacesApi, AHigherQuotaNeedsReportedMemory) {
   const std::string gib = std::to_string(1024 * kMiB);
-  EXPECT_EQ(error_of(set_quota("1000")), "quota_bytes is 16MiB to 8GiB");
+  EXPECT_EQ(error_of(set_quota("1000")), "quota_bytes must be between 16MiB and 8GiB");
   EXPECT_EQ(set_quota(gib).outcome(), "409 memory_unknown");
   api_.figures.memory_bytes = 1'792 * kMiB - 1;
   EXPECT_EQ(set_quota(gib).outcome(), "409 not_enough_memory");

@@ -58,25 +58,25 @@ TEST(NewNotificationTarget, TheUrlShowsItsKind) {
 
 TEST(NewNotificationTarget, AnErrorNamesTheCauseAndNoSecret) {
   for (const auto& [wanted, cause] : std::vector<std::pair<contract::WantedNotifyTarget, std::string>>{
-           {{"a b", "https://example.org/SECRET"}, "a name"},
-           {{"..", "https://example.org/SECRET"}, "a name"},
-           {{"ops", "example.org/SECRET"}, "must begin with"},
-           {{"ops", "file:///SECRET"}, "must begin with"},
+           {{"a b", "https://example.org/SECRET"}, "the name must"},
+           {{"..", "https://example.org/SECRET"}, "the name must"},
+           {{"ops", "example.org/SECRET"}, "must start with"},
+           {{"ops", "file:///SECRET"}, "must start with"},
            {{"ops", "https://example.org/SECRET\r\nHost: x"}, "control character"},
-           {{"ops", "https://user:SECRET/x@example.org"}, "no valid host"},
+           {{"ops", "https://user:SECRET/x@example.org"}, "invalid host"},
            {{"ops", "http://example.org@0xa9fe0707/SECRET"}, "link-local"},
            {{"ops", "http://[::ffff:169.254.7.7]:80/SECRET"}, "link-local"},
            {{"ops", "http://user:SECRET@example.org"}, "plain text"},
            {{"ops", "http://example.org/topic", "ntfy", "SECRET"}, "plain text"},
-           {{"ops", "https://example.org/topic", "ntfy", "SECRET\r\nX: y"}, "one word"},
+           {{"ops", "https://example.org/topic", "ntfy", "SECRET\r\nX: y"}, "without spaces"},
            {{"ops", "https://ntfy.sh/"}, "topic"},
            {{"ops", "https://example.org", "", "whsec_SECRET!"}, "Base64"},
            {{"ops", "https://example.org", "mail"}, "smtp://"},
            {{"ops", "smtp://example.org"}, "--to"},
            {{.name = "ops", .url = "smtp://example.org", .to = {"a@example.org\r\nRCPT TO:x"}},
-            "no mail address"},
+            "not a valid email address"},
            {{.name = "ops", .url = "smtp://example.org", .user = "me", .to = {"a@example.org"}},
-            "needs a password"}}) {
+            "a password is required"}}) {
     EXPECT_NE(target_error(wanted).find(cause), std::string::npos)
         << wanted.url << ": " << target_error(wanted);
     EXPECT_EQ(target_error(wanted).find("SECRET"), std::string::npos);

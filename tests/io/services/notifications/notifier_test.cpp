@@ -187,7 +187,7 @@ TEST_F(ReportedOutage, IsForgottenIfItsNoteIsDamagedOrOfAnotherCluster) {
     return std::string(note).replace(note.find(part), 1, "?");
   };
   for (const std::string& unusable :
-       {note.substr(0, note.size() / 2), "?" + note.substr(1), changed_at("no leader"),
+       {note.substr(0, note.size() / 2), "?" + note.substr(1), changed_at("lost quorum"),
         changed_at(view_.gateway.cluster_id().hex())}) {
     wire_.outage_note = unusable;
     replace_notifier();

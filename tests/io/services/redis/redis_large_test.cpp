@@ -43,7 +43,7 @@ TEST_F(StagedUnits, AShortTransactionWithMuchWorkRunsInSteps) {
 }
 
 TEST_F(StagedUnitsOfVersionTwo, AreRefused) {
-  EXPECT_NE(send(two_large_values()).find("until the upgrade of all nodes is finished"), std::string::npos);
+  EXPECT_NE(send(two_large_values()).find("until all nodes are upgraded"), std::string::npos);
   EXPECT_EQ(say("EXISTS a b"), number(0));
 }
 

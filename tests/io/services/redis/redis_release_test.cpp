@@ -36,7 +36,7 @@ TEST_F(RedisRelease, Is74) {
 
 TEST_F(RedisReleaseInVersionThree, Is70) {
   EXPECT_TRUE(has(say("INFO server"), "redis_version:7.0.0\r\n") && has(say("HELLO"), text("7.0.0")));
-  EXPECT_TRUE(has(say("CLIENT KILL MAXAGE 1"), "finish the upgrade"));
+  EXPECT_TRUE(has(say("CLIENT KILL MAXAGE 1"), "finish upgrading"));
 }
 
 TEST(RedisReleaseInScripts, ChangesWithTheUpgradeInARunningProcess) {

@@ -44,7 +44,8 @@ TEST_F(SentinelPort, SubscribersGetNoMessagesOfApplications) {
   for (const ConnId conn : {kStranger, kLoggedIn}) {
     EXPECT_EQ(say("PING", conn), array({text("pong"), text("")}));
     EXPECT_TRUE(say("ROLE", conn).starts_with("-ERR Can't execute 'role'"));
-    EXPECT_EQ(say("SUBSCRIBE " + std::string(65, 'c'), conn), error("ERR a channel has at most 64 bytes"));
+    EXPECT_EQ(say("SUBSCRIBE " + std::string(65, 'c'), conn),
+              error("ERR channel names are limited to 64 bytes"));
     EXPECT_EQ(say("PUNSUBSCRIBE", conn), array({text("punsubscribe"), text("*"), number(0)}));
   }
 }

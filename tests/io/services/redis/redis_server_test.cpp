@@ -176,7 +176,7 @@ TEST_F(RedisServer, WhatIsTooLargeIsRefusedAndTheConnectionContinues) {
   const auto set = [&](size_t bytes) {
     return send("*3\r\n" + text("SET") + text("k") + text(std::string(bytes, 'x')));
   };
-  EXPECT_TRUE(set(limits::kRedisRequestBytesMax).starts_with("-ERR a command has at most "));
+  EXPECT_TRUE(set(limits::kRedisRequestBytesMax).starts_with("-ERR a command is limited to "));
   EXPECT_TRUE(say("SETRANGE k 33554432 x").starts_with("-ERR string exceeds "));
   EXPECT_EQ(say("GET k"), kNil);
 }

@@ -162,7 +162,8 @@ TEST_F(RedisTools, MistakesGetTheErrorsOfRedis) {
         {"CLIENT LIST ID x", "ERR Invalid client ID"},
         {"CLIENT LIST ID", "ERR syntax error"}})
     EXPECT_EQ(say(command), error(reply)) << command;
-  EXPECT_TRUE(say("CLIENT KILL USER " + std::string(129, 'u')).starts_with("-ERR a filter has at most "));
+  EXPECT_TRUE(
+      say("CLIENT KILL USER " + std::string(129, 'u')).starts_with("-ERR a filter can have at most "));
 }
 
 TEST_F(RedisTools, AMonitorSeesTheApplicationsCommandsWithoutPasswords) {
@@ -179,7 +180,8 @@ TEST_F(RedisTools, AMonitorSeesTheApplicationsCommandsWithoutPasswords) {
                                         " [2 192.0.2.7:0] \"SET\" \"k\" \"a\\n\\xff\\\"\"\r\n" + time +
                                         " [2 192.0.2.7:0] \"AUTH\" \"(redacted)\"\r\n" + time +
                                         " [2 192.0.2.7:0] \"HELLO\" \"(redacted)\"\r\n");
-  EXPECT_TRUE(say("GET k", kShopViewer).starts_with("-ERR a connection that monitors "));
+  EXPECT_TRUE(
+      say("GET k", kShopViewer).starts_with("-ERR keys and channels cannot be accessed in MONITOR mode"));
   EXPECT_EQ(say("RESET", kShopViewer), "+RESET\r\n");
   (void)say("GET k", kShop);
   EXPECT_EQ(monitored(kShopViewer), "");

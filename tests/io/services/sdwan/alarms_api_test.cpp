@@ -65,12 +65,12 @@ class AlarmsApi : public testing::Test {
 TEST_F(AlarmsApi, ADeadLineIsOneAlarm) {
   EXPECT_EQ(alarms(), Texts{});
   write(VerdictsOp{{{"hub", "hub:1", false, 1}}, {}});
-  EXPECT_EQ(alarms(), Texts{R"(warning line_down: the fiber line of site "Hub" (hub:1) is down)"});
+  EXPECT_EQ(alarms(), Texts{R"(warning line_down: the fiber uplink of site "Hub" (hub:1) is down)"});
   measure("hub:1", 0, kShops, PathStatus::kDown);
   EXPECT_EQ(
       alarms(),
       Texts{
-          R"(critical line_down: the fiber line of site "Hub" (hub:1) is down; 40 policies have no usable path)"});
+          R"(critical line_down: the fiber uplink of site "Hub" (hub:1) is down; 40 policies have no usable path)"});
   EXPECT_NE(
       metrics().find(
           R"(patronus_alarm{code="line_down",severity="critical",site="Hub",site_id="hub",line="fiber",policy="",policy_id=""} 40)"),
@@ -97,7 +97,7 @@ TEST_F(AlarmsApi, SitesThatNeverAnsweredAreOneAlarm) {
     write(PutSiteOp{id, true, {id, {{"new:1", "dsl", 0}}, 1}, {}});
     write(VerdictsOp{{{id, "new:1", false, 0}}, {}});
   }
-  EXPECT_EQ(alarms(), Texts{"warning sites_never_seen: 2 sites have never answered"});
+  EXPECT_EQ(alarms(), Texts{"warning sites_never_seen: 2 sites have never responded"});
 }
 
 TEST_F(AlarmsApi, MaintenanceSilencesASiteAndItsPoliciesWhileItLasts) {

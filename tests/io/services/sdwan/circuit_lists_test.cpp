@@ -29,28 +29,26 @@ std::string reading_of(const std::string& csv, std::string_view columns = {}) {
 TEST(CircuitLists, AreReadAsMeantOrQuestioned) {
   for (const auto& [csv, beginning] : std::vector<std::pair<std::string, std::string>>{
            {"Site,IP,Type\nA,DHCP,fiber\n",
-            "row 2, address: 'DHCP' is no address; for a line without a fixed one"},
+            "row 2, address: 'DHCP' is not a valid address; for an uplink with a dynamic address"},
            {"Site,IP,Type,Interface Name\nA,DHCP,fiber,eth1\n", "auto@eth1 fiber; "},
-           {"Site,IP,Type\nA,TBD,fiber\n", "row 2, address: 'TBD' is no address"},
+           {"Site,IP,Type\nA,TBD,fiber\n", "row 2, address: 'TBD' is not a valid address"},
            {"Site,IP,Type\nA,192.0.2.0/30,fiber\n", "row 2, address: '192.0.2.0/30' is a network"},
            {"Site,IP,Type\nA,192.0.2.0/31,fiber\n", "192.0.2.0:7700 fiber; "},
            {"Site,IP,Type\nA,ordered,fiber\n",
-            "ordered:7700 fiber; row 2 is the first whose address, 'ordered', is taken"},
-           {"Site,IP,Type,Port\nA,192.0.2.1,fiber,1\n",
-            "192.0.2.1:7700 fiber; the column 'Port' was ignored"},
+            "ordered:7700 fiber; row 2: 'ordered' has no domain but is treated"},
+           {"Site,IP,Type,Port\nA,192.0.2.1,fiber,1\n", "192.0.2.1:7700 fiber; ignored column 'Port'"},
            {"Site,IP,Type,Cost\nA,192.0.2.1,fiber,450\n",
-            "192.0.2.1:7700 fiber; the column 'Cost' is read as the cost per GB, but 450"},
+            "192.0.2.1:7700 fiber; column 'Cost' is treated as the cost per GB, but 450"},
            {"Site,Address,IP Address,Type\nA,1 Main St,192.0.2.1,dsl\n",
-            "192.0.2.1:7700 dsl; the column 'Address' was ignored"},
+            "192.0.2.1:7700 dsl; ignored column 'Address'"},
            {"Site,Address,WAN1 IP,WAN2 IP,WAN2 Type\nA,1 Main "
             "St,192.0.2.1,192.0.2.5,lte\nB,,,192.0.2.9,\nC,,,,\n",
             "192.0.2.1:7700 wan1; 192.0.2.5:7700 lte; 192.0.2.9:7700 wan2; "},
            {"name,address,interface,Network,Gateway\nA,h:1,dsl,Vodafone,Fritzbox\n",
-            "h:1 dsl; the column 'Network' was ignored"},
-           {"name,address,interface,Subnet\nA,h:1,dsl,255.255.255.252\n",
-            "h:1 dsl; the column 'Subnet' was ignored"},
+            "h:1 dsl; ignored column 'Network'"},
+           {"name,address,interface,Subnet\nA,h:1,dsl,255.255.255.252\n", "h:1 dsl; ignored column 'Subnet'"},
            {"name,address,interface,networks\nA,h:1,dsl,10.1.0.5/24\n",
-            "row 2, networks: '10.1.0.5/24' is a host"}}) {
+            "row 2, networks: '10.1.0.5/24' has host bits set"}}) {
     EXPECT_EQ(reading_of(csv).substr(0, beginning.size()), beginning) << reading_of(csv);
   }
 }
@@ -59,8 +57,9 @@ TEST(CircuitLists, AChoiceComesBeforeTheHeadings) {
   const std::string csv = "Filiale,IP,Öffentliche IP,Art,Port\nA,10.0.0.1,192.0.2.1,dsl,7\n";
   EXPECT_TRUE(reading_of(csv, "filiale=name\nÖffentliche IP = address\nArt=interface_type\nPort=port")
                   .starts_with("192.0.2.1:7 dsl; "));
-  EXPECT_TRUE(reading_of(csv, "Filiale=nome").starts_with("the choice of columns: 'Filiale=nome' must be"));
-  EXPECT_TRUE(reading_of("Site\nA\n", "Ort=none").starts_with("row 1: has no heading 'ort'"));
+  EXPECT_TRUE(
+      reading_of(csv, "Filiale=nome").starts_with("column mapping: 'Filiale=nome' must have the form"));
+  EXPECT_TRUE(reading_of("Site\nA\n", "Ort=none").starts_with("row 1: missing column heading 'ort'"));
 }
 
 class CircuitImports : public ::testing::Test {
@@ -84,12 +83,12 @@ TEST_F(CircuitImports, TheColumnsOfAWrongFileCanBeListed) {
 TEST_F(CircuitImports, AFileIsComparedWithTheSitesThatExist) {
   ASSERT_EQ(send("sites/import", "name,address,type\nSt Gallen,192.0.2.1:7700,dsl\n").created, 1U);
   EXPECT_EQ(send("sites/import", "name,address,type\nBern,192.0.2.1:7700,dsl\n").notes,
-            std::vector<std::string>{"the sites 'Bern' and 'St Gallen' both have the line 192.0.2.1:7700"});
+            std::vector<std::string>{"sites 'Bern' and 'St Gallen' share the uplink address 192.0.2.1:7700"});
   EXPECT_EQ(send("sites/import", R"([{"name":"St\u00a0Gallen","endpoints":[]}])").created, 0U);
   const contract::TableImport policies =
       send("policies/import", "name,from,to,Priority\np,Bern,St Gallen,high\n");
   EXPECT_EQ(policies.created, 1U);
-  EXPECT_TRUE(policies.notes.at(0).starts_with("the column 'Priority' was ignored"));
+  EXPECT_TRUE(policies.notes.at(0).starts_with("ignored column 'Priority'"));
 }
 
 }  // namespace

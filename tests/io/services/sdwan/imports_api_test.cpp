@@ -63,27 +63,27 @@ TEST(SiteFiles, UsualVariantsGiveTheSameSites) {
 TEST(SiteFiles, ErrorsNameTheRowTheColumnAndTheCause) {
   const std::string header = kHeader;
   for (const auto& [file, message] : std::vector<std::pair<std::string, std::string>>{
-           {"", "the file: is empty"},
-           {"PK\x03\x04", "the file: is a damaged or incomplete workbook"},
-           {"a,z:1,lte\n", "the file: has no header row"},
+           {"", "the file: no data found"},
+           {"PK\x03\x04", "the file: corrupt or incomplete workbook"},
+           {"a,z:1,lte\n", "the file: no header row found"},
            {"name,address\n", "row 1, interface_type: this column is missing"},
-           {"name,Site,address,interface\n", "row 1, name: two columns"},
+           {"name,Site,address,interface\n", "row 1, name: multiple columns"},
            {"name;address;interface;cost\na;z:1;lte;1,200\n",
             "row 2, cost_per_gb: '1,200' is ambiguous; write 1200 if"},
-           {header + "b,z:1,lte,1,,,\n\na,z:1,lte,0,5,,,", "row 4: has 8 cells"},
+           {header + "b,z:1,lte,1,,,\n\na,z:1,lte,0,5,,,", "row 4: found 8 cells"},
            {"name;address;interface;cost\n10.1;z:1;lte;1.200\n", "row 2, cost_per_gb: '1.200' is ambiguous"},
            {header + std::string(2'000, 'a') + ",z:1,lte", "row 2, name: 'aaa"},
            {R"([{"name":"","endpoints":[]},{"name":" ","endpoints":[]}])",
             "sites[0].name must not be empty\nsites[1].name"},
            {header + "a,z,lte", "row 2, address: 'z' must be host:port"},
-           {header + "a,z:1,lte,cheap", "row 2, cost_per_gb: 'cheap' is no number"},
-           {header + "a,z:1,lte,1,,91,0", "row 2, latitude: '91' is not between -90 and 90"},
+           {header + "a,z:1,lte,cheap", "row 2, cost_per_gb: 'cheap' is not a valid number"},
+           {header + "a,z:1,lte,1,,91,0", "row 2, latitude: '91' must be between -90 and 90"},
            {header + "a,z:1,lte,1,,9,", "row 2, longitude: is empty"},
-           {header + "a,z:1,lte\na,z:1,dsl", "row 3, address: is also in an earlier row"},
-           {header + "a,z:1,lte,1,x\na,z:2,lte,1,y", "row 3, tags: differs from an earlier row"},
+           {header + "a,z:1,lte\na,z:1,dsl", "row 3, address: already appears in an earlier row"},
+           {header + "a,z:1,lte,1,x\na,z:2,lte,1,y", "row 3, tags: conflicts with an earlier row"},
            {header + "a,z:1,lte\nTotal: 1 site", "row 3, address: is empty"},
-           {header + "\"a,z:1,lte\n", "row 2: a cell begins with \""},
-           {header + "Z\x9Frich,z:1,lte", "the file: line 2 is neither UTF-8"},
+           {header + "\"a,z:1,lte\n", "row 2: a quoted cell is missing its closing quote"},
+           {header + "Z\x9Frich,z:1,lte", "the file: line 2 is not valid UTF-8"},
            {header + "Zürich,z:1,lte\nZ\xFCrich,z:2,lte", "the file: line 2 is UTF-8, but"},
            {R"({"sites":[{"name":"a","endpoints":[],"tag":[]}]})", "sites[0].tag "}})
     EXPECT_TRUE(errors_in(file).starts_with(message)) << errors_in(file) << "is not: " << message;
@@ -128,7 +128,7 @@ TEST_F(ImportsApi, ANewNameThatIsNearlyAnotherOneGetsANote) {
     const test::ApiAnswer preview =
         api_.ask("POST /api/v1/sites/import?dry_run=1", R"([{"endpoints":[],"name":")" + name + "\"}]");
     EXPECT_EQ(preview.json().get("notes").get(0).to_str(),
-              "'" + name + "' is new, although it is nearly the name 'Zürich'");
+              "'" + name + "' is treated as a new name, although it closely resembles 'Zürich'");
   }
 }
 

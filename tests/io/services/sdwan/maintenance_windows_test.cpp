@@ -69,7 +69,7 @@ TEST_F(MaintenanceWindows, AnUnknownZoneGetsASuggestion) {
   EXPECT_EQ(find_time_zone("america/new york")->name(), "America/New_York");
   for (const char* name : {"Zürich", "Europe/Zuerich", "Europa/Zurich", "../Europe/Zurich"}) {
     EXPECT_EQ(find_time_zone(name), nullptr);
-    EXPECT_EQ(time_zone_advice(name), "is no time zone; did you mean Europe/Zurich?");
+    EXPECT_EQ(time_zone_advice(name), "is not a valid time zone; did you mean Europe/Zurich?");
   }
   for (const char* name : {"EST", "localtime", "right/Europe/Zurich", "UTC+1", ""})
     EXPECT_EQ(find_time_zone(name), nullptr) << name;
@@ -89,7 +89,7 @@ TEST_F(MaintenanceWindows, ANodeWithoutTzdataSaysSoAndSilencesNothing) {
   const std::string path = created.header("Location");
   EXPECT_EQ(api.ask("GET " + path).text("in_maintenance"), "");
   EXPECT_NE(api.ask("GET " + path).text("maintenance_problem").find("tzdata"), std::string::npos);
-  EXPECT_NE(api.ask("PUT " + path, site_in("Asia/Tokyo")).body.find("install the package tzdata"),
+  EXPECT_NE(api.ask("PUT " + path, site_in("Asia/Tokyo")).body.find("install the tzdata package"),
             std::string::npos);
   EXPECT_EQ(api.ask("PUT " + path, site_in("UTC")).text("in_maintenance"), "true");
 }

@@ -25,8 +25,8 @@ class ManySitesApi : public testing::Test {
                "Site-2;192.0.2.13/30;;dsl;n/a;shop, eu;;;\n"
                "Zürich;hub.example.org:9;;fiber;0;;\"10.9.0.0/16; fd00::/8\";;\n");
     ASSERT_EQ(answer.text("created"), "3") << answer.body;
-    EXPECT_NE(answer.body.find("the type '4G/LTE' is stored as 4G-LTE"), std::string::npos);
-    EXPECT_NE(answer.body.find("row 3 is the first without a name"), std::string::npos);
+    EXPECT_NE(answer.body.find("type '4G/LTE' is stored as 4G-LTE"), std::string::npos);
+    EXPECT_NE(answer.body.find("row 3 has no name"), std::string::npos);
   }
 
   ApiAnswer import(const std::string& query, const std::string& file) {
@@ -94,7 +94,7 @@ TEST_F(ManySitesApi, AnImportCanAddLines) {
   EXPECT_EQ(names("&tag=shop&address=10.1.0.9"), "site-10 ");
   std::string more = "name,address,interface\n";
   for (int port = 2; port <= 7; ++port) more += "site-10,h:" + std::to_string(port) + ",sat\n";
-  EXPECT_NE(import("?add=1", more).body.find("would have 9 endpoints"), std::string::npos);
+  EXPECT_NE(import("?add=1", more).body.find("would have 9 uplinks"), std::string::npos);
 }
 
 TEST_F(ManySitesApi, AColumnOfRoutersPortsIsIgnoredBesideWholeAddresses) {
@@ -104,17 +104,17 @@ TEST_F(ManySitesApi, AColumnOfRoutersPortsIsIgnoredBesideWholeAddresses) {
 TEST_F(ManySitesApi, MistakesInAFileNameTheirCause) {
   const std::string header = "name,address,type,port,cost,gateway,networks\n";
   for (const auto& [file, message] : std::vector<std::pair<std::string, std::string>>{
-           {header + "a,h,dsl,,,,", "unless there is a column port or a default port"},
-           {header + "a,h:1,dsl,7700,,,", "differs from the port in the address"},
-           {header + "a,h,dsl,70000,,,", "is no port"},
+           {header + "a,h,dsl,,,,", "unless a port column or a default port"},
+           {header + "a,h:1,dsl,7700,,,", "does not match the port in the address"},
+           {header + "a,h,dsl,70000,,,", "is not a valid port"},
            {header + "a,192168100200,dsl,1,,,", "is a number"},
            {header + "a,Main Street 1,dsl,1,,,", "postal addresses"},
-           {header + "a,h:1,dsl,,$1,,\nb,h:1,dsl,,1 €,,", "convert them to one currency"},
-           {header + "a,h:1,dsl,,,router,", "is no IP address"},
-           {header + "a,h:1,dsl,,,,10.0.0.0/8\na,h:2,dsl,,,,11.0.0.0/8", "differs from an earlier row"},
+           {header + "a,h:1,dsl,,$1,,\nb,h:1,dsl,,1 €,,", "convert them to a single currency"},
+           {header + "a,h:1,dsl,,,router,", "is not a valid IP address"},
+           {header + "a,h:1,dsl,,,,10.0.0.0/8\na,h:2,dsl,,,,11.0.0.0/8", "conflicts with an earlier row"},
            {header + "a,h:1,dsl,,,,\n\n,h:2,dsl,,,,", "must not be empty"},
-           {"name,adress,type\n", "although other columns describe lines"},
-           {"name,source_site,destination_site\n", "a file of policies"}})
+           {"name,adress,type\n", "but other columns describe uplinks"},
+           {"name,source_site,destination_site\n", "a policy file"}})
     EXPECT_NE(import("", file).body.find(message), std::string::npos) << import("", file).body;
   EXPECT_EQ(import("?default_port=0", header).outcome(), "400 bad_parameter");
 }
@@ -159,8 +159,7 @@ TEST_F(ManySitesApi, ManyAreChangedAllOrNone) {
                                                   json::text_of(site("Site-2"), "id") + "\"" + fields + "}");
     return answer.status == 200 ? answer.text("changed") + " " + answer.text("unchanged") : answer.body;
   };
-  EXPECT_NE(change(R"(,"Lyon"],"add_tags":"x")").find("'Lyon', but there is no such site"),
-            std::string::npos);
+  EXPECT_NE(change(R"(,"Lyon"],"add_tags":"x")").find("'Lyon', which does not exist"), std::string::npos);
   EXPECT_NE(change(R"(],"add_tags":"x,1,2,3,4,5,6")").find("'Site-2' would have more than 8 tags"),
             std::string::npos);
   EXPECT_EQ(names("&tag=x"), "");

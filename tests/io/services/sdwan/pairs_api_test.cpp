@@ -130,7 +130,7 @@ TEST_F(PairsApi, OverlappingPoliciesNeedDifferentPriorities) {
   const std::string shops = create("shops", R"("source_tag":"shop")");
   const test::ApiAnswer refused = post("voice", R"("source_site":"a","networks":["10.0.5.0/24"])");
   EXPECT_EQ(refused.outcome(), "409 policy_overlap");
-  EXPECT_NE(refused.text("detail").find(R"(10.0.0.0/16 to "hub" by policy "shops")"), std::string::npos)
+  EXPECT_NE(refused.text("detail").find(R"(10.0.0.0/16 to "hub" via policy "shops")"), std::string::npos)
       << refused.body;
   create("off", R"("source_site":"a","enabled":false)");
   create("voice", R"("source_site":"a","networks":["10.0.5.0/24"],"priority":1)");
@@ -145,7 +145,7 @@ TEST_F(PairsApi, OverlappingPoliciesNeedDifferentPriorities) {
   EXPECT_EQ(
       alarms(),
       Texts{
-          R"(policy_overlap: site "hub" has overlapping networks to route: 10.1.0.0/25 to "b" by policy "shops", and 10.1.0.0/24 to "a" by policy "shops")"});
+          R"(policy_overlap: site "hub" has overlapping routes: 10.1.0.0/25 to "b" via policy "shops", and 10.1.0.0/24 to "a" via policy "shops")"});
   EXPECT_EQ(api_.ask("PUT " + shops, R"({"name":"renamed","destination_site":"hub"})").status, 200);
 }
 
@@ -176,27 +176,28 @@ TEST_F(PairsApi, FilesKeepTagsNetworksAndPriorities) {
 
 TEST_F(PairsApi, EachPathSaysWhyItIsSelectedOrNot) {
   create("voice", R"("source_site":"a","max_latency_ms":100)");
-  EXPECT_EQ(json::text_of(pair_of("a"), "why"), "some of its paths have no result yet");
+  EXPECT_EQ(json::text_of(pair_of("a"), "why"), "some of its paths have not been measured yet");
   measure("a", 1, PathStatus::kDegraded, 250, 94);
   measure("a", 2, PathStatus::kUp, 30, 91);
   EXPECT_EQ(uses("a"), (Texts{"lte selected: no usable path has a better score",
-                              "fiber unusable: its latency of 250 ms is above the limit of 100 ms"}));
+                              "fiber unusable: its latency of 250 ms exceeds the limit of 100 ms"}));
   const auto reason = [&] { return api_.ask("GET /api/v1/paths/" + path_id(path("a", 1))).text("reason"); };
-  EXPECT_EQ(reason(), R"(its latency of 250 ms is above the limit of 100 ms of policy "voice")");
+  EXPECT_EQ(reason(), R"(its latency of 250 ms exceeds the limit of 100 ms set by policy "voice")");
   measure("a", 1, PathStatus::kDegraded, 95, 90);
   EXPECT_EQ(reason(),
-            R"(its latency of 95 ms is not yet a tenth below the limit of 100 ms of policy "voice")");
+            R"(its latency of 95 ms is not yet 10% below the limit of 100 ms set by policy "voice")");
   EXPECT_EQ(uses("a").at(1), "fiber standby: its score (90) is worse than the selected path's (91)");
   api_.pass(std::chrono::seconds(31));
   measure("a", 1, PathStatus::kUp, 29, 94);
   EXPECT_EQ(uses("a").at(1),
-            "fiber standby: its score (94) is better than the selected path's (91), but not by the margin");
+            "fiber standby: its score (94) is better than the selected path's (91), but not by the required "
+            "margin");
   measure("a", 1, PathStatus::kUp, 5, 99);
   EXPECT_EQ(uses("a").at(1),
-            "fiber standby: it is clearly better, and takes over in about 180 s if it stays so");
+            "fiber standby: it is clearly better and will take over in about 180 s if it remains better");
   write(TableOp{VerdictsOp{{{"hub", "hub:1", false, 1}}, {}}});
   measure("a", 1, PathStatus::kDown, 0, 0);
-  EXPECT_EQ(reason(), R"(the fiber line of site "hub" (hub:1) is down)");
+  EXPECT_EQ(reason(), R"(the fiber uplink of site "hub" (hub:1) is down)");
 }
 
 TEST_F(PairsApi, AnAgentThatDiffersOrIsSilentRaisesAnAlarmAfterAWhile) {
@@ -245,7 +246,7 @@ TEST_F(PairsApi, ARefusalNamesTheOneLimit) {
   std::string file = "name,source_tag,destination,priority\n";
   for (int i = 1; i <= 9; ++i) file += "p" + std::to_string(i) + ",many,hub," + std::to_string(i) + "\n";
   EXPECT_EQ(api_.ask("POST /api/v1/policies/import", file).text("detail"),
-            "a cluster has at most 32768 pairs; each policy has one for each of its source sites");
+            "a cluster can have at most 32768 pairs (one per policy and source site)");
 }
 
 }  // namespace

@@ -136,7 +136,7 @@ TEST_F(SitesApi, AnUnknownCostIsNotZero) {
   const ApiAnswer again =
       api_.ask("POST /api/v1/sites/import", "name,address,interface_type,cost_per_gb\nnorth,h:1,lte,\n");
   EXPECT_EQ(again.text("unchanged"), "1");
-  EXPECT_NE(again.body.find("keeps the cost 0"), std::string::npos);
+  EXPECT_NE(again.body.find("its cost remains 0"), std::string::npos);
   // As if the line had become free only after the node had read the file.
   const SiteFields without_cost{"north", {{"h:1", "lte", SiteEndpoint::kUnknownCost}}};
   api_.node.write(TableOp{ImportSitesOp{"import-0000000000", {{without_cost}}}});
@@ -187,7 +187,7 @@ TEST_F(SitesApi, ANewAddressThatWouldBeMisreadIsRefused) {
     return R"({"name":"old","endpoints":[{"address":")" + host + R"(:7","interface_type":"lte"}]})";
   };
   for (const std::string host : {"127.0.0.010", "127.8", "0x7f.0.0.8"}) {
-    EXPECT_NE(api_.ask("POST /api/v1/sites", site_at(host)).body.find("is read as 127.0.0.8"),
+    EXPECT_NE(api_.ask("POST /api/v1/sites", site_at(host)).body.find("is interpreted as 127.0.0.8"),
               std::string::npos);
     EXPECT_EQ(
         api_.ask("POST /api/v1/sites/import", "name,address,interface_type\na," + host + ":7,lte\n").status,

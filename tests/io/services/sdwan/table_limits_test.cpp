@@ -169,7 +169,7 @@ TEST_F(EarlierTableLimits, NeitherAPolicyNorAnEndpointExceedsTheLimitOfPaths) {
   EXPECT_EQ(api_.ask("PUT /api/v1/sites/" + small, site(2)).outcome(), "507 limit_reached");
   for (const std::string& detail : {api_.ask("POST /api/v1/policies", one_path).text("detail"),
                                     api_.ask("PUT /api/v1/sites/" + small, site(2)).text("detail")})
-    EXPECT_TRUE(detail.starts_with("a cluster has at most 4096 paths; ") && detail.ends_with(" 65536"))
+    EXPECT_TRUE(detail.starts_with("a cluster can have at most 4096 paths (") && detail.ends_with(" 65536"))
         << detail;
   EXPECT_EQ(api_.ask("DELETE /api/v1/policies/" + last).status, 204);
   EXPECT_EQ(api_.ask("PUT /api/v1/sites/" + small, site(2)).status, 200);

@@ -81,7 +81,7 @@ TEST(Workbooks, OneFileServesSitesAndPolicies) {
           .bytes();
   const test::ApiAnswer imported = api.ask("POST /api/v1/sites/import", book);
   EXPECT_EQ(imported.text("created"), "2") << imported.body;
-  EXPECT_NE(imported.body.find("of 3 sheets, only 'Lines' was read"), std::string::npos);
+  EXPECT_NE(imported.body.find("has 3 sheets; only 'Lines' was read"), std::string::npos);
   EXPECT_EQ(api.ask("POST /api/v1/policies/import", book).text("created"), "1");
   EXPECT_EQ(api.ask("GET /api/v1/policies").json().get("items").get(0).get("max_packet_loss_pct").to_str(),
             "1.5");
@@ -92,11 +92,10 @@ TEST(Workbooks, OfEqualSheetsOneMustBeNamed) {
   WorkbookXml book{{{"name='Old' state='hidden'", sheet("x")}, {"name='Asia'", sheet("Osaka")}}};
   EXPECT_EQ(read_sites_file(book.bytes()).op.rows.at(0).name(), "Osaka");
   book.sheets.emplace_back("name='Europe'", sheet("Bern"));
-  EXPECT_TRUE(
-      first_error(book.bytes()).starts_with("the file: has several sheets that fit: 'Asia', 'Europe'"));
+  EXPECT_TRUE(first_error(book.bytes()).starts_with("the file: multiple sheets match: 'Asia', 'Europe'"));
   EXPECT_EQ(read_sites_file(book.bytes(), {.sheet = "europe"}).op.rows.at(0).name(), "Bern");
   EXPECT_EQ(first_error(book.bytes(), {.sheet = "Mars"}),
-            "the file: has no sheet 'Mars'; it has 'Old', 'Asia', 'Europe'");
+            "the file: sheet 'Mars' not found; available sheets: 'Old', 'Asia', 'Europe'");
 }
 
 TEST(Workbooks, ErrorsNameTheCause) {
@@ -104,47 +103,49 @@ TEST(Workbooks, ErrorsNameTheCause) {
   std::string flipped = book_of(row_with(name));
   flipped[flipped.find("lte")] = 'x';
   for (const auto& [file, message] : std::vector<std::pair<std::string, std::string>>{
-           {book_of(row_with("<c s='3'><v>45413</v></c>")), "row 2, name: the spreadsheet has made a date"},
-           {book_of(row_with(name, "<c t='e'><v>#N/A</v></c>")), "row 2, cost_per_gb: has the error '#N/A'"},
+           {book_of(row_with("<c s='3'><v>45413</v></c>")),
+            "row 2, name: the spreadsheet converted this cell to a date"},
+           {book_of(row_with(name, "<c t='e'><v>#N/A</v></c>")),
+            "row 2, cost_per_gb: the cell contains the error '#N/A'"},
            {book_of(row_with(name, "<c><f>1+1</f><v/></c>")),
-            "row 2, cost_per_gb: is a formula whose result"},
+            "row 2, cost_per_gb: the cell contains a formula with no saved result"},
            {book_of(row_with(name, "<c t='str'><v>$1</v></c>") + row_with(name, "<c s='1'><v>1</v></c>")),
             "row 3, cost_per_gb: '1 EUR' is in EUR, but an earlier cost is in USD"},
            {book_of(xml_row({std::string(100'000, 'n')})), "row 2, name: 'nnn"},
-           {book_of(row_with("<c t='s'><v>2</v></c>")), "the file: is a damaged"},
-           {book_of("<row r='1'/>"), "the file: is a damaged"},
-           {book_of("<row>"), "the file: is a damaged"},
-           {book_of("").substr(0, 500), "the file: is a damaged"},
-           {flipped, "the file: is a damaged"},
-           {test::zip_of({{"_rels/.rels", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"}}), "the file: is a damaged"},
-           {test::zip_of({{"content.xml", ""}}), "the file: is an OpenDocument file (.ods)"},
-           {test::zip_of({{"sites.csv", ""}}), "the file: is a zip archive, but no .xlsx"},
-           {test::zip_of({{"sites.csv", ""}}, 1), "the file: is protected by a password"},
+           {book_of(row_with("<c t='s'><v>2</v></c>")), "the file: corrupt"},
+           {book_of("<row r='1'/>"), "the file: corrupt"},
+           {book_of("<row>"), "the file: corrupt"},
+           {book_of("").substr(0, 500), "the file: corrupt"},
+           {flipped, "the file: corrupt"},
+           {test::zip_of({{"_rels/.rels", "<!DOCTYPE a [<!ENTITY b 'c'>]><a/>"}}), "the file: corrupt"},
+           {test::zip_of({{"content.xml", ""}}), "the file: OpenDocument files (.ods) are not supported"},
+           {test::zip_of({{"sites.csv", ""}}), "the file: this zip archive is not an .xlsx"},
+           {test::zip_of({{"sites.csv", ""}}, 1), "the file: password-protected files are not supported"},
            {"\xD0\xCF\x11\xE0 E\0n\0c\0r\0y\0p\0t\0e\0d\0P\0a\0c\0k"s,
-            "the file: is protected by a password"},
-           {"\xD0\xCF\x11\xE0", "the file: is a workbook of Excel 97-2003 (.xls)"}})
+            "the file: password-protected files are not supported"},
+           {"\xD0\xCF\x11\xE0", "the file: Excel 97-2003 workbooks (.xls) are not supported"}})
     EXPECT_TRUE(first_error(file).starts_with(message)) << first_error(file) << " is not: " << message;
 }
 
 TEST(Workbooks, WhatASmallFileCanExpandToIsLimitedAndCounted) {
   const std::string long_text = "<si><t>" + std::string(1'000, 't') + "</t></si>";
   for (const auto& [file, message] : std::vector<std::pair<std::string, std::string>>{
-           {book_of(std::string(limits::kWorkbookUnpackedBytesMax, ' ')), "24 MiB when unpacked"},
-           {book_of(repeated("<a/>", limits::kWorkbookElementsMax)), "1000000 elements"},
+           {book_of(std::string(limits::kWorkbookUnpackedBytesMax, ' ')), "24 MiB uncompressed"},
+           {book_of(repeated("<a/>", limits::kWorkbookElementsMax)), "1000000 XML elements"},
            {book_of(repeated("<a b='' c='' d=''/>", limits::kWorkbookAttributesMax / 3)),
-            "1500000 attributes"},
-           {book_of("", repeated("<si/>", limits::kWorkbookStringsMax + 1)), "500000 different texts"},
+            "1500000 XML attributes"},
+           {book_of("", repeated("<si/>", limits::kWorkbookStringsMax + 1)), "500000 unique strings"},
            {book_of(repeated("<row><c t='s'><v>0</v></c></row>", 9'000), long_text), "8 MiB of text"},
            {book_of(repeated("<row><c r='ALL1'><v>1</v></c></row>", 1'001)), "1000000 cells"},
            {book_of(repeated(xml_row({"a"}), 1'000) + repeated("<mergeCell ref='A1:A9999'/>", 1'000)),
             "1000000 cells"}}) {
     WorkMeter meter;
     const std::string error = first_error(file, {&meter});
-    EXPECT_TRUE(error.starts_with("the file: has more than " + message)) << error;
+    EXPECT_TRUE(error.starts_with("the file: exceeds the limit of " + message)) << error;
     EXPECT_GT(meter.done(), limits::kProgressWork) << message;
   }
-  EXPECT_TRUE(first_error(book_of("<a b='" + std::string(1'000'000, 'b') + "'/>"))
-                  .starts_with("the file: is a damaged"));
+  EXPECT_TRUE(
+      first_error(book_of("<a b='" + std::string(1'000'000, 'b') + "'/>")).starts_with("the file: corrupt"));
 }
 
 TEST(Workbooks, ACellWithAnInlineStringAndAValueIsReadOnce) {

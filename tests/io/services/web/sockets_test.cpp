@@ -93,7 +93,7 @@ TEST_F(SocketsTest, AClientIsToldThatItLacksEvents) {
     api_.write(CreateUserOp{id, id + "@example.org", "V", UserRole::kViewer, "stored", false});
   }
   const std::string heard = messages(conn);
-  EXPECT_TRUE(has(heard, "too slow; connect again")) << heard.substr(0, 1'000);
+  EXPECT_TRUE(has(heard, "too slow; reconnect")) << heard.substr(0, 1'000);
   const ConnId next = open("events?from_revision=" + std::to_string(revision + 1));
   const std::string first = head_ + messages(next);
   EXPECT_TRUE(has(first, R"("type":"reset")")) << first.substr(0, 1'000);
@@ -166,9 +166,9 @@ TEST_F(SocketsTest, AClientThatAnswersNoPingIsToldWhyItsConnectionEnds) {
     other += api_.output(alive);
     api_.receive(alive, std::string("\x8a\x80\0\0\0\0", 6));
   }
-  EXPECT_TRUE(has(text, "\x03\xf3no ping was answered"))
+  EXPECT_TRUE(has(text, "\x03\xf3no response to pings"))
       << testing::PrintToString(text.substr(text.size() / 2));
-  EXPECT_FALSE(has(other, "no ping was answered"));
+  EXPECT_FALSE(has(other, "no response to pings"));
 }
 
 TEST_F(SocketsTest, PingsAndTheLastFrameAreAnswered) {
@@ -187,7 +187,7 @@ TEST_F(SocketsTest, PingsAndTheLastFrameAreAnswered) {
 TEST_F(SocketsTest, EndWhenTheNodeStops) {
   const ConnId conn = open("metrics");
   api_.dispatcher().set_draining(true);
-  EXPECT_TRUE(has(messages(conn), "\x03\xf4this node stops"));
+  EXPECT_TRUE(has(messages(conn), "\x03\xf4this node is shutting down"));
   for (int i = 0; i < 2; ++i) (void)messages(conn);
   EXPECT_EQ(api_.services().view.metrics.http_connections, 0U);
 }
@@ -197,7 +197,8 @@ TEST_F(SocketsTest, EndWithTheirSession) {
   api_.write(EndSessionsOp{"", "s", ""});
   std::string text;
   for (int i = 0; i < 6; ++i) text += messages(conn);
-  EXPECT_TRUE(has(text, "\x03\xf0the session or token has ended")) << testing::PrintToString(text);
+  EXPECT_TRUE(has(text, "\x03\xf0the session or token has expired or been revoked"))
+      << testing::PrintToString(text);
 }
 
 TEST_F(SocketsTest, NoEventFollowsTheEndOfTheSession) {
@@ -206,7 +207,7 @@ TEST_F(SocketsTest, NoEventFollowsTheEndOfTheSession) {
   api_.write(CreateUserOp{"v", "secret@example.org", "V", UserRole::kViewer, "password", false});
   const std::string text = messages(conn);
   EXPECT_FALSE(has(text, "secret@example.org"));
-  EXPECT_TRUE(has(text, "the session or token has ended"));
+  EXPECT_TRUE(has(text, "the session or token has expired or been revoked"));
 }
 
 }  // namespace

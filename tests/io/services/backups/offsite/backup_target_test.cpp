@@ -57,27 +57,27 @@ TEST(BackupTarget, OfEachKind) {
 }
 
 TEST(BackupTarget, SaysWhatIsWrong) {
-  EXPECT_NE(fault_of("").find("there is no target"), std::string::npos);
-  EXPECT_NE(fault_of("/var/backups").find("is no target"), std::string::npos);
-  EXPECT_NE(fault_of("ftp://host/x").find("'ftp' is no target"), std::string::npos);
+  EXPECT_NE(fault_of("").find("no backup target specified"), std::string::npos);
+  EXPECT_NE(fault_of("/var/backups").find("is not a valid backup target"), std::string::npos);
+  EXPECT_NE(fault_of("ftp://host/x").find("'ftp' is not a valid backup target"), std::string::npos);
   EXPECT_NE(fault_of("file://var/backups").find("absolute path"), std::string::npos);
   EXPECT_NE(fault_of("file:///").find("absolute path"), std::string::npos);
   EXPECT_NE(fault_of("file:///a/../b").find("segment"), std::string::npos);
   EXPECT_NE(fault_of("file:///a%00b").find("characters"), std::string::npos);
   EXPECT_NE(fault_of("file:///a$b").find("characters"), std::string::npos);
   EXPECT_NE(fault_of("file:///a%2").find("characters"), std::string::npos);
-  EXPECT_NE(fault_of("file:///a?region=x").find("no parameter region"), std::string::npos);
-  EXPECT_NE(fault_of("s3:///x").find("no bucket"), std::string::npos);
-  EXPECT_NE(fault_of("s3://b?endpoint=host:9000").find("no URL"), std::string::npos);
+  EXPECT_NE(fault_of("file:///a?region=x").find("unknown parameter region"), std::string::npos);
+  EXPECT_NE(fault_of("s3:///x").find("missing or invalid bucket name"), std::string::npos);
+  EXPECT_NE(fault_of("s3://b?endpoint=host:9000").find("expected a URL"), std::string::npos);
   EXPECT_NE(fault_of("s3://b?force-path-style=maybe").find("true or false"), std::string::npos);
-  EXPECT_NE(fault_of("s3://b?retention=soon").find("is no time"), std::string::npos);
-  EXPECT_NE(fault_of("s3://b?retention=1h&retention=1h").find("twice"), std::string::npos);
-  EXPECT_NE(fault_of("abs://box/x").find("no account"), std::string::npos);
-  EXPECT_NE(fault_of("s3://a?name=x s3://b?name=x").find("have the name"), std::string::npos);
-  EXPECT_NE(fault_of("file:///a file:///a").find("same place"), std::string::npos);
+  EXPECT_NE(fault_of("s3://b?retention=soon").find("expected a duration"), std::string::npos);
+  EXPECT_NE(fault_of("s3://b?retention=1h&retention=1h").find("more than once"), std::string::npos);
+  EXPECT_NE(fault_of("abs://box/x").find("missing account name"), std::string::npos);
+  EXPECT_NE(fault_of("s3://a?name=x s3://b?name=x").find("are named"), std::string::npos);
+  EXPECT_NE(fault_of("file:///a file:///a").find("same location"), std::string::npos);
   std::string many;
   for (int i = 0; i < 9; ++i) many += "file:///t" + std::to_string(i) + " ";
-  EXPECT_NE(fault_of(many).find("more than 8"), std::string::npos);
+  EXPECT_NE(fault_of(many).find("at most 8"), std::string::npos);
 }
 
 // A secret in the URL would end up in files and error messages.

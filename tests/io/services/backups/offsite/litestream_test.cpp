@@ -32,7 +32,7 @@ TEST(LitestreamProgram, IsOfTheVersionThatIsKnown) {
     EXPECT_NE(fault.find("install Litestream 0.3.14"), std::string::npos) << fault;
   }
   EXPECT_NE(judged("", 1), "");
-  EXPECT_NE(check_litestream("/no/such/litestream").message().find("no such program"), std::string::npos);
+  EXPECT_NE(check_litestream("/no/such/litestream").message().find("command not found"), std::string::npos);
 }
 
 Listing named(const std::vector<std::string>& names, const std::string& ending) {

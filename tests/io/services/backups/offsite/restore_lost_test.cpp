@@ -59,15 +59,15 @@ TEST_F(RestoreLostTest, ACopyThatCannotBeReadNowEndsANodesRestore) {
 
 TEST_F(RestoreLostTest, ADamagedCopyIsPassedOver) {
   const std::string fault = fault_after("panic: makechan: size out of range", true);
-  EXPECT_TRUE(fault.starts_with("nothing of cluster")) << fault;
-  EXPECT_NE(said_.find("n1 is passed over"), std::string::npos) << said_;
-  EXPECT_NE(said_.find("n2 is passed over"), std::string::npos) << said_;
+  EXPECT_TRUE(fault.starts_with("no backup of cluster")) << fault;
+  EXPECT_NE(said_.find("skipped node n1"), std::string::npos) << said_;
+  EXPECT_NE(said_.find("skipped node n2"), std::string::npos) << said_;
 }
 
 TEST_F(RestoreLostTest, AnOperatorGetsWhatCanBeRead) {
   const std::string fault = fault_after("no space left on device", false);
-  EXPECT_TRUE(fault.starts_with("nothing of cluster")) << fault;
-  EXPECT_NE(said_.find("n1 is passed over"), std::string::npos) << said_;
+  EXPECT_TRUE(fault.starts_with("no backup of cluster")) << fault;
+  EXPECT_NE(said_.find("skipped node n1"), std::string::npos) << said_;
 }
 
 }  // namespace

@@ -147,9 +147,9 @@ TEST_F(StateCopies, EndWhileTheArchiveHasTheCheckpoint) {
   EXPECT_EQ(put.revision, archived_.value);
   EXPECT_EQ(put.keys_ms, now_ms_ - in_ms(60min));
   EXPECT_FALSE(put.is_copied || fs::exists(wish_.file) || fs::exists(home_ + "/near"));
-  expect_verified("ok", "in the archive");
+  expect_verified("ok", "the keys are archived");
   write_keys(1, 0s);
-  expect_verified("NOT OK", "no copy of the keys");
+  expect_verified("NOT OK", "the keys have no backup");
   EXPECT_TRUE(copy().is_copied);
 }
 
@@ -204,9 +204,9 @@ TEST_F(StateCopies, AreReportedForEachTarget) {
 TEST_F(StateCopies, FailVerificationIfTheyAreFarBehindChangedKeys) {
   wish_.known = copy().keys;
   write_no_key(30min);
-  expect_verified("ok", "old, and they are unchanged");
+  expect_verified("ok", "old; the keys have not changed since");
   write_keys(1, 20min);
-  expect_verified("NOT OK", "the changes of 40m");
+  expect_verified("NOT OK", "would lose 40m");
 }
 
 TEST_F(StateCopies, PassVerificationIfTheKeysChangedOnlyAMomentAgo) {
@@ -214,14 +214,14 @@ TEST_F(StateCopies, PassVerificationIfTheKeysChangedOnlyAMomentAgo) {
   write_no_key(1min);
   ASSERT_FALSE(copy().is_copied);
   write_keys(1, 0s);
-  expect_verified("ok", "were unchanged 1m");
+  expect_verified("ok", "were still unchanged 1m");
 }
 
 TEST_F(StateCopies, FailVerificationIfAPartIsChangedOrMissing) {
   ASSERT_EQ(copy().fault, "");
   const StateObject state = listed().front();
   std::fstream(parts_of(state) / "000002", std::ios::in | std::ios::out) << "changed";
-  expect_verified("NOT OK", "is damaged");
+  expect_verified("NOT OK", "is corrupt");
   fs::remove(parts_of(state) / "000001");
   expect_verified("NOT OK", "000001 is missing");
   EXPECT_TRUE(get_state(*targets_[0].objects, state, home_ + "/fetched").is(ErrorKind::kCorrupt));

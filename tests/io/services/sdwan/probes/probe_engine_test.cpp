@@ -266,7 +266,7 @@ TEST_F(EngineTest, GivesNoVerdictsWhenItHearsNobodyAtAll) {
   world_.run(120s);
   EXPECT_EQ(node().verdicts.size(), before);
   EXPECT_TRUE(figures().is_cut_off);
-  EXPECT_NE(node().remark.find("cut off"), std::string::npos);
+  EXPECT_NE(node().remark.find("isolated"), std::string::npos);
   // The node must not blame the sites for that time when it hears them again either.
   is_dark = false;
   world_.run(30s);
@@ -343,7 +343,7 @@ TEST_F(EngineTest, IsWellAndIdleWithoutSites) {
   world_.run(10s);
   EXPECT_EQ(world_.sent.size(), sent);
   EXPECT_EQ(node().turns, turns + 10);
-  EXPECT_EQ(node().remark, "there are no sites");
+  EXPECT_EQ(node().remark, "no sites are configured");
   EXPECT_FALSE((*node()).latest(endpoint(1)));
 }
 
@@ -390,7 +390,7 @@ TEST_F(EngineTest, TakesLongerForMoreTargetsThanItMayAsk) {
   const size_t before = world_.sent.size();
   world_.run(10s);
   EXPECT_NEAR(static_cast<double>(world_.sent.size() - before), 10.0 * limits::kProbesPerSecond, 200);
-  EXPECT_NE(node().remark.find("only every 2.0 s"), std::string::npos);
+  EXPECT_NE(node().remark.find("interval increased to 2.0 s"), std::string::npos);
 }
 
 }  // namespace
