@@ -146,13 +146,13 @@ class CompanyCase(Case):
         program = self.start_ctl("login", user=user)
         assert program.stdout is not None
         line = program.stdout.readline()
-        printed = re.search(r"open (\S+) in a browser, and enter the code (\S+)", line)
+        printed = re.search(r"open (\S+) in a browser and enter the code (\S+)", line)
         assert printed, line
         page.call("goto", printed[1])
-        page.wait_text("Log in a program")
+        page.wait_text("Device login")
         page.fill({"code": printed[2].lower()})
         page.click("main form button")
-        page.wait_text("patronusctl at 127.0.0.1 will act as")
+        page.wait_text("patronusctl at 127.0.0.1 will be logged in as")
         page.click("dialog button.main")
         output = program.communicate(timeout=120)[0]
         self.assertEqual(program.returncode, 0, output)

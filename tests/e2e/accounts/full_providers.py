@@ -50,7 +50,7 @@ class Gitea(CompanyCase):
 
         self.ctl("sso", "set", "--issuer", f"http://127.0.0.1:{self.provider_port}", "--client-id", made["client_id"], "--name", "Gitea",
                  "--domain", "corp.example", "--default-role", "viewer", "--public-url", self.dashboard, PATRONUS_CLIENT_SECRET="mistyped")
-        self.assertIn("check the client's id and secret", self.ctl("sso", "test", code=1))
+        self.assertIn("check the client id and secret", self.ctl("sso", "test", code=1))
         self.ctl("sso", "set", PATRONUS_CLIENT_SECRET=made["client_secret"])
         self.saw(self.ctl("sso", "test"))
         page = self.open(self.dashboard, kills=False)
@@ -59,7 +59,7 @@ class Gitea(CompanyCase):
         page.call("fill", "[name=password]", PASSWORD)
         page.call("press", "Enter")
         page.click("#authorize-app")
-        page.wait_text("Writes work")
+        page.wait_text("Writes are available")
 
 
 if __name__ == "__main__":

@@ -396,7 +396,7 @@ class Applications(Case):
         """What the others here do by themselves, the dashboard's page does in a real browser."""
         wanted = self.for_chromium + PAGE + "#/tab?x=%20"
         page = chromium.open(wanted)
-        page.wait_text("You then return to localhost")
+        page.wait_text("you will be redirected to localhost")
         page.fill({"email": USER["email"], "password": USER["password"]})
         page.click("form button")
         page.call("waitForURL", wanted)

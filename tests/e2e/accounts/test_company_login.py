@@ -29,7 +29,7 @@ def type_password(page: Page) -> None:
     page.wait_text("Email address")
     page.fill({"email": USER, "password": PASSWORD})
     page.click("button:text-is('Log in')")
-    page.wait_text("Confirm that it is you")
+    page.wait_text("Verify your identity")
 
 
 def go_through_provider(page: Page, who: str) -> Page:
@@ -81,8 +81,9 @@ class CompanyLogin(CompanyCase):
         provider = self.start_provider("RS256")
         self.assertIn("--public-url", self.set_provider())
         self.assertIn("--provider-ca", told("--public-url", "https://elsewhere.example"))
-        self.assertIn("must have the redirect URI https://elsewhere.example/", told("--provider-ca", str(self.authority.certificate)))
-        self.assertIn("check the client's id and secret", told("--public-url", self.dashboard, PATRONUS_CLIENT_SECRET="mistyped"))
+        self.assertIn("must be registered with the redirect URI https://elsewhere.example/",
+                      told("--provider-ca", str(self.authority.certificate)))
+        self.assertIn("check the client id and secret", told("--public-url", self.dashboard, PATRONUS_CLIENT_SECRET="mistyped"))
         self.assertIn(f"{self.dashboard}/api/v1/auth/sso/callback", self.set_provider("--proxy", f"http://127.0.0.1:{self.proxy_port}"))
         self.assertNotIn("proxied", provider.log.read_text())
         self.assertIn("ok  redirect (dashboard1, dashboard2, dashboard3)", self.ctl("sso", "test"))
@@ -96,7 +97,7 @@ class CompanyLogin(CompanyCase):
         self.assertEqual(self.at_two_nodes("/api/v1/auth/sso/login", answers, cookie), [200, 401])
         self.assertEqual(self.at_two_nodes("/api/v1/auth/sso/login", answers, cookie), [401, 401])
 
-        self.assertIn("the answer has more than 262144 bytes", told("--issuer", self.issuer + "/huge", "--no-client-secret"))
+        self.assertIn("the response exceeds 262144 bytes", told("--issuer", self.issuer + "/huge", "--no-client-secret"))
         self.ctl("sso", "set", "--issuer", self.issuer + "/silent", "--no-client-secret")
         node = self.cluster.nodes[0]
         with ThreadPoolExecutor(1) as pool:
@@ -112,14 +113,14 @@ class CompanyLogin(CompanyCase):
         self.set_provider("--name", "Corp", "--member-group", "staff", "--copy-group", "shop team=shop",
                           "--provider-ca", str(self.authority.certificate))
         ann = go_through_provider(self.open(self.dashboard + "/#/access"), "ann")
-        ann.wait_text("Ann Åberg", "Tokens of programs", "shop")
+        ann.wait_text("Ann Åberg", "API tokens", "shop")
         self.assertIn("logged in as ann@corp.example", self.log_in_program(ann, "ann"))
         bob = go_through_provider(self.open(self.report), "bob")
         self.assertIn('"remote-role", "member"', self.assert_at_application(bob, "bob@corp.example"))
 
         self.killer.heal()
-        for who, why in (("guest", "none of the groups 'guests' gives a role"), ("nobody", "access_denied"),
-                         ("impostor", f"Another user has the address {ADMIN}")):
+        for who, why in (("guest", "none of the groups 'guests' grants a role"), ("nobody", "access_denied"),
+                         ("impostor", f"Another user already has the email address {ADMIN}")):
             go_through_provider(self.open(self.dashboard, kills=False), who).wait_text(why)
         users = json.loads(self.ctl("user", "list", "-o", "json", user="ann"))["items"]
         self.assertEqual(sorted(one["email"] for one in users), sorted([ADMIN, "ann@corp.example", "bob@corp.example"]))
@@ -147,7 +148,7 @@ class CompanyLogin(CompanyCase):
             provider = self.start_provider(algorithm)
             go_through_provider(page, "ann").wait_text("Ann Åberg")
             page.click("button:text-is('Log out')")
-            page.click("button:text-is('Choose another account there')")
+            page.click("button:text-is('Use a different account')")
             page.call("fill", "[name=who]", "bob")
             page.call("goto", self.dashboard)
             provider.kill()
@@ -160,7 +161,7 @@ class CompanyLogin(CompanyCase):
         page.wait_text("Choose your password")
         page.fill({"password": PASSWORD})
         page.click("form button.main")
-        page.wait_text("Add a second factor", "Your password alone")
+        page.wait_text("Add a second factor", "protected only by your password")
         self.assertEqual(accessibility_findings(page), [])
         return page
 
@@ -168,13 +169,13 @@ class CompanyLogin(CompanyCase):
         codes = re.findall(r"(?:[A-Z2-7]{4}-){3}[A-Z2-7]{4}", page.wait_text("Keep these recovery codes", selector="dialog"))
         self.assertEqual(len(codes), 10)
         page.click("dialog .buttons button")
-        page.wait_text("Writes work")
+        page.wait_text("Writes are available")
         return codes
 
     def test_app(self) -> None:
         page = self.invited()
         page.click("button:text-is('Add app'):not([aria-disabled])")
-        page.wait_text("Scan this")
+        page.wait_text("Scan the QR code")
         self.assertEqual(accessibility_findings(page), [])
         picture = self.cluster.directory / "code.png"
         page.screenshot(picture)
@@ -193,10 +194,10 @@ class CompanyLogin(CompanyCase):
             return other
 
         second = log_in(self.dashboard, app.code)
-        second.wait_text("Writes work")
+        second.wait_text("Writes are available")
         self.assert_at_application(log_in(self.report, lambda: recovery[0].lower()), USER)
-        log_in(self.dashboard, lambda: recovery[0]).wait_text("nor a recovery code that is still unused")
-        log_in(self.dashboard, lambda: recovery[1]).wait_text("Writes work")
+        log_in(self.dashboard, lambda: recovery[0]).wait_text("authenticator code or an unused recovery code")
+        log_in(self.dashboard, lambda: recovery[1]).wait_text("Writes are available")
         self.assert_at_application(log_in(self.report, app.code), USER)
         self.assertIn(f"logged in as {USER}", self.log_in_program(second, "cy"))
 
@@ -206,7 +207,7 @@ class CompanyLogin(CompanyCase):
         self.assertIn("add --code", self.ctl("login", "--email", USER, code=5, user="cy"))
         self.ctl("login", "--email", USER, "--code", recovery[3], user="cy")
         self.ctl("user", "reset-factors", USER)
-        self.assertIn("your role needs a second factor", self.ctl("login", "--email", USER, user="cy"))
+        self.assertIn("your role requires a second factor", self.ctl("login", "--email", USER, user="cy"))
         self.finish(21, page, second)
 
     def test_a_security_key_that_stores_nothing(self) -> None:
@@ -219,7 +220,7 @@ class CompanyLogin(CompanyCase):
         page.click("button:text-is('Log out')")
         type_password(page)
         page.click("button:text-is('Use a passkey')")
-        page.wait_text("Writes work")
+        page.wait_text("Writes are available")
 
     def test_passkey(self) -> None:
         page = self.invited()
@@ -240,7 +241,7 @@ class CompanyLogin(CompanyCase):
                 if url == self.report:
                     self.assert_at_application(page, USER)
                 else:
-                    page.wait_text("Writes work")
+                    page.wait_text("Writes are available")
         self.assertIn(f"logged in as {USER}", self.log_in_program(page, "cy"))
         opened = json.loads(self.ctl("audit", "list", "--action", "session.open", "-o", "json"))["items"]
         self.assertEqual(sum("with a passkey" in one["detail"] for one in opened), 4)

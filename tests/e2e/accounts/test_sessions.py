@@ -183,8 +183,8 @@ class Sessions(SharedClusterCase):
             seen.append((fields["code"], fields["detail"]))
         self.assertEqual(len(set(seen)), 1, seen)
         self.assert_problem(login(self.cluster.nodes[0], PASSWORD, "typed into the wrong field"), 401)
-        for text in (f"login of {ADMIN} from 127.0.0.1 failed: wrong password", "no user has this email address",
-                     "login of disabled@example.org from 127.0.0.1 failed: the user is disabled"):
+        for text in (f"login for {ADMIN} from 127.0.0.1 failed: incorrect password", "unknown email address",
+                     "login for disabled@example.org from 127.0.0.1 failed: the user is disabled"):
             self.cluster.nodes[0].wait_logged('"event":"login_failed"', text)
         lines = self.cluster.nodes[0].log_lines()
         self.assertFalse(any(PASSWORD in line for line in lines), "what may be a password is not repeated")
@@ -359,7 +359,7 @@ class Survival(Case):
         with Cluster(size=1).start() as one, Cluster(size=1).start() as other:
             token = login(one.nodes[0]).json()["access_token"]
             fields = self.assert_problem(me(other.nodes[0], token), 401)
-            self.assertIn("another cluster", fields["detail"])
+            self.assertIn("a different cluster", fields["detail"])
 
     # Scenario 39: a node that is cut off stops judging tokens, with 503 and never 401, within two election timeouts.
     def test_a_node_that_is_cut_off_vouches_for_nothing(self) -> None:

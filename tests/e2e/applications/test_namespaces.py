@@ -121,7 +121,7 @@ class Namespaces(SharedClusterCase):
             sessions.set(f"user{number}", "x", ex=60)
         self.assertEqual((cache.exists("page0"), cache.exists("page39"), cache.dbsize(), sessions.dbsize()), (0, 1, 8, 40))
         self.assertIn(b'\npatronus_namespace_evicted_keys_total{name="cache"} 32\n', self.cluster.nodes[1].ask("GET", "/metrics").body)
-        self.assertIn("quota_bytes  384 MiB (the default)", self.ctl("config unset quota_bytes"))
+        self.assertIn("quota_bytes  384 MiB (default)", self.ctl("config unset quota_bytes"))
         self.saw("20 MB into a cache of 4 MiB, in a cluster of 16 MiB")
 
     def test_a_busy_key_leaves_the_history_of_others_alone(self) -> None:
@@ -180,7 +180,7 @@ class Namespaces(SharedClusterCase):
         client, _ = self.client("large")
         for part in range(24):
             client.mset({f"{part}-{number}": "x" for number in range(500)})
-        self.assertEqual(self.ctl("namespace clear large --dry-run"), "would delete 12000 keys of the namespace large")
+        self.assertEqual(self.ctl("namespace clear large --dry-run"), "would delete 12000 keys from namespace large")
         self.assertEqual(self.shown("namespace clear large --yes")["deleted"], 12_000)
         self.assertEqual((client.dbsize(), self.shown("namespace show large")["private"]), (0, True))
         self.ctl("namespace remove large --yes")
@@ -196,7 +196,7 @@ class Namespaces(SharedClusterCase):
         self.assertEqual((sorted(one["group"] for one in team["grants"]), team["quota_bytes"]), (["g1", "g2", "g3"], 1 << 30))
         self.assertIsNone(self.shown("namespace set team --quota none")["quota_bytes"])
         self.assertIn("has no grant", self.ctl("namespace revoke team --group g0", ERROR))
-        self.assertIn("is no size", self.ctl("namespace set team --quota lots", USAGE))
+        self.assertIn("expected a size", self.ctl("namespace set team --quota lots", USAGE))
         self.saw(f"{len(lines)} commands")
 
     def test_a_setting_turns_scripts_off(self) -> None:
@@ -204,7 +204,7 @@ class Namespaces(SharedClusterCase):
         self.ctl("config set redis_scripts No")
         self.addCleanup(self.ctl, "config unset redis_scripts")
         self.assertIsNone(client.get("the node has caught up"))
-        with self.assertRaisesRegex(redis.ResponseError, "scripts are turned off"):
+        with self.assertRaisesRegex(redis.ResponseError, "scripting is disabled"):
             client.eval("return 1", 0)
 
 

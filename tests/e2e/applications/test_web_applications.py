@@ -58,8 +58,8 @@ class WebApplications(WebApplicationsCase):
         self.assertEqual([(rule["path"], rule["public"], rule["role"], rule["groups"])
                           for rule in json.loads(self.ctl("app rule list wiki -o json"))["items"]],
                          [("/", False, "member", ["staff"]), ("/admin", False, "operator", ["a", "b"]), ("/static", True, "member", [])])
-        self.assertIn("only wiki.example.org", self.ctl("app rule add wiki --host shop.example.org --path /a", 1))
-        self.assertIn("is a pattern", self.ctl("app rule add wiki --path /a*", 2))
+        self.assertIn("available hosts: wiki.example.org", self.ctl("app rule add wiki --host shop.example.org --path /a", 1))
+        self.assertIn("must not be a pattern", self.ctl("app rule add wiki --path /a*", 2))
         wait_for("the rule to count", lambda: self.open("wiki.example.org", "/ADMIN", cookie).status == 403)
         forged = {"Remote-User": "root", "Remote_User": "root", "Remote-Groups": "root", "X-Original-URL": "/root"}
         self.assertNotIn("root", self.assert_status(self.open("wiki.example.org", "/static/a.css", forged), 200).text())
@@ -73,7 +73,7 @@ class WebApplications(WebApplicationsCase):
         self.assert_status(self.open("wiki.example.org", "/near", cookie), 200)
         self.assertEqual(self.open("wiki.example.org", "/near", cookie | {"X-HTTP-Method-Override": "DELETE"}).status, 403)
         refused = self.open("wiki.example.org", "/office", cookie | {"X-Real-IP": "10.0.0.1", "X-Forwarded-For": "10.0.0.1"})
-        self.assertIn("not open to your IP address, 127.0.0.1", refused.text())
+        self.assertIn("not accessible from your IP address, 127.0.0.1", refused.text())
 
     def check_headers(self, cookie: dict[str, str]) -> None:
         claims = ("X-Real-IP", "X-Forwarded-For", "X-Forwarded-User", "X-WEBAUTH-USER", "X-Forwarded-Prefix", "Forwarded",

@@ -54,7 +54,7 @@ class Weights(Ctl):
             wait_for("the zones", lambda: all(one["zone"] for node in cluster.nodes for one in node.status()["nodes"]))
             said = {verb: self.ok(operator.run(*verb.split(), *operator.flags(), PATRONUS_TOKEN=str(own.token)))
                     for verb in ("status", "doctor", "render haproxy")}
-            self.assertIn("if zone west fails, nobody can write", said["status"])
+            self.assertIn("if zone west fails, writes become unavailable", said["status"])
             self.assertIn("three zones", said["doctor"])
             self.assertIn("setenv FRONT_ZONE2 west", said["render haproxy"])
             for method in ("GET", "POST"):

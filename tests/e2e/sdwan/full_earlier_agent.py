@@ -14,7 +14,7 @@ class EarlierAgent(test_own_tunnels.OwnTunnels):
         self.join(self.bern, self.invitation, "--route", "10.0.0.0/8", "--wireguard")
         self.join(self.oslo, self.invitation, "--route", "10.0.0.0/8")
         self.start_traffic()
-        self.assertIn("has joined without --wireguard", self.end_of(self.policy, self.oslo, "destination"))
+        self.assertIn("not encrypted because Oslo joined without --wireguard", self.end_of(self.policy, self.oslo, "destination"))
         for site in (self.bern, self.oslo):
             site.lose(FIBER, 100)
         self.echoes.wait_replies("Bern")

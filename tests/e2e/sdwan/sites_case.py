@@ -52,7 +52,7 @@ class SitesCase(Ctl):
         return self.shown(self.ctl("site", "invite", *sites, "-o", "json", *addresses))["invitation"]
 
     def end_of(self, policy: str, source: Site, end: str = "source") -> str:
-        """Such as "applied: routes over the selected path"."""
+        """Such as "applied: routing over the selected path"."""
         said = self.api("GET", f"policies/{policy}/pairs?site={self.ids[source]}")["items"][0][end]
         return f"{said['state']}: {said['text']}"
 

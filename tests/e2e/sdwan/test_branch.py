@@ -21,7 +21,7 @@ from waiting import wait_for
 
 GUIDE = (ROOT / "deploy/docs/guides/route-site-traffic.md").read_text()
 SERVICE = "10.100.0.2"  # behind both hubs
-APPLIED = "applied: routes over the selected path"
+APPLIED = "applied: routing over the selected path"
 IDLE_SECONDS = int(os.environ.get("IDLE_SECONDS", "0"))
 
 
@@ -118,7 +118,7 @@ class Branch(SitesCase):
         self.oslo.lose(FIBER, 0)
         self.return_to_fibre()
         self.goes_on("the fibre returns", began)
-        wait_for("the link to the cluster to leave LTE", lambda: (self.status()["cluster"] or "").endswith("through eth1"), 180)
+        wait_for("the link to the cluster to leave LTE", lambda: (self.status()["cluster"] or "").endswith("via eth1"), 180)
 
     def check_new_lease(self) -> None:
         began = time.monotonic()
@@ -144,7 +144,7 @@ class Branch(SitesCase):
         self.ok(self.ctl("policy", "set", "backup", "--disable"))
         self.set_policy("--max-latency", "0.001")
         self.oslo.lose(FIBER, 25)
-        wait_for("the better of the bad paths", lambda: "second choice" in self.end_of(self.main, self.oslo)
+        wait_for("the better of the bad paths", lambda: "second-choice path" in self.end_of(self.main, self.oslo)
                  and self.status()["pairs"][0]["path"].startswith("auto@wwan0"), 60)
         self.assertIn("policy_outside_limits", self.alarms())
         self.echoes.wait_replies("Bern")

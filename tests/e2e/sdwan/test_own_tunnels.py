@@ -12,7 +12,7 @@ from site_network import FIBER, LTE, Site
 from sites_case import SitesCase
 from waiting import wait_for
 
-APPLIED = "applied: routes over the selected path"
+APPLIED = "applied: routing over the selected path"
 
 
 class OwnTunnels(SitesCase):
@@ -71,7 +71,7 @@ class OwnTunnels(SitesCase):
         lte = f"{self.oslo.address(LTE)}:7700"
         wait_for("the cluster to select a path without a tunnel",
                  lambda: self.api("GET", f"policies/{self.policy}/pairs")["items"][0]["source_endpoint"] == lte)
-        self.wait_said("differs: the selected path doesn't answer the agent")
+        self.wait_said("differs: the agent gets no response on the selected path")
         self.saw(f"the selected path has no tunnel: the longest pause was {self.echoes.wait_replies('Bern', began):.1f} s")
         self.oslo.lose(FIBER, 0)
         self.return_to_fibre()
@@ -92,7 +92,7 @@ class OwnTunnels(SitesCase):
         router.sh("sysctl -q net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=1")
         self.wait_said("", "net.ipv4.conf.all.rp_filter=2")
         router.sh("sysctl -q net.ipv4.conf.all.rp_filter=2")
-        self.wait_said(APPLIED, "10.0.0.0/8 hides this machine's static route to 10.77.0.0/16")
+        self.wait_said(APPLIED, "10.0.0.0/8 shadows this machine's static route to 10.77.0.0/16")
         router.sh("ip route delete 10.77.0.0/16")
 
     def check_family_without_tunnel(self) -> None:
@@ -100,14 +100,14 @@ class OwnTunnels(SitesCase):
             site.router.sh(f"ip address add fd00:{site.number}::1/64 dev lan nodad; sysctl -q net.ipv6.conf.all.forwarding=1")
             self.change(f"sites/{self.ids[site]}", networks=[site.network, f"fd00:{site.number}::/64"])
         self.change(f"policies/{self.policy}", networks=["10.0.0.0/8", "fd00::/8"])
-        self.wait_said("differs", "no probe comes back from fd00:1::1")
+        self.wait_said("differs", "no probe responses from fd00:1::1")
         self.change(f"policies/{self.policy}", networks=["10.0.0.0/8"])
         self.wait_said(APPLIED)
 
     def check_wrong_exits(self) -> None:
         for wrong in ({"interface": "wan1"}, {"interface": "", "gateway": "198.18.21.254"}):
             self.change(f"sites/{self.ids[self.oslo]}", endpoints=self.lines(self.oslo, **wrong))
-            self.wait_said("differs", "no probe comes back")
+            self.wait_said("differs", "no probe responses")
             self.change(f"sites/{self.ids[self.oslo]}", endpoints=self.lines(self.oslo, gateway=""))
             self.wait_said(APPLIED)
 

@@ -195,7 +195,7 @@ class Sdwan(Case):
             self.assertEqual((gone["packet_loss_pct"], gone["score"]), (100, 0))
             self.assertNotIn(selected(), (before, None))
             self.assertIn("the path was down", network.ctl("policy", "show", "first to second"))
-            wait_for("doctor to name the line, with exit code 0", lambda: 'line of site "site-1"' in network.ctl("doctor"))
+            wait_for("doctor to name the line, with exit code 0", lambda: 'uplink of site "site-1"' in network.ctl("doctor"))
             network.responders[1][dead].start()
             wait_for("the path to be up", lambda: network.path_statuses() == {"up"})
             self.assertEqual([path["packet_loss_pct"] for path in network.paths(node)], [0, 0])
@@ -263,9 +263,9 @@ class Sdwan(Case):
 
             for code, word, arguments in (
                     (2, "--site", ()),
-                    (2, "no address", ("--site", "s", "--key-file", str(key), "--listen", "nowhere")),
+                    (2, "expected an address", ("--site", "s", "--key-file", str(key), "--listen", "nowhere")),
                     (1, "No such file", ("--site", "s", "--key-file", str(key) + "x", "--listen", "127.0.0.1:7")),
-                    (1, "no key", ("--site", "s", "--key-file", __file__, "--listen", "127.0.0.1:7")),
+                    (1, "does not contain the key", ("--site", "s", "--key-file", __file__, "--listen", "127.0.0.1:7")),
                     (1, "numeric", ("--site", "s", "--key-file", str(key), "--listen", "example.org:1"))):
                 done = run(*arguments)
                 self.assertEqual(done.returncode, code, done.stderr)

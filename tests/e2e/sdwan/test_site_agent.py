@@ -107,7 +107,7 @@ class SiteAgents(Ctl):
         for node in self.cluster.running():
             node.kill()
         bern = self.start("bern")
-        bern.wait_logged(f"answers probes at {bern_line}")
+        bern.wait_logged(f"is listening for probes on {bern_line}")
         bern.wait_logged(f"uses {bern_line} > {new_line}")
         bern.wait_logged("can't reach the cluster")
 

@@ -62,7 +62,7 @@ class SiteFiles(SiteFilesCase):
         ctl("policy", "remove", "voice")
         self.assertIn("would remove", ctl("site", "remove", "Bern", "--dry-run"))
         ctl("site", "remove", "Bern")
-        self.assertIn("no such site", self.refused(1, "site", "show", "Bern"))
+        self.assertIn("site 'Bern' not found", self.refused(1, "site", "show", "Bern"))
 
     def test_many_sites_are_found_and_changed_at_once(self):
         ctl = self.user.ctl
@@ -112,7 +112,7 @@ class SiteFiles(SiteFilesCase):
         copy, original = (self.shown("state", "get", namespace, "large") for namespace in ("copy", "shop"))
         self.assertTrue(copy["value_base64"] == original["value_base64"] and copy["ttl_seconds"])
         (self.home / "cut.json").write_bytes((self.home / "shop.json").read_bytes()[:-4])
-        self.assertIn("no whole JSON file", self.refused(1, "state", "import", "other", "cut.json"))
+        self.assertIn("is not valid JSON", self.refused(1, "state", "import", "other", "cut.json"))
         self.assertEqual(self.shown("state", "list", "other")["items"], [])
 
 

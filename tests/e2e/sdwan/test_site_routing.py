@@ -148,7 +148,7 @@ class SiteRouting(SitesCase):
 
         oslo = f"sites/{self.ids[self.oslo]}"
         self.change(oslo, endpoints=self.lines(self.oslo, interface=""))
-        wait_for("the cause to be shown", lambda: "has no gateway and no interface" in self.pair(self.oslo)["source"]["text"])
+        wait_for("the cause to be shown", lambda: "has neither a gateway nor an interface" in self.pair(self.oslo)["source"]["text"])
         self.change(oslo, endpoints=[line | {"interface": "", "gateway": "fd00:21::1"} for line in self.lines(self.oslo)])
         wait_for("routes over the gateway",
                  lambda: router.sh("ip route get 198.19.0.1 && ip route get fd99::1 || true").count("fd00:21::1 dev wan1") == 2)

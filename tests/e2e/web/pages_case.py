@@ -11,7 +11,7 @@ from cluster import ADMIN, PASSWORD
 from offices import Offices
 from waiting import wait_for
 
-WORKS = "Writes work. One more node can fail."
+WORKS = "Writes are available. The cluster tolerates 1 node failure."
 
 
 def log_in(page: Page) -> None:

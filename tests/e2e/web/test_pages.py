@@ -111,11 +111,11 @@ class Pages(PagesCase):
             for node in (first, second):
                 ends.callback(Beside(node, f"file://{away}/{node}", ports.take()).kill_all)
             self.go(page, "backups")
-            page.wait_text(*(f"Off-site copies of {node}" for node in self.cluster.nodes), f"file://{away}/{first}",
+            page.wait_text(*(f"Off-site backups of {node}" for node in self.cluster.nodes), f"file://{away}/{first}",
                            f"file://{away}/{second}", "patronusctl backup set TARGET")
             page.click("text=Back up now")
             page.click("dialog button.main")
-            done = "Every target has everything written until now."
+            done = "All backup targets are up to date."
             text = page.wait_text(f"{first}: ", f"{second}: ", selector="dialog [role=status]")
             self.assertEqual((text.count(done), f"{third}: " in text), (2, False), text)
             page.click("text=Close")
@@ -123,8 +123,8 @@ class Pages(PagesCase):
         page.click("text=Take a snapshot")
         page.click("dialog button.main")
         row = page.wait_text("dashboard", selector="tbody tr")
-        page.click("text=Restore…")
-        page.wait_text("Keys, sites and policies become those of", selector="dialog")
+        page.click("main button:text-is('Restore…')")
+        page.wait_text("Keys, sites and policies will be replaced with the data from", selector="dialog")
         page.click("text=Cancel")
         self.assert_no_faults(page)
         self.saw(f"copies of {first} and {second}, none of {third}, and a snapshot: {' '.join(row.split())}")
@@ -135,7 +135,7 @@ class Pages(PagesCase):
         api = "import(document.querySelector('script').src.replace('start.js', 'api.js'))"
         wait_for("an answer since", lambda: page.run(f"{api}.then(({{ contact }}) => contact.ahead_ms < -500_000)"))
         self.go(page, "sites")
-        self.assertNotIn("not measured now", page.wait_text("Zurich", "active"))
+        self.assertNotIn("no recent data", page.wait_text("Zurich", "active"))
         page.call("close")
 
     def test_ten_thousand_sites(self) -> None:
@@ -177,13 +177,14 @@ class Pages(PagesCase):
                 page.wait_text(name)
                 self.saw(f"a new site after {time.monotonic() - began:.2f} s")
                 self.go(page, "overview")
-                page.wait_text("never answered")
-                self.assertNotIn("inactive", page.text(), "a site without a responder has not failed")
+                page.wait_text("never seen")
+                self.assertNotIn("offline", page.text(), "a site without a responder has not failed")
         self.assert_no_faults(page)
 
     def test_the_menu_leads_to_each_page(self) -> None:
-        groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["Applications", "State", "Locks"],
-                  "Network": ["Map", "Sites", "Paths", "Policies"], "Administration": ["Backups", "Access", "Notifications", "Settings"]}
+        groups = {"Cluster": ["Overview", "Nodes", "History"], "Applications": ["Applications", "Keys", "Locks"],
+                  "Network": ["Map", "Sites", "Paths", "Policies"],
+                  "Administration": ["Backups", "Access", "Notifications", "Settings", "Checklist"]}
         shown = "[...document.querySelectorAll('nav a')].filter(link => link.checkVisibility()).map(link => link.innerText)"
         page = self.open()
         for group, names in groups.items():
@@ -212,7 +213,7 @@ class FirstStart(Case):
             page.wait_text("Create the first administrator", "setup_token")
             page.fill({"token": "a wrong one", "name": "Admin", "email": ADMIN, "password": PASSWORD})
             page.click("form button.main")
-            page.wait_text("this needs the setup token".capitalize())
+            page.wait_text("A setup token is required")
             page.fill({"token": str(token)})
             began = time.monotonic()
             page.click("form button.main")

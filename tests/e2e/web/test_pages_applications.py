@@ -127,17 +127,17 @@ class Applications(Case):
         self.assert_blamed("slow command", "eval local sum = 0", "from 127.0.0.1")
         for _ in range(20):
             wire.ask(b"RPUSH", b"exports:<b>all</b>", *[b"x" * 2000] * 100)
-        self.assert_blamed("a key of", "list exports:<b>all</b> with 2,000 elements")
+        self.assert_blamed("large key (", "list exports:<b>all</b> with 2,000 elements")
         for _ in range(LEAKED):
             self.connect("reports", reports, "exporter")
-        self.assert_blamed(f"{LEAKED + 1} connections", f"{LEAKED + 1} come from 127.0.0.1", f"{LEAKED} × exporter")
+        self.assert_blamed(f"{LEAKED + 1} connections", f"{LEAKED + 1} of them are from 127.0.0.1", f"{LEAKED} × exporter")
 
         for width, theme in ((1440, "light"), (1440, "dark"), (390, "light"), (390, "dark")):
             page.call("setViewportSize", {"width": width, "height": 900})
             page.call("emulateMedia", {"colorScheme": theme})
-            go(page, "overview", "a key of", "mostly idle")
+            go(page, "overview", "large key (", "mostly idle")
             self.look_at("applications-overview", width, theme)
-            go(page, "applications/reports", "come from", "2,000 elements", "Calls")
+            go(page, "applications/reports", "of them are from", "2,000 elements", "Calls")
             wait_for("the charts", lambda: page.run("document.querySelector('.plot canvas[width]') !== null"))
             self.look_at("application", width, theme)
             if (width, theme) in ((1440, "light"), (390, "dark")):
@@ -151,9 +151,9 @@ class Applications(Case):
         self.assert_status(self.cluster.nodes[0].post("/api/v1/users", viewer), 201)
         other = log_in(self.browser.open(self.cluster.balancer.url + "/"), "viewer@example.org")
         self.addCleanup(other.call, "close")
-        text = go(other, "applications/reports", "(name hidden)", "(arguments hidden)", "come from")
+        text = go(other, "applications/reports", "(name hidden)", "(arguments hidden)", "of them are from")
         self.assertNotRegex(text, "exports|local sum")
-        self.assertEqual(why_not(other, "Remove"), "This needs the role admin.")
+        self.assertEqual(why_not(other, "Remove"), "This action requires the admin role.")
 
     def test_a_node_that_does_not_answer_is_named_and_makes_zeros_unknown(self) -> None:
         self.add("quiet")
@@ -163,9 +163,9 @@ class Applications(Case):
         silent = self.cluster.nodes[2]
         silent.kill()
         try:
-            self.page.wait_text(f"{silent.name} didn't answer")
+            self.page.wait_text(f"{silent.name} did not respond")
             self.assertEqual(self.page.run(figures), ["–"] * 5)
-            go(self.page, "applications/quiet", f"{silent.name} didn't answer", "Connections\n–", "to the nodes that answered")
+            go(self.page, "applications/quiet", f"{silent.name} did not respond", "Connections\n–", "to the nodes that responded")
         finally:
             silent.start()
             self.cluster.wait_ready()
@@ -200,7 +200,7 @@ class Applications(Case):
         self.shell(shown(page, "seconds 12", "dialog").replace(" wiki ", " twin "))
         save(page)
         self.assertEqual(settings("wiki"), settings("twin"), "the form and its command differ")
-        go(page, "applications/wiki?show=settings", "16.0 MiB", "50 at each node", "at most 12 s")
+        go(page, "applications/wiki?show=settings", "16.0 MiB", "50 per node", "Script timeout\n12 s")
 
         page.click("[aria-label='Edit wiki.example.org']")
         page.click("dialog button:text-is('Add rule')")
@@ -208,7 +208,7 @@ class Applications(Case):
         page.call("selectOption", "[name=who_1]", "public")
         self.assertEqual(accessibility_findings(page), [])
         save(page)
-        page.wait_text("/health\teverybody, without a login")
+        page.wait_text("/health\teveryone (no login)")
         rules = {rule["path"]: (rule["public"], sorted(rule["groups"])) for rule in self.get("applications/wiki")["hosts"][0]["rules"]}
         self.assertEqual(rules, {"/": (False, ["staff", "support"]), "/health": (True, [])})
 
@@ -216,7 +216,7 @@ class Applications(Case):
         self.shell(shown(page, "--overlap", "dialog").replace(" wiki ", " twin ") + " --yes")
         page.click("dialog button.main")
         fresh = shown(page, "redis://wiki:", "dialog").removeprefix("redis://wiki:").split("@")[0]
-        page.wait_text("The former token wiki ends on")
+        page.wait_text("The old token wiki expires on")
         close_dialog(page)
         self.assertNotEqual(fresh, token)
         for one in (token, fresh):
@@ -227,7 +227,7 @@ class Applications(Case):
         page.wait_text("Keys\t1 (", "Tokens\t2\trevoked", "wiki.example.org\tdeleted", selector="dialog")
         page.fill({"confirm": "wiki"})
         page.click("dialog button.danger")
-        page.wait_text("wiki is removed, with 1 key.")
+        page.wait_text("Removed wiki and deleted 1 key.")
         close_dialog(page)
         wait_for("the list without it", lambda: page.run(NAMES) == ["twin"])
 
@@ -251,7 +251,7 @@ class Applications(Case):
         page.click("[aria-label='Edit manual.example.org']")
         page.click("[aria-label='Remove rule 2']")
         save(page)
-        page.wait_text("docs.example.org restricts /admin, but manual.example.org doesn't")
+        page.wait_text("docs.example.org restricts /admin, but manual.example.org does not")
 
         own = log_in(self.browser.open(self.cluster.balancer.url + "/#/access"), ada["email"])
         self.addCleanup(own.call, "close")
@@ -269,10 +269,10 @@ class Applications(Case):
 
         go(page, "access", "ada@example.org")
         page.click("[aria-label='Delete Ada']")
-        page.wait_text("has created: nightly", selector="dialog")
+        page.wait_text("created by this user: nightly", selector="dialog")
         page.call("check", "[name=revokes]")
         confirm(page, ada["email"])
-        go(page, "history?show=actions", "deleted the user ada@example.org", "revoked the API tokens nightly",
+        go(page, "history?show=actions", "deleted user ada@example.org", "revoked the API tokens nightly",
            "ada@example.org created a personal token")
 
     def test_a_token_is_adopted_and_its_empty_databases_are_not_listed(self) -> None:
@@ -290,7 +290,7 @@ class Applications(Case):
         go(page, "applications/old?show=settings", "Change limits", "old-3 database 3")
         page.click("[aria-label='Revoke legacy']")
         confirm(page, "legacy")
-        page.wait_text("It has none.")
+        page.wait_text("No tokens.")
 
 
 class Thousand(OneNodeCase):
@@ -312,7 +312,7 @@ class Thousand(OneNodeCase):
         wait_for("the largest to be first", lambda: page.run(NAMES)[0] == "team777")
         page.call("fill", "input[type=search]", "team123")
         wait_for("the filter to apply", lambda: page.run(NAMES) == ["team123"])
-        go(page, "overview", "All 1,000")
+        go(page, "overview", "View all 1,000")
 
 
 if __name__ == "__main__":

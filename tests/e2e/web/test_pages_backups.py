@@ -32,8 +32,11 @@ class Archive(Case):
             node.environment.update(PAGES_FROM_DISK)
         cls.addClassCleanup(cls.cluster.start().close)
         cls.page = log_in(browser.open(cls.cluster.balancer.url + "/#/backups"))
-        line = shown(cls.page, "backup set")
-        cls.shell(line.split("'")[0] + shlex.quote(f"file://{cls.cluster.directory}/archive"))
+        target = f"file://{cls.cluster.directory}/archive"
+        cls.page.click("main button:text-is('Turn on backups')")
+        cls.page.fill({"url": target})
+        cls.shell(shown(cls.page, target, "dialog"))
+        close_dialog(cls.page)
 
     @classmethod
     def shell(cls, line: str) -> str:
@@ -44,7 +47,7 @@ class Archive(Case):
     def setUp(self) -> None:
         self.client = self.cluster.balancer.client()
         self.page.call("reload")
-        go(self.page, "backups", "Restorable", "Uploaded by")
+        go(self.page, "backups", "Restore window", "Uploaded by")
 
     def tearDown(self) -> None:
         # The browser logs each refused request.
@@ -58,7 +61,7 @@ class Archive(Case):
     def confirm(self, name: str) -> None:
         self.page.fill({"confirm": name})
         self.page.click("dialog button.danger")
-        self.page.wait_text("Restored.", selector="dialog")
+        self.page.wait_text("Restore complete.", selector="dialog")
         close_dialog(self.page)
 
     def test_a_listed_change_is_undone_and_other_namespaces_stay(self) -> None:
@@ -76,7 +79,7 @@ class Archive(Case):
         self.assertNotIn("other", page.wait_text(MARKUP, "1 × delete", "1 × put", selector="#changes"))
         self.assertEqual(accessibility_findings(page), [])
         page.click("#changes tr:has-text('delete') button")
-        self.preview("Keys of shop\t0\t1", "Other namespaces stay")
+        self.preview("Keys in shop\t0\t1", "Other namespaces are not affected")
         self.assertEqual(accessibility_findings(page), [])
         line = shown(page, "backup restore --into-cluster", "dialog")
         self.assertRegex(line, r"--revision \d+ --namespace shop$")
@@ -93,13 +96,13 @@ class Archive(Case):
         wait_for("that second to begin", lambda: time.time() > second + 0.1)
         self.assert_status(client.put("queue", "job", b"after"), 200)
         self.shell("patronusctl backup now")
-        page.click("text=Restore to a time…")
-        self.preview("Name is missing")
+        page.click("text=Point-in-time restore…")
+        self.preview("Name is required")
         page.call("selectOption", "[name=scope]", "app")
         self.preview("is in the future", name="queue", at="2099-01-01T00:00")
         # The field leaves out seconds that are zero.
         at = datetime.fromtimestamp(second).isoformat(timespec="seconds" if second % 60 else "minutes")
-        self.preview("Keys of copy\t0\t1", "Keys of copy-3\t0\t1", "--app queue --as copy", at=at, **{"as": "copy"})
+        self.preview("Keys in copy\t0\t1", "Keys in copy-3\t0\t1", "--app queue --as copy", at=at, **{"as": "copy"})
         self.shell(shown(page, "--at ", "dialog") + " --dry-run")
         self.confirm("copy")
         self.assertEqual([client.get(namespace, "job").body for namespace in ("copy", "copy-3", "queue")], [b"before", b"before", b"after"])
@@ -112,7 +115,7 @@ class Archive(Case):
         self.page.click("#changes tr:has-text('put') button")
         self.page.call("selectOption", "[name=scope]", "")
         self.preview("must be empty to restore everything")
-        self.preview("Restore everything", "Keys, sites and policies become those of", name="")
+        self.preview("Restore everything", "Keys, sites and policies will be replaced with the data from", name="")
         self.assertRegex(shown(self.page, "backup restore", "dialog"), r"--revision \d+$")
 
     def test_verification_the_overview_and_nodes_without_archives(self) -> None:
@@ -122,10 +125,10 @@ class Archive(Case):
         text = page.wait_text("archive at file", selector="dialog [role=status]")
         self.assertEqual(text.count("verified "), 3, text)
         close_dialog(page)
-        go(page, "overview", " behind", "restore verified")
+        go(page, "overview", " lag", "restore verified")
         page.run(WITHOUT_ARCHIVES)
-        page.wait_text("no off-site copy")
-        go(page, "backups", "No off-site copies")
+        page.wait_text("no off-site backup")
+        go(page, "backups", "No off-site backups")
 
 
 if __name__ == "__main__":

@@ -75,27 +75,26 @@ class MakeRun(Case):
             page.click("text=Cancel")
             page.wait_text("it's new", selector="pre")
             run(command_of(page, "Delete"), "--yes")
-            go(page, "locks", "No lock is held")
+            go(page, "locks", "No locks are held")
             with subprocess.Popen(["bash", "-c", f"exec {shown(page, 'lock run')}"], cwd=tree, stderr=subprocess.DEVNULL,
                                   env=clean_environment({"XDG_STATE_HOME": str(tree)})) as holder:
                 try:
                     run(command_of(page, "Release"), "--yes")
-                    page.wait_text("No lock is held")
+                    page.wait_text("No locks are held")
                 finally:
                     holder.terminate()
             go(page, "access", "Users")
             run(command_of(page, "Add user", name="Bob B", email="bob@example.org"))
-            run(command_of(page, "Replace signing key"), "--yes")
+            run(command_of(page, "Rotate signing key"), "--yes")
             go(page, "settings", "log_level")
             run(command_of(page, "Change log_level", log_level="warn"))
             run(command_of(page, "Undo"), "--yes")
-            go(page, "backups", "No off-site copies")
-            target = shlex.quote(f"file://{quote(str(tree))}/archive")
-            run(shown(page, "backup set").split("'")[0] + target)
-            page.wait_text("Restorable", "Uploaded by")
+            go(page, "backups", "No off-site backups")
+            run(command_of(page, "Turn on backups", url=f"file://{quote(str(tree))}/archive"))
+            page.wait_text("Restore window", "Uploaded by")
             run(command_of(page, "Take a snapshot"))
             go(page, "nodes", "dashboard3")
-            self.assertEqual(why_not(page, "Add node"), "make run always has three nodes.")
+            self.assertEqual(why_not(page, "Add node"), "A cluster started with make run always has three nodes.")
             run(command_of(page, "Transfer leadership"), "--yes")
             go(page, "nodes/dashboard2", "Components")
             run(command_of(page, "Weight", weight="50"))
@@ -105,8 +104,8 @@ class MakeRun(Case):
             page.wait_text("Components")
             for name in ("dashboard1", "dashboard2"):
                 os.kill(int((tree / f".run/{name}.pid").read_text()), signal.SIGKILL)
-            # While the page knows of only one dead node, it offers to remove that node if it is "lost for good".
-            go(page, "overview", "If their disks are lost for good")
+            # While the page knows of only one dead node, it offers to remove that node if it is "permanently lost".
+            go(page, "overview", "If their disks are permanently lost")
             recover = page.text(".answer p.small code")
             self.assertIn("node recover", recover)
             wait_for("the last node to miss its leader", lambda: run_shown(f"{recover} --yes >log && echo done || true", tree))
@@ -123,7 +122,9 @@ class OneNode(OneNodeCase):
             self.addCleanup(page.call, "close")
             page.run("{ const parse = Response.prototype.json; Response.prototype.json = async function () {"
                      f" const all = await parse.call(this); all.ctl_command &&= {json.dumps(program)}; return all; }} }} 0")
-            shown(log_in(page), f"{program} backup set")
+            log_in(page).click("main button:text-is('Turn on backups')")
+            shown(page, f"{program} backup set", "dialog")
+            close_dialog(page)
             self.assert_status(self.node.put("demo", "key", b"saved"), 200, 201)
             self.shell(runtimes + command_of(page, "Take a snapshot"))
             self.assert_status(self.node.put("demo", "key", b"changed"), 200)
@@ -136,13 +137,13 @@ class OneNode(OneNodeCase):
     def test_buttons_that_need_a_second_node_or_administrator(self) -> None:
         page = self.page
         go(page, "nodes", "n1")
-        self.assertEqual(why_not(page, "Transfer leadership"), "No other voting node is ready to lead.")
+        self.assertEqual(why_not(page, "Transfer leadership"), "No other voting node is ready to become the leader.")
         go(page, "nodes/n1", "Components")
-        self.assertEqual(why_not(page, "Drain"), "No other node would take new clients.")
+        self.assertEqual(why_not(page, "Drain"), "No other node is available to accept new clients.")
         self.assertEqual(why_not(page, "Remove"), "This is the only voting node.")
         go(page, "access", "Users")
         page.click("[aria-label='Edit Admin']")
-        page.wait_text("The last administrator keeps this role")
+        page.wait_text("The last administrator can't be demoted")
 
     def test_an_operator_releases_a_lock_of_a_namespace(self) -> None:
         user = {"name": "O", "email": "operator@example.org", "role": "operator", "password": PASSWORD}
@@ -150,14 +151,14 @@ class OneNode(OneNodeCase):
         self.assert_status(self.node.post("/api/v1/locks/jobs/nightly", {"ttl_seconds": 600}), 200)
         page = log_in(self.browser.open(f"https://{self.node.address}/#/locks"), user["email"])
         self.addCleanup(page.call, "close")
-        page.wait_text("No lock is held", "the role admin")
+        page.wait_text("No locks are held", "the admin role")
         page.call("fill", "[list=namespaces]", "jobs")
         page.call("press", "Enter")
         page.wait_text("jobs/nightly")
         self.assertEqual(accessibility_findings(page), [])
         page.click("[aria-label='Release jobs/nightly']")
         confirm(page, "nightly")
-        page.wait_text("No lock is held")
+        page.wait_text("No locks are held")
         self.assertEqual(page.faults(), [])
 
     def test_axe_finds_nothing(self) -> None:
@@ -186,19 +187,19 @@ class OtherCluster(OneNodeCase):
             self.shell(f"{shlex.quote(CTL)} --endpoint http://{node.address} --token {node.token} snapshot save {file.name}")
         report = b'{"place": "schema patronus of db", "revision": 17, "interval_ms": 1000}'
         self.assert_status(self.node.put("postgres-export", "report.a", report, ttl_seconds=29 * 86400), 201)
-        go(page, "backups", "No snapshots", "schema patronus of db\t17\t lags: 24 h ago")
+        go(page, "backups", "No snapshots", "schema patronus of db\t17\t lagging: 24 h ago")
         page.click("main button:text-is('Upload')")
         page.call("setInputFiles", "[name=file]", str(file))
         page.click("dialog button.main")
-        page.wait_text("The snapshot is intact")
+        page.wait_text("Verified the snapshot")
         close_dialog(page)
         page.click("main button:text-is('Restore…')")
-        page.wait_text("This snapshot is of another cluster.", "--other-cluster", selector="dialog")
+        page.wait_text("This snapshot is from a different cluster.", "--other-cluster", selector="dialog")
         page.fill({"confirm": "restore"})
         page.click("dialog button.danger")
-        page.wait_text("Restored.")
+        page.wait_text("Restore complete.")
         close_dialog(page)
-        go(page, "state/foreign", "key\tvalue")
+        go(page, "state/foreign", "key\tstring\t5 B\t–\tvalue")
 
 
 class Development(Case):
@@ -213,11 +214,11 @@ class Development(Case):
                     page = browser.open(told["dashboard"] + "/#/state")
                     page.fill({"email": told["user"], "password": told["password"]})
                     page.click("form button.main")
-                    page.wait_text("need no login")
+                    page.wait_text("without logging in")
                     settings = " ".join(f"{name}={home}" for name in places)
                     run_shown(f"{settings} PATH={shlex.quote(str(Path(CTL).parent))} {shown(page, 'state put')}", Path(home))
                     page.wait_text("demo", selector="#namespaces")
-                    self.assertNotIn("systemctl", go(page, "backups", "No off-site copies"))
+                    self.assertNotIn("systemctl", go(page, "backups", "No off-site backups"))
                 finally:
                     node.terminate()
 

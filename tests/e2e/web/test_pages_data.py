@@ -28,9 +28,9 @@ class Data(OneNodeCase):
             confirm(page, "nightly")
             waiter.result()
         page.wait_text(lease, selector="#locks")
-        page.click(f"[aria-label='End lease {lease}']")
-        confirm(page, "end")
-        page.wait_text("No lock is held")
+        page.click(f"[aria-label='Revoke lease {lease}']")
+        confirm(page, "revoke")
+        page.wait_text("No locks are held")
         self.assert_status(node.get("jobs", "worker"), 404)
 
     def test_a_large_folder_hides_nothing_behind_it(self) -> None:
@@ -39,7 +39,7 @@ class Data(OneNodeCase):
         for at in range(0, len(names), 100):
             steps = [{"op": "put", "key": one, "value": "x"} for one in names[at:at + 100]]
             self.assert_status(self.node.batch("tree", {"then": steps}), 200)
-        go(page, "state/tree", "200 or more keys")
+        go(page, "state/tree", "big/\tfolder\t300 keys")
         self.assertEqual(page.run(NAMES), ["big/", "big0", "z/"])
         page.click("a[title='big/']")
         page.click("main button:text-is('Next')")
@@ -55,7 +55,7 @@ class Data(OneNodeCase):
         command = b"*%d\r\n" % len(words) + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words)
         headers = self.node.with_token({"Content-Type": "application/x-resp"})
         self.assert_status(self.node.ask("POST", "/api/v1/redis/queues/write", command, headers), 200)
-        go(page, "state/queues", "list with 102 elements")
+        go(page, "state/queues", "queue\tlist\t102 elements")
         self.assertNotIn("Edit", go(page, "state/queues/queue", "List with 102 elements", "<b>bold</b>", "\\xff", "job 97"))
         page.click("main button:text-is('Next')")
         page.wait_text("Page 2", "job 99")
@@ -66,7 +66,7 @@ class Data(OneNodeCase):
         packed = b"".join(b"*4\r\n" + b"".join(b"$%d\r\n%s\r\n" % (len(word), word) for word in words) for words in commands)
         headers = self.node.with_token({"Content-Type": "application/x-resp"})
         self.assert_status(self.node.ask("POST", "/api/v1/redis/strings/write", packed, headers), 200)
-        go(self.page, "state/strings", "string of 4.9 KiB")
+        go(self.page, "state/strings", "bitmap\tstring\t4.9 KiB")
         go(self.page, "state/strings/page", "String of 20", "state get strings page")
         self.assertNotIn("Edit", go(self.page, "state/strings/bitmap", "000000  00 00"))
 
@@ -76,13 +76,13 @@ class Data(OneNodeCase):
         go(page, "state/app/config", '"b": 2')
         page.click("main >> text=Edit")
         page.fill({"value": '{"a":1,"b":2,"c":3,}'})
-        self.assertEqual(why_not(page, "Save"), "The value must be JSON.")
+        self.assertEqual(why_not(page, "Save"), "The value must be valid JSON.")
         page.fill({"value": '{"a":0,"b":2,"c":4}'})
         page.wait_text("Valid JSON")
         lines = page.run("[...document.querySelectorAll('.diff :is(del, ins)')].map(one => one.textContent)")
         self.assertEqual(lines, ['-   "a": 1,', '+   "a": 0,', '-   "c": 3', '+   "c": 4'])
         self.assert_status(node.put("app", "config", b'{"a":7}', JSON), 200)
-        self.assertEqual(why_not(page, "Save"), "Somebody has changed the key meanwhile.")
+        self.assertEqual(why_not(page, "Save"), "Someone else has changed this key.")
         page.click("text=Compare with the new value")
         page.wait_text('"a": 7', selector=".diff")
         page.click(".editor button.main")
@@ -98,7 +98,7 @@ class Data(OneNodeCase):
         page.fill({"quota_bytes": "256"})
         page.call("selectOption", "[name=eviction]", "oldest")
         page.click("dialog button.main")
-        page.wait_text("This will delete keys of cache", "fit into 256 B", selector="dialog")
+        page.wait_text("This will evict keys from cache", " to 256 B", selector="dialog")
         self.assert_status(self.node.get("cache", "k"), 200)
         page.click("dialog button.main")
         page.wait_text("0 keys")
@@ -115,7 +115,7 @@ class Data(OneNodeCase):
         page.click("main tr:has-text('quota_bytes') button")
         page.fill({"quota_bytes": "16M"})
         page.click("dialog button.main")
-        page.wait_text("This will delete keys of large", "fit into 8.0 MiB", selector="dialog")
+        page.wait_text("This will evict keys from large", " to 8.0 MiB", selector="dialog")
         page.click("dialog button.main")
         wait_for("the oldest key to go", lambda: self.node.get("large", "a").status == 404)
 
@@ -138,7 +138,7 @@ class Data(OneNodeCase):
 
     def test_the_command_of_a_form_creates_a_token_that_expires(self) -> None:
         page = self.page
-        go(page, "access", "Tokens of programs")
+        go(page, "access", "API tokens")
         page.click("text=Add token")
         page.fill({"name": "it's mine"})
         page.call("selectOption", "[name=days]", "1")
@@ -146,7 +146,7 @@ class Data(OneNodeCase):
         self.assert_status(self.node.ask("GET", "/api/v1/namespaces", headers={"Authorization": f"Bearer {token}"}), 200)
         page.fill({"name": "by form"})
         page.click("dialog button.main")
-        page.wait_text("shown only once")
+        page.wait_text("won't be shown again")
         close_dialog(page)
         page.wait_text("by form\tviewer\tall\tnever\t in 24 h", "it's mine", selector="#tokens")
         self.assertRegex(page.text("#tokens"), "it's mine\tviewer\tall\t(just now|.* ago)\t in 24 h")
@@ -165,7 +165,7 @@ class Data(OneNodeCase):
         link = shown(page, "#/invitation/")
         close_dialog(page)
         guest = self.browser.open(first)
-        guest.wait_text("This link doesn't work")
+        guest.wait_text("This link is not valid")
         guest.run(f"location.href = '{link}'")
         guest.wait_text("This link is for <b>Ann</b>")
         self.assertEqual(accessibility_findings(guest), [])
@@ -174,7 +174,7 @@ class Data(OneNodeCase):
         guest.wait_text("Log out")
         self.assertNotIn("invitation", guest.run("location.href"))
         self.assertIn("Chrome", self.shell(shown(page, " login ").split(" login ")[0] + " session list --user Ann@example.org"))
-        page.click("[aria-label='Show the sessions of <b>Ann</b>']")
+        page.click("[aria-label='Show sessions for <b>Ann</b>']")
         page.wait_text("Chrome, 127.0.0.1", selector="dialog")
         page.click("dialog button.main")
         guest.wait_text("Your session has ended")
@@ -184,7 +184,7 @@ class Data(OneNodeCase):
         for number in range(6):
             self.assert_status(node.put("large", str(number), os.urandom(200_000)), 201)
         go(page, "backups", "No snapshots", "export postgres")
-        self.assertEqual(why_not(page, "Back up now"), "No node has a backup target.")
+        self.assertEqual(why_not(page, "Back up now"), "No backup targets are configured.")
         page.click("text=Take a snapshot")
         self.shell(shown(page, "snapshot save"))
         close_dialog(page)
@@ -194,7 +194,7 @@ class Data(OneNodeCase):
             self.assert_status(node.put("large", "0", os.urandom(8)), 200)
             self.assert_status(node.post("/api/v1/snapshots"), 201)
         page.click("main button:text-is('Upload')")
-        for content, expected in ((whole[:-3], "cut off"), (whole, "The snapshot is intact")):
+        for content, expected in ((whole[:-3], "truncated"), (whole, "Verified the snapshot")):
             file.write_bytes(content)
             page.call("setInputFiles", "[name=file]", str(file))
             page.click("dialog button.main")

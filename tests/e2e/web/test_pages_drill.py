@@ -31,10 +31,10 @@ class PagesDrill(PagesCase):
         page.run(CLOCK_OF_WRITES)
         with Writers(self.cluster.balancer) as writers:
             page.click("text=Failover drill")
-            page.click("text=Start the drill")
-            text = page.wait_text("Nothing was lost.")
+            page.click("text=Start drill")
+            text = page.wait_text("No data was lost.")
         self.assertEqual(writers.faults, [], "another client noticed the drill")
-        self.assertIn("Refused writes\n0", text)
+        self.assertIn("Failed writes\n0", text)
         page.click("text=Close")
         result = json.loads(self.assert_status(self.cluster.balancer.client().get("drill", "last"), 200).body)
         self.assertEqual((result["lost"], result["failed"]), (0, 0))

@@ -36,10 +36,10 @@ class Keyboard(PagesCase):
         wait_for("the dialog to close", lambda: page.run("document.querySelector('dialog') === null"))
         self._tab_to(page, "Transfer leadership")
         page.call("press", "Enter")
-        page.wait_text("No write is lost.")
+        page.wait_text("No writes are lost.")
         self._tab_to(page, "Transfer leadership")
         page.call("press", "Enter")
-        page.wait_text("Leadership moved from")
+        page.wait_text("Transferred leadership from")
         page.call("press", "Escape")
         wait_for("the focus to be back", lambda: page.run("document.activeElement.innerText === 'Transfer leadership'"))
         self.assert_no_faults(page)
@@ -70,7 +70,7 @@ class Keyboard(PagesCase):
                 if name is None:
                     break
                 page.call("press", "Enter")
-                if name.startswith(("Show the sessions", "Add app")):  # these ask a node first
+                if name.startswith(("Show sessions", "Add app")):  # these ask a node first
                     wait_for("the form to open", lambda: page.run("document.querySelector('dialog') !== null"))
                 if not page.run(f"{DRAWN}.then(() => document.querySelector('dialog') !== null)"):
                     continue

@@ -63,7 +63,7 @@ class Loading(PagesCase):
         page.call("reload", {"waitUntil": "commit"})
         paint = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime ?? null"
         took_ms = wait_for("the first paint", lambda: page.run(paint))
-        self.assertIn("Asking the cluster", page.text())
+        self.assertIn("Connecting to the cluster", page.text())
         self.saw(f"the first paint after {took_ms:.0f} ms")
 
     def test_two_tabs_and_logout(self) -> None:

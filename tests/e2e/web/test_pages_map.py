@@ -48,7 +48,7 @@ class Map(NetworkCase):
     def test_twelve_sites_are_found_by_mouse_and_keyboard(self) -> None:
         page = self.page
         self.show(f"({WORLD_NETWORK})(12)", "12 sites", "1 site without coordinates", "Field office")
-        self.assertEqual(page.run(PLACES)[:2], ["São Paulo: inactive", "Lisbon: degraded"])
+        self.assertEqual(page.run(PLACES)[:2], ["São Paulo: offline", "Lisbon: degraded"])
         self.assertEqual(page.run(OVERLAPS), 0)
         self.assert_accessible()
         page.call("screenshot", {"path": str(ROOT / "build/screenshots/map.png"), "fullPage": True})
@@ -79,7 +79,7 @@ class Map(NetworkCase):
         view = self.changed_view("press", "ArrowRight")
         page.call("focus", ".earth [href='#/sites/site-1']")
         page.run("Object.assign(world.sites[1], {status: 'inactive'}); Object.assign(world.sites[9], {latitude: -70})")
-        wait_for("Oslo to fail", lambda: page.run(FOCUSED) == "Oslo: inactive")
+        wait_for("Oslo to fail", lambda: page.run(FOCUSED) == "Oslo: offline")
         self.assertEqual(page.run(VIEW), view)
 
     def test_the_largest_network_has_few_elements_at_each_zoom(self) -> None:
@@ -88,7 +88,7 @@ class Map(NetworkCase):
         sizes = page.run("[...document.querySelectorAll('.earth .place')].map(one => one.querySelector('.size')?.textContent ?? '1')")
         self.assertEqual(sum(int(size.replace(",", "")) for size in sizes), 16383, "all but the one without coordinates")
         for _ in range(2):
-            self.assertRegex(page.run(PLACES)[0], r"group of [\d,]+ sites, 1 inactive")
+            self.assertRegex(page.run(PLACES)[0], r"group of [\d,]+ sites, 1 offline")
             self.assertLess(page.run("document.querySelectorAll('.place, .link').length"), 350)
             self.assertEqual(page.run(OVERLAPS), 0)
             page.call("focus", FRAME)
@@ -98,11 +98,11 @@ class Map(NetworkCase):
 
     def test_a_thousand_sites_without_coordinates_are_grouped_by_tag(self) -> None:
         page = self.page
-        self.show(f"({LARGE_NETWORK})(true)", "1,000 sites without coordinates", "Branch 0137\n inactive")
+        self.show(f"({LARGE_NETWORK})(true)", "1,000 sites without coordinates", "Branch 0137\n offline")
         places = page.run(PLACES)
-        self.assertEqual(places[:2], ["asia: group of 200 sites, 3 inactive", "europe: group of 200 sites, 2 degraded"])
+        self.assertEqual(places[:2], ["asia: group of 200 sites, 3 offline", "europe: group of 200 sites, 2 degraded"])
         self.assertEqual(len(places), 7, "five regions and two hubs")
-        for title, first in (("asia", "district 3: group of 25 sites, 1 inactive"), ("district 3", "Branch 0412: inactive")):
+        for title, first in (("asia", "district 3: group of 25 sites, 1 offline"), ("district 3", "Branch 0412: offline")):
             page.call("focus", "input[type=search]")
             while not page.run("document.activeElement.matches('.place')"):
                 page.call("press", "Tab")

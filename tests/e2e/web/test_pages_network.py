@@ -25,13 +25,13 @@ class Network(NetworkCase):
     def test_two_clicks_lead_from_an_alarm_to_the_dead_line(self) -> None:
         page = self.page
         self.cut_line("dsl")
-        text = go(page, "overview", "Writes work.", "The dsl line of site Lisbon")
-        self.assertNotIn("Nothing.", text)
+        text = go(page, "overview", "Writes are available", "The dsl uplink of site Lisbon")
+        self.assertNotIn("No action needed.", text)
         page.click(".alarms a[title=Lisbon]")
         page.wait_text(f"dsl\t down\t127.0.0.1:{self.responders['dsl'].port}", "lte\t reachable", selector="#endpoints")
-        page.wait_text("The dsl line of site Lisbon", selector=".alarms")
+        page.wait_text("The dsl uplink of site Lisbon", selector=".alarms")
         page.click("#site-policies a[title=Payments]")
-        page.wait_text('unusable: the dsl line of site "Lisbon"', "is down", selector="#choices")
+        page.wait_text('unusable: the dsl uplink of site "Lisbon"', "is down", selector="#choices")
 
     def test_the_matrix_has_the_slowest_of_paths_that_are_equally_well(self) -> None:
         self.reload_at("history")
@@ -46,21 +46,21 @@ class Network(NetworkCase):
         for address in ("sites", "policies", "paths", "map"):
             go(page, address, "Lisbon")
         self.assertEqual(page.run(LIBRARY_LOADS), 0)
-        go(page, f"policies/{self.policy}?range=10m", "Round trip", "fiber → dsl")
+        go(page, f"policies/{self.policy}?range=10m", "Latency", "fiber → dsl")
         wait_for("three charts", lambda: page.run(CHARTS_DRAWN) == 3)
         self.assertEqual(page.run(LIBRARY_LOADS), 1)
-        self.assertEqual(page.call("getAttribute", SLIDER, "aria-label"), "Round trip over time, limit 400 ms")
+        self.assertEqual(page.call("getAttribute", SLIDER, "aria-label"), "Latency over time, limit 400 ms")
         wait_for("a round trip of each path", lambda: page.call("getAttribute", SLIDER, "aria-valuetext").count(" ms") == 2)
         page.call("focus", SLIDER)
         page.call("press", "Home")
-        page.wait_text("fiber → dsl not measured", selector=".plot figcaption")
+        page.wait_text("fiber → dsl no data", selector=".plot figcaption")
         page.call("press", "End")
         page.call("press", "+")
         query = parse_qs(wait_for("a free range", lambda: page.run("location.hash.match(/from=.*/)?.[0] ?? null")))
         begin, end = (datetime.fromisoformat(query[name][0].replace("Z", "+00:00")) for name in ("from", "to"))
         self.assertEqual((end - begin).total_seconds(), 300)
         self.reload_at(f"policies/{self.policy}?from=2020-02-03T10:00:00Z&to=2020-02-03T11:00:00Z")
-        page.wait_text("No measurements in this time.", "Feb", "Zoom out")
+        page.wait_text("No data for this time range.", "Feb", "Zoom out")
 
     def test_an_import_shows_errors_then_a_preview_and_keeps_the_files_bytes(self) -> None:
         page = self.page
@@ -71,13 +71,13 @@ class Network(NetworkCase):
         self.assertEqual(page.call("getAttribute", "dialog button.main", "aria-disabled"), "true")
         self.choose_file(b"Branch;WAN;interface_type\nBern;127.0.0.1:9;lte\n")
         for heading, meaning in (("Branch", "name"), ("WAN", "address")):
-            page.call("selectOption", f"select[aria-label='Meaning of the column {heading}']", meaning)
+            page.call("selectOption", f"select[aria-label='Field for column {heading}']", meaning)
         page.wait_text("1 new site, 0 changed", "Bern\tnew", selector="dialog")
         self.choose_file("name;address;interface_type;cost_per_gb;colour\nGenève;127.0.0.1:9;lte;0,5;red\n".encode("cp1252"))
-        page.wait_text("1 new site, 0 changed", "Genève\tnew", "'colour' is unknown", selector="dialog")
+        page.wait_text("1 new site, 0 changed", "Genève\tnew", "ignored unknown column 'colour'", selector="dialog")
         self.assertIsNone(self.site_named("Genève"))
         page.click("dialog button.main")
-        page.wait_text("Imported: 1 new site", selector="dialog")
+        page.wait_text("Import complete: 1 new site", selector="dialog")
         site = self.site_named("Genève")
         self.remove_later("sites", site["id"])
         self.assertEqual(site["endpoints"][0]["cost_per_gb"], 0.5)
@@ -91,12 +91,12 @@ class Network(NetworkCase):
         page.fill({"name": "Rows", "tags": "europe, shop", "latitude": "46.9", "longitude": "7.4"})
         for number, address in enumerate(("127.0.0.1:7", "127.0.0.1:8", "no port"), 1):
             if number > 1:
-                page.click("text=Add endpoint")
-            page.call("fill", f"[aria-label='Address of line {number}']", address)
-            page.call("fill", f"[aria-label='Type of line {number}']", f"line{number}")
-        page.click("[aria-label='Remove line 1']")
+                page.click("text=Add uplink")
+            page.call("fill", f"[aria-label='Address of uplink {number}']", address)
+            page.call("fill", f"[aria-label='Type of uplink {number}']", f"line{number}")
+        page.click("[aria-label='Remove uplink 1']")
         page.click("dialog button.main")
-        page.wait_text("Address of line 2", selector="dialog [role=alert]")
+        page.wait_text("Address in row 2", selector="dialog [role=alert]")
         page.call("fill", "[aria-invalid=true]", "127.0.0.1:9")
         page.click("dialog button.main")
         page.wait_text("46.9, 7.4", "europe shop", selector="main")

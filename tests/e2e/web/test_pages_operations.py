@@ -53,7 +53,7 @@ class Operations(OperationsCase):
 
     def test_a_load_balancer_joins_fails_and_is_removed(self) -> None:
         page = self.page
-        go(page, "nodes", "No load balancer checks the nodes", "patronusctl balancer setup")
+        go(page, "nodes", "No load balancers detected", "patronusctl balancer setup")
         page.click("text=Add load balancer")
         page.fill({"count": "2"})
         page.call("selectOption", "[name=expires]", "24h")
@@ -64,7 +64,7 @@ class Operations(OperationsCase):
         report = {"revision": 0, "haproxy_runs": True, "ready_nodes": 1, "holds_address": True, "certificate": CERTIFICATE}
         for more, expected in (({"error": MARKUP}, MARKUP), ({}, "up\t")):
             wait_for(expected, lambda: self.node.post("/api/v1/balancer/report", report | more, agent) and expected in page.text("main"))
-        page.wait_text("dashboard.example.org", "front has it", "192.0.2.5", "CN=Test CA", "1 of 2 machines: front", "in 24 h")
+        page.wait_text("dashboard.example.org", "held by front", "192.0.2.5", "CN=Test CA", "1 of 2 machines: front", "in 24 h")
         self.assert_usable(page)
         page.click("tr:has-text('0 of 2') >> text=Revoke")
         page.click("dialog button.danger")
@@ -84,11 +84,11 @@ class Operations(OperationsCase):
         go(page, "nodes", "down for")
         page.click("[aria-label='Remove front']")
         confirm(page, "front")
-        page.wait_text("No load balancer checks the nodes")
-        go(page, f"history?event={event['id']}", "over, lasted")
-        page.wait_text("removed the load balancer front", "revoked the invitation", "created the invitation", "n1 became leader",
+        page.wait_text("No load balancers detected")
+        go(page, f"history?event={event['id']}", "resolved, lasted")
+        page.wait_text("removed load balancer front", "revoked invitation", "created invitation", "n1 became leader",
                        "lasted", f"acknowledged by {ADMIN}", selector=".timeline")
-        go(page, "history?event=none", "The cluster doesn't have this event.")
+        go(page, "history?event=none", "Event not found.")
 
     def add_target(self, kind: str, fields: dict[str, str]) -> None:
         self.page.click("main >> text=Add target")
@@ -101,26 +101,26 @@ class Operations(OperationsCase):
     def test_targets_are_added_tested_paused_and_removed(self) -> None:
         page, web, mail = self.page, self.receiver(), MailServer()
         self.addCleanup(mail.close)
-        go(page, "notifications", "Nobody is told of a failure")
+        go(page, "notifications", "No notifications are configured")
         self.add_target("webhook", {"url": "no URL"})
         page.wait_text("URL", selector="dialog [role=alert]")
         self.assert_usable(page)
         page.fill({"url": f" {web.url}/hidden "})
         page.click("dialog button.main")
-        page.wait_text("webhook has accepted the test from n1.")
+        page.wait_text("Delivered a test notification from n1 to webhook.")
         secret = shown(page, "whsec_", "dialog")
         sent = next(one for one in web.requests if one.json()["code"] == "test")
         signed = f"{sent.headers['webhook-id']}.{sent.headers['webhook-timestamp']}.".encode() + sent.body
         signature = hmac.digest(base64.b64decode(secret.removeprefix("whsec_")), signed, "sha256")
         self.assertEqual(sent.headers["webhook-signature"], f"v1,{base64.b64encode(signature).decode()}")
         close_dialog(page)
-        self.assertNotRegex(page.wait_text("works"), "whsec_|hidden")
+        self.assertNotRegex(page.wait_text("healthy"), "whsec_|hidden")
 
         kinds = {kind: {"url": f"{web.url}/{kind}"} for kind in ("slack", "teams", "ntfy", "alertmanager", "heartbeat")}
         kinds["mail"] = {"url": f"smtp://127.0.0.1:{mail.port}", "to": "a@example.org, b@example.org"}
         for kind, fields in kinds.items():
             self.add_target(kind, fields)
-            page.wait_text(f"{kind} has accepted the test")
+            page.wait_text(f"Delivered a test notification from n1 to {kind}.")
             close_dialog(page)
         self.assertEqual({name: one["kind"] for name, one in self.targets().items()}, {kind: kind for kind in [*kinds, "webhook"]})
         self.assertEqual(mail.mails[0][0], ["a@example.org", "b@example.org"])
@@ -128,7 +128,7 @@ class Operations(OperationsCase):
 
         web.status = 500
         page.click("[aria-label='Test slack']")
-        page.wait_text("didn't reach slack")
+        page.wait_text("Failed to deliver a test notification from n1 to slack")
         page.wait_text("500", selector="#targets")
         page.click("main >> text=Pause")
         page.click("dialog button.main")
@@ -139,8 +139,8 @@ class Operations(OperationsCase):
         page.click("[aria-label='Remove slack']")
         confirm(page, "slack")
         self.assertNotIn("slack", self.targets())
-        go(page, "history", "added the notification target mail", "paused notifications", "resumed notifications",
-           "removed the notification target slack")
+        go(page, "history", "added notification target mail", "paused notifications", "resumed notifications",
+           "removed notification target slack")
         for name in self.targets():
             self.assert_status(self.node.ask("DELETE", f"/api/v1/notifications/targets/{name}"), 204)
 
@@ -153,7 +153,7 @@ class Operations(OperationsCase):
         entries = page.run(ENTRIES)
         self.assertEqual((len(entries), "team59" in entries[0], "team10" in entries[-1]), (50, True, True))
         page.call("fill", "input[type=search]", "GROUP team03")
-        wait_for("one entry", lambda: ["saved the group team03" in one for one in page.run(ENTRIES)] == [True])
+        wait_for("one entry", lambda: ["saved group team03" in one for one in page.run(ENTRIES)] == [True])
         page.call("fill", "input[type=search]", "")
         page.click("text=Show older")
         self.assertNotRegex(page.wait_text("team00", "No older entries", selector=".timeline"), "logged in|became leader")
@@ -163,13 +163,13 @@ class Operations(OperationsCase):
 
         viewer = {"name": MARKUP, "email": "viewer@example.org", "role": "viewer", "password": PASSWORD}
         self.assert_status(self.node.post("/api/v1/users", viewer), 201)
-        page.wait_text(f"added the user {MARKUP}")
+        page.wait_text(f"added user {MARKUP}")
         other = log_in(self.browser.open(f"https://{self.node.address}/#/history"), viewer["email"])
         self.addCleanup(other.call, "close")
         self.assertNotRegex(other.wait_text("n1 became leader", "No older entries"), "team59|Logins")
-        go(other, "notifications", "Only administrators see the targets")
+        go(other, "notifications", "Only administrators can view notification targets")
         go(other, "nodes", "Load balancers")
-        self.assertEqual(why_not(other, "Add load balancer"), "This needs the role admin.")
+        self.assertEqual(why_not(other, "Add load balancer"), "This action requires the admin role.")
         self.assertEqual(other.faults(), [])
 
 
@@ -185,14 +185,14 @@ class Restored(OperationsCase):
         self.node.start()
         self.cluster.wait_ready()
         page = log_in(self.browser.open(f"https://{self.node.address}/#/notifications"))
-        page.wait_text("This cluster was restored or forked.", "waits for confirmation")
+        page.wait_text("This cluster was restored or forked.", "awaiting confirmation")
         self.assert_usable(page)
         page.click("text=Confirm targets")
-        page.wait_text("This cluster then sends to ops.")
+        page.wait_text("This cluster will start sending notifications to ops.")
         page.click("dialog button.main")
         wait_for("the notice to go", lambda: "confirm" not in page.text("main"))
         page.click("[aria-label='Test ops']")
-        page.wait_text("ops has accepted the test")
+        page.wait_text("Delivered a test notification from n1 to ops.")
 
 
 if __name__ == "__main__":

@@ -50,9 +50,9 @@ class Routing(NetworkCase):
         self.addCleanup(agent.wait)
         self.addCleanup(agent.kill)
         close_dialog(page)
-        page.wait_text("connected", "dry run: the agent logs the routes")
+        page.wait_text("connected", "dry run: the agent logs routes")
         policy = self.remove_later("policies", self.add("policies", name="Backup", source_site=site, destination_site=self.lisbon))
-        go(page, f"policies/{policy}", "Nothing routes by this selection.", "Lisbon has no agent", "not routing")
+        go(page, f"policies/{policy}", "No traffic is routed by this policy.", "Lisbon has no agent", "not routing")
         go(page, f"sites/{site}", "Revoke")
         page.click("main button:text-is('Revoke')")
         page.click("dialog button.danger")
@@ -63,14 +63,14 @@ class Routing(NetworkCase):
         hub = self.add_site("Genève hub", networks=["10.9.0.0/16"])
         shops = [self.add_site(name, "shop") for name in ("Shop 10", "Shop 9")]
         self.remove_later("policies", self.add("policies", name="First", source_site=shops[0], destination_site=hub))
-        go(page, "policies", "First", "Nothing routes by these policies.")
+        go(page, "policies", "First", "No traffic is routed by these policies.")
         page.click("text=Add policy")
         page.fill({"name": "Shops", "destination": "GENEVE"})
         page.wait_text("Genève hub", selector="[role=listbox]")
         page.call("press", "Enter")
         page.fill({"source": "shop"})
         self.assert_accessible()
-        page.click("[role=option]:has-text('tag of 2 sites')")
+        page.click("[role=option]:has-text('tag, 2 sites')")
         page.click("dialog button.main")
         page.wait_text("overlap", '"First"', selector="dialog [role=alert]")
         page.call("fill", "[name=priority][aria-invalid=true]", "5")
@@ -81,11 +81,11 @@ class Routing(NetworkCase):
         page.click("#policies a[title=Shops]")
         page.wait_text("2 pairs", "10.9.0.0/16")
         page.click("#pairs a[title='Shop 9']")
-        page.wait_text("Shop 9 → Genève hub", "Selected and applied", "has no endpoints")
+        page.wait_text("Shop 9 → Genève hub", "Routing status", "has no uplinks")
         late = self.add_site("Shop 11")
         self.remove_later("policies", self.add("policies", name="Late", source_site=late, destination_site=hub, priority=5))
         self.assertEqual(self.node.post("/api/v1/sites/change", {"sites": [late], "add_tags": ["shop"]}).status, 200)
-        go(page, f"policies/{made['id']}", "has overlapping networks")
+        go(page, f"policies/{made['id']}", "has overlapping routes")
         page.click(".alarms a[title='Shop 11']")
         page.wait_text("Late", "Shops", selector="#site-policies")
 
@@ -94,9 +94,9 @@ class Routing(NetworkCase):
         sites = [self.add_site(f"Zürich-Süd {number}", "store") for number in (10, 9, 2, 1)]
         go(page, "sites?tag=store", "4 sites match")
         self.assertEqual(page.run(NAMES), [f"Zürich-Süd {number}" for number in (1, 2, 9, 10)])
-        page.click("[aria-label='Choose Zürich-Süd 1']")
-        page.call("click", "[aria-label='Choose Zürich-Süd 9']", {"modifiers": ["Shift"]})
-        page.wait_text("3 sites chosen")
+        page.click("[aria-label='Select Zürich-Süd 1']")
+        page.call("click", "[aria-label='Select Zürich-Süd 9']", {"modifiers": ["Shift"]})
+        page.wait_text("3 sites selected")
         page.call("fill", "input[type=search]", "SUD zurich 9")
         self.addCleanup(self.reload_at, "sites")
         page.wait_text("1 site matches", "2 of them hidden by the filter")
@@ -109,7 +109,7 @@ class Routing(NetworkCase):
         page.call("selectOption", "[name=repeat]", "5")
         page.fill({"start": "11pm", "minutes": "1,5 h", "time_zone": "asia/tokyo"})
         self.submit()
-        go(page, f"sites/{sites[1]}", "on the last Sunday of each month at 23:00 in Asia/Tokyo, for 1h30m", "(your time, ")
+        go(page, f"sites/{sites[1]}", "on the last Sunday of each month at 23:00 (Asia/Tokyo) for 1h30m", "(your time zone, ")
 
     def test_the_fields_take_what_files_take(self) -> None:
         page = self.page
@@ -133,7 +133,7 @@ class Routing(NetworkCase):
         page.click("[name=add]")
         page.wait_text("0 new sites, 1 changed", selector="dialog")
         page.click("dialog button.main")
-        page.wait_text("Imported", selector="dialog")
+        page.wait_text("Import complete", selector="dialog")
         self.assertEqual([one["address"] for one in self.site_named("Typed")["endpoints"]], [f"{host}:7700", f"{host}:7701"])
 
     def test_a_long_list_loads_only_the_site_that_has_changed(self) -> None:

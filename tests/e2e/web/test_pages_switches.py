@@ -25,7 +25,7 @@ class Network(NetworkCase):
 
     def test_the_switch_and_the_broken_limit_are_one_click_from_the_alarm(self) -> None:
         page = self.page
-        go(page, f"policies/{self.policy}?range=10m", "has a path")
+        go(page, f"policies/{self.policy}?range=10m", "path selected")
         page.wait_text("selected: no usable path has a better latency", "standby: its latency", selector="#choices")
         for line in ("dsl", "lte"):
             responder = self.responders[line]
@@ -39,42 +39,42 @@ class Network(NetworkCase):
         wait_for("the policy to lose its path", lambda: not self.get(f"policies/{self.policy}")["selected_path"], 2 * DEADLINE_SECONDS)
         go(page, "overview", "Policy Payments has no path within the limits")
         page.click(".alarms a[title=Payments]")
-        page.wait_text("above the limit of 400 ms", selector="#choices")
-        page.wait_text("no path\tround trip of", "was above the limit", selector="#switches")
+        page.wait_text("exceeds the limit of 400 ms", selector="#choices")
+        page.wait_text("no path\tlatency of", "exceeded the limit", selector="#switches")
         wait_for("the share to fall", lambda: 0 < float(page.text(".shares dd").split()[0]) < 100)
 
     def test_dragging_zooms_and_the_pointer_shows_values(self) -> None:
         page = self.page
-        go(page, f"sites/{self.lisbon}?range=1d", "Packet loss, by line")
+        go(page, f"sites/{self.lisbon}?range=1d", "Packet loss by uplink")
         wait_for("the charts", lambda: page.run(CHARTS_DRAWN) == 2)
         page.call("hover", ".pointer", {"position": {"x": 20, "y": 20}})
-        page.wait_text("dsl not measured", "lte not measured", selector=".plot figcaption")
+        page.wait_text("dsl no data", "lte no data", selector=".plot figcaption")
         page.call("dragAndDrop", ".pointer", ".pointer", {"sourcePosition": {"x": 20, "y": 20}, "targetPosition": {"x": 90, "y": 20}})
-        page.wait_text("No measurements in this time.", "Zoom out")
+        page.wait_text("No data for this time range.", "Zoom out")
         page.call("goBack")
         wait_for("the charts again", lambda: page.run(CHARTS_DRAWN) == 2)
 
     def test_maintenance_silences_a_site_until_it_is_ended(self) -> None:
         page = self.page
         self.cut_line("lte")
-        go(page, f"sites/{self.lisbon}", "The lte line of site Lisbon")
+        go(page, f"sites/{self.lisbon}", "The lte uplink of site Lisbon")
         page.click("main button:text-is('Maintenance')")
         page.fill({"until": "soon", "reason": "new modem"})
         page.click("dialog button.main")
-        page.wait_text("must be a time", selector="dialog [role=alert]")
+        page.wait_text("must be a date and time", selector="dialog [role=alert]")
         page.fill({"until": "2127-02-30"})
         page.click("dialog button.main")
-        page.wait_text("2127-02-30, which doesn't exist", selector="dialog [role=alert]")
+        page.wait_text("invalid date: 2127-02-30", selector="dialog [role=alert]")
         page.fill({"until": "30m"})
         page.click("dialog button.main")
         page.wait_text("In maintenance until", "new modem")
-        wait_for("the alarm to end", lambda: "Alarms" not in page.text("main"))
-        self.assertNotIn("Nothing.", go(page, "overview", "1 in maintenance", "1 site has a line that is down"))
+        wait_for("the alarm to end", lambda: not page.text(".alarms"))
+        self.assertNotIn("No action needed.", go(page, "overview", "1 in maintenance", "1 site has an uplink down"))
         go(page, "sites", "maintenance, degraded")
         page.click("#sites a[title=Lisbon]")
         page.click("main button:text-is('End maintenance')")
         page.click("dialog button.main")
-        page.wait_text("The lte line of site Lisbon")
+        page.wait_text("The lte uplink of site Lisbon")
 
     def test_the_commands_work_as_shown_and_an_export_is_the_apis_file(self) -> None:
         page = self.page
@@ -92,7 +92,7 @@ class Network(NetworkCase):
             page.click("main button:text-is('Import')")
             self.shell(shown(page, " import ", "dialog"))
             self.choose_file(offered)
-            page.wait_text("The file changes nothing.", selector="dialog")
+            page.wait_text("The file contains no changes.", selector="dialog")
             close_dialog(page)
         for address, label in ((f"sites/{site}", "Maintenance"), (f"sites/{site}", "End maintenance"), (f"sites/{site}", "Delete"),
                                (f"policies/{policy}", "Delete")):
@@ -100,7 +100,7 @@ class Network(NetworkCase):
             page.click(f"main button:text-is('{label}')")
             self.shell(shown(page, "patronusctl", "dialog"))
             close_dialog(page)
-        page.wait_text("There is no such policy")
+        page.wait_text("Policy not found")
         self.assertIsNone(self.site_named("-it's gone"))
 
     def test_all_pages_with_a_thousand_sites_without_tags_or_coordinates(self) -> None:
