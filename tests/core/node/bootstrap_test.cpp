@@ -73,7 +73,7 @@ TEST_F(BootstrapTest, ANodeThatLostItsDiskCreatesNoCluster) {
   lost.rebuilds = true;
   founding.link_up(lost);
   EXPECT_FALSE(attempt(founding, "a"));
-  EXPECT_NE(founding.waits_for(boot("a")).find("node b has lost its disk"), std::string::npos);
+  EXPECT_NE(founding.waits_for(boot("a")).find("node b lost its disk"), std::string::npos);
   Boot self = boot("a");
   self.rebuilds = true;
   self.lost_cluster.words = {1, 2};
@@ -102,7 +102,7 @@ TEST_F(BootstrapTest, NoOtherNodeCreatesOne) {
   founding.link_up(peer("a"));
   founding.link_up(peer("c"));
   EXPECT_FALSE(attempt(founding, "b"));
-  EXPECT_EQ(founding.waits_for(boot("b")), "all nodes are present; a creates the cluster");
+  EXPECT_EQ(founding.waits_for(boot("b")), "all nodes are present; a is creating the cluster");
 }
 
 TEST_F(BootstrapTest, ANodeWhoseLinkEndedIsNotPresent) {
@@ -111,7 +111,7 @@ TEST_F(BootstrapTest, ANodeWhoseLinkEndedIsNotPresent) {
   founding.link_up(peer("c"));
   founding.link_lost("b");
   EXPECT_FALSE(attempt(founding, "a"));
-  EXPECT_EQ(founding.waits_for(boot("a")), "creating a cluster needs all 3 nodes; 2 present");
+  EXPECT_EQ(founding.waits_for(boot("a")), "creating a cluster requires all 3 nodes; 2 present");
 }
 
 // A node of a running cluster has lost its disk: the empty node must not bootstrap a second cluster.
@@ -158,7 +158,7 @@ TEST_F(FoundingByName, AllAddressesMustBeKnownFirst) {
 TEST_F(FoundingByName, ReportsTheSearchWithTheMissingNodes) {
   founding.searches("the name leads nowhere");
   EXPECT_EQ(founding.waits_for(boot("a")),
-            "creating a cluster needs all 3 nodes; 2 present; the name leads nowhere");
+            "creating a cluster requires all 3 nodes; 2 present; the name leads nowhere");
 }
 
 TEST_F(FoundingByName, ReportsTooManyNodes) {
@@ -176,7 +176,7 @@ TEST_F(FoundingByName, ANodeThatConnectedCountsBeforeItIsReached) {
   founding.came("c");
   founding.came("d");
   EXPECT_FALSE(attempt(founding, "a"));
-  EXPECT_EQ(founding.waits_for(boot("a")), "node d has connected, but this node can't reach it yet");
+  EXPECT_EQ(founding.waits_for(boot("a")), "node d has connected but is not yet reachable from this node");
   founding.left("d");
   EXPECT_TRUE(attempt(founding, "a"));
 }

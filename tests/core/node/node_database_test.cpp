@@ -35,7 +35,7 @@ TEST_F(NodeDatabaseTest, IsReadyOnceItIsFilled) {
   EXPECT_EQ(node_.pieces, 1U);
   node_.report(DatabaseState::kIntact);
   EXPECT_FALSE(is_ready());
-  EXPECT_EQ(component().reason, "is being filled");
+  EXPECT_EQ(component().reason, "is being populated");
   node_.holds_pieces = false;
   node_.report(DatabaseState::kOpened, 2);
   EXPECT_TRUE(component().ok);

@@ -338,7 +338,7 @@ TEST(NotMember, IsBelievedFromAMemberWhoseConfigurationIsLater) {
   EXPECT_TRUE(a.removed.empty()) << "another cluster";
   a.hear("b", Incarnation{2}, {Index{50}, false});
   ASSERT_EQ(a.removed.size(), 1U);
-  EXPECT_NE(a.removed[0].find("may be deleted"), std::string::npos);
+  EXPECT_NE(a.removed[0].find("can be deleted"), std::string::npos);
   a.hear("b", Incarnation{2}, {Index{51}, false});
   EXPECT_EQ(a.removed.size(), 1U) << "once is enough";
   EXPECT_EQ(a.write(RemoveNodeOp{"b"}).outcome, Outcome::kNoLeader) << "who is gone keeps nobody waiting";
@@ -405,7 +405,7 @@ TEST(NotMember, IsKnownFromTheCheckpointToo) {
   apply(EntryKind::kConfiguration, encode_configuration(two));
   const OneNode out(std::move(boot));
   ASSERT_EQ(out.removed.size(), 1U);
-  EXPECT_NE(out.removed[0].find("may be deleted"), std::string::npos);
+  EXPECT_NE(out.removed[0].find("can be deleted"), std::string::npos);
 }
 
 }  // namespace

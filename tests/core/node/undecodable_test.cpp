@@ -32,7 +32,7 @@ TEST(Undecodable, CommandsAreNotAcknowledged) {
   NodeA a;
   a.link("b", kB);
   EXPECT_EQ(last_after_an_unknown_command(a), Index{2});
-  EXPECT_NE(a.unready().find("entry 3 of the log needs protocol 127"), std::string::npos) << a.unready();
+  EXPECT_NE(a.unready().find("entry 3 of the log requires protocol 127"), std::string::npos) << a.unready();
   EXPECT_NE(a.unready().find("the version that wrote it"), std::string::npos) << a.unready();
   a.link("c", kC, 127);
   EXPECT_NE(a.unready().find("9.9, which node c runs"), std::string::npos) << a.unready();

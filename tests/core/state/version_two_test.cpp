@@ -174,7 +174,7 @@ TEST_F(RestoreOfLifetimes, KeysReturnOnlyIfTheirLeaseLives) {
   const FencingToken token{write(LeaseOp{AcquireLockOp{"n/lock", LeaseId{1}}}).number};
   ASSERT_EQ(restore(cluster()), Outcome::kOk);
   EXPECT_EQ(content.left_out.text(),
-            "not restored, and deleted from the cluster: 1 key whose lease has ended (1 in n)");
+            "not restored, and deleted from the cluster: 1 key with an expired or revoked lease (1 in n)");
   EXPECT_EQ(state.store.leases().keys_of(LeaseId{1}, "n", 9), std::vector<std::string>{"lease1"});
   EXPECT_EQ(state.store.leases().all(), std::vector{LeaseId{1}});
   EXPECT_EQ(state.store.leases().holder("n/lock"), token);

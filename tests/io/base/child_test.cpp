@@ -14,7 +14,7 @@ constexpr std::chrono::seconds kPatience{50};
 TEST(Child, SaysWhyAProgramCantBeRun) {
   const Result<Ended> missing = run_child({"no-such-program"}, kPatience);
   EXPECT_TRUE(missing.is(ErrorKind::kNotFound));
-  EXPECT_EQ(missing.message(), "can't run no-such-program: there is no such program");
+  EXPECT_EQ(missing.message(), "can't run no-such-program: command not found");
   EXPECT_EQ(run_child({"/dev/null"}, kPatience).message(), "can't run /dev/null: Permission denied");
 }
 

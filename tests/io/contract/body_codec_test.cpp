@@ -75,8 +75,8 @@ TEST(BodyCodec, AllMistakesAreReportedAndChangeNoMember) {
   const Reading wrong =
       read(R"({"count":101,"colour":"red green","at":"soon","parts":[{"name":""},1],"hosts":[1],"x":1})");
   EXPECT_EQ(wrong.errors,
-            "name is required; count must be from 0 to 100; colour is red, green or blue; "
-            "at is a time such as 2030-01-31T12:00:00Z; parts[0].name must not be empty; "
+            "name is required; count must be between 0 and 100; colour must be red, green or blue; "
+            "at must be a timestamp such as 2030-01-31T12:00:00Z; parts[0].name must not be empty; "
             "parts[1] must be an object; hosts[0] must be a string; x is not a known field; ");
   EXPECT_EQ(wrong.body.count, 7);
   EXPECT_EQ(read(R"({"parts":[1,{"name":"b"}]})").body.parts.at(1).name, "b");

@@ -42,14 +42,14 @@ TEST(SiteTexts, Networks) {
                {"10.1.0.0 255.255.255.0 10.2.0.0/255.255.0.0", two},
                {"2001:DB8:0::/48 0.0.0.0/0", "2001:db8::/48, 0.0.0.0/0"},
                {"None", ""},
-               {"10.1.0.1/24", "!is a host within 10.1.0.0/24"},
-               {"10.1.0.0", "!lacks its length"},
-               {"10.1.0.0 0.0.0.255", "!lacks its length"},
-               {"10.1.0.0/255.0.255.0", "!no valid netmask"},
-               {"10.1.0.0/0.0.0.0", "!no valid netmask"},
-               {"10.01.0.0/16", "!is no network"},
-               {"10.1.0.0/33", "!is no network"},
-               {many, "!at most 16"}});
+               {"10.1.0.1/24", "!has host bits set; use 10.1.0.0/24"},
+               {"10.1.0.0", "!is missing a prefix length"},
+               {"10.1.0.0 0.0.0.255", "!is missing a prefix length"},
+               {"10.1.0.0/255.0.255.0", "!invalid netmask"},
+               {"10.1.0.0/0.0.0.0", "!invalid netmask"},
+               {"10.01.0.0/16", "!is not a valid network"},
+               {"10.1.0.0/33", "!is not a valid network"},
+               {many, "!not contain more than 16"}});
 }
 
 TEST(SiteTexts, Costs) {
@@ -64,12 +64,12 @@ TEST(SiteTexts, Costs) {
                {"5E-1", "500"},
                {"Unknown", "none"},
                {"1,200 €", "!ambiguous"},
-               {"15 ct", "!no number"},
-               {"15¢", "!no number"},
-               {"$5/TB", "!no number"},
-               {"$5k", "!no number"},
-               {"$1-2", "!no number"},
-               {"-$1", "!no number"}});
+               {"15 ct", "!not a valid number"},
+               {"15¢", "!not a valid number"},
+               {"$5/TB", "!not a valid number"},
+               {"$5k", "!not a valid number"},
+               {"$1-2", "!not a valid number"},
+               {"-$1", "!not a valid number"}});
   OneCurrency currency;
   for (const char* cost : {"1", "$1", "2", "3 USD"}) EXPECT_TRUE(currency.check(cost).ok()) << cost;
   EXPECT_FALSE(currency.check("1 €").ok());
@@ -120,14 +120,14 @@ TEST(SiteTexts, Recurrences) {
                {"last sat 00:00-24:00", "last sat 00:00-00:00 1440"},
                {"daily 3-4", "every mon,tue,wed,thu,fri,sat,sun 03:00-04:00 60"},
                {"sun 2-4pm", "!am or pm"},
-               {"sun", "!lacks the hours"},
-               {"sun 02:00", "!lacks its end"},
-               {"02:00-04:00", "!needs a day"},
-               {"last day 02:00-04:00", "!needs a day"},
-               {"snu 02:00-04:00", "!'snu' is no day"},
-               {"sun 25:00-04:00", "!no time of day"},
-               {"sun 02:00 for 120", "!no duration"},
-               {"sun 02:00 for 2d", "!no duration"}});
+               {"sun", "!is missing a time range"},
+               {"sun 02:00", "!is missing an end time"},
+               {"02:00-04:00", "!must include a day"},
+               {"last day 02:00-04:00", "!must include a day"},
+               {"snu 02:00-04:00", "!'snu' is not a valid day"},
+               {"sun 25:00-04:00", "!not a valid time of day"},
+               {"sun 02:00 for 120", "!not a valid duration"},
+               {"sun 02:00 for 2d", "!not a valid duration"}});
 }
 
 TEST(SiteTexts, NamesHaveANaturalOrder) {

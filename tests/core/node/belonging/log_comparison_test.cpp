@@ -100,7 +100,7 @@ TEST(ContradictedNodes, StopServingAndKeepTheirLog) {
   a.hear("c", kC, 2, Heartbeat{});
   EXPECT_EQ(a->raft().term(), Term{1});
   EXPECT_TRUE(a->context().refuses_clients(a.now()));
-  EXPECT_EQ(a.reason("log"), "it has revisions 3 to 4, which the log of node c contradicts");
+  EXPECT_EQ(a.reason("log"), "it has revisions 3 to 4, which conflict with the log of node c");
   a.hear("c", kC, 2, DiskRolledBack{});
   EXPECT_EQ(a.quarantined, 0U);
   LogReport chosen = a.of_new_leader(3);
@@ -132,7 +132,7 @@ TEST(ContradictedNodes, NoticeItByTheEntriesOfALeaderThatSendsNoReports) {
   a.pass(2 * kTimeout);
   a.hear("c", kC, 2, AppendRequest{Index{2}, Term{1}, Index{2}, {command(3, "other", Term{2})}});
   a.hear("c", kC, 2, Heartbeat{});
-  EXPECT_EQ(a.reason("log"), "it has revisions 3 to 4, which the log of node c contradicts");
+  EXPECT_EQ(a.reason("log"), "it has revisions 3 to 4, which conflict with the log of node c");
 }
 
 TEST(LogReports, GoBeforeTheFirstEntryOfALeader) {

@@ -67,15 +67,15 @@ TEST(Checklist, RecommendsFastFailoverOnlyForMeasuredLinksAndDisks) {
     return item.command.empty() ? item.text : item.command;
   };
   using Status = contract::ClusterStatus;
-  const std::string doubt = "standard; fast is not recommended, because ";
+  const std::string doubt = "standard; fast is not recommended because ";
   EXPECT_EQ(advice([](Status&) {}), "patronusctl config set failover fast");
   EXPECT_EQ(advice([](Status& status) { status.cluster_version = protocol::kApplications; }), "standard");
   EXPECT_EQ(advice([](Status& status) { status.network.pop_back(); }),
-            doubt + "the links of node c are not measured");
+            doubt + "the links from node c have not been measured");
   EXPECT_EQ(advice([](Status& status) { status.network[1].sync_us = 80'000; }),
-            doubt + "the disk of node b takes 80 ms to sync a write");
+            doubt + "the disk on node b takes 80 ms to sync a write");
   EXPECT_EQ(advice([](Status& status) { status.network[0].links[0].round_trip_us = 50'000; }),
-            doubt + "a round trip on the link from node a to node b takes 50 ms");
+            doubt + "the round-trip time on the link from node a to node b is 50 ms");
   EXPECT_EQ(advice([](Status& status) { status.fast_failover = true; }), "fast");
   EXPECT_EQ(advice([](Status& status) {
               status.fast_failover = true;

@@ -63,14 +63,15 @@ TEST(Findings, NameTheNodeThatHasLostWritesFromEitherSide) {
     return find({one});
   };
   EXPECT_TRUE(finds(seen_by_n1(true, "false"), Severity::kCritical, "n3 has revisions 7 to 56",
-                    "recover --node n3`, which shows how to go on. To give up these writes instead: "
+                    "recover --node n3` and follow the instructions. To discard these writes instead, run: "
                     "patronusctl node reinit n3"));
   EXPECT_TRUE(finds(seen_by_n1(false, "false"), Severity::kCritical, "n1 has revisions 7 to 9", "reinit n1"));
-  EXPECT_FALSE(finds(seen_by_n1(false, "false"), Severity::kCritical, "nobody can write", ""))
+  EXPECT_FALSE(finds(seen_by_n1(false, "false"), Severity::kCritical, "writes are unavailable", ""))
       << "the others may";
   // The majority that recorded it has lost its leader.
   EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "n3 has revisions 7 to 56", "reinit n3"));
-  EXPECT_TRUE(finds(seen_by_n1(false, "true"), Severity::kCritical, "nobody can write", "node recover"));
+  EXPECT_TRUE(
+      finds(seen_by_n1(false, "true"), Severity::kCritical, "writes are unavailable", "node recover"));
 }
 
 TEST(Findings, SayWhenALinkIsTooSlowForFastFailover) {
@@ -90,7 +91,7 @@ TEST(Findings, NameANodeWhoseOwnTimeoutsAreTooSlowForFastFailover) {
   const auto is_named = [](const std::string& setting, const std::string& value) {
     Examined one = node("n1", kThree, R"(,"fast_failover":true)");
     one.report.own_settings.emplace(setting, value);
-    return finds(find({one}), Severity::kOk, "='" + value + "', which is too slow", "remove it");
+    return finds(find({one}), Severity::kOk, "='" + value + "', which is too high", "remove the setting");
   };
   EXPECT_TRUE(is_named("election_timeout", "5s"));
   EXPECT_TRUE(is_named("heartbeat_interval", "1s"));
@@ -108,7 +109,7 @@ TEST(Findings, SayWhatHelpsAgainstTheLossOfAZone) {
   };
   EXPECT_TRUE(finds(with("", ""), Severity::kOk, "if zone a fails", "set PATRONUS_ZONE on n3"));
   EXPECT_TRUE(finds(with(R"(,"zone":"b")", R"(,{"name":"b","voters":1,"if_lost":"no_spare"})"), Severity::kOk,
-                    "if zone a fails, nobody can write", "so that there are three zones"));
+                    "if zone a fails, writes become unavailable", "so that there are three zones"));
 }
 
 TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
@@ -119,12 +120,12 @@ TEST(Findings, SayWhatBecomesOfANodeWhoseStateDiffers) {
     return find({node("n1", kThree), one});
   };
   EXPECT_TRUE(
-      finds(with("rebuilds"), Severity::kWarning, "n2 is not ready: it differs", "rebuilt by itself"));
+      finds(with("rebuilds"), Severity::kWarning, "n2 is not ready: it differs", "rebuilt automatically"));
   EXPECT_TRUE(finds(with("waits"), Severity::kCritical, "it differs", "start the nodes"));
-  EXPECT_TRUE(finds(with("mixed_programs"), Severity::kCritical, "it differs", "may be the right one"));
+  EXPECT_TRUE(finds(with("mixed_programs"), Severity::kCritical, "it differs", "may be the correct one"));
   EXPECT_TRUE(finds(with("again"), Severity::kCritical, "it differs", "patronusctl node reinit n2"));
-  EXPECT_TRUE(
-      finds(with("no_majority", "true"), Severity::kCritical, "wrong answers", "a majority then shows"));
+  EXPECT_TRUE(finds(with("no_majority", "true"), Severity::kCritical, "incorrect results",
+                    "a majority can identify"));
 }
 
 TEST(Findings, NameTheCommandThatMakesExposedNamespacesPrivate) {
@@ -140,7 +141,7 @@ TEST(Findings, OfferAHigherQuotaToANamespaceThatFillsUp) {
   const std::string near =
       R"(,"namespaces_near_quota":[{"name":"shop","bytes":7864320,"quota_bytes":8388608}])";
   EXPECT_TRUE(finds(find({node("n1", kThree, near)}), Severity::kWarning,
-                    "shop takes 7.5 MiB of its quota of 8 MiB",
+                    "shop is using 7.5 MiB of its 8 MiB quota",
                     "patronusctl namespace set shop --quota 16MiB"));
 }
 
@@ -157,10 +158,11 @@ TEST(Findings, NameANodeWithTooLittleMemoryForTheQuota) {
   EXPECT_TRUE(with(1024, NodeMemory{2048 * kMiB}).empty());
   EXPECT_TRUE(with(1024, std::nullopt).empty());
   EXPECT_TRUE(finds(with(1024, NodeMemory{1536 * kMiB}), Severity::kWarning,
-                    "n1 has 1.5 GiB of memory, and a quota of 1 GiB needs 2 GiB", "config set quota_bytes"));
-  EXPECT_TRUE(finds(with(384, NodeMemory{512 * kMiB}), Severity::kOk, "n1 has 512 MiB", "more memory"));
-  EXPECT_TRUE(
-      finds(with(1024, NodeMemory{4096 * kMiB, true}), Severity::kWarning, "too few addresses", "ulimit -v"));
+                    "n1 has 1.5 GiB of memory, but a quota of 1 GiB requires 2 GiB",
+                    "config set quota_bytes"));
+  EXPECT_TRUE(finds(with(384, NodeMemory{512 * kMiB}), Severity::kOk, "n1 has 512 MiB", "add memory"));
+  EXPECT_TRUE(finds(with(1024, NodeMemory{4096 * kMiB, true}), Severity::kWarning,
+                    "can't reserve enough address space", "ulimit -v"));
   EXPECT_TRUE(with(384, NodeMemory{4096 * kMiB, true}).empty());
 }
 
@@ -173,8 +175,8 @@ TEST(Findings, NameANodeThatIsShortOfMemory) {
     return find({one});
   };
   EXPECT_TRUE(with(600, 800).empty());
-  EXPECT_TRUE(finds(with(700, 950), Severity::kOk, "n1 needs 950 MiB", "more memory"));
-  EXPECT_TRUE(finds(with(920, 1'100), Severity::kOk, "the largest pool is data with 920 MiB", "more memory"));
+  EXPECT_TRUE(finds(with(700, 950), Severity::kOk, "n1 needs 950 MiB", "add memory"));
+  EXPECT_TRUE(finds(with(920, 1'100), Severity::kOk, "the largest pool is data at 920 MiB", "add memory"));
 }
 
 TEST(Findings, RemindOfAnUpgradeThatIsHeld) {
@@ -194,7 +196,8 @@ TEST(Findings, NamesAQuotaThatFillsUp) {
   };
   EXPECT_TRUE(found(900).empty());
   EXPECT_EQ(found(901).at(0).code, "quota_fills");
-  EXPECT_TRUE(finds(found(980), Severity::kWarning, "writes that need more room are refused", "delete keys"));
+  EXPECT_TRUE(finds(found(980), Severity::kWarning, "writes that need more space are rejected",
+                    "delete unneeded keys"));
 }
 
 TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
@@ -202,7 +205,7 @@ TEST(Findings, AdvisesBackupsIfNoNodeHasAny) {
   all[0].has_backups = false;
   EXPECT_TRUE(find(all).empty()) << "the other one may have them";
   all[1].has_backups = false;
-  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backup is configured", "patronusctl backup set"));
+  EXPECT_TRUE(finds(find(all), Severity::kOk, "no backups are configured", "patronusctl backup set"));
 }
 
 TEST(Findings, WarnsOfFileSystems) {
@@ -212,7 +215,7 @@ TEST(Findings, WarnsOfFileSystems) {
     return find({one});
   };
   EXPECT_TRUE(found(EXT4_SUPER_MAGIC).empty());
-  EXPECT_TRUE(finds(found(BTRFS_SUPER_MAGIC), Severity::kOk, "is on btrfs: if that disk gets full", "ext4"));
+  EXPECT_TRUE(finds(found(BTRFS_SUPER_MAGIC), Severity::kOk, "is on btrfs: if the disk fills up", "ext4"));
   EXPECT_TRUE(
       finds(found(NFS_SUPER_MAGIC), Severity::kOk, "is on nfs, which is not supported", "local disk"));
 }
@@ -231,13 +234,13 @@ TEST(Findings, NamesWhatIsWrongWithAMember) {
   };
   EXPECT_TRUE(finds(found(R"(,"healthy":false)"), Severity::kWarning, "node n3 is down", "node remove n3"));
   EXPECT_TRUE(finds(found(R"(,"draining":true)"), Severity::kWarning, "n3 is draining", "node undrain n3"));
-  EXPECT_TRUE(finds(found(R"(,"log_room":"none")"), Severity::kWarning, "disk of node n3 is full",
-                    "free some space"));
   EXPECT_TRUE(
-      finds(found(R"(,"role":"nonmember")"), Severity::kWarning, "another data directory", "node remove n3"));
+      finds(found(R"(,"log_room":"none")"), Severity::kWarning, "disk on node n3 is full", "free up space"));
+  EXPECT_TRUE(finds(found(R"(,"role":"nonmember")"), Severity::kWarning, "a different data directory",
+                    "node remove n3"));
   EXPECT_TRUE(
       finds(found(R"(,"standing":"expected")"), Severity::kOk, "n3 was added", "empty data directory"));
-  EXPECT_TRUE(finds(found(R"(,"version":"2")"), Severity::kOk, "2 versions", "upgrade"));
+  EXPECT_TRUE(finds(found(R"(,"version":"2")"), Severity::kOk, "2 different versions", "upgrade"));
 }
 
 TEST(Findings, NobodyLeadsAndWhatWouldHelp) {
@@ -250,24 +253,23 @@ TEST(Findings, NobodyLeadsAndWhatWouldHelp) {
   const auto found = find({gone, one});
   ASSERT_FALSE(found.empty());
   EXPECT_EQ(found.front().severity, Severity::kCritical) << "the gravest first";
-  EXPECT_TRUE(finds(found, Severity::kCritical, "nobody can write", "node recover"));
-  EXPECT_TRUE(
-      finds(found, Severity::kWarning, "https://n1 does not answer: connection refused", "patronusd"));
+  EXPECT_TRUE(finds(found, Severity::kCritical, "writes are unavailable", "node recover"));
+  EXPECT_TRUE(finds(found, Severity::kWarning, "https://n1 is unreachable: connection refused", "patronusd"));
 }
 
 TEST(Findings, TwoClustersAreNamed) {
   Examined other = node("n3", kThree);
   other.status->cluster_id = "c2";
   EXPECT_TRUE(finds(find({node("n1", kThree), node("n2", kThree), other}), Severity::kCritical,
-                    "n1, n2 of cluster c1; n3 of cluster c2", "which cluster to keep"));
+                    "n1, n2 in cluster c1; n3 in cluster c2", "which cluster to keep"));
 }
 
 TEST(Findings, ANodeThatIsNotReadySaysWhy) {
   Examined one = node("n1", kThree);
   one.ready = components(R"({"components":[{"name":"wal","ok":false,"reason":"a write takes long"}]})");
   EXPECT_TRUE(finds(find({one}), Severity::kWarning,
-                    "n1 is not ready, so load balancers send it no clients: wal: a write takes long",
-                    "its disk is slow"));
+                    "n1 is not ready and receives no traffic from load balancers: wal: a write takes long",
+                    "the node's disk is slow"));
 }
 
 TEST(Findings, CertificatesThatEnd) {
@@ -288,20 +290,19 @@ TEST(Findings, ANodeWhoseCertificateHasExpiredIsRenewed) {
   silent.member = "n3";
   silent.certificate_expired = true;
   const std::vector<Finding> found = find({node("n1", members), silent});
-  EXPECT_TRUE(finds(found, Severity::kWarning, "certificate of node n3 has expired", "tls renew --node n3"));
+  EXPECT_TRUE(finds(found, Severity::kWarning, "certificate for node n3 has expired", "tls renew --node n3"));
   for (const Finding& one : found) EXPECT_EQ(one.remedy.find("node remove"), std::string::npos) << one.remedy;
 }
 
 TEST(Findings, WhoIsRefusedKeyedWrites) {
   EXPECT_TRUE(finds(find({node("n1", kThree, R"(,"keyed_writes_refused_to":"u7")")}), Severity::kWarning,
-                    "writes of user u7", "user list"));
+                    "writes by user u7", "user list"));
 }
 
 TEST(Findings, HowManyFailuresAreBorne) {
+  EXPECT_TRUE(finds(find({node("n1", member("n1"))}), Severity::kOk, "has only one voter", "add two nodes"));
   EXPECT_TRUE(
-      finds(find({node("n1", member("n1"))}), Severity::kOk, "only one node has a vote", "add two nodes"));
-  EXPECT_TRUE(finds(find({node("n1", kThree + "," + member("n4"))}), Severity::kOk,
-                    "4 nodes with a vote survive no more", ""));
+      finds(find({node("n1", kThree + "," + member("n4"))}), Severity::kOk, "4 voters tolerate no more", ""));
 }
 
 // ---- Programs rely on the codes, so each problem must give exactly these findings.
@@ -420,15 +421,15 @@ TEST(Findings, TakeNoMissingNumberForZero) {
       find({node("n1", kThree, R"(,"state_bytes":5,"namespaces_near_quota":[{"name":"a","bytes":5}])")})
           .empty());
   EXPECT_TRUE(finds(find({node("n1", kThree, R"(,"exports":[{"lags":true}])")}), Severity::kWarning,
-                    "an unknown time", ""));
+                    "an unknown period", ""));
   EXPECT_EQ(days_until_first({1'000}, 1'001), -1);
 }
 
 TEST(Findings, AdviseOnWhatApplicationsShare) {
   Examined one = node("n1", kThree, R"(,"overlapping_names":["a-1 is also"],"tokens_without_hosts":["bot"])");
   one.report.scripts_unconfined = true;
-  EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "another name"));
-  EXPECT_TRUE(finds(find({one}), Severity::kOk, "the token bot can open every", "--host"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "a-1 is also", "a different name"));
+  EXPECT_TRUE(finds(find({one}), Severity::kOk, "token bot can access every", "--host"));
   EXPECT_TRUE(finds(find({one}), Severity::kOk, "seccomp", "redis_scripts off"));
 }
 

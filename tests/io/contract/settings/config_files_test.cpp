@@ -78,7 +78,7 @@ TEST_F(ConfigFiles, AFileThatIsNotThereIsAnError) {
   environment({"PATRONUS_NODE_ID_FILE=" + directory_ + "/none"});
   ASSERT_EQ(errors_.size(), 1U);
   EXPECT_EQ(errors_[0], "PATRONUS_NODE_ID_FILE='" + directory_ +
-                            "/none' can't be read; name a readable file of at most 64 KiB");
+                            "/none' can't be read; expected a readable file of at most 64 KiB");
 }
 
 TEST_F(ConfigFiles, AFileThatIsTooLargeIsAnError) {

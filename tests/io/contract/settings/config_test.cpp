@@ -259,8 +259,8 @@ TEST(Config, TheFoundingNumberMaySayThatThisNodeIsListed) {
 }
 
 TEST(Config, AValueInQuotesIsRefused) {
-  EXPECT_NE(complaint("DATA_DIR", "\"/x\"").find("leave the quotes out"), std::string::npos);
-  EXPECT_NE(complaint("NODE_ID", "'a'").find("leave the quotes out"), std::string::npos);
+  EXPECT_NE(complaint("DATA_DIR", "\"/x\"").find("remove the quotes"), std::string::npos);
+  EXPECT_NE(complaint("NODE_ID", "'a'").find("remove the quotes"), std::string::npos);
   const LoadedConfig loaded = make_config(with("CLUSTER_SECRET", "'00112233'"));
   ASSERT_EQ(loaded.errors.size(), 1U);
   EXPECT_EQ(loaded.errors[0].find("00112233"), std::string::npos) << "a secret is not shown";
@@ -273,7 +273,7 @@ TEST(Config, TheFoundingNumberIsThatOfTheNodesListed) {
   sources.flags["FOUNDING_NODES"] = "2";
   const LoadedConfig loaded = make_config(sources);
   ASSERT_EQ(loaded.errors.size(), 1U);
-  EXPECT_NE(loaded.errors[0].find("use 3"), std::string::npos) << loaded.errors[0];
+  EXPECT_NE(loaded.errors[0].find("set it to 3"), std::string::npos) << loaded.errors[0];
 }
 
 TEST(Config, WhileAnotherNodeRestoresThisOneCreatesNoCluster) {
@@ -306,10 +306,9 @@ TEST(Config, WithANameTheFoundingNumberIsGiven) {
     EXPECT_EQ(loaded.errors.size(), 1U);
     return loaded.errors.empty() ? "" : loaded.errors[0];
   };
-  EXPECT_EQ(
-      complaint_of_it(),
-      "PATRONUS_FOUNDING_NODES='' is not set, but PATRONUS_PEERS='dns:nodes:7443' needs it; use how many "
-      "nodes begin the cluster, 2 to 7");
+  EXPECT_EQ(complaint_of_it(),
+            "PATRONUS_FOUNDING_NODES='' is not set, but PATRONUS_PEERS='dns:nodes:7443' requires it; specify "
+            "the initial number of nodes, from 2 to 7");
   for (const char* value : {"", "0", "1", "8", "-3", "3 3", "three"}) {
     sources.flags["FOUNDING_NODES"] = value;
     const std::string line = complaint_of_it();
@@ -346,7 +345,7 @@ TEST(Config, AClusterHasABound) {
   std::string peers = "n0=h:1";
   for (size_t i = 1; i + 1 < limits::kMembersMax; ++i) peers += ",n" + std::to_string(i) + "=h:1";
   EXPECT_EQ(config_of(with("PEERS", peers)).founding_nodes, limits::kMembersMax);
-  EXPECT_NE(complaint("PEERS", peers + ",more=h:1").find("at most 7"), std::string::npos);
+  EXPECT_NE(complaint("PEERS", peers + ",more=h:1").find("the maximum is 7"), std::string::npos);
 }
 
 TEST(Settings, HaveFlagsAndVariables) {

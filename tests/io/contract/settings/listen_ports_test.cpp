@@ -127,7 +127,8 @@ TEST(ListenPorts, HalfASetIsOneLine) {
   const Values only_ca{{"LISTEN_PLAIN", "127.0.0.1:1"}, {"PEER_CA", "/ca"}};
   EXPECT_TRUE(complaint(only_ca).starts_with("PATRONUS_PEER_CERT='' is not set"));
   const Values only_address{{"LISTEN_PLAIN", "127.0.0.1:1"}, {"NODE_ADDR", "0.0.0.0:8443"}};
-  EXPECT_TRUE(complaint(only_address).starts_with("PATRONUS_NODE_ADDR='0.0.0.0:8443' is for HTTPS"));
+  EXPECT_TRUE(complaint(only_address)
+                  .starts_with("PATRONUS_NODE_ADDR='0.0.0.0:8443' requires a certificate for HTTPS"));
 }
 
 // With PATRONUS_TLS_KEY_FILE=/the/key, the value is the key itself. It must not appear in the log.
@@ -180,7 +181,7 @@ TEST(ClusterSecretSetting, IsReadFromHexAndBase64url) {
   none.flags = {{"NODE_ID", "a"}, {"LISTEN_PLAIN", "127.0.0.1:8081"}};
   const LoadedConfig loaded = make_config(none);
   ASSERT_EQ(loaded.errors.size(), 1U);
-  EXPECT_TRUE(loaded.errors[0].starts_with("PATRONUS_CLUSTER_SECRET (not shown here) is not set; "))
+  EXPECT_TRUE(loaded.errors[0].starts_with("PATRONUS_CLUSTER_SECRET (value hidden) is not set; "))
       << loaded.errors[0];
 }
 
@@ -188,7 +189,8 @@ TEST(ClusterSecretSetting, IsRefusedAndNotShownWhenItIsNone) {
   for (const std::string& text : {std::string(), std::string("hunter2"), kHex.substr(2), std::string(64, '0'),
                                   kHex + "!", kHex + " 00", std::string(400, 'a')}) {
     const std::string line = complaint(with(kTls, "CLUSTER_SECRET", text));
-    EXPECT_TRUE(line.starts_with("PATRONUS_CLUSTER_SECRET (not shown here) is not a secret; use 32")) << line;
+    EXPECT_TRUE(line.starts_with("PATRONUS_CLUSTER_SECRET (value hidden) is not a valid secret; expected 32"))
+        << line;
     if (!text.empty()) {
       EXPECT_EQ(line.find(text), std::string::npos) << line;
     }

@@ -30,7 +30,7 @@ TEST_F(RouteLayouts, TheLowerPriorityWinsAndNoneComesLast) {
                   pair_to("c", "hub", "10.2.0.0/16", 3)};
   EXPECT_EQ(share(2), "10.2.0.0/16");
   EXPECT_EQ(share(0) + share(1), "");
-  EXPECT_EQ(whole_share(0).note, "10.2.0.0/16 follows the policy c to hub");
+  EXPECT_EQ(whole_share(0).note, "10.2.0.0/16 is already routed by policy c to hub");
   EXPECT_FALSE(whole_share(0).is_restricted);
 }
 
@@ -63,9 +63,9 @@ TEST_F(RouteLayouts, OnlyTheAllowedPartsOfANetworkAreRouted) {
   EXPECT_EQ(share(0), "10.2.1.0/24");
   EXPECT_FALSE(whole_share(0).is_restricted);
   EXPECT_EQ(share(1), "");
-  EXPECT_EQ(whole_share(1).note, "192.168.0.0/16 is outside the networks of --route");
+  EXPECT_EQ(whole_share(1).note, "192.168.0.0/16 is outside the networks allowed by --route");
   EXPECT_EQ(share(2), "10.2.0.0/16, 10.4.0.0/16");
-  EXPECT_EQ(whole_share(2).note, "of 0.0.0.0/0, --route allows only 10.2.0.0/16, 10.4.0.0/16");
+  EXPECT_EQ(whole_share(2).note, "--route restricts 0.0.0.0/0 to 10.2.0.0/16, 10.4.0.0/16");
 }
 
 TEST_F(RouteLayouts, WhatMustStayIsNeverRouted) {

@@ -50,12 +50,12 @@ TEST_F(KernelTables, TheNextHopIsTheGatewayOrThePeersEndpoint) {
   EXPECT_EQ(hop("10.0.0.0/8", path_over("198.51.100.1", "eth1")), "198.51.100.1|eth1");
   EXPECT_EQ(hop("10.0.0.0/8", path_over("fe80::1", "eth1")), "fe80::1|eth1");
   EXPECT_EQ(hop("::/0", path_over("2001:DB8::1")), "2001:db8::1|eth2");
-  EXPECT_TRUE(hop("::/0", path_over("fe80::1")).ends_with("set the line's interface too"));
+  EXPECT_TRUE(hop("::/0", path_over("fe80::1")).ends_with("set the uplink's interface explicitly"));
   EXPECT_EQ(hop("10.0.0.0/8", path_over("", "tun1")), "192.0.2.5|tun1");
   EXPECT_EQ(hop("fd00::/8", path_over("", "tun1")), "|tun1");
   EXPECT_TRUE(hop("fd00::/8", path_over("198.51.100.1")).starts_with("an IPv6 network can't"));
   EXPECT_TRUE(hop("10.0.0.0/8", path_over(""))
-                  .starts_with("the line 198.51.100.7:7700 has no gateway and no interface"));
+                  .starts_with("uplink 198.51.100.7:7700 has neither a gateway nor an interface"));
 }
 
 TEST_F(KernelTables, NoTextOfTheClusterBecomesACommand) {
@@ -78,7 +78,7 @@ TEST_F(KernelTables, ExceptionsComeFirstAndTheRuleLast) {
 TEST_F(KernelTables, NoRouteIsAddedWithoutItsExceptions) {
   next_result = {"ip ended with code 1", "RTNETLINK answers: Operation not permitted\nCommand failed -:1\n"};
   EXPECT_EQ(table().apply(batch("203.0.113.1")).error,
-            "can't keep the route to 203.0.113.1/32: RTNETLINK answers: Operation not permitted");
+            "can't preserve the route to 203.0.113.1/32: RTNETLINK answers: Operation not permitted");
   EXPECT_EQ(sent.find(" via "), std::string::npos);
 }
 
@@ -130,10 +130,9 @@ TEST(RoutePrograms, ADryRunDoesNotStartTheProgram) {
   const auto run = [&](const std::vector<std::string>&, std::string_view) {
     return ProgramResult{std::to_string(++runs)};
   };
-  EXPECT_EQ(
-      RouteProgram({.program = "/bin/p", .dry_run = true}, run).apply({.is_complete = true}).log.at(0),
-      R"(dry run: /bin/p would get {"site":"","site_name":"","complete":true,"routes":[],"exceptions":[],)"
-      R"("keep_exceptions":false})");
+  EXPECT_EQ(RouteProgram({.program = "/bin/p", .dry_run = true}, run).apply({.is_complete = true}).log.at(0),
+            R"(dry run: /bin/p would receive {"site":"","site_name":"","complete":true,"routes":[],)"
+            R"("exceptions":[],"keep_exceptions":false})");
   EXPECT_EQ(runs, 0);
 }
 
@@ -156,11 +155,11 @@ TEST(RoutePrograms, GetLargeInputAndFailWithTheirLastLine) {
   EXPECT_EQ(
       failure_of(run_with_input({"/bin/sh", "-c", R"(echo one; printf 'no \033\377route\n' >&2; exit 3)"}, "",
                                 patience, never)),
-      "/bin/sh ended with code 3: no ??route");
+      "/bin/sh exited with code 3: no ??route");
   EXPECT_TRUE(run_with_input({"/no/such/program"}, "", patience, never)
                   .error.starts_with("can't run /no/such/program"));
   EXPECT_EQ(run_with_input({"/bin/sleep", "1000"}, "", std::chrono::seconds(0), never).error,
-            "/bin/sleep did not end within 0 s");
+            "/bin/sleep timed out after 0 s");
 }
 
 TEST(ClusterAddressLookUps, FindTheAddressesOfNames) {
@@ -183,12 +182,10 @@ TEST(RoutingOptionsCheck, TakesNetworksAsPeopleTypeThemOrNamesTheMistake) {
       return stop.message;
     }
   };
-  EXPECT_EQ(refusal({{"10.1.2.3/16"}}),
-            "--route: 10.1.2.3/16 is an address within a network; did you mean 10.1.0.0/16?");
-  EXPECT_TRUE(refusal({.dry_run = true}).starts_with("--dry-run needs --route"));
+  EXPECT_EQ(refusal({{"10.1.2.3/16"}}), "--route: 10.1.2.3/16 has host bits set; did you mean 10.1.0.0/16?");
+  EXPECT_TRUE(refusal({.dry_run = true}).starts_with("--dry-run requires --route"));
   EXPECT_TRUE(refusal({.networks = {"::/0"}, .table_number = 254}).starts_with("--route-table must be"));
-  EXPECT_TRUE(
-      refusal({{"::/0"}, "/bin/true --force"}).ends_with("the option takes a program without arguments"));
+  EXPECT_TRUE(refusal({{"::/0"}, "/bin/true --force"}).ends_with("specify a program without arguments"));
 }
 
 }  // namespace

@@ -40,9 +40,9 @@ TEST(LinePlacement, FindsALineBehindNatByItsInterfaceOrGateway) {
 }
 
 TEST(LinePlacement, SaysWhyALineHasNoPlace) {
-  EXPECT_EQ(place("203.0.113.9", "", "ppp0"), "its interface ppp0 is missing or has no address");
-  EXPECT_EQ(place("203.0.113.9", "10.0.0.1"), "no interface is in the network of its gateway 10.0.0.1");
-  EXPECT_EQ(place(""), "its name isn't resolved");
+  EXPECT_EQ(place("203.0.113.9", "", "ppp0"), "interface ppp0 is missing or has no address");
+  EXPECT_EQ(place("203.0.113.9", "10.0.0.1"), "no interface is on the same network as gateway 10.0.0.1");
+  EXPECT_EQ(place(""), "the host name has not been resolved");
   EXPECT_NE(place("203.0.113.9").find("behind NAT"), std::string::npos);
 }
 

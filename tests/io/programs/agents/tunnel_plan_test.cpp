@@ -53,7 +53,7 @@ TEST(TunnelPlan, SaysWhyAPeerGetsNoTunnel) {
   const contract::PlannedPair owner = peer("p", "b", "10.2.0.0/16", 5);
   thief.peer_agent->tunnel_key = owner.peer_agent->tunnel_key;
   const TunnelPlan both = tunnels_of({thief, owner});
-  EXPECT_EQ(both.peers.at("a").obstacle, "a has the WireGuard key of b");
+  EXPECT_EQ(both.peers.at("a").obstacle, "a has the same WireGuard key as b");
   EXPECT_EQ(both.peers.at("b").obstacle, "");
 
   thief.peer_agent.reset();

@@ -87,7 +87,7 @@ TEST(DriverClients, TheClientWithTheMostUnfinishedBodiesLosesThem) {
   EXPECT_TRUE(node.is_open(other));
   EXPECT_TRUE(node.send(other, std::string(6'000, ' ')).starts_with("HTTP/1.1 4"))
       << "it is heard to its end";
-  EXPECT_NE(node.get(other, "/health/ready?verbose").find("have not arrived in full"), std::string::npos);
+  EXPECT_NE(node.get(other, "/health/ready?verbose").find("are incomplete or queued"), std::string::npos);
 }
 
 // Through a proxy, all clients have the same source address.

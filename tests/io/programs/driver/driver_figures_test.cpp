@@ -40,7 +40,7 @@ TEST_F(DriverFigures, TooManyOpenFilesAreReported) {
     const std::string ok = most == 0 || most == enough ? "true" : "false";
     expect_in("/health/ready?verbose", R"("name":"clients","ok":)" + ok);
   }
-  expect_in("/health/ready?verbose", "100 of 101 files");
+  expect_in("/health/ready?verbose", "100 of 101 file descriptors");
   for (const std::string line : {"cpu_seconds_total 3", "resident_memory_bytes 5", "start_time_seconds 7",
                                  "open_fds 100", "max_fds 101"})
     expect_metric("process_" + line);

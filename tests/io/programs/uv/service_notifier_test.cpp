@@ -146,9 +146,9 @@ TEST(ServiceStatus, SaysWhyANodeIsNotReady) {
   EXPECT_EQ(service_status(status), "not ready: leader: waits for b");
   status.ready = true;
   status.leader = "b";
-  EXPECT_EQ(service_status(status), "ready, follows b");
+  EXPECT_EQ(service_status(status), "ready, following b");
   status.leader = "a";
-  EXPECT_EQ(service_status(status), "ready, leads");
+  EXPECT_EQ(service_status(status), "ready, leader");
   status.ready = false;
   status.draining = true;
   EXPECT_TRUE(service_status(status).starts_with("draining")) << service_status(status);

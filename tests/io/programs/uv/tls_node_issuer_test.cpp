@@ -112,23 +112,23 @@ TEST_F(NodeIssuerTest, ALoadBalancerRenewsItsOwnCertificateOnly) {
   };
   auth::NodeIssuer::Renewal changed = renewal;
   changed.certificate = of_node;
-  EXPECT_EQ(refusal(changed), "certificate is not a load balancer's");
+  EXPECT_EQ(refusal(changed), "certificate does not belong to a load balancer");
   changed = renewal;
   changed.request = value<tls::KeyAndRequest>(tls::make_signing_request()).request;
-  EXPECT_EQ(refusal(changed), "certificate_request is for another key than certificate");
+  EXPECT_EQ(refusal(changed), "certificate_request does not match the key of the certificate");
   changed = renewal;
   changed.now = now_ + 400 * kDay;
   EXPECT_EQ(refusal(changed), "certificate has expired");
   changed = renewal;
   changed.authority = root_.certificate;
-  EXPECT_EQ(refusal(changed), "certificate was not issued by this cluster's authority for nodes");
+  EXPECT_EQ(refusal(changed), "certificate was not issued by this cluster's node CA");
 
   const auto below = value<tls::Authority>(tls::parse_authority(below_.key, below_.certificate));
   const auto parsed = value<std::vector<tls::Certificate>>(tls::parse_certificates(certificate));
   const tls::ListRequest list{1, now_, now_ + kDay, {{tls::describe(parsed.front().get()).serial, now_}}};
   changed = renewal;
   changed.revocations = tls::to_pem(value<tls::Crl>(tls::sign_list(below, list)).get());
-  EXPECT_EQ(refusal(changed), "certificate is revoked");
+  EXPECT_EQ(refusal(changed), "certificate has been revoked");
 }
 
 TEST_F(NodeIssuerTest, RefusesWhatIsNoProofOfAKey) {
@@ -137,9 +137,9 @@ TEST_F(NodeIssuerTest, RefusesWhatIsNoProofOfAKey) {
     const auto outcome = issuer_.issue(asked_);
     return !outcome.ok() ? outcome.message() : "issued";
   };
-  EXPECT_EQ(refusal(""), "certificate_request is no certificate request (PKCS #10) in PEM form");
+  EXPECT_EQ(refusal(""), "certificate_request is not a valid PEM certificate request (PKCS #10)");
   EXPECT_EQ(refusal(root_.certificate),
-            "certificate_request is no certificate request (PKCS #10) in PEM form");
+            "certificate_request is not a valid PEM certificate request (PKCS #10)");
   // Changes one bit of the signature at the end of the request.
   std::string request = value<tls::KeyAndRequest>(tls::make_signing_request()).request;
   const size_t last = request.find("\n-----END") - 6;
@@ -147,7 +147,7 @@ TEST_F(NodeIssuerTest, RefusesWhatIsNoProofOfAKey) {
   EXPECT_NE(refusal(request), "issued");
   asked_.names = {"not a name"};
   EXPECT_NE(
-      refusal(value<tls::KeyAndRequest>(tls::make_signing_request()).request).find("neither a host name"),
+      refusal(value<tls::KeyAndRequest>(tls::make_signing_request()).request).find("not a valid host name"),
       std::string::npos);
 }
 

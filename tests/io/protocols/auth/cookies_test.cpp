@@ -123,15 +123,14 @@ TEST(Bearer, ReadsOneToken) {
 }
 
 TEST(Bearer, RefusesAnythingElseWithTheReason) {
-  const std::string scheme =
-      "the Authorization header must be of the scheme Bearer: \"Bearer <access token>\"";
+  const std::string scheme = "the Authorization header must use the Bearer scheme: \"Bearer <access token>\"";
   const std::string one_token =
-      "the Authorization header must have exactly one token, without spaces, commas or quotes";
+      "the Authorization header must contain exactly one token, without spaces, commas or quotes";
   for (const char* header :
        {"", " ", "abc", "Basic dTpw", "Bearerabc", "Bearer\tabc", "Bearer,abc", "Token abc"}) {
     EXPECT_EQ(bearer(header), scheme) << header;
   }
-  EXPECT_EQ(bearer("Bearer"), "the Authorization header has no token: write \"Bearer <access token>\"");
+  EXPECT_EQ(bearer("Bearer"), "the Authorization header has no token: expected \"Bearer <access token>\"");
   EXPECT_EQ(bearer("Bearer  "), bearer("Bearer"));
   for (const char* header : {"Bearer a b", "Bearer a,b", "Bearer a, Bearer b", "Bearer \"a\"", "Bearer =",
                              "Bearer a=b", "Bearer a\tb", "Bearer a;b", "Bearer \x80", "Bearer token=a"}) {

@@ -227,8 +227,9 @@ TEST(OpensslCrypto, LeavesNoErrorsForOthers) {
 TEST(ClusterSecret, IsRefusedWithWhatWouldDo) {
   EXPECT_EQ(cluster_secret_fault(kSecret), std::nullopt);
   EXPECT_EQ(cluster_secret_fault(std::string(limits::kClusterSecretBytesMax, 'x')), std::nullopt);
-  EXPECT_EQ(cluster_secret_fault("short"),
-            "the cluster secret has 5 bytes; it must have from 32 to 128, and be the same on every node");
+  EXPECT_EQ(
+      cluster_secret_fault("short"),
+      "the cluster secret is 5 bytes long; it must be 32 to 128 bytes long and identical on every node");
   EXPECT_TRUE(cluster_secret_fault(kSecret.substr(1)));
   EXPECT_TRUE(cluster_secret_fault(std::string(limits::kClusterSecretBytesMax + 1, 'x')));
 }

@@ -80,17 +80,16 @@ TEST(TrustedProxies, MayBeNobodyOrEverybody) {
 }
 
 TEST(TrustedProxies, AreRefusedWithWhatWouldDo) {
-  EXPECT_EQ(
-      refusal("balancer"),
-      "\"balancer\" is not an IP address or block of addresses; write for example 192.0.2.7, 10.0.0.0/8 or "
-      "fd00::/8");
+  EXPECT_EQ(refusal("balancer"),
+            "\"balancer\" is not an IP address or CIDR block; expected a value such as 192.0.2.7, "
+            "10.0.0.0/8 or fd00::/8");
   EXPECT_EQ(refusal("10.0.0.0/33"),
-            "\"10.0.0.0/33\" has no valid length after the slash; it must be a number from 0 to 32");
+            "\"10.0.0.0/33\" has an invalid prefix length; expected a number from 0 to 32");
   EXPECT_EQ(refusal("fd00::/129"),
-            "\"fd00::/129\" has no valid length after the slash; it must be a number from 0 to 128");
-  EXPECT_EQ(refusal("10.1.2.3/8"), "\"10.1.2.3/8\" has bits set after the first 8; write 10.0.0.0/8");
+            "\"fd00::/129\" has an invalid prefix length; expected a number from 0 to 128");
+  EXPECT_EQ(refusal("10.1.2.3/8"), "\"10.1.2.3/8\" has host bits set beyond /8; use 10.0.0.0/8");
   EXPECT_EQ(refusal("::ffff:10.1.2.3/104"),
-            "\"::ffff:10.1.2.3/104\" has bits set after the first 104; write ::ffff:10.0.0.0/104");
+            "\"::ffff:10.1.2.3/104\" has host bits set beyond /104; use ::ffff:10.0.0.0/104");
   for (const char* text : {"127.0.0.1;::1", "10.0.0.0/", "10.0.0.0/-1", "10.0.0.0/8/8", "10.0.0.0/0x8", "/8",
                            "10.0.0.0 /8", "127.0.0.1:80", "[::1]"}) {
     EXPECT_NE(refusal(text), "accepted") << text;
@@ -98,7 +97,8 @@ TEST(TrustedProxies, AreRefusedWithWhatWouldDo) {
   std::string many = "10.0.0.1";
   for (size_t i = 1; i < limits::kTrustedProxiesMax; ++i) many += ",10.0.0.1";
   EXPECT_EQ(refusal(many), "accepted");
-  EXPECT_EQ(refusal(many + ",10.0.0.1"), "more than 64 addresses; write blocks such as 10.0.0.0/8 instead");
+  EXPECT_EQ(refusal(many + ",10.0.0.1"),
+            "more than 64 addresses; use CIDR blocks such as 10.0.0.0/8 instead");
 }
 
 TEST(Client, IsThePeerUnlessThePeerIsTrusted) {

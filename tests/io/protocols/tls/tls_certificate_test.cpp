@@ -153,12 +153,14 @@ TEST_F(CredentialFilesTest, ADirectoryIsNoFile) {
 
 TEST_F(CredentialFilesTest, GarbageIsRefused) {
   directory_.put("cert", "hello");
-  EXPECT_NE(complaint("PATRONUS_PEER_CERT", "cert").find("no certificate"), std::string::npos);
+  EXPECT_NE(complaint("PATRONUS_PEER_CERT", "cert").find("does not contain a PEM certificate"),
+            std::string::npos);
   directory_.put("cert", authority_.node("a").certificate.substr(0, 300));
   complaint("PATRONUS_PEER_CERT", "cert");
   put(authority_.node("a"));
   directory_.put("key", "hello");
-  EXPECT_NE(complaint("PATRONUS_PEER_KEY", "key").find("no private key"), std::string::npos);
+  EXPECT_NE(complaint("PATRONUS_PEER_KEY", "key").find("does not contain a PEM private key"),
+            std::string::npos);
   directory_.put("key", std::string(limits::kTlsFileBytesMax + 1, 'x'));
   EXPECT_NE(complaint("PATRONUS_PEER_KEY", "key").find("too large"), std::string::npos);
 }
@@ -175,7 +177,8 @@ TEST_F(CredentialFilesTest, AKeyBehindAPassphraseIsRefused) {
 
 TEST_F(CredentialFilesTest, AKeyOfAnotherCertificateIsRefused) {
   directory_.put("key", authority_.node("a").key);
-  EXPECT_NE(complaint("PATRONUS_PEER_KEY", "key").find("is not the key of"), std::string::npos);
+  EXPECT_NE(complaint("PATRONUS_PEER_KEY", "key").find("does not match the certificate in"),
+            std::string::npos);
 }
 
 // While a node's certificate is being renewed, its key file contains both keys.
@@ -191,12 +194,12 @@ TEST_F(CredentialFilesTest, OfTwoKeysTheCertificatesIsTaken) {
 TEST_F(CredentialFilesTest, ACertificateOfAnotherNodeIsRefused) {
   put(authority_.node("b"));
   const std::string line = complaint("PATRONUS_PEER_CERT", "cert");
-  EXPECT_NE(line.find("is the certificate of node b, this is a"), std::string::npos) << line;
+  EXPECT_NE(line.find("was issued for node b, but this is node a"), std::string::npos) << line;
 }
 
 TEST_F(CredentialFilesTest, ALeafIsNoAuthority) {
   directory_.put("ca", authority_.node("a").certificate);
-  EXPECT_NE(complaint("PATRONUS_PEER_CA", "ca").find("no authority's"), std::string::npos);
+  EXPECT_NE(complaint("PATRONUS_PEER_CA", "ca").find("non-CA certificate"), std::string::npos);
 }
 
 // ---- Changes.
@@ -222,7 +225,7 @@ TEST_F(WatchTest, AGoodChangeIsTakenUpOnce) {
   EXPECT_FALSE(found->is_error);
   ASSERT_TRUE(found->fresh);
   EXPECT_GT(found->fresh->not_after(), days(0, 98).not_after);
-  EXPECT_NE(found->line.find("has changed"), std::string::npos);
+  EXPECT_NE(found->line.find("was reloaded"), std::string::npos);
   EXPECT_FALSE(look());
 }
 
@@ -244,7 +247,7 @@ TEST_F(WatchTest, ABadChangeIsComplainedOfOnce) {
   ASSERT_TRUE(found);
   EXPECT_TRUE(found->is_error);
   EXPECT_FALSE(found->fresh);
-  EXPECT_NE(found->line.find("stays in use"), std::string::npos);
+  EXPECT_NE(found->line.find("keeping the previous certificate"), std::string::npos);
   EXPECT_FALSE(look());
   put(authority_.node("a"));
   EXPECT_TRUE(look()->fresh) << "what is mended is taken up";
@@ -302,7 +305,7 @@ TEST(Complaints, TheSameIsSaidOnceAMinute) {
   const Instant start{1'000'000'000'000};
   EXPECT_EQ(complaints.admit("a scanner", start), "a scanner");
   for (int i = 1; i < 60; ++i) EXPECT_FALSE(complaints.admit("a scanner", start + i * 1s));
-  EXPECT_EQ(complaints.admit("a scanner", start + 60s), "a scanner (59 such lines were held back before)");
+  EXPECT_EQ(complaints.admit("a scanner", start + 60s), "a scanner (59 similar messages suppressed)");
 }
 
 TEST(Complaints, ManyDifferentOnesAreBounded) {

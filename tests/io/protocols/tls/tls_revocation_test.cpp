@@ -77,7 +77,7 @@ TEST(List, OfAnotherAuthorityIsRefused) {
     auto made = RevocationLists::make(*parse_lists(other.list(request(1, {}))),
                                       *parse_certificates(authority.certificate()));
     ASSERT_FALSE(made.ok()) << name;
-    EXPECT_TRUE(made.message().starts_with("holds a list that none of the authorities signed"));
+    EXPECT_TRUE(made.message().starts_with("contains a CRL that is not signed by a trusted CA"));
   }
 }
 
@@ -107,7 +107,7 @@ TEST(List, ATooLongOneIsRefused) {
   EXPECT_TRUE(parse_lists(full).ok());
   many.push_back({"01", 1});
   const auto refused = parse_lists(authority.list(request(1, many)));
-  EXPECT_EQ(refused.message(), "holds a list of more than 10000 certificates");
+  EXPECT_EQ(refused.message(), "contains a CRL with more than 10000 certificates");
 }
 
 TEST(List, WithACriticalExtensionIsRefused) {
@@ -170,7 +170,7 @@ class RevocationFileTest : public ::testing::Test {
     if (!found) return "";
     EXPECT_TRUE(found->is_error);
     EXPECT_FALSE(found->fresh);
-    EXPECT_NE(found->line.find("what was read before stays in use"), std::string::npos) << found->line;
+    EXPECT_NE(found->line.find("keeping the previous CRL"), std::string::npos) << found->line;
     EXPECT_FALSE(look());
     return found->line;
   }
@@ -189,7 +189,7 @@ TEST_F(RevocationFileTest, ANewListIsTakenUpOnce) {
   ASSERT_TRUE(found && found->fresh);
   EXPECT_FALSE(found->is_error);
   EXPECT_EQ(found->fresh->revoked_at(parse(a.certificate).get()), 5);
-  EXPECT_NE(found->line.find("it revokes 1,"), std::string::npos) << found->line;
+  EXPECT_NE(found->line.find("revoked certificates: 1,"), std::string::npos) << found->line;
   EXPECT_FALSE(look());
 }
 
@@ -203,9 +203,10 @@ TEST_F(RevocationFileTest, HalfAListIsWaitedFor) {
 
 TEST_F(RevocationFileTest, ABadOneIsComplainedOfOnce) {
   directory_.put("crl", "hello");
-  EXPECT_TRUE(complaint().starts_with("PATRONUS_TLS_CRL='" + directory_.file("crl") + "' holds no list"));
+  EXPECT_TRUE(complaint().starts_with("PATRONUS_TLS_CRL='" + directory_.file("crl") +
+                                      "' does not contain a PEM certificate revocation list"));
   directory_.put("crl", TestAuthority("Other CA").list(request(9, {})));
-  EXPECT_NE(complaint().find("none of the authorities signed"), std::string::npos);
+  EXPECT_NE(complaint().find("not signed by a trusted CA"), std::string::npos);
   std::filesystem::remove(directory_.file("crl"));
   EXPECT_NE(complaint().find("No such file"), std::string::npos);
   directory_.put("crl", authority_.list(request(6, {})));
@@ -214,7 +215,8 @@ TEST_F(RevocationFileTest, ABadOneIsComplainedOfOnce) {
 
 TEST_F(RevocationFileTest, AnOldCopyTakesNoRevocationBack) {
   directory_.put("crl", authority_.list(request(4, {})));
-  EXPECT_NE(complaint().find("holds list 4, which is older than list 5"), std::string::npos);
+  EXPECT_NE(complaint().find("contains CRL number 4, which is older than the previously loaded CRL number 5"),
+            std::string::npos);
   // At the start there is no earlier list to compare with.
   RevocationWatch anew(
       {{"PATRONUS_TLS_CRL", directory_.file("crl")}, {"PATRONUS_PEER_CA", directory_.file("ca")}});
@@ -239,7 +241,7 @@ TEST_F(RevocationFileTest, AListThatRanOutStaysInUseAndIsSaidOnceADay) {
   const auto reminder = look();
   ASSERT_TRUE(reminder);
   EXPECT_TRUE(reminder->is_error);
-  EXPECT_NE(reminder->line.find("ran out on"), std::string::npos) << reminder->line;
+  EXPECT_NE(reminder->line.find("expired on"), std::string::npos) << reminder->line;
   EXPECT_FALSE(look(23 * 60 * 60));
   EXPECT_TRUE(look(25 * 60 * 60));
   EXPECT_TRUE(watch_.load().ok()) << "a node starts with it too";
@@ -256,7 +258,7 @@ class RevokedPeer : public ::testing::Test {
     return lists(authority_.list(request(2, {{serial_of(pem), 1'700'000'000}})), authority_.certificate());
   }
   std::string words() const {
-    return "shows the certificate of node a that was revoked on 2023-11-14T22:13:20Z (serial " +
+    return "presented a certificate for node a that was revoked on 2023-11-14T22:13:20Z (serial " +
            serial_of(a_) + ")";
   }
   static void exchange(Session& one, Session& other) {
@@ -275,7 +277,7 @@ class RevokedPeer : public ::testing::Test {
 };
 
 constexpr const char* kToldSo =
-    "does not take this node's certificate: it was revoked; issue another with patronusctl tls renew";
+    "rejected this node's certificate as revoked; issue a new one with patronusctl tls renew";
 
 TEST_F(RevokedPeer, IsRefusedByTheAcceptor) {
   Session dialler(*peer(a_), Side::kDialler);

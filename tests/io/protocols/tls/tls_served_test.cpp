@@ -70,13 +70,13 @@ TEST_F(ServedChain, ANameThatIsTooLongCountsAsNone) {
 }
 
 TEST_F(ServedChain, EachMistakeIsNamed) {
-  expect_error(checked(key_, chain_), "holds no certificate");
-  expect_error(checked(chain_, chain_), "holds no private key");
-  expect_error(checked(chain_, root_.key), "belongs to no certificate");
-  expect_error(checked(leaf_ + root_.certificate, key_), "doesn't continue it");
-  expect_error(checked(chain_, key_, kValidity.not_after), "has expired");
+  expect_error(checked(key_, chain_), "does not contain a PEM certificate");
+  expect_error(checked(chain_, chain_), "does not contain a PEM private key");
+  expect_error(checked(chain_, root_.key), "does not match any certificate");
+  expect_error(checked(leaf_ + root_.certificate, key_), "an unrelated certificate");
+  expect_error(checked(chain_, key_, kValidity.not_after), "expired on");
   expect_error(checked(chain_, key_, kValidity.not_before - 1'000), "not valid before");
-  expect_error(checked(issuer_.certificate, issuer_.key), "not for a TLS server");
+  expect_error(checked(issuer_.certificate, issuer_.key), "not valid for TLS server authentication");
   const BioHandle out(BIO_new(BIO_s_mem()));
   ASSERT_EQ(
       PEM_write_bio_PKCS8PrivateKey(out.get(), own_.get(), EVP_aes_128_cbc(), "word", 4, nullptr, nullptr),
@@ -89,7 +89,7 @@ TEST_F(ServedChain, AnRsaKeyNeeds2048Bits) {
   const std::string certificate = certificate_for(strong);
   EXPECT_EQ(checked(certificate, key_pem(strong.get())), certificate);
   const PrivateKey weak(EVP_PKEY_Q_keygen(nullptr, nullptr, "RSA", size_t{1'024}));
-  expect_error(checked(certificate_for(weak), key_pem(weak.get())), "below 2,048 bits");
+  expect_error(checked(certificate_for(weak), key_pem(weak.get())), "shorter than 2,048 bits");
 }
 
 // A removed load balancer is known by this name.

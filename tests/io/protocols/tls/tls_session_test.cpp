@@ -170,18 +170,18 @@ TEST(TlsRefusal, OfAnotherAuthority) {
   const TestAuthority other("Other CA");
   const auto from = context(Role::kPeer, other.node("a"), authority().certificate());
   EXPECT_EQ(refusal(from),
-            "shows a certificate of another authority (CN=a,O=Patronus), issued by CN=Other CA,O=Patronus");
+            "presented a certificate from an unknown CA (CN=a,O=Patronus), issued by CN=Other CA,O=Patronus");
 }
 
 // The same name alone proves nothing.
 TEST(TlsRefusal, OfAnotherAuthorityOfTheSameName) {
   const TestAuthority other("Test CA");
   const auto from = context(Role::kPeer, other.node("a"), authority().certificate());
-  EXPECT_TRUE(refusal(from).starts_with("shows a certificate of another authority")) << refusal(from);
+  EXPECT_TRUE(refusal(from).starts_with("presented a certificate from an unknown CA")) << refusal(from);
 }
 
 TEST(TlsRefusal, OfTheOneThatExpired) {
-  EXPECT_TRUE(refusal(peer("a", days(-10, -1))).starts_with("shows a certificate that expired on 20"));
+  EXPECT_TRUE(refusal(peer("a", days(-10, -1))).starts_with("presented a certificate that expired on 20"));
 }
 
 TEST(TlsRefusal, NotBecauseThisClockIsBehind) {
@@ -193,44 +193,44 @@ TEST(TlsRefusal, NotBecauseThisClockIsBehind) {
 
 TEST(TlsRefusal, OfTheOneThatBeginsAfterThisOneEnds) {
   const std::string words = refusal(peer("a", days(11, 20)));
-  EXPECT_TRUE(words.starts_with("shows a certificate that is not valid before 20")) << words;
+  EXPECT_TRUE(words.starts_with("presented a certificate that is not valid before 20")) << words;
 }
 
 TEST(TlsRefusal, OfNoCertificate) {
   PlainClient client([](SSL_CTX*) {});
   Session session(*peer("b"), Side::kAcceptor);
   EXPECT_FALSE(client.shake_hands(session));
-  EXPECT_EQ(session.failure(), "shows no certificate");
+  EXPECT_EQ(session.failure(), "did not present a certificate");
 }
 
 // For example a load balancer's certificate: from the right authority, but not for a node.
 TEST(TlsRefusal, OfACertificateThatNamesNoNode) {
   Request request{"ha", "", {"ha.example.org"}, days(-1, 10)};
   const auto server_only = context(Role::kPeer, authority().issue(request), authority().certificate());
-  EXPECT_TRUE(refusal(server_only).starts_with("shows a certificate that is not meant for nodes"));
+  EXPECT_TRUE(
+      refusal(server_only).starts_with("presented a certificate that is not valid for node authentication"));
 }
 
 TEST(TlsRefusal, IsToldInWordsAtTheOtherEndToo) {
   Pair pair(peer("a", days(-10, -1)), peer("b"));
   exchange(pair.dialler, pair.acceptor);
   EXPECT_EQ(pair.dialler.failure(),
-            "does not take this node's certificate: it has expired, by the other end's clock");
+            "rejected this node's certificate: expired according to the remote clock");
 }
 
 TEST(TlsRefusal, TheDiallerChecksTheAcceptor) {
   const TestAuthority other("Other CA");
   Pair pair(peer("a"), context(Role::kPeer, other.node("b"), authority().certificate()));
   exchange(pair.dialler, pair.acceptor);
-  EXPECT_TRUE(pair.dialler.failure().starts_with("shows a certificate of another authority"))
+  EXPECT_TRUE(pair.dialler.failure().starts_with("presented a certificate from an unknown CA"))
       << pair.dialler.failure();
-  EXPECT_EQ(pair.acceptor.failure(),
-            "does not take this node's certificate: it does not know the authority that signed it");
+  EXPECT_EQ(pair.acceptor.failure(), "rejected this node's certificate: signed by an unknown CA");
 }
 
 TEST(TlsRefusal, OfPlainHttp) {
   Session session(*https(), Side::kAcceptor);
   session.receive("GET / HTTP/1.1\r\nHost: a\r\n\r\n");
-  EXPECT_EQ(session.failure(), "speaks plain HTTP where TLS is spoken; use https://");
+  EXPECT_EQ(session.failure(), "sent a plain HTTP request to a TLS port; use https://");
 }
 
 TEST(TlsRefusal, OfOldVersions) {
@@ -241,7 +241,7 @@ TEST(TlsRefusal, OfOldVersions) {
     });
     Session session(*https(), Side::kAcceptor);
     EXPECT_FALSE(client.shake_hands(session));
-    EXPECT_EQ(session.failure(), "offers TLS below 1.2 only");
+    EXPECT_EQ(session.failure(), "only supports TLS versions older than 1.2");
   }
 }
 
@@ -258,7 +258,7 @@ TEST(TlsRefusal, OfOldCiphers) {
     });
     Session session(*https(), Side::kAcceptor);
     EXPECT_FALSE(client.shake_hands(session)) << cipher;
-    EXPECT_EQ(session.failure(), "offers no cipher or group that this node takes");
+    EXPECT_EQ(session.failure(), "offered no cipher or group that this node supports");
   }
 }
 
@@ -305,7 +305,7 @@ TEST(TlsHttps, SpeaksHttp11WhateverElseIsOffered) {
   EXPECT_EQ(chosen_protocol("\x02h2\x08http/1.1", both), "http/1.1");
   Session only_h2(*https(), Side::kAcceptor);
   EXPECT_EQ(chosen_protocol("\x02h2", only_h2), "(none)");
-  EXPECT_EQ(only_h2.failure(), "offers no HTTP/1.1 (ALPN)");
+  EXPECT_EQ(only_h2.failure(), "did not offer HTTP/1.1 (ALPN)");
 }
 
 // ---- Random bytes.

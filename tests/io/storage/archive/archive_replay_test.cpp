@@ -64,8 +64,8 @@ TEST_F(ArchiveReplay, GivesEachRevisionAndEachTime) {
     expect_state({.at_ms = history_.stamp(revision + 1).wall_ms - 1}, revision);
   }
   expect_state({}, 20);
-  EXPECT_TRUE(has(refusal({.revision = Index{4}}), "begins later"));
-  EXPECT_TRUE(has(refusal({.revision = Index{21}}), "ends earlier"));
+  EXPECT_TRUE(has(refusal({.revision = Index{4}}), "before the start of the archive"));
+  EXPECT_TRUE(has(refusal({.revision = Index{21}}), "past the end of the archive"));
   EXPECT_TRUE(verify().ok);
 }
 
@@ -94,7 +94,7 @@ TEST_F(ArchiveReplay, NoNamespaceKeyOrValueIsReadable) {
 TEST_F(ArchiveReplay, NamesAFlippedByteAtEachPosition) {
   for (char& byte : objects_.all.at(log_[1])) {
     byte ^= 0x10;
-    expect_named(log_[1] + " is damaged", 10);
+    expect_named(log_[1] + " is corrupt", 10);
     byte ^= 0x10;
   }
 }
@@ -102,22 +102,22 @@ TEST_F(ArchiveReplay, NamesAFlippedByteAtEachPosition) {
 TEST_F(ArchiveReplay, NamesAnObjectOfAnyWrongLength) {
   std::string& bytes = objects_.all.at(log_[1]);
   bytes += '\0';
-  expect_named(log_[1] + " is damaged", 10);
+  expect_named(log_[1] + " is corrupt", 10);
   for (bytes.pop_back(); !bytes.empty();) {
     bytes.pop_back();
-    EXPECT_TRUE(has(refusal(), log_[1] + " is damaged"));
+    EXPECT_TRUE(has(refusal(), log_[1] + " is corrupt"));
   }
 }
 
 TEST_F(ArchiveReplay, NamesAMissingObject) {
   objects_.all.erase(log_[1]);
-  expect_named("the entries 11 to 15 are missing, before the object " + log_[2], 10);
+  expect_named("entries 11 to 15 are missing before object " + log_[2], 10);
   EXPECT_TRUE(verify().needs_base);
 }
 
 TEST_F(ArchiveReplay, NamesMissingEntriesBeforeALaterBase) {
   const std::string later = add_base(archive_, history_.state(25));
-  expect_named("the entries 21 to 25 are missing, before the base " + later, 20,
+  expect_named("entries 21 to 25 are missing before base snapshot " + later, 20,
                {.at_ms = history_.stamp(23).wall_ms});
   expect_state({}, 25);
   EXPECT_FALSE(verify().ok);
@@ -126,21 +126,21 @@ TEST_F(ArchiveReplay, NamesMissingEntriesBeforeALaterBase) {
 
 TEST_F(ArchiveReplay, NamesTwoSwappedObjects) {
   std::swap(objects_.all.at(log_[1]), objects_.all.at(log_[2]));
-  expect_named(log_[1] + " was swapped: it has the content of " + log_[2], 10);
+  expect_named(log_[1] + " was swapped: it holds the contents of " + log_[2], 10);
 }
 
 TEST_F(ArchiveReplay, NamesAnObjectOfAnotherCluster) {
   Archive other(objects_, ClusterId{{3, 4}}, archive_.keys());
   const std::string foreign = add_segment(other, history_.segment(11, 15));
   objects_.all.at(log_[1]) = objects_.all.at(foreign);
-  expect_named(log_[1] + " was swapped: it has the content of " + foreign, 10);
+  expect_named(log_[1] + " was swapped: it holds the contents of " + foreign, 10);
 }
 
 TEST_F(ArchiveReplay, NamesTheSecretThatIsMissing) {
   Archive other(objects_, kCluster, {key_named('b')});
-  EXPECT_TRUE(has(replay_to(other).message(), "another cluster secret, whose fingerprint is aaaaaaaaaaaa"));
+  EXPECT_TRUE(has(replay_to(other).message(), "a different cluster secret (fingerprint aaaaaaaaaaaa)"));
   (void)add_segment(other, history_.segment(21, 25));
-  expect_named("another cluster secret, whose fingerprint is bbbbbbbbbbbb", 20);
+  expect_named("a different cluster secret (fingerprint bbbbbbbbbbbb)", 20);
   Archive with_both(objects_, kCluster, {key_named('b'), key_named('a')});
   EXPECT_EQ(replay_to(with_both)->state_hash, history_.hash(25));
 }
@@ -162,7 +162,7 @@ TEST_F(ArchiveReplay, NamesAnUnknownFormat) {
   out.bytes(log_[1]);
   out.u32(crc32c(head));
   objects_.all.at(log_[1]) = head + "whatever follows";
-  expect_named(log_[1] + " has format 2", 10);
+  expect_named(log_[1] + " uses format 2", 10);
 }
 
 TEST_F(ArchiveReplay, StopsAtAnEntryOfAnUnknownVersion) {
@@ -171,7 +171,7 @@ TEST_F(ArchiveReplay, StopsAtAnEntryOfAnUnknownVersion) {
     segment.entries[2].payload = Blob(std::string(1, static_cast<char>(protocol::kNewest + 1)));
     segment.entries[2].stamp.wall_ms = history_.stamp(22).wall_ms + later_ms;
     (void)add_segment(archive_, segment);
-    expect_named("revision 23 is of cluster version " + std::to_string(protocol::kNewest + 1), 22);
+    expect_named("revision 23 uses cluster version " + std::to_string(protocol::kNewest + 1), 22);
   }
 }
 
@@ -179,7 +179,7 @@ TEST_F(ArchiveReplay, NamesASegmentOfAnotherHistory) {
   archive::Segment segment = history_.segment(11, 15);
   segment.before.state_hash = 1;
   (void)add_segment(archive_, segment);
-  expect_named("the chain of hashes breaks at revision 10", 10);
+  expect_named("the hash chain is broken at revision 10", 10);
 }
 
 TEST_F(ArchiveReplay, PassesOverDuplicatesAndUsesThemAfterDamage) {
@@ -202,7 +202,7 @@ TEST_F(ArchiveReplay, UsesAnEarlierBaseIfTheNewestIsDamaged) {
   const auto result = replay_to(archive_, {}, {.warn = [&](const std::string& line) { warning = line; }});
   EXPECT_EQ(result->base, Index{5});
   EXPECT_EQ(result->state_hash, history_.hash(20));
-  EXPECT_TRUE(has(warning, part + " is damaged")) << warning;
+  EXPECT_TRUE(has(warning, part + " is corrupt")) << warning;
   EXPECT_TRUE(verify().needs_base);
   damage(base_);
   EXPECT_TRUE(has(refusal(), "nothing can be restored"));
@@ -222,7 +222,7 @@ TEST_F(ArchiveReplay, VerificationComparesTheHashAtTheNextBase) {
   const std::string base = add_base(archive_, other.state(13));
   const archive::Verification found = verify();
   EXPECT_FALSE(found.ok);
-  EXPECT_TRUE(has(found.detail, "the log leads to another state than the base " + base)) << found.detail;
+  EXPECT_TRUE(has(found.detail, "the replayed log does not match base snapshot " + base)) << found.detail;
 }
 
 TEST_F(ArchiveReplay, VerificationAcceptsAGapThatABaseHasMended) {
@@ -234,7 +234,7 @@ TEST_F(ArchiveReplay, VerificationAcceptsAGapThatABaseHasMended) {
 
 TEST_F(ArchiveReplay, VerificationWithoutMemoryStillFindsDamage) {
   const archive::ReplayHooks hooks{.has_memory = [](uint64_t) { return false; }};
-  EXPECT_TRUE(has(archive::verify(archive_, SIZE_MAX, hooks).detail, "not replayed"));
+  EXPECT_TRUE(has(archive::verify(archive_, SIZE_MAX, hooks).detail, "replay was skipped"));
   damage(log_[2]);
   EXPECT_FALSE(archive::verify(archive_, SIZE_MAX, hooks).ok);
 }

@@ -149,7 +149,7 @@ TEST_F(AzureObjects, AreNotPutByARedirection) {
   std::ofstream(file("x")) << "x";
   const Result<> done = open_at(service)->put("x", file("x"));
   ASSERT_TRUE(!done.ok());
-  EXPECT_NE(done.message().find("status is 307"), std::string::npos) << done.message();
+  EXPECT_NE(done.message().find("returned status 307"), std::string::npos) << done.message();
 }
 
 TEST_F(AzureObjects, AreFetchedWholeOrNotAtAll) {
@@ -187,7 +187,7 @@ TEST_F(AzureObjects, AreNotListedForEver) {
   });
   EXPECT_EQ(pages, limits::kBackupListPagesMax);
   ASSERT_TRUE(!listed.ok());
-  EXPECT_NE(listed.message().find("too much"), std::string::npos);
+  EXPECT_NE(listed.message().find("too many objects"), std::string::npos);
 }
 
 TEST_F(AzureObjects, SayWhatIsWrong) {
@@ -205,14 +205,14 @@ TEST_F(AzureObjects, SayWhatIsWrong) {
   Service service({answer_of("200 OK", "<html/>")});
   const Result<Listing> odd = open_at(service)->list("");
   ASSERT_TRUE(!odd.ok());
-  EXPECT_NE(odd.message().find("no list of blobs"), std::string::npos);
+  EXPECT_NE(odd.message().find("not a blob listing"), std::string::npos);
   says("abs://a%3Fb@box", "account");
   says("abs://acc@box?endpoint=http://127.0.0.1:1/acc%3Fsig=x", "endpoint");
   ::setenv("LITESTREAM_AZURE_ACCOUNT_KEY", "s3cr3t!", 1);
-  says("abs://acc@box", "is no key");
+  says("abs://acc@box", "invalid account key");
   EXPECT_EQ(fault("abs://acc@box").find("s3cr3t"), std::string::npos);
   ::unsetenv("LITESTREAM_AZURE_ACCOUNT_KEY");
-  says("abs://acc@box", "needs LITESTREAM_AZURE_ACCOUNT_KEY");
+  says("abs://acc@box", "requires LITESTREAM_AZURE_ACCOUNT_KEY");
   EXPECT_EQ(open("gcs://box"), nullptr);
   EXPECT_FALSE(takes_objects(TargetKind::kGcs));
 }

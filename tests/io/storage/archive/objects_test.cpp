@@ -57,7 +57,7 @@ TEST_F(FileObjects, AreWrittenPrivatelyAndReadUpToALimit) {
   EXPECT_EQ(read_text(*objects_, "a/b/c"), "(missing)");
   ASSERT_EQ(objects_->write("a/b/c", "hello").message(), "");
   EXPECT_EQ(read_text(*objects_, "a/b/c", 5), "hello");
-  EXPECT_TRUE(has(read_text(*objects_, "a/b/c", 4), "too long"));
+  EXPECT_TRUE(has(read_text(*objects_, "a/b/c", 4), "exceeds the size limit"));
   EXPECT_EQ(fs::status(root_ + "/a/b/c").permissions(), fs::perms::owner_read | fs::perms::owner_write);
   ASSERT_EQ(objects_->write("a/b/c", "").message(), "");
   EXPECT_EQ(read_text(*objects_, "a/b/c"), "");
@@ -138,9 +138,9 @@ TEST_P(ServiceObjects, AreMissingOnlyIfTheBucketExists) {
                    answer_of("404 Not Found", "a web server"), answer_of("200 OK", "hello")});
   const std::unique_ptr<Objects> objects = open(service);
   EXPECT_EQ(read_text(*objects, "x"), "(missing)");
-  EXPECT_TRUE(has(read_text(*objects, "x"), "status is 404"));
-  EXPECT_TRUE(has(read_text(*objects, "x"), "status is 404"));
-  EXPECT_TRUE(has(read_text(*objects, "x", 4), "too long"));
+  EXPECT_TRUE(has(read_text(*objects, "x"), "returned status 404"));
+  EXPECT_TRUE(has(read_text(*objects, "x"), "returned status 404"));
+  EXPECT_TRUE(has(read_text(*objects, "x", 4), "exceeds 4 bytes"));
 }
 
 TEST_P(ServiceObjects, AreAskedForOnceWithoutRepeats) {

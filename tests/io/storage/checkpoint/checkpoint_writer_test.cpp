@@ -134,7 +134,7 @@ TEST(CheckpointWriter, WaitsForSpace) {
   writer.submit({{{"large", RowValue{"", Blob(std::string(2 * kSmall, 'x'))}}}, end_at(1)});
   std::optional<std::string> complaint;
   ASSERT_TRUE(waker.wait([&] { return (complaint = writer.take_complaint()).has_value(); }));
-  EXPECT_NE(complaint->find("tried again"), std::string::npos) << *complaint;
+  EXPECT_NE(complaint->find("will be retried"), std::string::npos) << *complaint;
   EXPECT_FALSE(writer.take_done().has_value());
 }
 

@@ -165,11 +165,11 @@ TEST_F(TransferFiles, AnUnusableSnapshotChangesNothing) {
   };
   (void)give(100);
   ASSERT_FALSE(install());
-  refused("as much already");
+  refused("not newer than the local checkpoint");
   EXPECT_FALSE(refused_) << "a crash before it was removed";
   (void)give(500);
   ASSERT_FALSE(install({{8, 8}}));
-  refused("another cluster");
+  refused("a different cluster");
   // If the node has nothing else to start from, the snapshot is kept until there is space, or a better one.
   (void)give(500);
   EXPECT_TRUE(install({{8, 8}}, true));
@@ -177,7 +177,7 @@ TEST_F(TransferFiles, AnUnusableSnapshotChangesNothing) {
   EXPECT_FALSE(fs::exists(taker() + "/image.new"));
   fs::resize_file(taken().arrived, fs::file_size(taken().arrived) / 2);
   ASSERT_FALSE(install());
-  refused("cut short");
+  refused("truncated");
   EXPECT_TRUE(refused_);
   (void)give(500);
   {
@@ -186,7 +186,7 @@ TEST_F(TransferFiles, AnUnusableSnapshotChangesNothing) {
     file.write("damage", 6);
   }
   ASSERT_FALSE(install());
-  refused("damaged");
+  refused("is corrupt");
   (void)give(500);
   ASSERT_FALSE(install());
   EXPECT_TRUE(complaints_.empty());

@@ -299,7 +299,7 @@ TEST(DatabaseLockTest, OtherFilesAreNotTouched) {
                    nullptr, nullptr, nullptr),
       SQLITE_OK);
   sqlite3_close(opened);
-  EXPECT_NE(refusal(path).find("another program"), std::string::npos) << refusal(path);
+  EXPECT_NE(refusal(path).find("another application"), std::string::npos) << refusal(path);
   EXPECT_EQ(sql(path, "SELECT x FROM mine"), "1\n");
   EXPECT_FALSE(std::filesystem::exists(path + ".lock"));
   put_file(path, "");

@@ -160,7 +160,7 @@ TEST_F(DataDirectory, ADamagedLogIsQuarantinedWithAllFilesOfTheNodeAndNoOthers) 
   const Files own = files_in(path);
   fs::create_directory(path + "/snapshots");
   for (const char* other : {"/notes.txt", "/snapshots/one"}) put_file(path + other, "mine");
-  expect_refusal(false, "no other node has what it holds");
+  expect_refusal(false, "no other node has this data");
   expect_rebuild(own, kCluster);
   for (const char* other : {"/notes.txt", "/snapshots/one"}) EXPECT_EQ(content_of(path + other), "mine");
 }
@@ -177,9 +177,9 @@ TEST_F(DataDirectory, ACheckpointThatDoesNotFitIsQuarantinedWithTheLog) {
       damage_checkpoint();
     }
     const Files own = files_in(path);
-    expect_refusal(false, "no other node has what it holds");
+    expect_refusal(false, "no other node has this data");
     (void)start();
-    EXPECT_NE(said.find("begins empty"), std::string::npos) << said;
+    EXPECT_NE(said.find("will start empty"), std::string::npos) << said;
     expect_rebuild(own, kCluster);
   }
 }
@@ -187,7 +187,7 @@ TEST_F(DataDirectory, ACheckpointThatDoesNotFitIsQuarantinedWithTheLog) {
 TEST_F(DataDirectory, ADamagedCheckpointIsQuarantinedAloneIfTheLogIsComplete) {
   damage_checkpoint();
   const Files damaged{{"image.mdb", content_of(image)}};
-  expect_data(0, kLogged, "the state comes from the log");
+  expect_data(0, kLogged, "rebuilding the state from the log");
   EXPECT_TRUE(files_in(path + "/aside-1") == damaged);
   put_file(arrived, test::snapshot_of(state_of(7)));
   expect_data(7, kLogged, "");
@@ -204,13 +204,13 @@ TEST_F(DataDirectory, AFetchedStateIsUsedOrDeleted) {
   const std::string later = test::snapshot_of(state_of(kLogged + 5));
   put_file(arrived, later);
   flip(arrived, later.size() / 2);
-  expect_data(kApplied, kLogged, "damaged", true);
+  expect_data(kApplied, kLogged, "is corrupt", true);
   {
     const FullDisk full(path + "/image.new");
     put_file(arrived, later);
-    expect_data(kApplied, kLogged, "is not used", true);
+    expect_data(kApplied, kLogged, "discarding the fetched snapshot", true);
   }
-  for (const char* report : {"", "as much already"}) {
+  for (const char* report : {"", "not newer than the local checkpoint"}) {
     put_file(arrived, later);
     expect_data(kLogged + 5, 0, report);
   }
@@ -220,7 +220,7 @@ TEST_F(DataDirectory, ARestoredStateIsNeverDeletedAndFoundsOneCluster) {
   const std::string restored = test::snapshot_of(state_of(7));
   put_file(arrived, restored.substr(0, restored.size() / 2));
   ASSERT_EQ(write_founding_note(path, kOtherCluster).message(), "");
-  expect_refusal(true, "can't be restored");
+  expect_refusal(true, "can't restore the snapshot");
   put_file(arrived, restored);
   EXPECT_EQ(start().forces_new_cluster, kOtherCluster);
   join(kOtherCluster);
@@ -235,7 +235,7 @@ TEST_F(DataDirectory, AFoundingNoteThatIsDamagedOrHasNoDataStopsTheNode) {
     flip(path + "/founds", at);
   }
   for (const std::string& file : {image, segment_path(path, 1), segment_path(path, 2)}) fs::remove(file);
-  EXPECT_NE(open(true).message().find("has nothing of one"), std::string::npos);
+  EXPECT_NE(open(true).message().find("contains no cluster data"), std::string::npos);
 }
 
 TEST_F(DataDirectory, AFirstNodeFoundsAClusterUntilItHasOne) {
@@ -273,7 +273,7 @@ TEST_F(DataDirectory, QuarantinesAreLimitedUntilAnOperatorRemovesOne) {
     for (size_t number = 1; number <= limits::kQuarantinedMax; ++number)
       fs::create_directory(path + "/aside-" + std::to_string(number));
     is_log ? damage_log() : damage_checkpoint();
-    expect_refusal(true, "times already");
+    expect_refusal(true, "has already been quarantined");
     fs::remove(path + "/aside-2");
     EXPECT_EQ(start().rebuild.has_value(), is_log);
     EXPECT_TRUE(fs::exists(path + "/aside-2/image.mdb"));

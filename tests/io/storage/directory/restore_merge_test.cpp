@@ -134,7 +134,7 @@ TEST_F(MergingStates, TakesTheLaterTermAndTimes) {
 TEST_F(MergingStates, RefusesALaterSnapshot) {
   database = database_of(store);
   snapshot.end.base.index = store.applied().next();
-  EXPECT_NE(fault().find("later entry"), std::string::npos);
+  EXPECT_NE(fault().find("newer than the database"), std::string::npos);
 }
 
 TEST_F(MergingStates, RefusesAnotherClusters) {
@@ -146,7 +146,7 @@ TEST_F(MergingStates, RefusesAnotherClusters) {
 TEST_F(MergingStates, RefusesRowsThatAreNotTheDatabases) {
   database = database_of(store);
   database.rows.emplace_back(row_key(RowKind::kSession, std::string_view("s1")), "anything");
-  EXPECT_NE(fault().find("does not belong there"), std::string::npos);
+  EXPECT_NE(fault().find("unexpected state row"), std::string::npos);
 }
 
 TEST_F(MergingStates, NeedsAFirstNodeWithoutASnapshot) {

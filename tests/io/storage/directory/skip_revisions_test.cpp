@@ -144,7 +144,7 @@ TEST_F(SkipRevisionsTest, WithoutSpaceTheNodeStaysInItsCluster) {
     const FullDisk full(checkpoint_path(path_));
     const Result<> done = skip_revisions(data);
     ASSERT_TRUE(!done.ok());
-    EXPECT_NE(done.message().find("stays in the lost cluster"), std::string::npos) << done.message();
+    EXPECT_NE(done.message().find("remains in the lost cluster"), std::string::npos) << done.message();
   }
   const OpenedData data = open_all();
   EXPECT_FALSE(data.forces_new_cluster);

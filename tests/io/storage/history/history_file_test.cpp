@@ -185,7 +185,7 @@ TEST_F(HistoryWorkerTest, ADamagedFileIsReplaced) {
   damage();
   begin();
   record(kStart + 30, 30);
-  EXPECT_NE(notice().find("was damaged"), std::string::npos);
+  EXPECT_NE(notice().find("was corrupt"), std::string::npos);
   EXPECT_EQ(found(kStart, kStart + 60), 30U);
   begin();
   EXPECT_EQ(found(kStart, kStart + 60), 30U);
@@ -194,7 +194,7 @@ TEST_F(HistoryWorkerTest, ADamagedFileIsReplaced) {
 TEST_F(HistoryWorkerTest, LeavesTheSpaceOfAFullDiskToTheLog) {
   begin(uint64_t{1} << 62);
   record(kStart, 30);
-  EXPECT_NE(notice().find("little free space"), std::string::npos);
+  EXPECT_NE(notice().find("disk space is low"), std::string::npos);
   EXPECT_EQ(found(kStart, kStart + 60), 0U);
   record(kStart, 30);
   while (found(kStart, kStart + 60) != 0) {  // until the worker has dropped them

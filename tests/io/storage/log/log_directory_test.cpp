@@ -68,7 +68,7 @@ TEST_F(LogDirectoryTest, ASecondProcessIsRefused) {
   {
     const LogDirectory directory = open();
     EXPECT_EQ(refusal(), "PATRONUS_DATA_DIR='" + path_ +
-                             "' is in use by another process; give each node a directory of its own");
+                             "' is in use by another process; give each node its own directory");
   }
   EXPECT_EQ(refusal(), "") << "the first is gone";
 }
@@ -123,7 +123,7 @@ TEST_F(LogDirectoryTest, DamageIsRefusedWithItsPlace) {
   change(1, limits::kWalSegmentHeaderBytes + 60, "damage");
   const std::string before = content(1);
   const std::string line = refusal();
-  EXPECT_NE(line.find(path_ + " is damaged"), std::string::npos) << line;
+  EXPECT_NE(line.find(path_ + " is corrupt"), std::string::npos) << line;
   EXPECT_NE(line.find("segment 1, byte 512"), std::string::npos) << line;
   EXPECT_EQ(line.find('\n'), std::string::npos);
   EXPECT_TRUE(content(1) == before);

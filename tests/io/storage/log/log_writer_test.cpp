@@ -112,7 +112,7 @@ TEST_F(LogWriterTest, AFullDiskIsReportedEarlyAndWaitedFor) {
       });
     };
     wait_for_room(true);
-    EXPECT_NE(room->reason.find("the log's next segment needs 24"), std::string::npos) << room->reason;
+    EXPECT_NE(room->reason.find("the next log segment needs 24"), std::string::npos) << room->reason;
     for (int i = 0; i < 2; ++i) {
       const Persist p = persist(4, 7 * limits::kMiB / 4);
       writer.submit(encoder.encode({&p, 1}));

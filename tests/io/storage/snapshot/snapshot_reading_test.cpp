@@ -103,7 +103,7 @@ TEST_F(SnapshotReadingTest, ContinuesOnlyTheReadingThatIsUnderWay) {
   EXPECT_NE(ask(kCheck, false).failure, "") << "nothing has begun";
   ASSERT_TRUE(ask(kCheck, true).at_end);
   EXPECT_NE(ask(kCheck, false).failure, "") << "it has ended";
-  EXPECT_EQ(ask(kCheck, true, other).damage, "its content does not fit its name");
+  EXPECT_EQ(ask(kCheck, true, other).damage, "its contents do not match its ID");
   EXPECT_NE(ask(kCheck, false, other).failure, "");
   disk_fails = true;
   const SnapshotAnswer failed = ask(kRows, true);

@@ -92,7 +92,7 @@ TEST_F(SnapshotIntakeTest, DeletesDamagedAndMisnamedFiles) {
   }
   SnapshotIntake intake;
   const auto [others, name] = some_snapshot(3);
-  EXPECT_EQ(take(intake, id_, 0, others).damage, "its content does not fit its name");
+  EXPECT_EQ(take(intake, id_, 0, others).damage, "its contents do not match its ID");
   EXPECT_NE(take(intake, id_, 0, bytes_ + "more").damage, "");
   EXPECT_EQ(files(), 0U);
   // A crash may leave any content behind.

@@ -125,7 +125,7 @@ TEST_F(Streams, WhyNoAddressIsReachedIsSaid) {
   streams->dial(2, "no-such-host.invalid:1");
   run_until_told(1);
   EXPECT_EQ(ends.how.at(2), LinkEnd::kTimeout);
-  EXPECT_TRUE(ends.progress.starts_with("its name has no address: ")) << ends.progress;
+  EXPECT_TRUE(ends.progress.starts_with("DNS lookup failed: ")) << ends.progress;
 }
 
 TEST_F(Streams, OneThatIsGivenUpBetweenTwoAddressesIsGone) {

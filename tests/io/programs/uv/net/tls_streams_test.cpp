@@ -220,12 +220,12 @@ TEST_F(TlsStreamsTest, AStrangerIsToldSoAndIsNotShownToTheDriver) {
   EXPECT_EQ(server_.accepted, 0U);
   ASSERT_EQ(server_.complaints.size(), 1U);
   EXPECT_TRUE(server_.complaints[0].starts_with(
-      "what dialled the peer port from 127.0.0.1 shows a certificate that expired on"))
+      "an unidentified peer at 127.0.0.1 presented a certificate that expired on"))
       << server_.complaints[0];
   ASSERT_EQ(client_.complaints.size(), 1U);
   EXPECT_EQ(client_.complaints[0],
             "the node at " + address() +
-                " does not take this node's certificate: it has expired, by the other end's clock");
+                " rejected this node's certificate: expired according to the remote clock");
   EXPECT_EQ(server_.streams->failures(), 1U);
 }
 
@@ -298,7 +298,7 @@ TEST_F(TlsStreamsTest, WhoNeverFinishesAHandshakeIsDropped) {
   run_until([&] { return raw.has_ended(); });
   EXPECT_EQ(server_.complaints,
             std::vector<std::string>{
-                "what dialled the peer port from 127.0.0.1 does not finish its TLS handshake"});
+                "an unidentified peer at 127.0.0.1 did not complete the TLS handshake in time"});
 }
 
 // The oldest handshakes are dropped, so that an honest client still gets in.
@@ -333,7 +333,7 @@ TEST_F(TlsStreamsTest, ALinkEndsWhenItsCertificateIsRevoked) {
   EXPECT_EQ(server_.ended, LinkEnd::kProtocol);
   ASSERT_EQ(server_.complaints.size(), 1U);
   EXPECT_TRUE(
-      server_.complaints[0].starts_with("what dialled the peer port from 127.0.0.1 shows the certificate of "
+      server_.complaints[0].starts_with("an unidentified peer at 127.0.0.1 presented a certificate for "
                                         "node a that was revoked on 2023-11-14"))
       << server_.complaints[0];
   run_until([this] { return client_.ends_of_input > 0 || client_.ended; });

@@ -188,29 +188,23 @@ TEST(PasswordRule, SaysWhatWouldDo) {
     EXPECT_EQ(password_fault(good, kOwner), std::nullopt) << good;
   }
   EXPECT_EQ(password_fault("eleven char", kOwner),
-            "is too short: choose at least 12 characters, for example several words");
+            "is too short: use at least 12 characters, for example several words");
   EXPECT_EQ(password_fault("", kOwner), password_fault("x", kOwner));
   EXPECT_EQ(password_fault("пароль", kOwner), password_fault("x", kOwner)) << "characters, not bytes";
   EXPECT_EQ(password_fault(std::string(limits::kPasswordBytesMax + 1, 'x'), kOwner),
-            "is too long: choose at most 256 bytes");
-  EXPECT_EQ(password_fault("twelve bytes \xff", kOwner),
-            "is not valid UTF-8: choose any characters encoded as UTF-8");
+            "is too long: use at most 256 bytes");
+  EXPECT_EQ(password_fault("twelve bytes \xff", kOwner), "must be valid UTF-8");
   EXPECT_EQ(password_fault(std::string("twelve bytes\0 more", 18), kOwner),
-            "contains a NUL character: choose any other characters");
-  EXPECT_EQ(password_fault("SomeBody@Example.org", kOwner), "is the email address: choose something else");
+            "must not contain a NUL character");
+  EXPECT_EQ(password_fault("SomeBody@Example.org", kOwner), "must not be the same as the email address");
 }
 
 TEST(PasswordRule, RefusesWhatAnybodyWouldTryFirst) {
-  EXPECT_EQ(
-      password_fault("aaaaaaaaaaaa", kOwner),
-      "is too easy to guess: it repeats the same 1 character; choose for example several words that have "
-      "nothing to do with each other");
-  EXPECT_EQ(
-      password_fault("Password1234", kOwner),
-      "is too easy to guess: besides common words, your name and address, and sequences such as 1234, it has "
-      "1 "
-      "of the 5 different characters that it needs; choose for example several words that have nothing to do "
-      "with each other");
+  EXPECT_EQ(password_fault("aaaaaaaaaaaa", kOwner),
+            "is too easy to guess: it repeats the same 1 character; try several unrelated words");
+  EXPECT_EQ(password_fault("Password1234", kOwner),
+            "is too easy to guess: excluding common words, your name and email address, and sequences "
+            "such as 1234, it has only 1 of the 5 distinct characters required; try several unrelated words");
   for (const char* weak :
        {"abcabcabcabc",      "hunter2hunter2", "passwordpassword", "123456789012",          "987654321098",
         "abcdefghijkl",      "qwertyuiop12",   "QWERTYUIOPasdf",   "aabbccddeeff",          "1q2w3e4r5t6y",

@@ -109,7 +109,7 @@ TEST(JwtParser, RefusesOtherAlgorithms) {
   EXPECT_EQ(reason(token_of(R"({"kid":"k1"})", kPayload)), "the token's header: alg is required");
   EXPECT_EQ(reason(token_of(R"({"alg":null,"kid":"k1"})", kPayload)), "the token's header: alg is required");
   EXPECT_EQ(reason(token_of(R"({"alg":["EdDSA"],"kid":"k1"})", kPayload)),
-            "the token's header is not JSON as it should be: nested too deeply");
+            "the token's header is not valid JSON: maximum nesting depth exceeded");
 }
 
 TEST(JwtParser, RefusesHeadersWithAnythingMore) {
@@ -132,13 +132,13 @@ TEST(JwtParser, RefusesHeadersWithAnythingMore) {
 
 TEST(JwtParser, RefusesTheSameMemberTwice) {
   EXPECT_EQ(reason(token_of(R"({"alg":"none","alg":"EdDSA","kid":"k1"})", kPayload)),
-            "the token's header is not JSON as it should be: the same key twice in one object");
+            "the token's header is not valid JSON: duplicate object key");
   EXPECT_EQ(reason(token_of(R"({"alg":"EdDSA","\u0061lg":"none","kid":"k1"})", kPayload)),
-            "the token's header is not JSON as it should be: the same key twice in one object");
+            "the token's header is not valid JSON: duplicate object key");
   EXPECT_EQ(
       reason(token_of(
           kHeader, R"({"sub":"u1","iss":"c","sub":"u2","sid":"s","iat":1,"exp":2,"role":"viewer","rev":7})")),
-      "the token's payload is not JSON as it should be: the same key twice in one object");
+      "the token's payload is not valid JSON: duplicate object key");
 }
 
 TEST(JwtParser, RefusesClaimsThatAreMissingOrOfAnotherType) {
@@ -179,7 +179,7 @@ TEST(JwtParser, RefusesAnyOtherShape) {
   const std::string good = token_of(kHeader, kPayload);
   const std::string input = good.substr(0, good.rfind('.'));
   const std::string header = good.substr(0, good.find('.'));
-  const std::string three_parts = "the token must have three parts with dots between them";
+  const std::string three_parts = "the token must have three dot-separated parts";
   EXPECT_EQ(reason(""), three_parts);
   EXPECT_EQ(reason("."), three_parts);
   EXPECT_EQ(reason(".."), three_parts);
@@ -199,7 +199,7 @@ TEST(JwtParser, RefusesAnyOtherShape) {
   std::string stray = good;
   ASSERT_EQ(stray.back(), 'w');
   stray.back() = 'x';
-  EXPECT_EQ(reason(stray), "the token's signature is not base64url without padding");
+  EXPECT_EQ(reason(stray), "the token's signature is not valid unpadded base64url");
 }
 
 TEST(JwtParser, RefusesWhatIsLargeOrDeep) {
@@ -207,11 +207,11 @@ TEST(JwtParser, RefusesWhatIsLargeOrDeep) {
   EXPECT_NE(reason(std::string(10'000'000, '.')), "accepted");
   const std::string deep = R"({"x":)" + std::string(1000, '[') + std::string(1000, ']') + "}";
   EXPECT_EQ(reason(token_of(kHeader, deep)),
-            "the token's payload is not JSON as it should be: nested too deeply");
+            "the token's payload is not valid JSON: maximum nesting depth exceeded");
   std::string wide = "{";
   for (int i = 0; i < 200; ++i) wide += "\"" + std::to_string(i) + "\":0,";
   EXPECT_EQ(reason(token_of(kHeader, wide + "\"x\":0}")),
-            "the token's payload is not JSON as it should be: too many members");
+            "the token's payload is not valid JSON: too many members");
 }
 
 TEST(JwtTime, IsGoodFromIssueUntilExpiry) {
