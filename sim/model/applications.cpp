@@ -105,7 +105,7 @@ Response application_response(const Execution& run, const Row& row, bool with_to
     List warnings;
     for (const std::string& space : owned_spaces(name, row.fields)) {
       if (state.settings.contains(space) && !flag_of(state.settings.at(space).fields, "private"))
-        warnings.push_back(beginning_with(space + " has settings of its own and is not private"));
+        warnings.push_back(beginning_with(space + " has its own settings and is not private"));
     }
     if (with_tokens && !warnings.empty()) item = with(item, {{"warnings", warnings}});
     List tokens;

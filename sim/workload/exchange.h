@@ -19,7 +19,7 @@ namespace patronus::sim {
 inline bool must_refresh(const Profile& profile, const HttpAnswer& answer) {
   const auto says = [&](std::string_view words) { return answer.body.find(words) != std::string::npos; };
   return profile.time_may_be_corrected() && answer.status == 401 &&
-         (says("; refresh it") || says("with a key that was replaced"));
+         (says("; refresh it") || says("with a key that has been rotated"));
 }
 
 class Talk;

@@ -195,7 +195,7 @@ void LossTrials::a_cluster_is_founded_by_all() {
   for (Host* one : nodes_) one->crash(true);
   for (Host* one : empty) one->wipe_disk();
   for (Host* one : empty) one->start();
-  expect_waiting(empty, "creating a cluster needs all " + std::to_string(nodes_.size()) + " nodes; " +
+  expect_waiting(empty, "creating a cluster requires all " + std::to_string(nodes_.size()) + " nodes; " +
                             std::to_string(empty.size()) + " present");
   if (tape_.chance(500)) {
     last.start();
